@@ -20,7 +20,8 @@ type cut struct {
 	// first and latest pointers read. A block is identified by its first entry.
 	trimmed, firstPointer, lastPointer uint64
 
-	off residues
+	off     residues
+	awaited awaitedGrant
 
 	// page numbers the transaction that read the budget, and clock has the low bits of a wallet's clock at that time.
 	page  int32
@@ -32,11 +33,14 @@ type cut struct {
 	doubted bool
 }
 
-// rules holds what reservations must agree with. Most budgets have the same.
+// rules holds what reservations and receipts must agree with. Most budgets have the same.
 type rules struct {
 	currency      string
 	maxOverCommit ledger.OverCommit
 	hasLots       bool
+	// The terms of the awaitedGrant.
+	grantPriority uint16
+	grantFree     bool
 }
 
 // residues are sums of fingerprints times amounts. A bucket's row and ledger add to them what the rows that refer to
@@ -123,7 +127,7 @@ func (a *audit) takeCut(k *bucketAudit) *cut {
 
 	b := k.budget
 	c := &cut{head: k.Seq, archived: k.begin.Seq, until: schema.UnixMilli(b.until), trimmed: k.trimMarker, page: a.pages}
-	c.rules = unique.Make(rules{b.Currency, b.maxOverCommit, k.Lots != nil})
+	c.rules = unique.Make(rules{currency: b.Currency, maxOverCommit: b.maxOverCommit, hasLots: k.Lots != nil})
 	c.lotsUnknown = !b.until.IsZero() || k.begin.Seq > 0 // some allocations are in the archive
 	if k.Lots != nil {
 		c.converted, c.clock = k.Wallet.Conversion.Seq, uint32(k.Lots.Clock)

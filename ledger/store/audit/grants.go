@@ -3,14 +3,11 @@ package audit
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -145,19 +142,16 @@ func (p *pageAudit) screenGrants(k *bucketAudit) {
 		return
 	}
 
+	indexed := k.DueTimes() // without the queue
 	if k.HasQueuedGrants() {
 		k.SetLots(k.Lots.WithQueue(k.queued))
 	}
 	p.count(uint64(len(k.grants)), checkGrants)
 	k.checkLapsed(func(checkID, string, ...any) { k.doubted = true })
-	p.grants = append(p.grants, k.liveGrants()...)
-}
-
-// screenTerms doubts the wallets of the collected grants whose terms seem wrong. A refund may have extended them.
-func (p *pageAudit) screenTerms(ctx context.Context) error {
-	grants := p.grants
-	p.grants = nil
-	return p.checkTerms(ctx, grants, func(g walletGrant, _ string) { g.wallet.doubted = true })
+	for _, g := range k.liveGrants() {
+		g.due = slices.ContainsFunc(indexed, ledger.Due{Seq: g.Seq, At: g.Expires}.Equal)
+		p.collectTerms(g)
+	}
 }
 
 // checkGrants compares the grants of wallets with the amounts granted, spent, refunded and expired.
@@ -174,10 +168,7 @@ func (a *audit) checkGrants(ctx context.Context, buckets []*bucketAudit) error {
 		}
 	}
 
-	return a.checkTerms(ctx, live, func(g walletGrant, violation string) {
-		id := g.wallet.ID.Budget
-		a.report(checkGrants, "grant %d (%s) of wallet %s of tenant %s %s", g.Seq, g.Key, id, id.Tenant, violation)
-	})
+	return a.checkTerms(ctx, live)
 }
 
 // checkLapsed compares the lapsed grants of a wallet without lots with its breakage.
@@ -226,85 +217,4 @@ func (k *bucketAudit) liveGrants() (grants []walletGrant) {
 		grants = append(grants, walletGrant{wallet: k, Grant: g, sum: k.grantTotals(g.Seq)})
 	}
 	return grants
-}
-
-// walletGrant is a grant in a wallet's snapshot.
-type walletGrant struct {
-	wallet *bucketAudit
-	*ledger.Grant
-	sum *grantSum
-	// derived is set if no FUND of the wallet has created the grant's lot, and extended if the lot's expiry was changed.
-	derived, extended bool
-}
-
-// checkTerms compares the terms of grants with the commands that created them, and checks that their expiries are
-// indexed.
-func (a *audit) checkTerms(ctx context.Context, grants []walletGrant, violated func(walletGrant, string)) error {
-	violations, err := db.ReadEach(ctx, a.s.db, grants, rowsPerTx, func(r kv.Reader, g walletGrant) (string, error) {
-		violation, err := a.validateTerms(r, g)
-		if schema.IsCorrupt(err) {
-			return schema.Unwrapped(err).Error(), nil
-		}
-		return violation, err
-	})
-	for i, violation := range violations {
-		if violation != "" {
-			violated(grants[i], violation)
-		}
-	}
-	return err
-}
-
-func (a *audit) validateTerms(r kv.Reader, g walletGrant) (string, error) {
-	k := g.wallet
-	if sum := g.sum; !sum.issued && !g.derived {
-		rc, err := awaitReceipt(r.Get(a.s.keys.Receipt(k.ID.Budget.Tenant, g.Key)), k.ID.Budget.Tenant)
-		if err != nil || rc == nil {
-			return "has no receipt", err
-		}
-		original := *g.Grant
-		if g.extended {
-			original.Expires = rc.GrantExpiry()
-		}
-		if amended := k.Amendment(g.Seq); amended != nil && (amended.Voided || amended.Expires.Equal(g.Expires) || !g.Expires.IsZero() && !g.Expires.After(sum.refundExpiry)) {
-			original.Expires = rc.GrantExpiry()
-		}
-		if rc.Budget != k.ID.Budget || !rc.CreatedGrant(&original, sum.refundExpiry) {
-			return "has terms that differ from its receipt", nil
-		}
-	}
-	if g.Expires.IsZero() {
-		return "", nil
-	}
-	indexed, err := a.isIndexed(r, k.ID, ledger.Due{Seq: g.Seq, At: g.Expires})
-	if err != nil || indexed {
-		return "", err
-	}
-	return fmt.Sprintf("expires at %s but is missing from the expiry index (remedy: coffer expiry rebuild)", formatMillis(schema.UnixMilli(g.Expires))), nil
-}
-
-// awaitReceipt waits for the receipt of a budget command. It returns nil if there is none.
-func awaitReceipt(v kv.Value, tenant string) (*ledger.BudgetReceipt, error) {
-	raw, ok, err := v.Wait()
-	if err != nil || !ok {
-		return nil, err
-	}
-	rc, err := schema.DecodeBudgetReceipt(tenant, raw)
-	return rc, schema.CorruptIf("budget receipt", err)
-}
-
-// isIndexed reports whether a grant's expiry or a plan's renewal has a row in the expiry index. It also returns true
-// if the wallet's current row no longer has that due time.
-func (a *audit) isIndexed(r kv.Reader, id ledger.BucketID, due ledger.Due) (bool, error) {
-	indexed, err := a.s.hasDueItem(r, id, schema.DueSecond(due.At), schema.DueGrants)
-	if err != nil || indexed {
-		return indexed, err
-	}
-
-	raw, err := db.RequireRow(r.Get(a.s.keys.Bucket(id)), "bucket "+id.String())
-	if err != nil {
-		return false, err
-	}
-	current, err := schema.DecodeBucket(id, raw)
-	return err != nil || !slices.ContainsFunc(current.DueTimes(), due.Equal), nil
 }

@@ -174,8 +174,16 @@ func (s *Auditor) isIndexed(r kv.Reader, k ledger.OrderKey, at *ledger.Attempt) 
 
 // hasDueItem reports whether a bucket's expiry rows for the given second list an item.
 func (s *Auditor) hasDueItem(r kv.Reader, b ledger.BucketID, second int64, it schema.DueItem) (bool, error) {
+	return awaitDueItem(s.readDue(r, b, second), it)
+}
+
+func (s *Auditor) readDue(r kv.Reader, b ledger.BucketID, second int64) kv.Rows {
 	prefix := s.keys.Table(schema.TableExpiry).Uint(schema.SlotOf(b)).Uint(uint64(second)).Bucket(b)
-	rows, _, err := r.Range(prefix.All(), kv.RangeOptions{}).Wait()
+	return r.Range(prefix.All(), kv.RangeOptions{})
+}
+
+func awaitDueItem(due kv.Rows, it schema.DueItem) (bool, error) {
+	rows, _, err := due.Wait()
 	if err != nil {
 		return false, err
 	}

@@ -46,8 +46,11 @@ func (a *audit) visitReceipt(ctx context.Context, row kv.KeyValue) error {
 		a.report(checkReadable, "receipt %s of tenant %s: %v", id, tenant, err)
 		return nil
 	}
+
+	command := a.commandFingerprint(kind, id)
+	first.confirmGrant(command, rc)
 	if schema.UnixMilli(rc.At) >= first.until { // skip receipts from before the archive cutoff
-		first.off.commands -= a.commandFingerprint(kind, id).short() * uint64(weight)
+		first.off.commands -= command.short() * uint64(weight)
 	}
 	return nil
 }

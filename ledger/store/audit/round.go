@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// cutsPerRound bounds the audit's memory, at about 150 bytes a cut. Each further round rereads the reservations, the
+// cutsPerRound bounds the audit's memory, at about 170 bytes a cut. Each further round rereads the reservations, the
 // receipts and the outbox, which are not ordered by budget.
 const cutsPerRound = 1 << 19
 

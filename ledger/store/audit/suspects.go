@@ -55,7 +55,7 @@ func (a *audit) visitBucketRow(ctx context.Context, row kv.KeyValue, found *susp
 		return err
 	}
 
-	grantsDiffer := c.off.grants != 0 && !c.grantsUnknown
+	grantsDiffer := (c.off.grants != 0 || c.awaited.key != 0) && !c.grantsUnknown
 	lotsDiffer := c.off.lots != 0 && !c.lotsUnknown && c.hasClockOf(id, row.Value)
 	if c.doubted || c.off.orders != 0 || grantsDiffer || lotsDiffer {
 		found.buckets = append(found.buckets, id)
