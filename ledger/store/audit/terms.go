@@ -186,5 +186,5 @@ func (a *audit) isIndexed(r kv.Reader, id ledger.BucketID, due ledger.Due) (bool
 		return false, err
 	}
 	current, err := schema.DecodeBucket(id, raw)
-	return err != nil || !slices.ContainsFunc(current.DueTimes(), due.Equal), nil
+	return err != nil || !slices.ContainsFunc(current.DueTimes(), due.Equal), nil //nolint:nilerr // its page reports an unreadable row
 }
