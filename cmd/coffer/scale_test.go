@@ -293,7 +293,9 @@ func (w *largeTenant) bytesPerCheckout(control *largeTenant) (total float64) {
 	byTable := map[string]int{}
 	for table, size := range extra {
 		size /= float64(w.checkouts.Load())
-		total += size
+		if table != fineSums {
+			total += size
+		}
 		if int(size) != 0 {
 			byTable[table] = int(size)
 		}
@@ -316,7 +318,7 @@ func (w *largeTenant) bytesByTable() map[string]float64 {
 		for _, row := range rows {
 			key := schema.KeyReader{B: store.Keys.Relative(row.Key)}
 			size := len(key.B) + len(row.Value)
-			sizes[key.Str()] += float64(size)
+			sizes[tableOf(key)] += float64(size)
 			total += size
 		}
 		return nil
@@ -324,4 +326,22 @@ func (w *largeTenant) bytesByTable() map[string]float64 {
 
 	w.figure("store", "%d bytes, %d a wallet", total, total/w.wallets)
 	return sizes
+}
+
+// fineSums stands for the sums of spans under a quarter of an hour. They are shown but not counted: they are deleted after
+// 35 days, before the default retention ends, and remain here only because the benchmark does not wait that long.
+const fineSums = "fine sums"
+
+func tableOf(key schema.KeyReader) string {
+	const sums, figures, quarterLevel = 16, 7, 2
+	table := key.Str()
+	if table != schema.TableIndex || key.Uint() != sums || key.Uint() != figures {
+		return table
+	}
+
+	key.Str() // tenant
+	if key.Uint() < quarterLevel {
+		return fineSums
+	}
+	return table
 }
