@@ -182,12 +182,16 @@ func (s *site) config() node.Config {
 	if s.has("archive", 70) {
 		c.Archive.Files, c.Archive.Retention, c.Archive.MinEntries = "memory", retention, 4
 	}
+	if s.configure != nil {
+		s.configure(&c)
+	}
 	return c
 }
 
 // process is one run of a node. As a kv.Store it is that node's access to the engine, which a crash ends.
 type process struct {
 	*distant.Store
+	meter    *meter
 	stop     context.CancelFunc
 	done     chan struct{}
 	crashed  atomic.Bool
@@ -205,7 +209,11 @@ func (p *process) Begin(ctx context.Context) (kv.Tx, error) {
 	if p.crashed.Load() {
 		return nil, &kv.Error{Code: kv.CodeClosed, Op: "begin"}
 	}
-	return p.Store.Begin(ctx)
+	tx, err := p.Store.Begin(ctx)
+	if err == nil && p.meter != nil {
+		tx = p.meter.wrap(ctx, tx)
+	}
+	return tx, err
 }
 
 func (*process) Close() error { return nil }
@@ -222,7 +230,7 @@ func (p *process) crash() {
 // boot starts a node, which takes over leadership and new connections.
 func (s *site) boot() {
 	ctx, stop := context.WithCancel(context.Background())
-	p := &process{Store: testengine.Distant(s.t, s.engine, s.distance), stop: stop, done: make(chan struct{})}
+	p := &process{Store: testengine.Distant(s.t, s.engine, s.distance), meter: s.meter, stop: stop, done: make(chan struct{})}
 	if s.overlapping {
 		p.Store = distant.New(s.engine, distant.Options{IgnoreRecent: true})
 	}

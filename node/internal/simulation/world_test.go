@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/node"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -60,6 +61,10 @@ type world struct {
 	closers, checks, preparations, finalChecks []func(*agent)
 	// remedies say what the operator does about a kind of case that suggests no repair.
 	remedies map[string]func(*agent, *cofferv1.Case)
+
+	// meter, if set, counts the operations of nodes on their stores. configure, if set, changes their settings.
+	meter     *meter
+	configure func(*node.Config)
 }
 
 // line is one line of the story, the log printed for a failed seed. Lines without a topic apply to all topics.
