@@ -15,9 +15,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// indexRows returns the index keys, excluding cursors.
+// indexRows returns the index keys, excluding cursors, hints and sums. A backfill may write more hints than are needed.
 func indexRows(s *storetest.Store) (keys []string) {
-	for _, row := range s.Rows(kv.Range{Begin: kv.After(s.Keys.IndexBackfill()), End: s.Keys.IndexAll().End}) {
+	for _, row := range s.Rows(kv.Range{Begin: kv.After(s.Keys.IndexBackfill()), End: s.Keys.Hints(0)}) {
 		keys = append(keys, fmt.Sprintf("%q", s.Keys.Relative(row.Key)))
 	}
 	return keys

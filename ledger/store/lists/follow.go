@@ -10,7 +10,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/internal/catalog"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -68,27 +67,8 @@ func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) 
 		}
 		entries, more = entries+n, more || hasMore
 	}
-	moreSums, err := x.sums.Work(ctx, b.sums)
-	if err != nil {
-		return entries, false, err
-	}
-	more = more || moreSums
-	if b.budgets {
-		hasMore, err := catalog.Backfill(ctx, x.db)
-		if err != nil {
-			return entries, false, err
-		}
-		more = more || hasMore
-	}
-	if b.hints {
-		hasMore, err := x.backfillHints(ctx)
-		if err != nil {
-			return entries, false, err
-		}
-		more = more || hasMore
-	}
-	if b.codes {
-		hasMore, err := x.backfillCodes(ctx)
+	for _, step := range x.buildSteps(&b) {
+		hasMore, err := step(ctx)
 		if err != nil {
 			return entries, false, err
 		}
@@ -116,78 +96,6 @@ func (x *Lists) DropTotals(ctx context.Context) error {
 		tx.Clear(x.keys.CatalogBackfill())
 		return nil
 	})
-}
-
-// backlog is the work that Follow has to do.
-type backlog struct {
-	// missing is set if there is no index. backfill is set if blocks that predate the index remain.
-	missing, backfill bool
-	// hints is set if rows remain that lack their hints.
-	hints bool
-	// codes is set if codes remain to be backfilled, and no node of an earlier release can add to them.
-	codes bool
-	// budgets is the same for the indexes of budgets.
-	budgets bool
-	sums    sums.Backlog
-	// cursors holds the index's position in each partition that has unread events.
-	cursors []event.Position
-}
-
-// backlog finds the pending work. It uses one transaction, so polling an idle index is cheap.
-func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
-	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		b = backlog{}
-		hintsRead := tx.Snapshot().Get(x.keys.HintBackfill())
-		backfillRead := tx.Snapshot().Get(x.keys.IndexBackfill())
-		codesRead := tx.Snapshot().Get(x.keys.CodeBackfill())
-		catalogRead := tx.Snapshot().Get(x.keys.CatalogBackfill())
-		gate := x.db.AtLeast(tx.Snapshot(), schema.Format5)
-		awaitSums := x.sums.ReadBacklog(tx.Snapshot())
-		positions, cursorReads := make([]event.Position, schema.Partitions), make([]kv.Value, schema.Partitions)
-		for p := range cursorReads {
-			cursorReads[p] = tx.Snapshot().Get(x.keys.IndexCursor(uint64(p)))
-		}
-		for p, v := range cursorReads {
-			if _, ok, err := v.Wait(); err != nil || !ok {
-				b.missing = true
-				return err
-			}
-			if positions[p], err = x.keys.AwaitPosition(v, uint64(p)); err != nil {
-				return err
-			}
-		}
-		if _, b.backfill, err = backfillRead.Wait(); err != nil {
-			return err
-		}
-		if b.hints, err = x.lacksHints(hintsRead); err != nil {
-			return err
-		}
-		cursor, started, err := codesRead.Wait()
-		if err != nil {
-			return err
-		}
-		b.codes = (!started || len(cursor) > 0) && x.db.KnownFormat() >= schema.Format4
-		cataloged, err := catalog.AwaitComplete(x.db, catalogRead)
-		if err != nil {
-			return err
-		}
-		raised, err := gate.Wait()
-		if err != nil {
-			return err
-		}
-		b.budgets = raised && !cataloged
-		if b.sums, err = awaitSums(); err != nil {
-			return err
-		}
-		unread, err := x.outbox.Unread(tx, positions)
-		for p := range unread {
-			if unread[p] {
-				b.cursors = append(b.cursors, positions[p])
-			}
-		}
-		return err
-	})
-	return b, err
 }
 
 // initIndex sets the cursors to the end of the outbox and schedules a backfill of all existing blocks.

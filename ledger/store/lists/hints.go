@@ -134,10 +134,12 @@ func (x *Lists) hintAttempt(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt) {
 		return
 	}
 
-	terms := []schema.Term{schema.DayTerm(key.Tenant, a.Created)}
+	terms := make([]schema.Term, 0, 1+ledger.MaxAttributes)
+	terms = append(terms, schema.DayTerm(key.Tenant, a.Created))
 	for _, at := range a.Attributes {
-		if personal(at) && schema.Folded(at.Value) != at.Value {
-			terms = append(terms, schema.AttributeTerm(key.Tenant, at))
+		folded := ledger.Attribute{Name: at.Name, Value: schema.Folded(at.Value)}
+		if personal(at) && folded != at {
+			terms = append(terms, schema.AttributeTerm(key.Tenant, folded))
 		}
 	}
 	x.keys.Rehint(tx, x.keys.Reservation(key), nil, terms)

@@ -43,7 +43,8 @@ func AttributeTerm(tenant string, a ledger.Attribute) Term {
 
 // DayTerm finds the reservations that got attributes on the day of t, in UTC.
 func DayTerm(tenant string, t time.Time) Term {
-	return term("day", tenant, t.UTC().Format(time.DateOnly))
+	var date [len(time.DateOnly)]byte // saves an allocation for each order
+	return term("day", tenant, string(t.UTC().AppendFormat(date[:0], time.DateOnly)))
 }
 
 // TextTerm finds the rows with free text, which may mention anybody.

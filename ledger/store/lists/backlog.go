@@ -1,0 +1,107 @@
+package lists
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/catalog"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// backlog is the work that Follow has to do.
+type backlog struct {
+	// missing is set if there is no index. backfill is set if blocks that predate the index remain.
+	missing, backfill bool
+	// hints is set if rows remain that lack their hints.
+	hints bool
+	// codes is set if codes remain to be backfilled, and no node of an earlier release can add to them.
+	codes bool
+	// budgets is the same for the indexes of budgets.
+	budgets bool
+	sums    sums.Backlog
+	// cursors holds the index's position in each partition that has unread events.
+	cursors []event.Position
+}
+
+// backlog finds the pending work. It uses one transaction, so polling an idle index is cheap.
+func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
+	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		awaitBuilds := x.readBuilds(tx.Snapshot())
+		positions, err := x.readCursors(tx.Snapshot())
+		if err != nil || positions == nil {
+			b = backlog{missing: true}
+			return err
+		}
+		if b, err = awaitBuilds(); err != nil {
+			return err
+		}
+
+		unread, err := x.outbox.Unread(tx, positions)
+		for p := range unread {
+			if unread[p] {
+				b.cursors = append(b.cursors, positions[p])
+			}
+		}
+		return err
+	})
+	return b, err
+}
+
+// readCursors returns the index's position in each partition, or nil if there is no index.
+func (x *Lists) readCursors(r kv.Reader) (_ []event.Position, err error) {
+	positions, rows := make([]event.Position, schema.Partitions), make([]kv.Value, schema.Partitions)
+	for p := range rows {
+		rows[p] = r.Get(x.keys.IndexCursor(uint64(p)))
+	}
+
+	for p, row := range rows {
+		if _, ok, err := row.Wait(); err != nil || !ok {
+			return nil, err
+		}
+		if positions[p], err = x.keys.AwaitPosition(row, uint64(p)); err != nil {
+			return nil, err
+		}
+	}
+	return positions, nil
+}
+
+// readBuilds issues the reads of the backfills' cursors, and returns a function that waits for them.
+func (x *Lists) readBuilds(r kv.Reader) func() (backlog, error) {
+	gate, awaitSums := x.db.AtLeast(r, schema.Format5), x.sums.ReadBacklog(r)
+	blocksRow, codesRow := r.Get(x.keys.IndexBackfill()), r.Get(x.keys.CodeBackfill())
+	catalogRow, hintsRow := r.Get(x.keys.CatalogBackfill()), r.Get(x.keys.HintBackfill())
+
+	return func() (backlog, error) {
+		raised, gateErr := gate.Wait()
+		_, lacksBlocks, blocksErr := blocksRow.Wait()
+		nextCode, codesStarted, codesErr := codesRow.Wait()
+		cataloged, catalogErr := catalog.AwaitComplete(x.db, catalogRow)
+		lacksHints, hintsErr := x.lacksHints(hintsRow)
+		ofSums, sumsErr := awaitSums()
+
+		lacksCodes := !codesStarted || len(nextCode) > 0
+		return backlog{
+			backfill: lacksBlocks, hints: lacksHints, sums: ofSums,
+			codes:   lacksCodes && x.db.KnownFormat() >= schema.Format4,
+			budgets: raised && !cataloged,
+		}, cmp.Or(gateErr, blocksErr, codesErr, catalogErr, hintsErr, sumsErr)
+	}
+}
+
+// buildSteps returns the next step of each build that does not count entries. A step reports whether more remain.
+func (x *Lists) buildSteps(b *backlog) (steps []func(context.Context) (bool, error)) {
+	steps = append(steps, func(ctx context.Context) (bool, error) { return x.sums.Work(ctx, b.sums) })
+	if b.budgets {
+		steps = append(steps, func(ctx context.Context) (bool, error) { return catalog.Backfill(ctx, x.db) })
+	}
+	if b.hints {
+		steps = append(steps, x.backfillHints)
+	}
+	if b.codes {
+		steps = append(steps, x.backfillCodes)
+	}
+	return steps
+}
