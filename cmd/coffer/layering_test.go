@@ -32,7 +32,7 @@ cmd/coffer/internal/cli: cmd/coffer/commandline rpc/table cmd/coffer/storage cmd
 cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
 cmd/coffer/internal/heap:
 cmd/coffer/internal/procs:
-cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli rpc/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/access rpc/client rpc/convert rpc/receiver
+cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli rpc/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/kv/pgkv ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/access rpc/client rpc/convert rpc/receiver
 cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
 cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
@@ -68,9 +68,9 @@ ledger/region: ledger ledger/casefile ledger/money ledger/coupon
 ledger/report: ledger
 ledger/saga: ledger ledger/casefile ledger/work
 ledger/store: ledger ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/internal/books ledger/store/internal/cell ledger/store/internal/redeem ledger/store/internal/review ledger/store/internal/rows ledger/store/internal/usage ledger/store/internal/vault ledger/store/privacy ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/work ledger/internal/revision ledger/store/internal/tally
-ledger/store/archiver: ledger ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
+ledger/store/archiver: ledger ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/hints
 ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
-ledger/store/audit: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
+ledger/store/audit: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/sums
 ledger/store/calls: ledger ledger/kv ledger/money ledger/store/db ledger/store/schema
 ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cluster: ledger ledger/kv ledger/store/db ledger/store/schema
@@ -78,28 +78,31 @@ ledger/store/coupons: ledger ledger/coupon ledger/kv ledger/store/db ledger/stor
 ledger/store/db: ledger ledger/kv ledger/store/schema
 ledger/store/facts: ledger ledger/casefile ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/schema ledger/work
 ledger/store/internal/books: ledger ledger/internal/lots ledger/event ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema
+ledger/store/internal/catalog: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/internal/cell: ledger/kv
+ledger/store/internal/hints: ledger ledger/kv ledger/store/db ledger/store/schema ledger/archive ledger/event ledger/report ledger/store/outbox
 ledger/store/internal/history: ledger ledger/internal/revision ledger/kv ledger/order ledger/store/schema
 ledger/store/internal/redeem: ledger ledger/coupon ledger/kv ledger/store/internal/cell ledger/store/internal/usage ledger/store/schema
 ledger/store/internal/review: ledger ledger/approval ledger/casefile ledger/kv ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/internal/cell ledger/store/schema
 ledger/store/internal/rows: ledger ledger/event ledger/internal/revision ledger/kv ledger/order ledger/store/internal/cell ledger/store/internal/history ledger/store/schema
+ledger/store/internal/sums: ledger ledger/kv ledger/store/db ledger/store/schema ledger/coupon ledger/report ledger/store/views
 ledger/store/internal/tally: ledger/kv ledger/store/schema
 ledger/store/internal/usage: ledger ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema
 ledger/store/internal/vault: ledger/kv ledger/store/db ledger/store/schema
 ledger/store/jobs: ledger ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/payments ledger/store/queues ledger/store/sagas ledger/store/schema ledger/work
-ledger/store/limits: ledger ledger/approval ledger/kv ledger/store/approvals ledger/store/db ledger/store/schema
-ledger/store/lists: ledger ledger/event ledger/kv ledger/store/calls ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views ledger/store/internal/tally
+ledger/store/limits: ledger ledger/approval ledger/kv ledger/store/approvals ledger/store/db ledger/store/schema ledger/store/internal/catalog
+ledger/store/lists: ledger ledger/event ledger/kv ledger/store/calls ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views ledger/store/internal/tally ledger/store/internal/catalog ledger/store/internal/sums
 ledger/store/outbox: ledger ledger/casefile ledger/event ledger/internal/revision ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/coupon
 ledger/store/payments: ledger ledger/approval ledger/casefile ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/internal/history ledger/store/queues ledger/store/schema ledger/work
-ledger/store/privacy: ledger ledger/approval ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/db ledger/store/lists ledger/store/schema ledger/store/views ledger/work
+ledger/store/privacy: ledger ledger/approval ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/db ledger/store/lists ledger/store/schema ledger/store/views ledger/work ledger/store/internal/hints
 ledger/store/queues: ledger ledger/casefile ledger/fact ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/facts ledger/store/schema ledger/work
 ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
-ledger/store/regions: ledger ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/cases ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work
-ledger/store/reports: ledger ledger/archive ledger/coupon ledger/kv ledger/report ledger/store/coupons ledger/store/db ledger/store/schema ledger/store/views
+ledger/store/regions: ledger ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/cases ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog
+ledger/store/reports: ledger ledger/archive ledger/coupon ledger/kv ledger/report ledger/store/coupons ledger/store/db ledger/store/schema ledger/store/views ledger/store/internal/hints ledger/store/internal/sums ledger/store/lists
 ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
 ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work
-ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/...
-ledger/store/views: ledger ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema
+ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/... ledger/report
+ledger/store/views: ledger ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema ledger/store/internal/catalog
 ledger/work: ledger
 node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/executors shard/intake shard/orders shard/payments shard/record
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
