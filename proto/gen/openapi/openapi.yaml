@@ -3570,12 +3570,12 @@ components:
     GetReportRequest:
       properties:
         origins:
-          description: If true, the response has origins. This reads all orders in the store, and the whole history of the wallets.
+          description: If true, the response has origins.
           type: boolean
         scope:
           $ref: '#/components/schemas/ReportScope'
         shares:
-          description: If true, the response has shares. This reads all orders in the store.
+          description: If true, the response has shares.
           type: boolean
       type: object
     GetReportResponse:

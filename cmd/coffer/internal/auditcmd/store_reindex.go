@@ -15,7 +15,7 @@ func (storeReindex) Help() string {
 	return `Reports are read from sums, and campaigns are found through an index. Both are derived from
 the ledger and never affect money. If "coffer audit" finds them damaged, this command
 discards them, and the leader builds them again in the background. Until it has finished,
-reports and lists are slow but right.
+reports and lists are slow but right, and the metric coffer_lists_behind_seconds rises.
 
 An embedded store must not be open in a server; a cluster may be in use.
 

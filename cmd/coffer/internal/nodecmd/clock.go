@@ -78,7 +78,7 @@ func (a *clockAdvance) Run(c *cli.Context) error {
 		return s.AdvanceClock(ctx, a.Duration, key)
 	})
 	if errors.Is(err, client.ErrOutcomeUnknown) {
-		return fmt.Errorf("%w; retry with --key %s", err, key)
+		return fmt.Errorf("%w; retry with --key %s, because without it the clock advances again", err, key)
 	}
 	if err != nil {
 		return err

@@ -30,8 +30,11 @@ balance that customers can still spend. The default period is the current month.
 --by funder adds each funder's share of the spending, by the quotes' funders or else the
 budget's. A later quote with other funders moves an order's shares in its own month.
 --by origin splits wallets into bought credits, free credits and overdrafts.
-Both read all orders. Expired credits count as outstanding until they are written off. A
-wallet counts as a gift card, also in earlier months, once it has a code.
+Expired credits count as outstanding until they are written off. A wallet counts as a gift
+card, also in earlier months, once it has a code.
+
+A report is normally read from sums. If it has to replay the ledger it can take minutes, so
+--timeout has no default here.
 
 Examples:
   coffer report --month 2026-04 --time-zone America/Sao_Paulo

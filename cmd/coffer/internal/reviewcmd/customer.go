@@ -36,7 +36,7 @@ type customerExport struct {
 func (customerExport) Help() string {
 	return `Prints one line for each order (also archived ones), code, wallet, counter, exception and
 refusal of the customer, and for each text that mentions the customer. Read it before passing
-it on: a text or a wallet can also concern somebody else. The command reads all orders, so
+it on: a text or a wallet can also concern somebody else. The search can take long, so
 --timeout does not apply.
 
 Examples:

@@ -264,9 +264,9 @@ func (x *ReportScope) GetKind() BudgetKind {
 type GetReportRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Scope *ReportScope           `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
-	// If true, the response has shares. This reads all orders in the store.
+	// If true, the response has shares.
 	Shares bool `protobuf:"varint,2,opt,name=shares,proto3" json:"shares,omitempty"`
-	// If true, the response has origins. This reads all orders in the store, and the whole history of the wallets.
+	// If true, the response has origins.
 	Origins       bool `protobuf:"varint,3,opt,name=origins,proto3" json:"origins,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -3936,10 +3936,9 @@ class ReportService(Service):
         """GetReport returns the monthly roll-forward of budgets and funders, and the liability of wallets and gift
         cards.
 
-        shares: If true, the response has shares. This reads all orders in the store.
+        shares: If true, the response has shares.
 
-        origins: If true, the response has origins. This reads all orders in the store, and the whole history of the
-        wallets.
+        origins: If true, the response has origins.
         """
         return self._unary("ReportService/GetReport", messages.GetReportResponse, {
             "scope": scope,

@@ -83,14 +83,14 @@ export type GetReportRequest = Message<"coffer.v1.GetReportRequest"> & {
   scope?: ReportScope | undefined;
 
   /**
-   * If true, the response has shares. This reads all orders in the store.
+   * If true, the response has shares.
    *
    * @generated from field: bool shares = 2;
    */
   shares: boolean;
 
   /**
-   * If true, the response has origins. This reads all orders in the store, and the whole history of the wallets.
+   * If true, the response has origins.
    *
    * @generated from field: bool origins = 3;
    */
