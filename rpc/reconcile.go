@@ -50,9 +50,6 @@ func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequ
 			orders, opts.Files[k] = append(orders, k), convert.OrderLineOf(l)
 		}
 	} else {
-		if m.GetPageToken() == "" {
-			s.prepareReplays(ctx, opts.Cutoff)
-		}
 		var err error
 		if orders, res.NextPageToken, err = s.orders.All(ctx, tenant, db.Page{Size: reconciler.MaxOrders, Token: m.GetPageToken()}); err != nil {
 			return nil, err
@@ -76,17 +73,4 @@ func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequ
 		}
 	}
 	return res, nil
-}
-
-// tenantFinalizer is a Reader that finalizes a cutoff for all of a tenant's budgets at once.
-type tenantFinalizer interface {
-	FinalizeTenant(ctx context.Context, tenant string, cutoff time.Time) (bool, error)
-}
-
-// prepareReplays spares the replays that follow a whole reconciliation a write to each wallet. If it fails, each of them
-// finalizes its own budget.
-func (s *ledgerService) prepareReplays(ctx context.Context, cutoff time.Time) {
-	if reads, ok := s.reads.(tenantFinalizer); ok {
-		_, _ = reads.FinalizeTenant(ctx, tenantOf(ctx), cutoff)
-	}
 }
