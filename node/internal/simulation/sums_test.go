@@ -78,8 +78,12 @@ func (a *agent) compareSums(st *store.Store, began time.Time) {
 		q.From, q.Cutoff, q.Zone = period[0], period[1], time.UTC
 		a.onStore(func(ctx context.Context) error {
 			summary, err := storetest.CompareSums(ctx, st, q)
-			if err == nil && (summary == nil || len(summary.Funders) == 0) {
+			switch {
+			case err != nil:
+			case summary == nil:
 				return errors.New("the sums give no report")
+			case len(summary.Funders) == 0 && q.Cutoff.Equal(now): // earlier, a second region may have no funds yet
+				return errors.New("the report is empty")
 			}
 			return err
 		})
