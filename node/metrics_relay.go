@@ -30,12 +30,13 @@ var (
 	relayTrimmed    = prometheus.NewDesc("coffer_relay_trimmed_total", "Outbox pointers that this node deleted after delivery to every sink.", nil, nil)
 )
 
-// relayCollector exports relay metrics.
-type relayCollector struct{ relay *relay.Relay }
+// relayCollector exports the metrics of the relay, and those that it has in common with the other followers.
+type relayCollector struct{ *components }
 
 // Describe implements prometheus.Collector.
 func (c relayCollector) Describe(ch chan<- *prometheus.Desc) {
 	sinkStats.describe(ch)
+	followerStats.describe(ch)
 	ch <- relayPartitions
 	ch <- relayTrimmed
 }
@@ -49,5 +50,8 @@ func (c relayCollector) Collect(ch chan<- prometheus.Metric) {
 	ch <- prometheus.MustNewConstMetric(relayTrimmed, prometheus.CounterValue, float64(st.Trimmed))
 	for _, s := range st.Sinks {
 		sinkStats.collect(ch, s, s.Tenant, s.Name)
+	}
+	for name, s := range c.followerStatuses(&st) {
+		followerStats.collect(ch, s, name)
 	}
 }

@@ -309,7 +309,7 @@ func (n *Node) registerWorkHandlers(p *components, exec rpc.Executor, orderExec 
 func (n *Node) registry(p *components, m *meteredExecutor) *prometheus.Registry {
 	reg := newRegistry(n.deps.Version, n.deps.StoreKind, n.cfg.NodeID)
 	reg.MustRegister(
-		m, collector{p}, budgetCollector{p.spendingScanner}, shareCollector{p.shares}, reconcileCollector{p.reconciler}, archiveCollector{p.archive}, relayCollector{p.relay}, clockCollector{p.clock}, sagaCollector{p.sagas, p.ledger}, codeCollector{&p.ledger.Coupons.Totals},
+		m, collector{p}, budgetCollector{p.spendingScanner}, shareCollector{p.shares}, reconcileCollector{p.reconciler}, archiveCollector{p.archive}, relayCollector{p}, clockCollector{p.clock}, sagaCollector{p.sagas, p.ledger}, codeCollector{&p.ledger.Coupons.Totals},
 		scannerCollector{p}, paymentCollector{p.ledger}, redemptionCollector{p.ledger}, callersCollector{p.callers}, caseCollector{p.ledger.Cases, p.notes, p.ledger.Now},
 	)
 	reg.MustRegister(backupCollector{&p.backups})

@@ -49,6 +49,14 @@ groups:
           summary: The {{ $labels.scanner }} scanner of {{ $labels.instance }} has completed no pass for ten minutes.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferscannerfails
 
+      - alert: CofferFollowerBehind
+        expr: max by (job, follower) (coffer_follower_lag_seconds{follower!="relay"}) > 300
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: The {{ $labels.follower }} follower has had a backlog for {{ $value | humanizeDuration }}.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferfollowerbehind
+
       - alert: CofferOrdersNotCompared
         expr: coffer_reconcile_behind_seconds > 3600
         for: 5m

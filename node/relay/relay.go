@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -82,6 +81,8 @@ type Relay struct {
 	fences  []outbox.Fence // one per lease in held
 	totals  map[schema.SinkID]*totals
 	trimmed uint64 // number of outbox rows deleted
+	// deliveredToDeleted counts the events that were delivered to sinks that no longer exist.
+	deliveredToDeleted uint64
 }
 
 type pumpID struct {
@@ -200,7 +201,12 @@ func (r *Relay) readSinks(ctx context.Context) error {
 func (r *Relay) dropTotals(exists map[schema.SinkID]bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.totals, func(id schema.SinkID, _ *totals) bool { return !exists[id] })
+	for id, t := range r.totals {
+		if !exists[id] {
+			r.deliveredToDeleted += t.delivered.Load()
+			delete(r.totals, id)
+		}
+	}
 }
 
 func (r *Relay) closeSink(a *activeSink) {

@@ -34,6 +34,7 @@ type SinkStatus struct {
 type Status struct {
 	Partitions int    // number of partitions that the relay holds
 	Trimmed    uint64 // outbox rows deleted since the relay started
+	Delivered  uint64 // events delivered since the relay started, including those of deleted sinks
 	Sinks      []SinkStatus
 }
 
@@ -41,7 +42,7 @@ type Status struct {
 // Behind and Lag are zero.
 func (r *Relay) Status(ctx context.Context) Status {
 	r.mu.Lock()
-	st := Status{Partitions: len(r.fences), Trimmed: r.trimmed}
+	st := Status{Partitions: len(r.fences), Trimmed: r.trimmed, Delivered: r.deliveredToDeleted}
 	pumps := make([]*pump, 0, len(r.pumps))
 	for _, p := range r.pumps {
 		pumps = append(pumps, p)
@@ -64,6 +65,7 @@ func (r *Relay) Status(ctx context.Context) Status {
 		s.Lag = max(s.Lag, r.st.Now().Sub(lag.Oldest))
 	}
 	for _, s := range sinks {
+		st.Delivered += s.Delivered
 		st.Sinks = append(st.Sinks, *s)
 	}
 	return st

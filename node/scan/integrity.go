@@ -86,6 +86,8 @@ type Integrity struct {
 	known    capped.Map[string, difference] // by tenant and location
 	counters IntegrityCounters
 	lag      uint64 // running count of unverified entries; becomes counters.Lag once all budgets are visited
+	// upToDateAt is the start of the last round over all budgets that left no new entry unverified, or of Run.
+	upToDateAt time.Time
 }
 
 // sweep is a loop over all budgets that runs either the incremental or the full replay.
@@ -95,6 +97,8 @@ type sweep struct {
 	next  []byte       // cursor of the next pass; nil for the first budget
 	// lastWallet is the cursor among the changed wallets; zero for the first.
 	lastWallet ledger.BucketID
+	// roundBegan is when the sweep last started from the first budget and wallet.
+	roundBegan time.Time
 
 	// began and entries are the start time and the cost of the current page, for rate limiting.
 	began   time.Time
@@ -102,6 +106,8 @@ type sweep struct {
 	// verified holds the buckets of the current page that have nothing left to replay.
 	verified map[ledger.BucketID]bool
 }
+
+func (s *sweep) betweenRounds() bool { return s.next == nil && s.lastWallet == ledger.BucketID{} }
 
 // IntegrityCounters holds the integrity scanner's totals since the process started.
 type IntegrityCounters struct {
@@ -124,6 +130,8 @@ type IntegrityStatus struct {
 	SincePass time.Duration
 	// Differences is the number of known unresolved differences.
 	Differences int
+	// Behind is the time since all new entries were last verified, or zero when not running.
+	Behind time.Duration
 }
 
 // NewIntegrity returns an integrity scanner.
@@ -147,6 +155,10 @@ func (g *Integrity) Run(ctx context.Context) error {
 	if !g.cfg.Enabled {
 		return nil
 	}
+	g.mu.Lock()
+	g.upToDateAt = time.Now()
+	g.mu.Unlock()
+
 	ctx, stop := context.WithCancel(ctx)
 	ended := make(chan error)
 	go func() { ended <- g.incremental.run(ctx) }()
@@ -168,6 +180,9 @@ func (g *Integrity) Status() IntegrityStatus {
 	defer g.mu.Unlock()
 	s := IntegrityStatus{IntegrityCounters: g.counters, Running: incremental.running, SincePass: max(incremental.sincePass, full.sincePass), Differences: len(g.known)}
 	s.Passes, s.Failed = incremental.passes, incremental.failed+full.failed
+	if s.Running {
+		s.Behind = time.Since(g.upToDateAt)
+	}
 	return s
 }
 
@@ -192,8 +207,7 @@ func (g *Integrity) walk(ctx context.Context, s *sweep, read pageReader) (more b
 		remaining -= max(page.Looked, 1)
 		s.next = page.Next
 
-		sawAll := s.next == nil && s.lastWallet == ledger.BucketID{}
-		if sawAll && s.round == schema.RoundNew {
+		if s.betweenRounds() && s.round == schema.RoundNew {
 			g.mu.Lock()
 			g.counters.Lag, g.lag = g.lag, 0
 			g.mu.Unlock()

@@ -19,6 +19,23 @@ func (g *Integrity) FollowWallets(auditor *audit.Auditor) { g.wallets = auditor 
 
 // pass runs one pass of a sweep. more reports whether unverified entries remain.
 func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
+	if s.betweenRounds() {
+		s.roundBegan = time.Now()
+	}
+
+	more, err = g.verifyNext(ctx, s)
+
+	upToDate := err == nil && !more && s.betweenRounds()
+	if upToDate && s.round == schema.RoundNew {
+		g.mu.Lock()
+		g.upToDateAt = s.roundBegan
+		g.mu.Unlock()
+	}
+	return more, err
+}
+
+// verifyNext verifies the wallets and campaigns after the sweep's cursors.
+func (g *Integrity) verifyNext(ctx context.Context, s *sweep) (more bool, err error) {
 	tracked := false
 	if g.wallets != nil {
 		if tracked, err = g.wallets.TracksWallets(ctx); err != nil {

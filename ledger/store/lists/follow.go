@@ -120,8 +120,8 @@ func (x *Lists) initIndex(ctx context.Context) error {
 	})
 }
 
-// followPartitions indexes up to maxPagesPerCall pages of each of several partitions, concurrently. A round reads all
-// its pages before it indexes any, so a change that one of its transactions misses is indexed by a later round.
+// followPartitions indexes up to maxPagesPerCall pages of each of several partitions, concurrently. Other nodes follow
+// other partitions meanwhile, so a row that two partitions derive from snapshot reads needs a conflict of its own.
 func (x *Lists) followPartitions(ctx context.Context, cursors []event.Position) (entries int, more bool, err error) {
 	for round := 0; round < maxPagesPerCall && len(cursors) > 0; round++ {
 		pages, counts := make([]outbox.BlockPage, len(cursors)), make([]int, len(cursors))
