@@ -3,10 +3,13 @@ package store
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -45,22 +48,58 @@ const checkBenefit = "\x1fcheck"
 
 // CheckCode reports whether the smallest amount could redeem a code now. For an order with revisions it tries the next
 // revision, in which the order's own holds are available. It writes nothing except to record a failed guess.
+//
+// Concurrent checks of a tenant share a transaction.
 func (s *Store) CheckCode(ctx context.Context, q CodeQuery) (check CodeCheck, err error) {
+	checks, errs := s.CheckCodes(ctx, []CodeQuery{q})
+	return checks[0], errs[0]
+}
+
+// CheckCodes is like CheckCode for each of a few queries. They fail independently, and their guesses count in order.
+func (s *Store) CheckCodes(ctx context.Context, queries []CodeQuery) ([]CodeCheck, []error) {
+	results, errs := make([]CodeCheck, len(queries)), make([]error, len(queries))
+
+	var checks []*check
+	for i := range queries {
+		c := &check{index: i, guesser: guesserOf(ctx)}
+		c.trial, errs[i] = s.trialOf(ctx, &queries[i])
+		if errs[i] == nil {
+			checks = append(checks, c)
+		}
+	}
+	if len(checks) == 0 {
+		return results, errs
+	}
+
+	gone := s.awaitChecks(ctx, checks)
+	for _, c := range checks {
+		switch {
+		case gone != nil:
+			errs[c.index] = db.Rejection(kv.ContextError(ctx, "check"))
+		case c.err != nil:
+			errs[c.index] = db.Rejection(c.err)
+		case rejectionOf(&c.reply) != nil:
+			results[c.index].Refusal = rejectionOf(&c.reply)
+		default:
+			results[c.index] = c.result
+		}
+	}
+	return results, errs
+}
+
+// trialOf returns the trial reserve of a query.
+func (s *Store) trialOf(ctx context.Context, q *CodeQuery) (ledger.Command, error) {
 	c := ledger.Command{
 		Op: ledger.OpReserve, Key: ledger.OrderKey{Tenant: q.Tenant, Order: q.Order, Benefit: checkBenefit}, Attempt: 1,
-		Budget: q.Budget, Code: q.Code, Amount: 1, TTL: time.Second, Attributes: q.Attributes,
+		Budget: q.Budget, Code: q.Code, Amount: 1, TTL: time.Second,
+		Attributes: slices.Clone(q.Attributes), // the trial can outlast its caller
 	}
-	if r := s.checkQuery(&q, &c); r != nil {
-		return check, r
+	if r := s.checkQuery(q, &c); r != nil {
+		return c, r
 	}
-	reply, err := s.dryRun(ctx, &c, func(b *batch) (reply ledger.Reply, err error) {
-		check, reply, err = b.checkCode(c)
-		return reply, err
-	})
-	if r := rejectionOf(&reply); r != nil || err != nil {
-		return CodeCheck{Refusal: r}, err
-	}
-	return check, nil
+
+	err := s.IdentifyCode(ctx, &c)
+	return c, err
 }
 
 // checkQuery validates q. c is the trial reserve that was built from q.
@@ -83,8 +122,9 @@ func (s *Store) checkQuery(q *CodeQuery, c *ledger.Command) *ledger.Rejection {
 	return nil
 }
 
-// checkCode runs the trial reserve c with the currency and bucket of its code's budget.
-func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply, err error) {
+// checkCode runs the trial reserve c with the currency and bucket of its code's budget. Unless withOrder is set,
+// it treats the order as new.
+func (b *batch) checkCode(c ledger.Command, withOrder bool) (check CodeCheck, reply ledger.Reply, err error) {
 	resume := ledger.ResumeOrder(c.Key.Tenant, c.Key.Order)
 	var uses func() (int64, error)
 	hint, shared := b.s.sharedCodes.Get(redeem.Key{Tenant: c.Key.Tenant, ID: c.CodeID})
@@ -92,7 +132,7 @@ func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply
 		hint.ID = cmp.Or(hint.ID, c.CodeID)
 		uses = b.s.Limits.ReadCodeUses(b.tx, c.Key.Tenant, hint.ID, shared, b.s.hints.of(hint.Budget).budget)
 	}
-	if check.Code, err = b.loadCheck(&c, &resume); err != nil {
+	if check.Code, err = b.loadCheck(&c, &resume, withOrder); err != nil {
 		return check, reply, err
 	}
 	before, err := b.view(c.Budget)
@@ -145,9 +185,9 @@ func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply
 
 // loadCheck reads what the trial reserve c needs, gives c the budget and currency of its code, and returns that code,
 // which may be nil. resume stands for the order of c.
-func (b *batch) loadCheck(c, resume *ledger.Command) (*coupon.Code, error) {
+func (b *batch) loadCheck(c, resume *ledger.Command, withOrder bool) (*coupon.Code, error) {
 	cmds := []*ledger.Command{c}
-	if c.Key.Order != "" {
+	if withOrder {
 		cmds = append(cmds, resume)
 	}
 	if err := b.loadDryRun(cmds...); err != nil {

@@ -23,6 +23,10 @@ const (
 	// interruptEvery sets how often a batch that keeps conflicting calls [Store.interrupt]: once per this many
 	// attempts.
 	interruptEvery = 3
+	// distantFrom is the distance from which a round trip costs more than a few reads.
+	distantFrom = 2 * time.Millisecond
+	// distanceAge is how long the shortest round trip counts as the distance.
+	distanceAge = 30 * time.Second
 )
 
 // hints holds the latency estimate and per-budget hints with which a Store prefetches rows and chooses read versions.
@@ -36,6 +40,9 @@ type hints struct {
 
 	mu      sync.Mutex
 	budgets capped.Map[ledger.BudgetID, hint]
+	// shortest is the shortest recent round trip, which was measured at shortestAt.
+	shortest   time.Duration
+	shortestAt time.Time
 }
 
 // hint caches what a budget's earlier batches read, and when they last conflicted.
@@ -78,6 +85,19 @@ func (d *hints) observe(took time.Duration) {
 		sample = min(sample, old+(sample-old)/16)
 	}
 	d.roundTrip.Store(sample)
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if took <= d.shortest || d.shortest == 0 || time.Since(d.shortestAt) > distanceAge {
+		d.shortest, d.shortestAt = took, time.Now()
+	}
+}
+
+// distance is like [Store.RoundTrip], but does not grow while the node or the engine is busy.
+func (d *hints) distance() time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.shortest
 }
 
 // remote reports whether the engine is known to be reached over a network.

@@ -3,6 +3,8 @@ package store
 import (
 	"context"
 	"errors"
+	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -19,6 +21,11 @@ func GuessingAs(ctx context.Context, caller string) context.Context {
 	return context.WithValue(ctx, guesserKey{}, caller)
 }
 
+func guesserOf(ctx context.Context) string {
+	caller, _ := ctx.Value(guesserKey{}).(string)
+	return caller
+}
+
 // dryRun calls fn with a batch that writes nothing. fn must run c. If c has a coupon code, dryRun resolves the code's
 // ID first and records the guess afterwards.
 //
@@ -28,15 +35,12 @@ func (s *Store) dryRun(ctx context.Context, c *ledger.Command, fn func(*batch) (
 	if err := s.IdentifyCode(ctx, c); err != nil {
 		return reply, err
 	}
-	if !s.hints.remote() && !s.hints.probed.Swap(true) { // the node may not have run a batch yet
-		s.MeasureRoundTrip(ctx)
-	}
+	s.probeDistance(ctx)
+
 	var b *batch
 	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
-		b = s.newBatch(dryTx{tx}, s.db.Now())
-		b.dryRun, b.review.DryRun, b.usage.DryRun = true, true, s.hints.remote()
-		b.codes.Guesser, _ = ctx.Value(guesserKey{}).(string)
-		b.lookUpCodes(ctx, c)
+		b = s.newDryBatch(tx, s.db.Now(), guesserOf(ctx))
+		s.lookUpCodes(ctx, b.tx, c)
 		if reply, err = fn(b); err != nil {
 			return err
 		}
@@ -46,10 +50,8 @@ func (s *Store) dryRun(ctx context.Context, c *ledger.Command, fn func(*batch) (
 		}
 		guesses := redeem.New(tx, s.keys, b.now, &s.guesses, nil)
 		guesses.Guesser = b.codes.Guesser
-		err = guesses.RecordDryRun(c, b.codes.Refused)
-		if errors.Is(err, &ledger.Rejection{Code: ledger.TooManyGuesses}) {
-			reply, err = ledger.Reply{Err: err}, nil
-		}
+		err = countGuess(&guesses, c, b.codes.Refused, &reply)
+		guesses.Flush()
 		return err
 	})
 	if err != nil {
@@ -61,15 +63,50 @@ func (s *Store) dryRun(ctx context.Context, c *ledger.Command, fn func(*batch) (
 	return reply, nil
 }
 
-// lookUpCodes fills in the budgets of the codes of c while a remote engine fetches the transaction's read version.
-func (b *batch) lookUpCodes(ctx context.Context, c *ledger.Command) {
-	if !b.s.hints.remote() || !c.LacksCodeBudget() {
+// probeDistance measures the round trip once, because the node may not have run a batch yet.
+func (s *Store) probeDistance(ctx context.Context) {
+	if s.hints.remote() {
 		return
 	}
-	b.tx.Get(b.s.keys.Meta(schema.MetaIncarnation)) // any read requests the version
-	ctx, cancel := b.s.nested(ctx)
+
+	probed := s.hints.probed.Swap(true)
+	if !probed {
+		s.MeasureRoundTrip(ctx)
+	}
+}
+
+// newDryBatch returns a batch that writes nothing.
+func (s *Store) newDryBatch(tx kv.Tx, now time.Time, guesser string) *batch {
+	b := s.newBatch(dryTx{tx}, now)
+	b.dryRun, b.review.DryRun, b.usage.DryRun = true, true, s.hints.remote()
+	b.codes.Guesser = guesser
+	return b
+}
+
+// countGuess counts the codes that a dry run of c has refused. It replaces a reply that the caller must not learn.
+func countGuess(guesses *redeem.Codes, c *ledger.Command, refused []string, reply *ledger.Reply) error {
+	err := guesses.RecordDryRun(c, refused)
+	if errors.Is(err, &ledger.Rejection{Code: ledger.TooManyGuesses}) {
+		*reply = ledger.Reply{Err: err}
+		return nil
+	}
+	return err
+}
+
+// lookUpCodes fills in the budgets of the codes of cmds while a remote engine fetches the read version of r.
+func (s *Store) lookUpCodes(ctx context.Context, r kv.Reader, cmds ...*ledger.Command) {
+	if !s.hints.remote() {
+		return
+	}
+	cmds = slices.DeleteFunc(slices.Clone(cmds), func(c *ledger.Command) bool { return !c.LacksCodeBudget() })
+	if len(cmds) == 0 {
+		return
+	}
+
+	r.Get(s.keys.Meta(schema.MetaIncarnation)) // any read requests the version
+	ctx, cancel := s.nested(ctx)
 	defer cancel()
-	b.s.CodeBudgets(ctx, []*ledger.Command{c})
+	s.CodeBudgets(ctx, cmds)
 }
 
 // loadDryRun is like load. No routing has chosen buckets, so from a remote engine it reads all buckets of the

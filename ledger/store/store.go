@@ -94,6 +94,7 @@ type Store struct {
 	sharedCodes redeem.SharedCodes
 	codeResults codeResults
 	codeLookups atomic.Uint64
+	checks      checkQueues
 	// hook, if not nil, is called before each command is decided. Tests use it to inject panics and races.
 	hook func(*ledger.Command)
 }
@@ -134,6 +135,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 		Outbox: outbox.New(database, caseStore, opt.EventSource),
 		db:     database, keys: &database.Keys, writer: opt.Writer, guesses: cmp.Or(opt.Guesses, coupon.DefaultGuessPolicy()),
 	}
+	s.checks.byTenant = map[string]*checkQueue{}
 	s.Reconciler = reconciler.New(database, s.Cases, s.Outbox)
 	s.Reconciler.UseArchive(s.Views)
 	s.Jobs.UseArchive(s.Views)

@@ -77,7 +77,7 @@ func (s *Codes) addGuess(c *ledger.Command, codeID string) {
 	}
 }
 
-// RecordDryRun applies the rate limit on guesses to a dry run of c, and writes the codes that the dry run refused. It
+// RecordDryRun applies the rate limit on guesses to a dry run of c, and counts the codes that the dry run refused. It
 // returns TOO_MANY_GUESSES if the caller must not learn the result.
 //
 // A correct guess must commit a transaction too. Otherwise, in a burst of concurrent guesses, the correct guess would
@@ -93,7 +93,6 @@ func (s *Codes) RecordDryRun(c *ledger.Command, refused []string) error {
 	for _, id := range refused {
 		s.addGuess(c, id)
 	}
-	s.Flush()
 	return nil
 }
 
