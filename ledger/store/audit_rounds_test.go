@@ -15,7 +15,7 @@ import (
 
 // inRoundsOf shrinks an audit's rounds to a number of buckets, which must be a power of two.
 func inRoundsOf(ctx context.Context, buckets uint) context.Context {
-	const bucketsPerRound = 1 << 19
+	const bucketsPerRound = 1 << 20
 	return db.WithSmallerBatches(ctx, bits.TrailingZeros(bucketsPerRound/buckets))
 }
 

@@ -12,7 +12,7 @@ import (
 
 // cutsPerRound bounds the audit's memory, at about 170 bytes a cut. Each further round rereads the reservations, the
 // receipts and the outbox, which are not ordered by budget.
-const cutsPerRound = 1 << 19
+const cutsPerRound = 1 << 20
 
 // round is the audit of one key range of budgets.
 type round struct {
