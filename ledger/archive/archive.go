@@ -169,10 +169,16 @@ func sanitize(s string) string {
 
 // Equal reports whether two headers describe the same file.
 func (h *Header) Equal(o *Header) bool {
-	return h.Shared.equal(o.Shared) && h.Budget == o.Budget && h.Number == o.Number && h.Incarnation == o.Incarnation && h.Currency == o.Currency &&
-		h.Planned.Equal(o.Planned) && h.Until.Equal(o.Until) && slices.EqualFunc(h.Cuts, o.Cuts, func(a, b Cut) bool {
-		return a.Bucket == b.Bucket && a.From == b.From && a.To == b.To && a.Before.Equal(&b.Before) && a.After.Equal(&b.After)
-	})
+	sameOwner := h.Shared.equal(o.Shared) && h.Budget == o.Budget && h.Currency == o.Currency
+	sameNumber := h.Number == o.Number && h.Incarnation == o.Incarnation
+	sameTimes := h.Planned.Equal(o.Planned) && h.Until.Equal(o.Until)
+
+	return sameOwner && sameNumber && sameTimes && slices.EqualFunc(h.Cuts, o.Cuts, sameCut)
+}
+
+func sameCut(a, b Cut) bool {
+	sameEntries := a.Bucket == b.Bucket && a.From == b.From && a.To == b.To
+	return sameEntries && a.Before.Equal(&b.Before) && a.After.Equal(&b.After)
 }
 
 // Equal reports whether two points are the same.

@@ -86,7 +86,8 @@ func (t *tx) readable() error {
 
 // fetch takes the snapshot if there is none yet, and reads all pending cells and pages, in one round trip.
 func (t *tx) fetch() error {
-	if t.lost = t.readable(); t.lost == nil {
+	t.lost = t.readable()
+	if t.lost == nil {
 		t.lost = t.roundTrip()
 	}
 	t.accept(t.lost)
@@ -132,7 +133,8 @@ const primarySnapshot = "SELECT coffer.snapshot($1), current_setting('synchronou
 
 // queueSnapshot takes a connection, and adds the statements that begin the snapshot. They return one row.
 func (t *tx) queueSnapshot(b *pgconn.Batch) (err error) {
-	if t.conn, err = t.s.acquire(t.ctx); err != nil {
+	t.conn, err = t.s.acquire(t.ctx)
+	if err != nil {
 		return t.s.failure(t.ctx, "read", kv.CodeProcessBehind, err)
 	}
 	t.began = t.s.now()

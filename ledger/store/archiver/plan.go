@@ -115,7 +115,8 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 			b := &buckets[i]
 			b.Bucket = view.Buckets[i]
 			db.Prefetch(r, a.keys.TrimmedBlock(b.ID))
-			if b.begin, err = a.Begin(r, b.ID); err != nil {
+			b.begin, err = a.Begin(r, b.ID)
+			if err != nil {
 				return err
 			}
 			return db.Steps(r,
@@ -341,10 +342,12 @@ func (a *Archiver) Start(ctx context.Context, p *Plan) (f *schema.ArchiveFile, e
 	}
 	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		f = &schema.ArchiveFile{Header: p.Header, Step: schema.ArchivePlanned}
-		if f.Number, err = a.nextNumber(tx, budget); err != nil {
+		f.Number, err = a.nextNumber(tx, budget)
+		if err != nil {
 			return err
 		}
-		if f.Incarnation, err = a.db.Incarnation(tx); err != nil {
+		f.Incarnation, err = a.db.Incarnation(tx)
+		if err != nil {
 			return err
 		}
 		tx.Set(a.keys.ArchiveFile(f.Number), schema.EncodeArchiveFile(f))

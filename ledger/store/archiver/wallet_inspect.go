@@ -108,7 +108,8 @@ func (s *selection) loadWallet(r kv.Reader, w *wallet, reads *walletReads) error
 	if err != nil {
 		return err
 	}
-	if w.budget, err = schema.DecodeBudget(w.ID, raw); err != nil {
+	w.budget, err = schema.DecodeBudget(w.ID, raw)
+	if err != nil {
 		return schema.Corrupt("wallet", err)
 	}
 	parked, _, err := reads.parkedFile.Wait()
@@ -121,7 +122,8 @@ func (s *selection) loadWallet(r kv.Reader, w *wallet, reads *walletReads) error
 	if err := w.loadLedger(reads); err != nil {
 		return err
 	}
-	if w.late, err = s.awaitLate(reads.late); err != nil {
+	w.late, err = s.awaitLate(reads.late)
+	if err != nil {
 		return err
 	}
 	_, hasSecondBucket, err := reads.unallocated.Wait()
@@ -144,14 +146,17 @@ func (w *wallet) loadLedger(reads *walletReads) error {
 	if err != nil {
 		return err
 	}
-	if w.Bucket, err = schema.DecodeBucket(ledger.BucketID{Budget: w.ID}, raw); err != nil {
+	w.Bucket, err = schema.DecodeBucket(ledger.BucketID{Budget: w.ID}, raw)
+	if err != nil {
 		return schema.Corrupt("bucket", err)
 	}
 
-	if raw, _, err = reads.begin.Wait(); err != nil {
+	raw, _, err = reads.begin.Wait()
+	if err != nil {
 		return err
 	}
-	if w.begin, err = schema.DecodeBegin(raw); err != nil {
+	w.begin, err = schema.DecodeBegin(raw)
+	if err != nil {
 		return schema.Corrupt("ledger start", err)
 	}
 	w.to = w.begin.Seq
@@ -232,7 +237,8 @@ func (s *selection) filterLate(ctx context.Context, wallets []*wallet) (err erro
 	}
 
 	keys := sortedOrders(maps.Keys(owners))
-	if scope.queued, err = s.queuedCharges(ctx, scope.Budget.Tenant, keys); err != nil {
+	scope.queued, err = s.queuedCharges(ctx, scope.Budget.Tenant, keys)
+	if err != nil {
 		return err
 	}
 	for batch := range slices.Chunk(keys, orderBatchSize) {
