@@ -112,11 +112,12 @@ var settingDocs = map[string]string{
 	"integrity.rate":       "Maximum replay rate, for new and old entries separately; checking a bucket counts as sixteen entries (entries per second).",
 	"integrity.full_every": "Time between full replays of a bucket's ledger (duration).",
 
-	"archive.files":       "Location of archive files for old entries and settled orders: a directory, or s3://BUCKET/PREFIX. Empty: nothing is archived.",
-	"archive.retention":   "How long entries and settled orders stay in the store, unless the budget overrides it (duration).",
-	"archive.min_entries": "Minimum old entries of a budget for a new file; each file itself adds one entry (entries).",
-	"archive.interval":    "Time between scans for old entries (duration).",
-	"archive.rate":        "Maximum rate of order reads while a file is written (orders per second).",
+	"archive.files":         "Location of archive files for old entries and settled orders: a directory, or s3://BUCKET/PREFIX. Empty: nothing is archived.",
+	"archive.retention":     "How long entries and settled orders stay in the store, unless the budget overrides it (duration).",
+	"archive.min_entries":   "Minimum old entries of a budget for a new file; each file itself adds one entry (entries).",
+	"archive.small_wallets": "Also archive wallets with few entries, in a store that was created before 0.5.0. Later stores always do.",
+	"archive.interval":      "Time between scans for old entries (duration).",
+	"archive.rate":          "Maximum rate of order reads while a file is written (orders per second).",
 
 	"spending.enabled":    "Track the spend rates of budgets and raise their alerts.",
 	"spending.interval":   "Time between passes over the budgets (duration).",

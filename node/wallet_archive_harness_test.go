@@ -65,14 +65,19 @@ func newMall(t *testing.T, base *storetest.Store, minEntries int) *mall {
 	t.Cleanup(func() { _ = chain.Shard.Drain(context.Background()) })
 	m.exec = chain.Orders
 
-	cfg := scan.DefaultArchiveConfig()
-	cfg.MinEntries, cfg.Rate = minEntries, 1<<20
-	m.scanner, err = scan.NewArchive(cfg, 0, archiver.Followers{Lists: true}, m.Archiver(), storeExecutor{m.Store}, zerolog.Nop())
-	m.check(err)
-
+	m.configure(minEntries, false)
 	m.follow()
 	m.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1<<40))
 	return m
+}
+
+func (m *mall) configure(minEntries int, smallWallets bool) {
+	cfg := scan.DefaultArchiveConfig()
+	cfg.MinEntries, cfg.SmallWallets, cfg.Rate = minEntries, smallWallets, 1<<20
+
+	scanner, err := scan.NewArchive(cfg, 0, archiver.Followers{Lists: true}, m.Archiver(), storeExecutor{m.Store}, zerolog.Nop())
+	m.check(err)
+	m.scanner = scanner
 }
 
 func (m *mall) check(err error) {

@@ -63,6 +63,24 @@ func TestWalletsShareAFile(t *testing.T) {
 	m.expect("the last entry of an order", []any{last.Bucket.Budget, last.After.Available}, []any{walletNumber(399), 979})
 }
 
+// Release 0.4.0 never archived a small wallet, and an upgrade alone does not change that.
+func TestUpgradedStoreKeepsSmallWallets(t *testing.T) {
+	t.Parallel()
+	const minEntries = 20
+	m := newMall(t, storetest.NewAtFormat(t, schema.Format4), minEntries)
+	m.openWallets(0, 30)
+	m.checkOut(0, 2)
+
+	m.RaiseFormat()
+	m.archiveAfter(pastRetention)
+	m.expect("the archived ledgers", len(m.Rows(m.Keys.BeginPrefix().All())), 0)
+
+	m.configure(minEntries, true)
+	m.archiveAfter(0)
+	m.expect("the files", m.contents(), "(30 wallets) 2 orders")
+	m.Audit()
+}
+
 // A wallet's chain runs from its own file of format 4 through shared files.
 func TestWalletChainsCrossFiles(t *testing.T) {
 	t.Parallel()
@@ -73,6 +91,7 @@ func TestWalletChainsCrossFiles(t *testing.T) {
 	m.expect("the queue of format 4", len(m.Rows(m.Keys.ArchiveQueue().All())), 0)
 
 	m.RaiseFormat()
+	m.configure(2, true)
 	for i := range 2 {
 		m.checkOut(i, i+1)
 		now := m.Now()

@@ -27,6 +27,9 @@ type ArchiveConfig struct {
 	Retention time.Duration `yaml:"retention"`
 	// MinEntries is the minimum number of entries per file.
 	MinEntries int `yaml:"min_entries"`
+	// SmallWallets archives wallets with fewer than MinEntries entries in a store that a release before 0.5.0 created.
+	// Later stores always do.
+	SmallWallets bool `yaml:"small_wallets"`
 	// Interval is the time between passes. Rate is the maximum number of orders scanned per second.
 	Interval time.Duration `yaml:"interval"`
 	Rate     int           `yaml:"rate"`

@@ -12,9 +12,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
+// sharesFiles reports whether wallets are archived together. An archived order cannot be refunded, so a store whose small
+// wallets used to stay keeps them until its operator decides otherwise.
+func (a *Archive) sharesFiles(ctx context.Context) (bool, error) {
+	possible, err := a.archiver.SharesFiles(ctx)
+	if err != nil || !possible {
+		return false, err
+	}
+	if a.cfg.SmallWallets {
+		return true, nil
+	}
+
+	upgraded, err := a.archiver.PredatesSharedFiles(ctx)
+	return err == nil && !upgraded, err
+}
+
 // unqueuedBudgets reads a page of the budgets that the archiver's queue of wallets does not cover.
 func (a *Archive) unqueuedBudgets(ctx context.Context, from []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error) {
-	shares, err := a.archiver.SharesFiles(ctx)
+	shares, err := a.sharesFiles(ctx)
 	if err != nil {
 		return views.BudgetPage{}, err
 	}
@@ -26,7 +41,7 @@ func (a *Archive) unqueuedBudgets(ctx context.Context, from []byte, limit int, f
 
 // dueWallets returns the first wallet of each tenant and retention, if it is due.
 func (a *Archive) dueWallets(ctx context.Context) ([]schema.QueuedWallet, error) {
-	if shares, err := a.archiver.SharesFiles(ctx); !shares {
+	if shares, err := a.sharesFiles(ctx); !shares {
 		return nil, err
 	}
 

@@ -29,6 +29,15 @@ const (
 // SharesFiles reports whether wallets go into shared files, which requires store format 5 and a complete queue.
 func (a *Archiver) SharesFiles(ctx context.Context) (bool, error) { return catalog.Complete(ctx, a.db) }
 
+// PredatesSharedFiles reports whether the store was raised from a format in which small wallets were never archived.
+func (a *Archiver) PredatesSharedFiles(ctx context.Context) (raised bool, err error) {
+	err = a.db.Read(ctx, func(r kv.Reader) error {
+		_, raised, err = r.Get(a.keys.Meta(schema.MetaRaised)).Wait()
+		return err
+	})
+	return raised, err
+}
+
 // QueueWallets queues the wallets of earlier store formats, once the format allows it.
 func (a *Archiver) QueueWallets(ctx context.Context) error {
 	complete, err := a.SharesFiles(ctx)

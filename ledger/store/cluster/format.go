@@ -105,6 +105,9 @@ func (s *Cluster) RaiseFormat(ctx context.Context) (st FormatStatus, err error) 
 		if err != nil {
 			return err
 		}
+		if st.Format < schema.Format5 && st.Allowed >= schema.Format5 {
+			tx.Set(s.keys.Meta(schema.MetaRaised), nil)
+		}
 		st.Format = st.Allowed
 		tx.Set(s.keys.Meta(schema.MetaFormat), schema.EncodeFormat(st.Format))
 		tx.Set(s.keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(info.Incarnation, st.Format))

@@ -181,6 +181,7 @@ func (s *site) config() node.Config {
 	}
 	if s.has("archive", 70) {
 		c.Archive.Files, c.Archive.Retention, c.Archive.MinEntries = "memory", retention, 4
+		c.Archive.SmallWallets = true
 	}
 	if s.configure != nil {
 		s.configure(&c)
