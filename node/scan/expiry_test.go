@@ -219,6 +219,23 @@ func TestExpiresWhatIsDue(t *testing.T) {
 	})
 }
 
+// A command for each paid hold would cost a transaction in its wallet, and use up the scanner's rate.
+func TestPaidHoldsNeedNoCommand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld()
+		w.hold(1, time.Now(), "paid", "abandoned")
+		w.states["paid"].State = ledger.StateCommitted
+
+		run(t, w.expiry(t, DefaultConfig()), 2*time.Second)
+		if got := fmt.Sprint(w.sent); got != "map[abandoned:1]" {
+			t.Errorf("commands by order: %s", got)
+		}
+		if w.left() != 0 {
+			t.Errorf("%d rows are left", w.left())
+		}
+	})
+}
+
 // Settled or extended holds are skipped and their rows deleted. Holds that the queue or the store rejected wait for
 // the next pass.
 func TestSettledAndDeferred(t *testing.T) {

@@ -1,9 +1,9 @@
 package scan
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -35,21 +35,11 @@ const maxBucketLimit = 64
 
 // expire expires the reservations in blocks and deletes the rows that are fully settled.
 func (e *Expiry) expire(ctx context.Context, blocks []schema.DueBlock) error {
-	var holds []schema.DueKey
-	for i := range blocks {
-		holds = append(holds, blocks[i].Keys...)
+	states, err := e.inspect(ctx, blocks)
+	if err != nil {
+		return err
 	}
-	expires := map[schema.DueKey]time.Time{}
-	// firstGroup never splits a row, so a group can still exceed the batch size and must be split here.
-	for chunk := range slices.Chunk(holds, db.BatchSize(ctx, maxCommands)) {
-		if err := e.beforeExpire(ctx, chunk); err != nil {
-			return fmt.Errorf("extend holds before expiry: %w", err)
-		}
-		if err := e.readExpiries(ctx, chunk, expires); err != nil {
-			return err
-		}
-	}
-	replies, err := e.send(ctx, blocks, expires)
+	replies, err := e.send(ctx, blocks, states)
 	if err != nil {
 		return err
 	}
@@ -84,31 +74,6 @@ func (e *Expiry) expire(ctx context.Context, blocks []schema.DueBlock) error {
 	return nil
 }
 
-// readExpiries adds the current expiry of the orders' holds to expires. A corrupt row fails only its own command, later.
-func (e *Expiry) readExpiries(ctx context.Context, holds []schema.DueKey, expires map[schema.DueKey]time.Time) error {
-	holds = slices.DeleteFunc(slices.Clone(holds), func(h schema.DueKey) bool { return h.Grants() || h.IsJob() })
-	if len(holds) == 0 {
-		return nil
-	}
-	keys := make([]ledger.OrderKey, len(holds))
-	for i, h := range holds {
-		keys[i] = h.OrderKey
-	}
-	rows, err := e.idx.Locate(ctx, keys)
-	if half := len(holds) / 2; schema.IsCorrupt(err) && half > 0 {
-		return errors.Join(e.readExpiries(ctx, holds[:half], expires), e.readExpiries(ctx, holds[half:], expires))
-	}
-	if err != nil && !schema.IsCorrupt(err) {
-		return fmt.Errorf("read holds before expiry: %w", err)
-	}
-	for i, row := range rows {
-		if a := row.Attempt(holds[i].Attempt); a != nil {
-			expires[holds[i]] = a.Expires
-		}
-	}
-	return nil
-}
-
 // pendingExpiry is a queued EXPIRE or BREAKAGE command and the destination of its reply.
 type pendingExpiry struct {
 	cmd    ledger.Command
@@ -119,10 +84,7 @@ type pendingExpiry struct {
 // send sends one command per hold in rate-limited batches and returns the replies in order. If a bucket accepts
 // nothing from a batch, its remaining holds are deferred: each batch can take a full commit timeout, and a stuck
 // bucket must not delay the others.
-//
-// A hold that expires after its row is left to its later row. It could otherwise fall due after beforeExpire has seen
-// it, and expire while its payment is in flight.
-func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock, expires map[schema.DueKey]time.Time) ([]ledger.Reply, error) {
+func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock, states holdStates) ([]ledger.Reply, error) {
 	n := 0
 	for _, b := range blocks {
 		n += len(b.Keys)
@@ -133,15 +95,18 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock, expires map
 		for _, hold := range b.Keys {
 			reply := &unassigned[0]
 			unassigned = unassigned[1:]
-			if expires[hold].After(b.Due) {
+			state := states[hold]
+			if state.outdates(b.Due) {
 				reply.Result.Replayed = true
 				continue
 			}
-			cmd := ledger.Command{Op: ledger.OpExpire, Key: hold.OrderKey, Attempt: hold.Attempt, Budget: b.Bucket.Budget}
+
+			bucket := cmp.Or(state.bucket, b.Bucket)
+			cmd := ledger.Command{Op: ledger.OpExpire, Key: hold.OrderKey, Attempt: hold.Attempt, Budget: bucket.Budget}
 			if hold.Grants() {
 				cmd = ledger.Command{Op: ledger.OpBreakage, Budget: b.Bucket.Budget}
 			}
-			queue = append(queue, pendingExpiry{cmd: cmd, bucket: b.Bucket, reply: reply})
+			queue = append(queue, pendingExpiry{cmd: cmd, bucket: bucket, reply: reply})
 		}
 	}
 	for nextBatchAt := time.Now(); len(queue) > 0; {
@@ -244,7 +209,7 @@ func (e *Expiry) recordReplies(ctx context.Context, b schema.DueBlock, replies [
 	for i, r := range replies {
 		var rej *ledger.Rejection
 		switch {
-		case r.Err == nil && r.Result.Replayed: // another leader just expired it, or it has a later row
+		case r.Err == nil && r.Result.Replayed: // it is settled, or has a later row
 			skipped++
 		case r.Err == nil:
 			expired++

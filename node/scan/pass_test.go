@@ -224,8 +224,8 @@ func TestCorruptRowHidesOnlyItsOwnExpiry(t *testing.T) {
 	for _, order := range []string{"a", "b", "torn", "c", "d"} {
 		holds = append(holds, schema.DueKey{OrderKey: ledger.OrderKey{Order: order, Benefit: "coupon"}, Attempt: 1})
 	}
-	expires := map[schema.DueKey]time.Time{}
-	if err := (&Expiry{idx: tornIndex{}}).readExpiries(t.Context(), holds, expires); err != nil || len(expires) != 4 {
+	expires := holdStates{}
+	if err := (&Expiry{idx: tornIndex{}}).readStates(t.Context(), holds, expires); err != nil || len(expires) != 4 {
 		t.Errorf("got %v, %v", expires, err)
 	}
 }
