@@ -70,9 +70,7 @@ func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []
 			// Use the average size of the blocks read so far to estimate how many more fit. At least double the number
 			// of blocks read, so that a low estimate cannot cause many round trips.
 			ahead := max(i, 1+min(BlockReadAhead*i, (limit-entries)*i/max(1, entries)))
-			for _, p := range pointers[i:min(len(pointers), i+ahead)] {
-				reads = append(reads, s.readBlock(r, &p))
-			}
+			reads = append(reads, s.readBlocks(r, pointers[i:min(len(pointers), i+ahead)], anyBucket)...)
 		}
 		b, err := s.awaitBlock(&pointers[i], reads[i])
 		switch {

@@ -231,10 +231,9 @@ func (s *Outbox) appendEvents(r kv.Reader, pointers []pointer, after event.Posit
 	for blocksSeen, entries := 0, 0; len(pointers) > 0; {
 		n := min(len(pointers), max(BlockReadAhead, (TargetPageEvents-len(page.Events))*blocksSeen/max(1, entries)))
 		blocksSeen += n
-		blockReads := make([]kv.Value, n)
-		for i := range blockReads {
-			if !pointers[i].hasMilestones() && f.WantsBucket(pointers[i].bucket) {
-				blockReads[i] = r.Get(s.keys.Block(pointers[i].bucket, pointers[i].first))
+		blockReads := s.readBlocks(r, pointers[:n], f.WantsBucket)
+		for i, read := range blockReads {
+			if read != nil {
 				s.prefetchCurrency(r, pointers[i].bucket.Budget)
 			}
 		}
