@@ -40,6 +40,8 @@ type Row struct {
 	Pending *Change
 	// Commits lists the CommitOrder commands of store format 3 that named a payment or a revision, oldest first.
 	Commits []Committed
+	// InlineHistory is the encoded history, if the row holds it. Only the store uses it.
+	InlineHistory string
 }
 
 // Committed identifies a completed CommitOrder by the hash of its payment ID and the revision that it paid for.

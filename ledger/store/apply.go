@@ -9,6 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/books"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -42,6 +43,7 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 	var out []Applied
 	var earlier []attemptWrites
 	var codeSteps []ledger.Reply
+	var orders []*rows.Order
 	attempts, previous := 0, &wallets{}
 	err := s.transact(ctx, at, cmds, func(tx kv.Tx, a kv.Attempt) error {
 		attempts = a.Number
@@ -80,11 +82,14 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 		}
 		writes.replies, codeSteps = out, b.codeSteps
 		earlier = append(earlier, writes)
+		orders = b.rows.Orders()
 		return nil
 	})
 	if err != nil {
 		return nil, db.Rejection(err)
 	}
+
+	s.hints.carts.remember(orders)
 	for i := range out {
 		out[i].Attempts = attempts
 		if cmds[i].CodeID != "" && out[i].Reroute == nil {

@@ -29,10 +29,12 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) (err e
 		leader = b.tx.Get(b.s.keys.Leader())
 	}
 	b.rows.Prefetch(cmds)
+	b.predictHistories()
 	b.review.Prefetch(cmds)
 	b.usage.Expected = 2 * b.rows.Len()
 	b.predictLimits(cmds)
-	withCodes := b.predictCodes(bucketIDs, cmds)
+	withCodes := redeem.Reserves(cmds, b.books.Issued)
+	b.predictCodes(bucketIDs, withCodes, b.rememberedCart)
 
 	if err := b.loadIncarnation(incarnation, start); err != nil {
 		return err
@@ -47,6 +49,9 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) (err e
 	}
 	if err := b.rows.Load(cmds); err != nil {
 		return err
+	}
+	if b.rows.HasOrders() {
+		withCodes = b.predictCodes(bucketIDs, withCodes, b.storedCart)
 	}
 	b.prefetchHeldWallets(cmds)
 	if err := b.takeWallets(); err != nil {
@@ -78,7 +83,7 @@ func (b *batch) loadSteps(steps []ledger.Command) error {
 			bucketIDs = append(bucketIDs, id)
 		}
 	}
-	withCodes := b.predictCodes(nil, cmds)
+	withCodes := b.predictCodes(nil, redeem.Reserves(cmds, b.books.Issued), b.storedCart)
 	if err := b.prefetchUsage(nil, cmds, withCodes); err != nil {
 		return err
 	}
@@ -115,10 +120,35 @@ func (b *batch) loadIncarnation(v kv.Value, start time.Time) error {
 	return nil
 }
 
-// predictCodes issues the reads of the commands' codes and failed guesses, and returns the reserves that have a code. On
-// a remote engine it also predicts their counters, so that a command with a code takes no extra round trip.
-func (b *batch) predictCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Command) (reserves []*ledger.Command) {
-	reserves = redeem.Reserves(cmds, b.books.Issued)
+func (b *batch) rememberedCart(k ledger.OrderKey) openCart {
+	if !b.rows.HasOrders() {
+		return openCart{}
+	}
+	return b.s.hints.carts.of(k, b.now)
+}
+
+func (b *batch) storedCart(k ledger.OrderKey) openCart {
+	return describeCart(b.rows.Order(wholeOrder(k)))
+}
+
+// predictHistories issues the reads of the histories that are not known to be inline.
+func (b *batch) predictHistories() {
+	for _, o := range b.rows.Orders() {
+		if !b.rememberedCart(ledger.OrderKey{Tenant: o.Tenant, Order: o.ID}).inlineHistory {
+			b.rows.PrefetchHistory(o)
+		}
+	}
+}
+
+// predictCodes issues the reads of the codes of reserves, and returns the reserves whose code is new to their cart. Only
+// those are guesses, and take a use. On a remote engine it also predicts their counters, so that a command with a code
+// takes no extra round trip.
+func (b *batch) predictCodes(bucketIDs []ledger.BucketID, reserves []*ledger.Command, cartOf func(ledger.OrderKey) openCart) []*ledger.Command {
+	b.codes.PrefetchCodes(reserves)
+
+	isHeld := func(c *ledger.Command) bool { return cartOf(c.Key).holds(c) }
+	reserves = slices.DeleteFunc(slices.Clone(reserves), isHeld)
+
 	b.codes.Prefetch(reserves)
 	if b.s.hints.remote() {
 		b.codes.PredictCounters(reserves, bucketIDs, &b.s.sharedCodes)

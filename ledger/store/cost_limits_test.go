@@ -91,8 +91,8 @@ func TestStoreOperationsPerOrderWithLimits(t *testing.T) {
 	if batch.Reads() != 300 || batch.Writes() != 300 { // the reservation and two counters
 		t.Errorf("100 reserves cost %d reads and %d writes, want 300 and 300", batch.Reads(), batch.Writes())
 	}
-	if index.Reads() != 0 || index.Writes() != 500 { // the state, two attributes, the day, and the folded form of SPRING
-		t.Errorf("indexing 100 reserves costs %d reads and %d writes, want 0 and 500", index.Reads(), index.Writes())
+	if index.Reads() != 0 || index.Writes() != 400 { // the state, two attributes, and the folded form of SPRING
+		t.Errorf("indexing 100 reserves costs %d reads and %d writes, want 0 and 400", index.Reads(), index.Writes())
 	}
 	s.Audit()
 }

@@ -38,6 +38,8 @@ type hints struct {
 	// probed is set once a dry run has tried to measure it.
 	probed atomic.Bool
 
+	carts openCarts
+
 	mu      sync.Mutex
 	budgets capped.Map[ledger.BudgetID, hint]
 	// shortest is the shortest recent round trip, which was measured at shortestAt.

@@ -51,7 +51,12 @@ func (s *Store) RecentDefinitions(ctx context.Context, ids []ledger.BudgetID) ([
 // Routes returns the bucket of each command's reservation, or the zero ID if it has none. For a command on a whole order
 // it returns one of the order's buckets, and replaces the command's Cart with a copy that lists them all.
 func (s *Store) Routes(ctx context.Context, cmds []*ledger.Command) ([]ledger.BucketID, error) {
-	routes := make([]ledger.BucketID, len(cmds))
+	routes := s.rememberedRoutes(cmds)
+	missing := func() bool { return slices.Contains(routes, ledger.BucketID{}) }
+	if !missing() {
+		return routes, nil
+	}
+
 	read := func(r kv.Reader) (err error) {
 		benefits, orders := make([]kv.Value, len(cmds)), make([]kv.Rows, len(cmds))
 		for i, c := range cmds {
@@ -72,7 +77,29 @@ func (s *Store) Routes(ctx context.Context, cmds []*ledger.Command) ([]ledger.Bu
 		}
 		return err
 	}
-	return routes, s.readRoutes(ctx, read, func() bool { return slices.Contains(routes, ledger.BucketID{}) })
+	return routes, s.readRoutes(ctx, read, missing)
+}
+
+// rememberedRoutes is like Routes for the carts that this node has seen, and reads nothing.
+func (s *Store) rememberedRoutes(cmds []*ledger.Command) []ledger.BucketID {
+	routes, now := make([]ledger.BucketID, len(cmds)), s.db.Now()
+	for i, c := range cmds {
+		if !c.Op.OnOrder() || c.Cart == nil {
+			continue
+		}
+		if buckets := s.hints.carts.of(c.Key, now).buckets; len(buckets) > 0 {
+			routes[i] = setBuckets(c, slices.Clone(buckets))
+		}
+	}
+	return routes
+}
+
+// setBuckets replaces a command's cart with a copy that lists buckets, and returns the first.
+func setBuckets(c *ledger.Command, buckets []ledger.BucketID) ledger.BucketID {
+	cart := *c.Cart
+	cart.Buckets = buckets
+	c.Cart = &cart
+	return buckets[0]
 }
 
 // routeBenefit waits for the reservation of c, and returns the bucket of the attempt that c names.
@@ -116,9 +143,7 @@ func (s *Store) routeOrder(c *ledger.Command, read kv.Rows) (bucket ledger.Bucke
 		}
 	}
 	if all := slices.Concat(held, ended); len(all) > 0 && c.Cart != nil {
-		cart := *c.Cart
-		cart.Buckets = all
-		c.Cart, bucket = &cart, all[0]
+		bucket = setBuckets(c, all)
 	}
 	return bucket, nil
 }

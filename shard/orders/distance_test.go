@@ -86,12 +86,12 @@ func TestRoundTrips(t *testing.T) {
 		s.runsIn(2, reserve)
 		s.runsIn(2, hold("one", 1, cart[0]))
 		s.runsIn(2, hold("one", 2, from("B0", 5)))
-		s.runsIn(3, whole(ledger.OpCommitOrder, "one", 0))
+		s.runsIn(2, whole(ledger.OpCommitOrder, "one", 0))
 		s.runsIn(4, hold("two", 1, cart[0], cart[1], card("credit", 5)))
-		s.runsIn(5, whole(ledger.OpCommitOrder, "two", 0))
+		s.runsIn(4, whole(ledger.OpCommitOrder, "two", 0))
 		s.runsIn(6, hold("three", 1, cart[:3]...))
 		s.runsIn(6, hold("sixteen", 1, cart...))
-		s.runsIn(7, whole(ledger.OpCommitOrder, "sixteen", 0))
+		s.runsIn(6, whole(ledger.OpCommitOrder, "sixteen", 0))
 	})
 }
 
@@ -145,11 +145,11 @@ func TestRoundTripsOfCheckout(t *testing.T) {
 		s.runsIn(2, own("a", 2, card("credit", 9), shared))
 		paid := whole(ledger.OpCommitOrder, "a", 2)
 		paid.ID, paid.Cart.Paid = "pay", true
-		s.runsIn(3, paid)
+		s.runsIn(2, paid)
 		s.want("a", "credit 0+9, sale 0+6")
 
 		s.runsIn(3, own("b", 1, gift, unique))
-		s.runsIn(3, whole(ledger.OpReleaseOrder, "b", 1))
+		s.runsIn(2, whole(ledger.OpReleaseOrder, "b", 1))
 		s.want("b", "")
 
 		// A node that forwards the commit passes on what it has looked up.

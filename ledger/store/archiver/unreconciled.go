@@ -32,6 +32,7 @@ func (a *Archiver) readOrderRows(r kv.Reader, keys []ledger.OrderKey, payments, 
 		if len(rows) > 0 {
 			orders[i].Reservations = r.Range(a.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: fact.MaxLines})
 			orders[i].Carts = r.Range(a.keys.CartsOf(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
+			orders[i].Row = r.Get(a.keys.Order(k.Tenant, k.Order))
 			orders[i].History = r.Range(a.keys.HistoryOf(k.Tenant, k.Order).All(), kv.RangeOptions{})
 		}
 	}

@@ -144,6 +144,8 @@ func (a *audit) readOrders(ctx context.Context) error {
 		Table: schema.Orders, phase: "orders", check: checkOrders,
 		state: func(o *order.Row) fmt.Stringer { return orderState{o} },
 		related: func(r kv.Reader, o *order.Row, f *findings) error {
+			checkInlineHistory(o, f)
+
 			rows, _, err := r.Range(a.s.keys.OrderPrefix(o.Tenant, o.ID).All(), kv.RangeOptions{}).Wait()
 			for _, row := range rows {
 				res, err := a.s.keys.DecodeReservationRow(row)
@@ -154,6 +156,15 @@ func (a *audit) readOrders(ctx context.Context) error {
 			return err
 		},
 	}.run(ctx, a)
+}
+
+func checkInlineHistory(o *order.Row, f *findings) {
+	if o.InlineHistory == "" {
+		return
+	}
+	if _, err := schema.ReadInlineHistory(o); err != nil {
+		f.add(checkReadable, "the history of order %s of tenant %s cannot be read: %v", o.ID, o.Tenant, schema.Unwrapped(err))
+	}
 }
 
 // readHistories checks that the revisions and payment bindings of orders can be read.

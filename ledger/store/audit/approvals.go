@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -86,13 +87,12 @@ func (a *audit) hasReceipt(r kv.Reader, c *ledger.Command) (bool, error) {
 func (a *audit) hasRefund(r kv.Reader, c *ledger.Command) (bool, error) {
 	keys := a.s.keys
 	firstBenefit := r.Range(keys.OrderPrefix(c.Key.Tenant, c.Key.Order).All(), kv.RangeOptions{Limit: 1})
-	history, _, err := r.Range(keys.HistoryOf(c.Key.Tenant, c.Key.Order).All(), kv.RangeOptions{}).Wait()
+	h, err := history.Read(keys, r, c.Key.Tenant, c.Key.Order)()
+	if schema.IsCorrupt(err) {
+		return true, nil // other checks report unreadable rows
+	}
 	if err != nil {
 		return false, err
-	}
-	h, err := keys.DecodeHistory(history)
-	if err != nil {
-		return true, nil //nolint:nilerr // other checks report unreadable rows
 	}
 	if refund := h.Refund(c.ID); refund != nil {
 		return refund.Undone || c.Op == ledger.OpRefundOrder && (refund.Priced || refund.Postponed), nil

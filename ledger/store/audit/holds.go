@@ -40,7 +40,7 @@ func (a *audit) collectHolds(res *ledger.Reservation) {
 	for i := range res.Attempts {
 		if at := &res.Attempts[i]; at.State == ledger.StateReserved {
 			a.count(1, checkExpiry)
-			a.open.list = append(a.open.list, openHold{a.holdHash(at.Leg.Bucket, res.Key.Order, res.Key.Benefit, at.Number), schema.DueSecond(at.Expires)})
+			a.open.list = append(a.open.list, openHold{a.holdHash(res.Key.Tenant, res.Key.Order, res.Key.Benefit, at.Number), schema.DueSecond(at.Expires)})
 		}
 	}
 }
@@ -61,9 +61,8 @@ func (a *audit) endHoldsPage(ctx context.Context, rows []kv.KeyValue) error {
 	return a.checkHolds(ctx)
 }
 
-func (a *audit) holdHash(b ledger.BucketID, order, benefit string, attempt uint32) uint64 {
-	h := a.bucketHash(b)
-	return maphash.Bytes(a.fp.seeds[0], a.fp.start('X').num(h).str(order).str(benefit).num(uint64(attempt)).buf)
+func (a *audit) holdHash(tenant, order, benefit string, attempt uint32) uint64 {
+	return maphash.Bytes(a.fp.seeds[0], a.fp.start('X').str(tenant).str(order).str(benefit).num(uint64(attempt)).buf)
 }
 
 // checkHolds scans the expiry index for the holds collected so far.
@@ -79,7 +78,9 @@ func (a *audit) checkHolds(ctx context.Context) error {
 			n++
 			due, bucket, err := a.s.keys.DueOf(row.Key, a.interned)
 			if err == nil {
-				err = schema.EachDue(row.Value, a.interned, func(it schema.DueItem) { o.markIndexed(a.holdHash(bucket, it.Order, it.Benefit, it.Attempt), due) })
+				err = schema.EachDue(row.Value, a.interned, func(it schema.DueItem) {
+					o.markIndexed(a.holdHash(bucket.Budget.Tenant, it.Order, it.Benefit, it.Attempt), due)
+				})
 			}
 			if err != nil {
 				a.report(checkReadable, "expiry row %x cannot be read: %v", row.Key, err)
@@ -120,7 +121,7 @@ func (a *audit) recheckHolds(ctx context.Context) error {
 	return a.s.db.Scan(ctx, kv.Range{Begin: a.open.begin, End: a.open.end}, func(rows []kv.KeyValue) error {
 		held, _ := a.s.decodeHolds(rows)
 		for _, h := range held {
-			if !missing[a.holdHash(h.attempt.Leg.Bucket, h.key.Order, h.key.Benefit, h.attempt.Number)] {
+			if !missing[a.holdHash(h.key.Tenant, h.key.Order, h.key.Benefit, h.attempt.Number)] {
 				continue
 			}
 			if err := a.checkHold(ctx, h.key, h.attempt.Number); err != nil {
@@ -161,15 +162,44 @@ func (a *audit) checkHold(ctx context.Context, k ledger.OrderKey, number uint32)
 	return nil
 }
 
-// isIndexed reports whether a hold is in the expiry index under any valid due time.
+// isIndexed reports whether a hold is in the expiry index under any valid due time, and any bucket of its order.
 func (s *Auditor) isIndexed(r kv.Reader, k ledger.OrderKey, at *ledger.Attempt) (bool, error) {
-	for _, sec := range schema.DueSeconds(at.Expires) {
-		indexed, err := s.hasDueItem(r, at.Leg.Bucket, sec, schema.DueItem{Order: k.Order, Benefit: k.Benefit, Attempt: at.Number})
+	buckets, err := s.bucketsOfOrder(r, k)
+	if err != nil {
+		return false, err
+	}
+
+	var reads []kv.Rows
+	for _, bucket := range buckets {
+		for _, second := range schema.DueSeconds(at.Expires) {
+			reads = append(reads, s.readDue(r, bucket, second))
+		}
+	}
+
+	for _, read := range reads {
+		indexed, err := awaitDueItem(read, schema.DueItem{Order: k.Order, Benefit: k.Benefit, Attempt: at.Number})
 		if err != nil || indexed {
 			return indexed, err
 		}
 	}
 	return false, nil
+}
+
+func (s *Auditor) bucketsOfOrder(r kv.Reader, k ledger.OrderKey) (buckets []ledger.BucketID, err error) {
+	rows, _, err := r.Range(s.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{}).Wait()
+	for _, row := range rows {
+		res, err := s.keys.DecodeReservationRow(row)
+		if err != nil {
+			continue // the scan of reservations reports it
+		}
+
+		for i := range res.Attempts {
+			if a := &res.Attempts[i]; a.State.HasLeg() && !slices.Contains(buckets, a.Leg.Bucket) {
+				buckets = append(buckets, a.Leg.Bucket)
+			}
+		}
+	}
+	return buckets, err
 }
 
 // hasDueItem reports whether a bucket's expiry rows for the given second list an item.

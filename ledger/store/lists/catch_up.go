@@ -31,7 +31,7 @@ func (x *Lists) CatchUp(ctx context.Context) (current bool, err error) {
 		if len(behind) == 0 {
 			return true, nil
 		}
-		if _, _, err = x.followPartitions(ctx, behind); err == nil {
+		if _, _, err = x.followPartitions(ctx, behind, len(behind)); err == nil {
 			b, err = x.backlog(ctx)
 		}
 	}

@@ -3,7 +3,6 @@ package lists
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
@@ -44,9 +43,6 @@ func New(d *db.DB, v *views.Views, o *outbox.Outbox, c *calls.Calls) *Lists {
 	return x
 }
 
-// errCursorMoved means that another process advanced the index concurrently.
-var errCursorMoved = errors.New("another process advanced the index")
-
 // Follow indexes a batch of new entries. It returns the number indexed and whether more are waiting. If several calls
 // run concurrently, only one makes progress.
 func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) {
@@ -57,16 +53,15 @@ func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) 
 	if b.missing {
 		return 0, true, x.initIndex(ctx)
 	}
-	for cursors := range slices.Chunk(b.cursors, db.ScanWidth(ctx)) {
-		n, hasMore, err := x.followPartitions(ctx, cursors)
-		if errors.Is(err, &ledger.Rejection{Code: ledger.EventsTrimmed}) {
-			return entries, true, x.Drop(ctx) // unread events were trimmed, so the index must be rebuilt
-		}
-		if err != nil {
-			return entries, false, err
-		}
-		entries, more = entries+n, more || hasMore
+
+	entries, more, err = x.followPartitions(ctx, b.cursors, db.ScanWidth(ctx))
+	if errors.Is(err, &ledger.Rejection{Code: ledger.EventsTrimmed}) {
+		return entries, true, x.Drop(ctx) // unread events were trimmed, so the index must be rebuilt
 	}
+	if err != nil {
+		return entries, false, err
+	}
+
 	for _, step := range x.buildSteps(&b) {
 		hasMore, err := step(ctx)
 		if err != nil {
@@ -118,67 +113,6 @@ func (x *Lists) initIndex(ctx context.Context) error {
 		tx.Set(x.keys.IndexBackfill(), x.keys.Relative(x.keys.Table(schema.TableBlock).All().Begin))
 		return nil
 	})
-}
-
-// followPartitions indexes up to maxPagesPerCall pages of each of several partitions, concurrently. Other nodes follow
-// other partitions meanwhile, so a row that two partitions derive from snapshot reads needs a conflict of its own.
-func (x *Lists) followPartitions(ctx context.Context, cursors []event.Position) (entries int, more bool, err error) {
-	for round := 0; round < maxPagesPerCall && len(cursors) > 0; round++ {
-		pages, counts := make([]outbox.BlockPage, len(cursors)), make([]int, len(cursors))
-		err := db.Overlap(ctx, len(pages), len(pages), func(i int) (err error) {
-			pages[i], err = x.outbox.ReadBlocks(ctx, cursors[i], db.BatchSize(ctx, pageEntries))
-			return err
-		})
-		if err != nil {
-			return entries, false, err
-		}
-		err = db.Overlap(ctx, len(pages), len(pages), func(i int) (err error) {
-			if pages[i].Next != cursors[i] {
-				counts[i], err = x.advance(ctx, cursors[i], &pages[i])
-			}
-			if pages[i].Next == cursors[i] || errors.Is(err, errCursorMoved) {
-				counts[i], pages[i].More = 0, false
-				return nil
-			}
-			return err
-		})
-		if err != nil {
-			return entries, false, err
-		}
-		cursors = nil
-		for i := range pages {
-			entries += counts[i]
-			if pages[i].More {
-				cursors = append(cursors, pages[i].Next)
-			}
-		}
-	}
-	return entries, len(cursors) > 0, nil
-}
-
-// advance indexes page and moves the cursor past it.
-func (x *Lists) advance(ctx context.Context, from event.Position, page *outbox.BlockPage) (entries int, err error) {
-	cursorKey := x.keys.IndexCursor(from.Partition)
-	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		strip := x.stripPointers(tx, page)
-		stored, err := x.keys.AwaitPosition(tx.Get(cursorKey), from.Partition)
-		if err != nil {
-			return err
-		}
-		if stored != from {
-			return errCursorMoved
-		}
-		if err := strip(); err != nil {
-			return err
-		}
-		tx.Set(cursorKey, schema.EncodePosition(page.Next))
-		// Snapshot reads suffice, because a concurrent change produces a later event.
-		if entries, err = x.indexBlocks(tx, tx.Snapshot(), page.Blocks, page.Pointers); err != nil {
-			return err
-		}
-		return x.sums.Follow(tx, page.Blocks)
-	})
-	return entries, err
 }
 
 // backfill indexes up to limit of the blocks that predate the index, or fewer if their index rows do not fit in one

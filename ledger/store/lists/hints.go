@@ -128,21 +128,25 @@ func (x *Lists) firstRowOf(r kv.Reader, tables []hintedTable) ([]byte, error) {
 }
 
 // hintAttempt files a new attempt by its day, and by the attributes that a search for their folded form would miss.
-func (x *Lists) hintAttempt(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt) {
+func (x indexer) hintAttempt(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt) {
 	personal := func(at ledger.Attribute) bool { return at.Personal(nil) }
 	if !slices.ContainsFunc(a.Attributes, personal) || x.db.KnownFormat() < schema.Format5 {
 		return
 	}
 
 	terms := make([]schema.Term, 0, 1+ledger.MaxAttributes)
-	terms = append(terms, schema.DayTerm(key.Tenant, a.Created))
+	if x.byDay {
+		terms = append(terms, schema.DayTerm(key.Tenant, a.Created))
+	}
 	for _, at := range a.Attributes {
 		folded := ledger.Attribute{Name: at.Name, Value: schema.Folded(at.Value)}
 		if personal(at) && folded != at {
 			terms = append(terms, schema.AttributeTerm(key.Tenant, folded))
 		}
 	}
-	x.keys.Rehint(tx, x.keys.Reservation(key), nil, terms)
+	if len(terms) > 0 {
+		x.keys.Rehint(tx, x.keys.Reservation(key), nil, terms)
+	}
 }
 
 // stripPointers starts to remove the attributes from the pointers of a page. It reads them again, so as not to bring

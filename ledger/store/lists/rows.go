@@ -63,17 +63,25 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 	for _, b := range blocks {
 		entries += len(b.Entries)
 	}
+	dayRow := tx.Get(x.keys.HintsByDay())
 	groups := groupEntries(blocks, pointers, entries)
 	for i := range groups {
 		if group := &groups[i]; group.describedBlock == nil {
 			group.stored = r.Get(x.keys.Reservation(group.key))
 		}
 	}
+
+	_, byDay, err := dayRow.Wait()
+	if err != nil {
+		return 0, err
+	}
+
+	index := indexer{x, byDay}
 	var res ledger.Reservation // reused across rows to save allocations
 	names := schema.Names{}
 	for _, group := range groups {
 		if group.describedBlock != nil {
-			x.put(tx, &ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{group.openedAttempt()}}, group.entries)
+			index.put(tx, &ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{group.openedAttempt()}}, group.entries)
 			continue
 		}
 		raw, ok, err := group.stored.Wait()
@@ -81,7 +89,7 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 			return 0, err
 		}
 		if res.Key = group.key; ok && schema.ReadReservationValue(raw, names, &res) == nil {
-			x.put(tx, &res, group.entries)
+			index.put(tx, &res, group.entries)
 		}
 	}
 	return entries, tally.Update(tx, r, x.keys, codesIn(blocks))
@@ -97,15 +105,21 @@ func (g *entryGroup) openedAttempt() ledger.Attempt {
 	return a
 }
 
+// indexer writes the rows of one transaction.
+type indexer struct {
+	*Lists
+	byDay bool
+}
+
 // put writes the index rows of the attempts that entries refer to.
-func (x *Lists) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry) {
+func (x indexer) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry) {
 	var last *ledger.Attempt
 	for _, en := range entries {
 		a := res.Attempt(en.Attempt)
 		if a == nil {
 			continue
 		}
-		if a != last {
+		if a != last || en.Type.Opens() { // a refund into another partition may come first
 			x.putState(tx, res.Key, a, en.Type.Opens())
 			last = a
 		}
@@ -118,7 +132,7 @@ func (x *Lists) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry) 
 
 // putState indexes an attempt under its current state. For a new attempt, it also indexes the attributes. For any
 // other attempt, it deletes the rows of earlier states.
-func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew bool) {
+func (x indexer) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew bool) {
 	budget := a.Leg.Bucket.Budget
 	tx.Set(x.keys.InState(budget, a.State).Attempt(key, a), nil)
 	if isNew {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -13,12 +14,12 @@ import (
 // the next call; pass 0 at first. It may return spuriously. If watch is false or the engine has no watches, it does
 // not notice a change while it waits, so the timeout acts as the polling interval.
 func (s *Outbox) WaitEvents(ctx context.Context, partition, lastSeen uint64, timeout time.Duration, watch bool) (uint64, error) {
-	return s.waitChange(ctx, s.keys.Signal(partition), lastSeen, timeout, watch)
+	return s.waitChange(ctx, []schema.Key{s.keys.Signal(partition), s.keys.SignalToAll()}, lastSeen, timeout, watch)
 }
 
 // WaitSinks is like WaitEvents for changes to sinks and their parked events.
 func (s *Outbox) WaitSinks(ctx context.Context, lastSeen uint64, timeout time.Duration, watch bool) (uint64, error) {
-	return s.waitChange(ctx, s.keys.SinkChanges(), lastSeen, timeout, watch)
+	return s.waitChange(ctx, []schema.Key{s.keys.SinkChanges()}, lastSeen, timeout, watch)
 }
 
 // Quiet reports whether delivery is suspended because the store is a restored copy in standby; see [db.DB.InStandby].
@@ -31,27 +32,25 @@ func (s *Outbox) Quiet(ctx context.Context) (standby bool, err error) {
 	return standby, err
 }
 
-// waitChange implements WaitEvents and WaitSinks for the number at key k. It sets the watch before it reads the
-// number, so that it misses no change.
-func (s *Outbox) waitChange(ctx context.Context, k schema.Key, lastSeen uint64, timeout time.Duration, watch bool) (current uint64, err error) {
-	wctx, cancel := context.WithCancel(ctx)
+// waitChange implements WaitEvents and WaitSinks for the sum of the numbers at one or two keys. It sets the watches before
+// it reads the numbers, so that it misses no change.
+func (s *Outbox) waitChange(ctx context.Context, keys []schema.Key, lastSeen uint64, timeout time.Duration, watch bool) (uint64, error) {
+	watching, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var changed <-chan struct{}
-	if watch {
-		if w, err := s.db.KV.Watch(wctx, k); err == nil {
-			changed = w.Done()
+
+	var changed [2]<-chan struct{}
+	for i := 0; watch && i < len(keys); i++ {
+		w, err := s.db.KV.Watch(watching, keys[i])
+		if err == nil {
+			changed[i] = w.Done()
 		}
 	}
-	read := func() error {
-		return s.db.Read(ctx, func(r kv.Reader) error {
-			v, _, err := r.Get(k).Wait()
-			current = uint64(schema.DecodeCount(v))
-			return err
-		})
-	}
-	if err := read(); err != nil || current != lastSeen || timeout <= 0 {
+
+	current, err := s.readSignals(ctx, keys)
+	if err != nil || current != lastSeen || timeout <= 0 {
 		return current, err
 	}
+
 	t := time.NewTimer(timeout)
 	defer t.Stop()
 	select {
@@ -59,8 +58,19 @@ func (s *Outbox) waitChange(ctx context.Context, k schema.Key, lastSeen uint64, 
 		return current, ctx.Err()
 	case <-t.C:
 		return current, nil
-	case <-changed:
-		err = read()
-		return current, err
+	case <-changed[0]:
+	case <-changed[1]:
 	}
+	return s.readSignals(ctx, keys)
+}
+
+func (s *Outbox) readSignals(ctx context.Context, keys []schema.Key) (sum uint64, err error) {
+	signals, err := db.ReadEach(ctx, s.db, keys, len(keys), func(r kv.Reader, key schema.Key) (uint64, error) {
+		value, _, err := r.Get(key).Wait()
+		return uint64(schema.DecodeCount(value)), err
+	})
+	for _, signal := range signals {
+		sum += signal
+	}
+	return sum, err
 }

@@ -64,20 +64,20 @@ func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey)
 // mayWait returns the holds that may be waiting for a payment. While no payment is scheduled for a check and no fact is
 // pending, only the paid part of a split payment can keep a hold, and then its order has bindings.
 func (s *Store) mayWait(r kv.Reader, holds []schema.DueKey) (candidates []schema.DueKey, err error) {
-	bindings := make([]kv.Value, len(holds))
+	histories := make([]func() (*revision.History, error), len(holds))
 	for i, h := range holds {
-		bindings[i] = r.Get(s.keys.Bindings(h.Tenant, h.Order))
+		histories[i] = history.Read(s.keys, r, h.Tenant, h.Order)
 	}
 	occupied, err := db.OccupiedLanes(s.keys, r, []uint64{schema.LanePayment, schema.LaneFact})
 	if err != nil || len(occupied) > 0 {
 		return holds, err
 	}
 	for i, h := range holds {
-		_, bound, err := bindings[i].Wait()
-		if err != nil {
+		revisions, err := histories[i]()
+		if err != nil && !schema.IsCorrupt(err) {
 			return nil, err
 		}
-		if bound {
+		if err != nil || len(revisions.Payments) > 0 {
 			candidates = append(candidates, h)
 		}
 	}
@@ -88,12 +88,12 @@ func (s *Store) mayWait(r kv.Reader, holds []schema.DueKey) (candidates []schema
 type holdReads struct {
 	payments, facts kv.Rows
 	reservation     kv.Value
-	history         history.Rows
+	history         func() (*revision.History, error)
 }
 
 // pendingHold returns nil unless h is still held and awaits a payment.
 func (s *Store) pendingHold(h schema.DueKey, reads holdReads) (*PendingHold, error) {
-	revisions, err := reads.history.Wait(nil)
+	revisions, err := reads.history()
 	if err != nil && !schema.IsCorrupt(err) {
 		return nil, err
 	}

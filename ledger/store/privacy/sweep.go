@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -37,6 +38,10 @@ func (s *Store) Sweep(ctx context.Context, cutoff time.Time) (*Sweep, error) {
 	if err != nil || standby || s.db.KnownFormat() < schema.Format4 {
 		return w, err
 	}
+	if err := hints.FileByDay(ctx, s.db); err != nil {
+		return w, err
+	}
+
 	return w, s.db.SkipScan(ctx, func(key []byte) ([]byte, error) {
 		k := s.keys.Read(key, schema.TableBudget)
 		task := &schema.Erasure{Tenant: k.Str(), ID: ledger.ErasedByPolicy}

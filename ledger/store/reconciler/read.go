@@ -80,6 +80,7 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 			hasPayments[k.Tenant] = r.checkHasPayments(tx, k.Tenant)
 		}
 		rows := schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], Carts: carts[i], History: histories[i]}
+		rows.Row = tx.Get(r.keys.Order(k.Tenant, k.Order))
 		pending[i] = pendingOrder{rows, caseRows[i], hasPayments[k.Tenant]}
 	}
 	return pending, nil

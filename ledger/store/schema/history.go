@@ -11,7 +11,7 @@ import (
 )
 
 // TableHistory holds the revisions and payment bindings of orders (format 4). Each revision has a row of its own,
-// because its quotes can fill half a value.
+// because its quotes can fill half a value. For short histories, see [InlineHistory].
 const TableHistory = "h"
 
 // Sub-tables of an order's history.
@@ -194,9 +194,10 @@ func DecodeBindings(v []byte) (revision.Bindings, error) {
 const (
 	orderDue tag = iota + 1
 	orderRecorded
+	orderHistory
 )
 
-// orderTags appends what format 4 adds to an order's row.
+// orderTags appends what formats 4 and 5 add to an order's row.
 func (e *enc) orderTags(o *order.Row) {
 	p := o.Pending
 	e.tagged(orderDue, p == nil && !o.Due.IsZero(), func() { e.time(o.Due) })
@@ -217,14 +218,19 @@ func (e *enc) orderTags(o *order.Row) {
 			e.str(key)
 		}
 	})
+	e.tagged(orderHistory, o.InlineHistory != "", func() { e.str(o.InlineHistory) })
 }
 
 func (d *dec) orderTags(o *order.Row) {
-	p := o.Pending
-	if p == nil {
+	if o.Pending == nil {
 		d.tagged(orderDue, func() { o.Due = d.time() })
-		return
+	} else {
+		d.recordedChange(o.Pending)
 	}
+	d.tagged(orderHistory, func() { o.InlineHistory = d.str() })
+}
+
+func (d *dec) recordedChange(p *order.Change) {
 	d.tagged(orderRecorded, func() {
 		cart := p.Command.Cart
 		p.Recorded, cart.Net, cart.Paid, cart.UpToTotal = true, d.flag(), d.flag(), d.svarint()

@@ -216,6 +216,9 @@ func (s *Keys) SessionsFrom(hash [32]byte) kv.Range {
 // Signal returns the key of a counter that changes with each new event of a partition, for watches.
 func (s *Keys) Signal(partition uint64) Key { return s.Table(tableSignal).Uint(partition) }
 
+// SignalToAll returns the key of a signal that stands for those of all partitions (format 5).
+func (s *Keys) SignalToAll() Key { return s.Signal(Partitions) }
+
 // Outbox returns an outbox pointer's key with a versionstamp placeholder, and the placeholder's offset. userVersion is
 // the part of the versionstamp that orders the pointers of one transaction.
 func (s *Keys) Outbox(incarnation, partition uint64, userVersion uint16) (k Key, offset int) {
@@ -330,8 +333,9 @@ type DueKey struct {
 // Grants reports whether k stands for a wallet's grants and plans rather than a hold.
 func (k *DueKey) Grants() bool { return k.Order == "" }
 
-// DueBlock is a row of the expiry index: the holds of one bucket that expire by a given second. It is only a hint,
-// since the holds may have been committed, released or extended.
+// DueBlock is a row of the expiry index: the holds of one bucket that expire by a given second and, from format 5 on,
+// the holds that their carts have in wallets. It is only a hint, since the holds may have been committed, released or
+// extended.
 type DueBlock struct {
 	Due    time.Time
 	Bucket ledger.BucketID

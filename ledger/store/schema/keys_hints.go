@@ -18,6 +18,7 @@ import (
 //	G, 10, 0                  the next row to be backfilled; empty once all are
 //	G, 10, 1                  the number up to which archive files have their hints
 //	G, 10, 2, tenant, kept    the time before which orders have only the kept attributes
+//	G, 10, 3                  present once a sweep needs orders to be filed by day
 const (
 	indexHints     = 8
 	indexFileHints = 9
@@ -77,6 +78,9 @@ func (s *Keys) HintBackfill() Key { return s.Table(TableIndex).Uint(indexHintSta
 
 // HintedFiles returns the key of the count of leading archive files that have their hints.
 func (s *Keys) HintedFiles() Key { return s.Table(TableIndex).Uint(indexHintState).Uint(1) }
+
+// HintsByDay returns the key of the row that makes the follower file orders under their [DayTerm].
+func (s *Keys) HintsByDay() Key { return s.Table(TableIndex).Uint(indexHintState).Uint(3) }
 
 // Swept returns the key prefix of how far a tenant's old attributes are dropped, as a count of Unix milliseconds.
 func (s *Keys) Swept(tenant string) Key {

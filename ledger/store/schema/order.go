@@ -8,7 +8,11 @@ import (
 
 // OrderRows holds the pending reads of an order's rows. If Reservations is nil, only payments and facts are decoded,
 // and Carts may be nil too. History is optional.
-type OrderRows struct{ Reservations, Payments, Facts, Carts, History kv.Rows }
+type OrderRows struct {
+	Reservations, Payments, Facts, Carts, History kv.Rows
+	// Row is the order's row, which holds a short history.
+	Row kv.Value
+}
 
 // DecodeOrder waits for the reads of an order and decodes them into o.
 func (s *Keys) DecodeOrder(o *difference.Order, from OrderRows) (err error) {
@@ -32,10 +36,7 @@ func (s *Keys) DecodeOrder(o *difference.Order, from OrderRows) (err error) {
 	if o.Carts, err = s.DecodeCartRows(from.Carts); err != nil || from.History == nil {
 		return err
 	}
-	if rows, _, err = from.History.Wait(); err != nil {
-		return err
-	}
-	o.History, err = s.DecodeHistory(rows)
+	o.History, err = s.AwaitHistory(o.Tenant, o.ID, from.Row, from.History)
 	return err
 }
 

@@ -52,7 +52,7 @@ const (
 
 // EncodeOrderRow encodes an order's row.
 func EncodeOrderRow(o *order.Row) []byte {
-	e := enc(make([]byte, 0, 32))
+	e := enc(make([]byte, 0, 64+len(o.InlineHistory)))
 	version := uint64(CodecVersion)
 	if len(o.Commits) > 0 {
 		version = orderWithCommits

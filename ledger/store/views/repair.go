@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -34,16 +35,12 @@ func (ex *Explanation) Repair(c *casefile.Case) (cmd ledger.Command, text string
 // readPurchases reads what [Explanation.Repair] needs for the cases of facts.
 func (s *Views) readPurchases(ctx context.Context, ex *Explanation, tenant string) error {
 	return s.db.Read(ctx, func(r kv.Reader) (err error) {
-		history := r.Range(s.keys.HistoryOf(tenant, ex.Order).All(), kv.RangeOptions{})
+		awaitHistory := history.Read(s.keys, r, tenant, ex.Order)
 		facts := r.Range(s.keys.FactsOf(tenant, ex.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder})
 		if ex.payments.Facts, err = schema.Facts.DecodeAll(s.keys, facts); err != nil {
 			return err
 		}
-		rows, _, err := history.Wait()
-		if err != nil {
-			return err
-		}
-		ex.payments.History, err = s.keys.DecodeHistory(rows)
+		ex.payments.History, err = awaitHistory()
 		return err
 	})
 }

@@ -27,7 +27,9 @@ type Books struct {
 	budgets  cell.Map[ledger.BudgetID, budgetRow]
 	buckets  cell.Map[ledger.BucketID, Bucket]
 	modified []*Bucket // in order of first modification
-	due      []dueGroup
+	// due holds the new expiry rows. Flush adds walletHolds, those of carts, to them.
+	due         []dueGroup
+	walletHolds []dueHold
 	// wallets holds the rows of lots by tenant, and rewritten the wallets that have changed without an entry.
 	wallets   cell.Map[string, Wallets]
 	rewritten []*Bucket

@@ -42,7 +42,7 @@ func (b *Books) Apply(c *ledger.Command, d *ledger.Decision, bucket, sink *Bucke
 		}
 		setsExpiry := c.Op.Opens() || c.Op == ledger.OpExtend || c.Op == ledger.OpAdjust
 		if setsExpiry && d.Attempt.State == ledger.StateReserved {
-			b.addDue(d.Attempt, c.Key, d.Entry.Seq)
+			b.addDue(c, d)
 		}
 		b.alert(bucket)
 	}
@@ -62,27 +62,6 @@ func (b *Books) applyEntries(d *ledger.Decision, bucket *Bucket, actor string) {
 	}
 	b.appendEntry(bucket, d.Entry, actor)
 	b.setGrants(bucket, d.Grants, d.Lapsed, d.Wallet)
-}
-
-// dueGroup collects the reservations of one bucket that are due in one second.
-type dueGroup struct {
-	due    int64
-	bucket ledger.BucketID
-	seq    uint64
-	items  []schema.DueItem
-}
-
-// addDue adds a hold to the expiry index.
-func (b *Books) addDue(a *ledger.Attempt, k ledger.OrderKey, seq uint64) {
-	due := schema.DueAt(b.now, a.Expires)
-	item := schema.DueItem{Order: k.Order, Benefit: k.Benefit, Attempt: a.Number}
-	for i := range b.due {
-		if g := &b.due[i]; g.due == due && g.bucket == a.Leg.Bucket && len(g.items) < schema.MaxDueItems {
-			g.items = append(g.items, item)
-			return
-		}
-	}
-	b.due = append(b.due, dueGroup{due: due, bucket: a.Leg.Bucket, seq: seq, items: []schema.DueItem{item}})
 }
 
 // setGrants replaces a wallet's active and lapsed grants, and its state unless the parameter state is nil. It does

@@ -3,6 +3,7 @@ package books
 import (
 	"slices"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -31,12 +32,10 @@ func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
 			b.keys.Catalog(b.tx, row.stored, row.Value)
 		}
 	}
-	for _, g := range b.due {
-		b.tx.Set(b.keys.Expiry(g.due, g.bucket, g.seq, 0), schema.EncodeExpiry(g.items))
-	}
+	b.flushDue(format)
 	b.flushLots()
 	commitTime := b.commitTimestamp()
-	signaled := map[uint64]bool{}
+	signals := map[uint64][]byte{}
 	for _, k := range b.modified {
 		k.Value.Time = commitTime
 		blocks := b.seal(k)
@@ -54,12 +53,23 @@ func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
 			b.tx.SetStampedKey(key, offset, b.pointerTo(k, blocks, i, format))
 			written = append(written, block.BlockRef)
 		}
-		if !signaled[partition] {
-			signaled[partition] = true
-			b.tx.Set(b.keys.Signal(partition), k.Value.Hash[:8]) // a new value each time, so that watches fire
-		}
+		signals[partition] = k.Value.Hash[:8] // a new value each time, so that watches fire
 	}
+	b.signal(signals, format)
 	return written
+}
+
+// signal wakes the readers of the partitions that have new blocks. The wallets of a busy batch reach most partitions, and
+// one row then wakes all.
+func (b *Books) signal(byPartition map[uint64][]byte, format uint64) {
+	if len(byPartition) > schema.Partitions/4 && format >= schema.Format5 {
+		b.tx.Set(b.keys.SignalToAll(), b.modified[0].Value.Hash[:8])
+		return
+	}
+
+	for partition, value := range byPartition {
+		b.tx.Set(b.keys.Signal(partition), value)
+	}
 }
 
 // seal encodes the bucket's new blocks and extends its hash chain.
@@ -89,10 +99,15 @@ func (b *Books) pointerTo(k *Bucket, blocks []sealedBlock, i int, format uint64)
 	if i+1 < len(blocks) {
 		attributes = attributes[:len(attributes)-len(attributesFrom(attributes, blocks[i+1].first))]
 	}
+
+	// From format 5 on, the index removes the attributes again. For a wallet's one attempt, that costs more than the read.
+	loneWalletAttempt := len(attributes) == 1 && b.budgetRow(id.Budget).Value.Kind == ledger.KindWallet
+
 	switch {
 	case !k.Value.Time.Equal(b.now): // use a basic pointer, because the index cannot take the block's time as the start time
 	case len(attributes) == 0:
 		return schema.EncodePlainPointer(id, first)
+	case format >= schema.Format5 && loneWalletAttempt:
 	case format >= schema.Format3:
 		if v := schema.EncodeAttributePointer(id, first, attributes); len(v) <= schema.MaxPointerBytes {
 			return v

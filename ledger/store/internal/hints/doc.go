@@ -6,7 +6,7 @@
 //	row                                      written by
 //	attempt without an entry, such as a      its command
 //	rejection, or with new attributes
-//	attempt by day, and by folded values     the follower
+//	attempt by folded values, and by day     the follower; see FileByDay
 //	archived order, by file and slot         the archive scanner, after each file
 //	counter that no order leads to           the import, sweep or erasure that causes it
 //	row with free text                       schema.Table

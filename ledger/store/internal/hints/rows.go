@@ -46,6 +46,25 @@ func Read(ctx context.Context, d *db.DB, read func(kv.Reader) error) error {
 	return err
 }
 
+// FileByDay has orders filed by day from now on, which costs a row each and serves only sweeps. The first call restarts the
+// backfill, for the orders that exist.
+func FileByDay(ctx context.Context, d *db.DB) error {
+	if d.KnownFormat() < schema.Format5 {
+		return nil
+	}
+
+	return d.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		_, filed, err := tx.Get(d.Keys.HintsByDay()).Wait()
+		if err != nil || filed {
+			return err
+		}
+
+		tx.Set(d.Keys.HintsByDay(), nil)
+		tx.Clear(d.Keys.HintBackfill())
+		return nil
+	})
+}
+
 // merge reads the first suffixes in a range under several prefixes, in one transaction, so that it cannot miss a row
 // that moves between them. It returns those before end, which is where the next page begins.
 func merge(ctx context.Context, d *db.DB, prefixes []schema.Key, suffixes kv.Range, limit int) (found Set, end []byte, err error) {

@@ -13,7 +13,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Rows is the stored history of one order.
+// Read starts reading an order's history, and returns a function that waits for it.
+func Read(keys *schema.Keys, r kv.Reader, tenant, id string) func() (*revision.History, error) {
+	row := r.Get(keys.Order(tenant, id))
+	table := r.Range(keys.HistoryOf(tenant, id).All(), kv.RangeOptions{})
+	return func() (*revision.History, error) { return keys.AwaitHistory(tenant, id, row, table) }
+}
+
+// Rows is the stored history of one order, for a transaction that may change it.
 type Rows struct {
 	keys       *schema.Keys
 	tenant, id string
@@ -21,25 +28,58 @@ type Rows struct {
 	stored     []kv.KeyValue
 }
 
-// Read starts reading an order's history.
-func Read(keys *schema.Keys, r kv.Reader, tenant, id string) Rows {
-	return Rows{keys: keys, tenant: tenant, id: id, read: r.Range(keys.HistoryOf(tenant, id).All(), kv.RangeOptions{})}
+// Of returns the history of an order, and reads nothing yet.
+func Of(keys *schema.Keys, tenant, id string) Rows { return Rows{keys: keys, tenant: tenant, id: id} }
+
+// IsInline reports whether an order's row, which may be nil, holds its history.
+func IsInline(row *order.Row) bool { return row != nil && row.InlineHistory != "" }
+
+// Prefetch issues the read of the history's own rows on first use. Wait needs it unless the history is inline.
+func (s *Rows) Prefetch(r kv.Reader) {
+	if s.read == nil {
+		s.read = r.Range(s.keys.HistoryOf(s.tenant, s.id).All(), kv.RangeOptions{})
+	}
 }
 
 // Wait returns the history. row is the order's row, or nil if it has none.
-func (s *Rows) Wait(row *order.Row) (h *revision.History, err error) {
-	if s.stored, _, err = s.read.Wait(); err != nil {
-		return nil, err
-	}
-	if h, err = s.keys.DecodeHistory(s.stored); err == nil && row != nil {
+func (s *Rows) Wait(row *order.Row) (*revision.History, error) {
+	h, err := s.decode(row)
+	if err == nil && row != nil {
 		h.Accepted, h.Decided = row.Accepted, row.Revision
 	}
 	return h, err
 }
 
-// Write stores the rows in which h differs from what was read.
-func (s *Rows) Write(tx kv.Tx, h *revision.History) {
-	rows := s.keys.HistoryRows(s.tenant, s.id, h)
+func (s *Rows) decode(row *order.Row) (_ *revision.History, err error) {
+	if IsInline(row) {
+		return schema.ReadInlineHistory(row)
+	}
+
+	s.stored, _, err = s.read.Wait()
+	if err != nil {
+		return nil, err
+	}
+	return s.keys.DecodeHistory(s.stored)
+}
+
+// Write stores h. If inline is set and h fits, it goes into the order's row. Write reports whether it has changed that
+// row, which the caller must then store.
+func (s *Rows) Write(tx kv.Tx, h *revision.History, row *order.Row, inline bool) (rowChanged bool) {
+	before := row.InlineHistory
+	if inline {
+		row.InlineHistory = schema.InlineHistory(row, h)
+	}
+
+	if IsInline(row) {
+		s.replace(tx, nil)
+	} else {
+		s.replace(tx, s.keys.HistoryRows(s.tenant, s.id, h))
+	}
+	return row.InlineHistory != before
+}
+
+// replace writes the differences between rows and those that are stored.
+func (s *Rows) replace(tx kv.Tx, rows []kv.KeyValue) {
 	find := func(list []kv.KeyValue, key []byte) int {
 		return slices.IndexFunc(list, func(row kv.KeyValue) bool { return bytes.Equal(row.Key, key) })
 	}
@@ -68,7 +108,9 @@ type Order struct {
 
 // ReadOrder starts reading an order's row and history.
 func ReadOrder(keys *schema.Keys, r kv.Reader, tenant, id string) *Order {
-	return &Order{rowRead: r.Get(keys.Order(tenant, id)), rows: Read(keys, r, tenant, id)}
+	o := &Order{rowRead: r.Get(keys.Order(tenant, id)), rows: Of(keys, tenant, id)}
+	o.rows.Prefetch(r)
+	return o
 }
 
 // Wait waits for the reads.
@@ -126,10 +168,15 @@ func (o *Order) Unsettled() bool { return o.row != nil && !o.row.Due.IsZero() }
 // does the work if nobody else has.
 func (o *Order) Hear(tx kv.Tx, now time.Time, m revision.Message) {
 	_, work := o.History.Hear(m)
-	o.rows.Write(tx, o.History)
+
+	next := o.Row()
+	changed := o.rows.Write(tx, o.History, &next, IsInline(o.row))
 	if work && o.row != nil && !o.Unsettled() {
-		next := *o.row
 		next.Due = now.Add(order.ResumeAfter)
+		changed = true
+	}
+
+	if changed {
 		schema.Orders.Put(o.rows.keys, tx, o.row, &next)
 		o.row = &next
 	}

@@ -30,14 +30,19 @@ func Reserves(cmds []*ledger.Command, local func(ledger.BudgetID) bool) (reserve
 	return reserves
 }
 
-// Prefetch issues the reads of the codes and failed guesses of reserves, one table at a time.
-func (s *Codes) Prefetch(reserves []*ledger.Command) {
+// PrefetchCodes issues the reads of the codes of reserves.
+func (s *Codes) PrefetchCodes(reserves []*ledger.Command) {
 	if n := len(reserves); n > 0 && s.codes == nil && s.guesses == nil { // size the maps once
 		s.codes, s.guesses = make(cell.Map[Key, codeRow], n), make(cell.Map[guessKey, guessRow], n)
 	}
 	for _, c := range reserves {
 		s.row(Key{c.Key.Tenant, c.CodeID})
 	}
+}
+
+// Prefetch issues the reads of the codes and failed guesses of reserves, one table at a time.
+func (s *Codes) Prefetch(reserves []*ledger.Command) {
+	s.PrefetchCodes(reserves)
 	for _, c := range reserves {
 		for _, subject := range s.accountable(s.policy.Subjects(c)) {
 			s.guessesOf(c.Key.Tenant, subject)

@@ -64,7 +64,7 @@ func (s *Rows) prefetchOrders(cmds []*ledger.Command) {
 		if s.orders == nil {
 			s.orders, s.sortedOrders = make(map[ledger.OrderKey]*Order, len(cmds)-i), make([]*Order, 0, len(cmds)-i)
 		}
-		o := &Order{}
+		o := &Order{history: history.Of(s.keys, c.Key.Tenant, c.Key.Order)}
 		o.stored.Key = s.keys.Order(c.Key.Tenant, c.Key.Order)
 		o.Tenant, o.ID, o.Now, o.Scratch, o.Benefits = c.Key.Tenant, c.Key.Order, s.now, &s.orderScratch, o.firstBenefits[:0]
 		s.orders[c.Key], s.sortedOrders = o, append(s.sortedOrders, o)
@@ -76,10 +76,13 @@ func (s *Rows) prefetchOrders(cmds []*ledger.Command) {
 	for _, o := range s.sortedOrders {
 		o.reservations = s.tx.Range(s.keys.OrderPrefix(o.Tenant, o.ID).All(), kv.RangeOptions{Limit: MaxOrderRows + 1})
 	}
-	for _, o := range s.sortedOrders {
-		o.history = history.Read(s.keys, s.tx, o.Tenant, o.ID)
-	}
 }
+
+// Orders returns the orders of all whole-order commands.
+func (s *Rows) Orders() []*Order { return s.sortedOrders }
+
+// PrefetchHistory issues the read of a history that may not be inline. Otherwise Load takes another round trip for it.
+func (s *Rows) PrefetchHistory(o *Order) { o.history.Prefetch(s.tx) }
 
 // loadOrders waits for the reads that prefetchOrders issued. The reservations of single-benefit commands must be
 // loaded, so that whole-order commands share the same cached rows.
@@ -92,9 +95,14 @@ func (s *Rows) loadOrders(cmds []*ledger.Command) error {
 			o.attach(&row.Value)
 		}
 	}
-	for _, o := range s.sortedOrders {
-		if err := s.loadOrder(o); err != nil && !errors.As(err, &o.Unusable) {
-			return err
+	for _, load := range [...]func(*Order) error{s.loadOrder, s.loadHistory} {
+		for _, o := range s.sortedOrders {
+			if o.Unusable != nil {
+				continue
+			}
+			if err := load(o); err != nil && !errors.As(err, &o.Unusable) {
+				return err
+			}
 		}
 	}
 	for _, c := range cmds {
@@ -138,10 +146,16 @@ func (s *Rows) loadOrder(o *Order) error {
 	err = o.stored.Load(s.tx, cell.Serializable, func(raw []byte) (*order.Row, error) {
 		return schema.Orders.Decode(s.keys, kv.KeyValue{Key: o.stored.Key, Value: raw})
 	})
-	if err != nil {
-		return err
+	if !history.IsInline(o.stored.Value) {
+		s.PrefetchHistory(o)
 	}
-	if o.History, err = o.history.Wait(o.stored.Value); err != nil || !o.stored.Exists {
+	return err
+}
+
+// loadHistory completes an order whose row and reservations are loaded.
+func (s *Rows) loadHistory(o *Order) (err error) {
+	o.History, err = o.history.Wait(o.stored.Value)
+	if err != nil || !o.stored.Exists {
 		return err
 	}
 	if p := o.stored.Value.Pending; p != nil && p.Phase < order.Raise {
@@ -168,19 +182,28 @@ func (s *Rows) addBenefits(o *Order, c *ledger.Command) {
 // invalid.
 func (s *Rows) flushOrders() {
 	for _, o := range s.sortedOrders {
+		if o.Unusable != nil {
+			continue
+		}
+
 		before := o.stored.Value
 		refunded := o.History != nil && len(o.History.Refunds) > 0
 		isNew := before == nil && (refunded || o.Revision > 0 || o.Pending != nil || o.Commits != nil || o.History.Started())
-		if isNew || before != nil && o.changed(before) {
-			schema.Orders.Put(s.keys, s.tx, before, &o.Row)
-		}
+		changed := isNew || before != nil && o.changed(before)
+
 		if o.History != nil {
-			o.history.Write(s.tx, o.History)
+			// A history moves into the row only when that is written anyway.
+			inline := history.IsInline(before) || changed && o.History.Format5
+			rowChanged := o.history.Write(s.tx, o.History, &o.Row, inline)
+			changed = changed || rowChanged
+		}
+		if changed {
+			schema.Orders.Put(s.keys, s.tx, before, &o.Row)
 		}
 	}
 }
 
 // changed reports whether the order's row differs from the stored one. Every phase of a change increases the fence.
 func (o *Order) changed(before *order.Row) bool {
-	return o.Unusable == nil && (o.Fence != before.Fence || !o.Due.Equal(before.Due))
+	return o.Fence != before.Fence || !o.Due.Equal(before.Due)
 }

@@ -1,0 +1,120 @@
+package lists
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/outbox"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// blockPage is the page that follows the index's cursor in one partition.
+type blockPage struct {
+	outbox.BlockPage
+	from event.Position
+	// indexed is not set if the page is empty, or if another process has advanced the cursor first.
+	indexed bool
+}
+
+func (p *blockPage) entries() (n int) {
+	for _, b := range p.Blocks {
+		n += len(b.Entries)
+	}
+	return n
+}
+
+// followPartitions indexes up to maxPagesPerCall pages of each of several partitions, in width transactions at a time.
+// Other nodes follow other partitions meanwhile, so a row that two partitions derive from snapshot reads needs a conflict
+// of its own.
+func (x *Lists) followPartitions(ctx context.Context, cursors []event.Position, width int) (entries int, more bool, err error) {
+	limit := db.BatchSize(ctx, pageEntries)
+	for round := 0; round < maxPagesPerCall && len(cursors) > 0; round++ {
+		pages := make([]blockPage, len(cursors))
+		err := db.Overlap(ctx, len(pages), width, func(i int) (err error) {
+			pages[i].from = cursors[i]
+			pages[i].BlockPage, err = x.outbox.ReadBlocks(ctx, cursors[i], limit)
+			return err
+		})
+		if err != nil {
+			return entries, false, err
+		}
+
+		groups := groupPages(pages, limit)
+		err = db.Overlap(ctx, len(groups), width, func(i int) error { return x.advance(ctx, groups[i]) })
+		if err != nil {
+			return entries, false, err
+		}
+
+		cursors = nil
+		for _, p := range pages {
+			if p.indexed {
+				entries += p.entries()
+			}
+			if p.indexed && p.More {
+				cursors = append(cursors, p.Next)
+			}
+		}
+	}
+	return entries, len(cursors) > 0, nil
+}
+
+// groupPages divides pages among transactions of up to limit entries. The wallets of one batch are in many partitions, and
+// share the rows of their sums if they are indexed together.
+func groupPages(pages []blockPage, limit int) (groups [][]*blockPage) {
+	room := 0
+	for i := range pages {
+		p := &pages[i]
+		if p.Next == p.from {
+			continue
+		}
+
+		if len(groups) == 0 || p.entries() > room {
+			groups, room = append(groups, nil), limit
+		}
+		last := len(groups) - 1
+		groups[last] = append(groups[last], p)
+		room -= p.entries()
+	}
+	return groups
+}
+
+// advance indexes pages in one transaction, and moves the cursors past them.
+func (x *Lists) advance(ctx context.Context, pages []*blockPage) error {
+	return x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		cursors, strips := make([]kv.Value, len(pages)), make([]func() error, len(pages))
+		for i, p := range pages {
+			cursors[i] = tx.Get(x.keys.IndexCursor(p.from.Partition))
+			strips[i] = x.stripPointers(tx, &p.BlockPage)
+		}
+
+		var blocks []*ledger.Block
+		var pointers [][]byte
+		for i, p := range pages {
+			stored, err := x.keys.AwaitPosition(cursors[i], p.from.Partition)
+			if err != nil {
+				return err
+			}
+
+			p.indexed = stored == p.from
+			if !p.indexed {
+				continue
+			}
+			if err := strips[i](); err != nil {
+				return err
+			}
+
+			tx.Set(x.keys.IndexCursor(p.from.Partition), schema.EncodePosition(p.Next))
+			blocks = append(blocks, p.Blocks...)
+			pointers = append(pointers, p.Pointers...)
+		}
+
+		// Snapshot reads suffice, because a concurrent change produces a later event.
+		if _, err := x.indexBlocks(tx, tx.Snapshot(), blocks, pointers); err != nil {
+			return err
+		}
+		return x.sums.Follow(tx, blocks)
+	})
+}
