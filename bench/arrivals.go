@@ -49,3 +49,11 @@ func (s *schedule) take() (i uint64, due time.Time, ok bool) {
 	}
 	return i, due, true
 }
+
+// stop ends the schedule now. Arrivals that are already due remain.
+func (s *schedule) stop() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.end = time.Now()
+}

@@ -29,12 +29,12 @@ type Config struct {
 	Target   string `json:"target"`
 	// Rate is in tasks per second. Zero means "max": each caller sends again as soon as it has a response.
 	Rate float64 `json:"rate_per_second"`
-	// PeakShare, if not 0, sets the rate to a fraction of the peak throughput. A first round at "max" measures the
+	// PeakShare, if not 0, sets the rate to a multiple of the peak throughput. A first round at "max" measures the
 	// peak, and a second round runs at the resulting rate with at least PeakCallers callers.
 	PeakShare float64  `json:"peak_share,omitempty"`
 	Arrivals  Arrivals `json:"arrivals"`
 	// Callers is the maximum number of concurrent tasks. At the rate "max", all callers are always busy. Otherwise, an
-	// arrival that finds no free caller starts late, and the wait counts as latency.
+	// arrival that finds no free caller starts late, and the wait counts as latency. After five seconds it is dropped.
 	Callers int `json:"callers"`
 	// Warmup is the unmeasured time before the measured Duration.
 	Warmup   time.Duration `json:"warmup_ns"`
@@ -54,7 +54,7 @@ type Config struct {
 	// Preload is the number of items stored before the load: reservations for the workload "grown", coupon codes for
 	// "claims" and "unique-codes", and expiring holds for "expiry-storm".
 	Preload int `json:"preload"`
-	// Orders is the number of orders in the exhaust workload.
+	// Orders is the number of orders in the exhaust workload, and the number that a flash sale can pay for.
 	Orders int `json:"orders"`
 	// Duplicates is the fraction of the lifecycle workload's calls that are sent twice concurrently. Lost is the
 	// fraction that are retried as if their response had been lost.
@@ -94,14 +94,15 @@ type Config struct {
 
 // Limits for a Config.
 const (
-	maxCallers  = 1 << 16
-	maxRate     = 10_000_000
-	maxNodes    = 15 // the most that can vote
-	maxBatch    = 1000
-	maxPreload  = 100_000_000
-	maxOrders   = 10_000_000
-	maxDuration = 24 * time.Hour
-	maxDistance = 500 * time.Millisecond // leaves time for several round trips within a transaction's 4 s limit
+	maxCallers   = 1 << 16
+	maxRate      = 10_000_000
+	maxPeakShare = 10
+	maxNodes     = 15 // the most that can vote
+	maxBatch     = 1000
+	maxPreload   = 100_000_000
+	maxOrders    = 10_000_000
+	maxDuration  = 24 * time.Hour
+	maxDistance  = 500 * time.Millisecond // leaves time for several round trips within a transaction's 4 s limit
 )
 
 // DefaultConfig returns a short run of the hot workload at the rate "max".
@@ -132,7 +133,7 @@ func (c Config) Validate() error {
 		bounds.Check("preload", c.Preload, 0, maxPreload),
 		bounds.Check("orders", c.Orders, 100, maxOrders),
 		bounds.Check("tasks", c.Tasks, 0, math.MaxInt),
-		bounds.Check("peak share of rate", c.PeakShare, 0, 1),
+		bounds.Check("peak share of rate", c.PeakShare, 0, maxPeakShare),
 		bounds.Check("duplicates", c.Duplicates, 0, 1),
 		bounds.Check("lost", c.Lost, 0, 1),
 		bounds.Must(c.Exponent > 1 && c.Exponent <= 10, "exponent", c.Exponent, "above 1, up to 10"),
@@ -178,8 +179,8 @@ func (c Config) combinationErrors() (errs []error) {
 	if allowed := targetWorkloads[c.Target]; allowed != nil && !slices.Contains(allowed, c.Workload) {
 		errs = append(errs, fmt.Errorf("workload %s does not run on the target %s (allowed: %s)", c.Workload, c.Target, strings.Join(allowed, ", ")))
 	}
-	if c.Target == "postgres" && c.Workload == "expiry-storm" {
-		errs = append(errs, errors.New("workload expiry-storm does not run on postgres: its schema has no scanner"))
+	if c.Target == "postgres" && (c.Workload == "expiry-storm" || c.Workload == "flash-sale") {
+		errs = append(errs, fmt.Errorf("workload %s does not run on postgres: its schema has no scanner", c.Workload))
 	}
 	if strings.HasPrefix(c.Workload, "cart") && (c.Target == "postgres" || c.Target == "raw") {
 		errs = append(errs, fmt.Errorf("workload %s does not run on the target %s: it has no orders", c.Workload, c.Target))
@@ -195,6 +196,9 @@ func (c Config) combinationErrors() (errs []error) {
 	}
 	return errs
 }
+
+// hasShoppers reports whether each task is a customer's checkout.
+func (c Config) hasShoppers() bool { return c.Workload == "checkout" || c.Workload == "flash-sale" }
 
 // rateName formats the rate for display.
 func (c Config) rateName() string {
@@ -241,12 +245,12 @@ func (c *Config) ParseRate(s string) error {
 	switch {
 	case paste.Grouped(s):
 		return fmt.Errorf("rate is %s (allowed: %s)", s, paste.Ungrouped)
-	case err == nil && isShare && v > 0 && v <= 100:
+	case err == nil && isShare && v > 0 && v <= 100*maxPeakShare:
 		c.PeakShare = v / 100
 	case err == nil && !isShare && v > 0 && v <= maxRate:
 		c.Rate = v
 	default:
-		return fmt.Errorf("rate is %.40q (allowed: max, more than 0 up to %d a second, or a share of the peak such as 50%%)", s, maxRate)
+		return fmt.Errorf("rate is %.40q (allowed: max, more than 0 up to %d a second, or a share of the peak such as 50%%, up to %d%%)", s, maxRate, 100*maxPeakShare)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ func TestConfigNamesEveryFault(t *testing.T) {
 	}
 	c := DefaultConfig()
 	c.Workload, c.Target, c.Arrivals, c.Protocol = "none", "nowhere", "never", "smoke"
-	c.Rate, c.PeakShare, c.Duplicates, c.Lost, c.Exponent = -1, 2, math.NaN(), -0.1, 1
+	c.Rate, c.PeakShare, c.Duplicates, c.Lost, c.Exponent = -1, 11, math.NaN(), -0.1, 1
 	c.Callers, c.Batch, c.Buckets, c.Budgets, c.Preload, c.Orders, c.Tasks = 0, 1001, 257, 0, -1, 1, -1
 	c.Warmup, c.Duration, c.File = -1, 0, "x.csv"
 	err := c.Validate()
@@ -49,13 +49,13 @@ func TestCombinationsAreRefused(t *testing.T) {
 }
 
 func TestRates(t *testing.T) {
-	for in, want := range map[string][2]float64{"max": {}, "": {}, "250": {250, 0}, "1.5": {1.5, 0}, "50%": {0, 0.5}} {
+	for in, want := range map[string][2]float64{"max": {}, "": {}, "250": {250, 0}, "1.5": {1.5, 0}, "50%": {0, 0.5}, "300%": {0, 3}} {
 		var c Config
 		if err := c.ParseRate(in); err != nil || c.Rate != want[0] || c.PeakShare != want[1] {
 			t.Errorf("%q: rate %v, share %v, %v; want %v", in, c.Rate, c.PeakShare, err, want)
 		}
 	}
-	for _, in := range []string{"0", "-1", "fast", "101%", "%", "1e9", "NaN"} {
+	for _, in := range []string{"0", "-1", "fast", "1001%", "%", "1e9", "NaN"} {
 		var c Config
 		if err := c.ParseRate(in); err == nil {
 			t.Errorf("%q is a rate", in)

@@ -41,6 +41,11 @@ type recorder struct {
 	tally                           tally
 	byBucket                        map[bucketKey]uint64 // number of accepted commands per bucket
 	problems                        []string
+
+	fates          [fateCount]uint64 // measured tasks
+	servedLatency  *hdr.Histogram
+	servedInWindow uint64
+	refusedCalls   map[string]uint64 // by operation
 }
 
 // bucketKey identifies a bucket, the unit of contention.
@@ -55,6 +60,7 @@ type tick struct{ commands, refused, failed uint64 }
 // tally sums the reserve responses that callers received, by budget.
 type tally struct {
 	budgets map[ledger.BudgetID]*budgetTally
+	short   uint64 // paid commits that did not spend their whole revision
 }
 
 // budgetTally sums the reserve responses for one budget. Amounts are in minor units.
@@ -64,14 +70,19 @@ type budgetTally struct {
 	minRejected      int64  // smallest amount of a refused order
 	// spurious counts INSUFFICIENT_BUDGET rejections that nevertheless reported enough available funds.
 	spurious uint64
-	// held and spent sum the effects of accepted calls. uncertain bounds those of calls that failed, since they may
-	// have taken effect.
-	held, spent, uncertain int64
+	// held and spent sum the effects of accepted calls. maybeHeld and maybeSpent bound those of calls that failed, since
+	// they may have taken effect. They are separate so that refused holds cannot hide a lost payment.
+	held, spent, maybeHeld, maybeSpent int64
 }
 
 // explains reports whether the effects of the calls add up to the given balances.
 func (b *budgetTally) explains(got ledger.Balances) bool {
-	return abs(got.Reserved-b.held) <= b.uncertain && abs(got.Committed-got.Reversed-b.spent) <= b.uncertain
+	return abs(got.Reserved-b.held) <= b.maybeHeld && b.explainsSpent(got)
+}
+
+// explainsSpent is like explains, but ignores holds.
+func (b *budgetTally) explainsSpent(got ledger.Balances) bool {
+	return abs(got.Committed-got.Reversed-b.spent) <= b.maybeSpent
 }
 
 func abs(n int64) int64 { return max(n, -n) }
@@ -81,7 +92,8 @@ func (t *tally) addEffects(effects []effect, accepted bool) {
 	for _, e := range effects {
 		b := t.budget(e.budget)
 		if !accepted {
-			b.uncertain += max(abs(e.held), abs(e.spent))
+			b.maybeHeld += abs(e.held)
+			b.maybeSpent += abs(e.spent)
 			continue
 		}
 		b.held += e.held
@@ -104,6 +116,9 @@ func (t *tally) budget(id ledger.BudgetID) *budgetTally {
 // add counts a command once, by its last reply. A replay counts too, because the client may have retried the command
 // after losing the first response.
 func (t *tally) add(c *ledger.Command, r *Reply) {
+	if r.short {
+		t.short++
+	}
 	if c.Op == ledger.OpHoldOrder && c.Cart.Revision == 1 && r.Code == "" {
 		t.budget(c.Cart.Benefits[0].Budget).granted++
 	}
@@ -127,6 +142,7 @@ func (t *tally) add(c *ledger.Command, r *Reply) {
 }
 
 func (t *tally) merge(o *tally) {
+	t.short += o.short
 	for id, from := range o.budgets {
 		b := t.budget(id)
 		b.granted += from.granted
@@ -135,7 +151,8 @@ func (t *tally) merge(o *tally) {
 		b.spurious += from.spurious
 		b.held += from.held
 		b.spent += from.spent
-		b.uncertain += from.uncertain
+		b.maybeHeld += from.maybeHeld
+		b.maybeSpent += from.maybeSpent
 		if b.minRejected == 0 || (from.minRejected != 0 && from.minRejected < b.minRejected) {
 			b.minRejected = from.minRejected
 		}
@@ -143,7 +160,32 @@ func (t *tally) merge(o *tally) {
 }
 
 func newRecorder() *recorder {
-	return &recorder{hists: map[string]*hdr.Histogram{}, taskLatency: newHist(), counts: map[string]uint64{}, byBucket: map[bucketKey]uint64{}}
+	return &recorder{
+		hists: map[string]*hdr.Histogram{}, taskLatency: newHist(), counts: map[string]uint64{}, byBucket: map[bucketKey]uint64{},
+		servedLatency: newHist(), refusedCalls: map[string]uint64{},
+	}
+}
+
+// addTask counts a finished task that was due within the measured window.
+func (r *recorder) addTask(ended fate, took time.Duration, late bool) {
+	r.tasks++
+	r.fates[ended]++
+	record(r.taskLatency, took)
+
+	if ended == taskServed {
+		record(r.servedLatency, took)
+	}
+	if late {
+		r.late++
+	}
+}
+
+// addCompletion counts a task that ended within the measured window.
+func (r *recorder) addCompletion(ended fate) {
+	r.tasksInWindow++
+	if ended == taskServed {
+		r.servedInWindow++
+	}
 }
 
 func (r *recorder) hist(name string) *hdr.Histogram {
@@ -178,6 +220,14 @@ func (r *recorder) merge(o *recorder) {
 	for k, n := range o.byBucket {
 		r.byBucket[k] += n
 	}
+	for op, n := range o.refusedCalls {
+		r.refusedCalls[op] += n
+	}
+	for ended, n := range o.fates {
+		r.fates[ended] += n
+	}
+	r.servedLatency.Merge(o.servedLatency)
+	r.servedInWindow += o.servedInWindow
 	r.calls += o.calls
 	r.tasks += o.tasks
 	r.late += o.late

@@ -33,6 +33,7 @@ type page struct {
 	R                             *Result
 	Workload, Target, Help, Rate  string
 	Conditions, Contention, Store []tableRow
+	Demand                        []tableRow
 	Latencies                     []latencyRow
 	Throughput, Latency, Batches  *figure
 }
@@ -55,6 +56,7 @@ func WriteReport(w io.Writer, r *Result) error {
 	p := page{
 		R: r, Workload: r.Config.Workload, Target: r.Config.Target, Help: WorkloadHelp(r.Config.Workload) + "; " + TargetHelp(r.Config.Target),
 		Rate: r.Config.rateName(), Conditions: r.conditionRows(), Contention: r.contentionRows(), Store: r.Store.rows(),
+		Demand:     append(r.demandRows(), r.Sale.rows()...),
 		Latencies:  []latencyRow{{"whole tasks", r.Latency}},
 		Throughput: throughputPlot(r), Latency: latencyPlot(r), Batches: batchPlot(r),
 	}
@@ -129,7 +131,7 @@ func (r *Result) Summary() [][2]string {
 	if r.StormRatio > 0 {
 		rows = append(rows, [2]string{"storm p99 ÷ quiet p99", strconv.FormatFloat(r.StormRatio, 'f', 2, 64)})
 	}
-	for _, n := range append(r.contentionRows(), r.Store.rows()...) {
+	for _, n := range slices.Concat(r.demandRows(), r.Sale.rows(), r.contentionRows(), r.Store.rows()) {
 		rows = append(rows, [2]string{n.Name, n.Value})
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Outcomes)) {

@@ -27,6 +27,10 @@ type Result struct {
 	TasksPerSecond    float64 `json:"tasks_per_second"`
 	// PeakTasksPerSecond is the throughput of the first round at "max", if Config.PeakShare is set.
 	PeakTasksPerSecond float64 `json:"peak_tasks_per_second,omitempty"`
+	// Demand says how many tasks were offered, served and refused.
+	Demand demand `json:"demand"`
+	// Sale is the outcome of the workload "flash-sale".
+	Sale *saleResult `json:"sale,omitempty"`
 	// Outcomes counts commands by outcome: "accepted", "replayed" or a rejection code.
 	Outcomes map[string]uint64 `json:"outcomes"`
 	// Late is the fraction of arrivals that started more than 2 ms late because no caller or CPU was free. The wait
@@ -159,14 +163,21 @@ var errNoResults = errors.New("no command completed in the measured time; try a 
 // result summarizes a round, without its audit. It takes the target's counters from before and after the load.
 func (r *runner) result(rec *recorder, before, after Counters) (*Result, error) {
 	secs := r.end.Sub(r.begin).Seconds()
-	if rec.commandsInWindow == 0 || rec.tasks == 0 || secs <= 0 {
+	demand := rec.demand(secs)
+
+	empty := rec.commandsInWindow == 0 || rec.tasks == 0
+	overloaded := r.cfg.Rate > 0 && demand.shed() > 0 // serving nothing is then a result
+	if secs <= 0 || empty && !overloaded {
 		return nil, errNoResults
 	}
 	out := &Result{
 		Config: r.cfg, Seconds: secs, Tasks: rec.tasks, Calls: rec.calls, Commands: rec.commandsInWindow,
 		CommandsPerSecond: float64(rec.commandsInWindow) / secs, TasksPerSecond: float64(rec.tasksInWindow) / secs, Outcomes: rec.counts,
-		Late: float64(rec.late) / float64(rec.tasks), Latency: percentiles(rec.taskLatency),
+		Late: float64(rec.late) / float64(max(rec.tasks, 1)), Demand: demand, Latency: percentiles(rec.taskLatency),
 		Operations: map[string]Percentiles{}, IntervalSeconds: r.tick.Seconds(), hist: rec.taskLatency,
+	}
+	if r.sale != nil {
+		out.Sale = &r.sale.result
 	}
 	for name, h := range rec.hists {
 		if phase, ok := strings.CutPrefix(name, "phase:"); ok {

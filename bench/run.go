@@ -34,10 +34,14 @@ func Run(ctx context.Context, cfg Config, deps Deps) (res *Result, err error) {
 	defer func() { err = errors.Join(err, b.Close()) }()
 	peak := 0.0
 	if cfg.PeakShare > 0 {
+		if cfg.Workload == "flash-sale" { // the rate of a whole sale depends on its funds
+			b.cfg.Workload = "checkout"
+		}
 		if res, err = b.Drive(ctx); err != nil {
 			return nil, err
 		}
 		peak = res.TasksPerSecond
+		b.cfg.Workload = cfg.Workload
 		b.cfg.Rate, b.cfg.Callers = peak*cfg.PeakShare, max(cfg.Callers, PeakCallers)
 	}
 	// Metering delays the start of the load. Skip it for expiry-storm, whose holds would expire during the delay.
@@ -149,7 +153,7 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 	res.Checks, res.Conditions, res.Store = checks, b.cond, cost
 	if b.cond.SameMachine && b.cfg.Binary == "" && b.cfg.Nodes == 0 && !slices.Contains([]string{"http", "postgres", "redis", "tigerbeetle"}, b.cfg.Target) { // these run in other processes
 		res.ResidentBytes = residentBytes()
-		res.ProcessorMicros = float64(cpuTime.Microseconds()) / float64(r.completed.Load())
+		res.ProcessorMicros = float64(cpuTime.Microseconds()) / float64(max(r.completed.Load(), 1))
 	}
 	return res, nil
 }
@@ -185,11 +189,14 @@ func (b *Bench) watch(ctx context.Context, r *runner) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	start, total := time.Now(), b.cfg.Warmup+b.cfg.Duration
+	if r.sale != nil {
+		total = 0 // unknown
+	}
 	go func() {
 		defer close(done)
 		for pause.For(ctx, 100*time.Millisecond) {
 			stage, elapsed := "run", time.Since(start)
-			if elapsed < b.cfg.Warmup {
+			if elapsed < min(b.cfg.Warmup, total) {
 				stage = "warm up"
 			}
 			b.deps.progress(Progress{What: stage, Done: uint64(elapsed / time.Millisecond), Of: uint64(total / time.Millisecond), Commands: r.completed.Load()})

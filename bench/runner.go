@@ -6,8 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/coffer-ledger/coffer/ledger"
 )
 
 // runner runs one round of a workload against a target.
@@ -15,6 +13,9 @@ type runner struct {
 	cfg    Config
 	w      workload
 	target Target
+	sale   *flashSale // w, if it is a flash sale
+	// retries is set if the runner decides which calls to retry, instead of the target's client.
+	retries bool
 
 	start      time.Time     // start of the load, including the warm-up
 	begin, end time.Time     // the measured window, which excludes the warm-up
@@ -29,20 +30,39 @@ const lateAfter = 2 * time.Millisecond
 // drainTimeout is how long a run waits for its last responses.
 const drainTimeout = 30 * time.Second
 
+// maxLateness is how long an arrival waits for a free caller. Without it, a load above the capacity would fall further
+// and further behind its schedule.
+const maxLateness = 5 * time.Second
+
+// retryingTarget is a target whose client retries refused calls.
+type retryingTarget interface {
+	// withoutRetries returns a view of the target that sends each call once. The view needs no Close.
+	withoutRetries() Target
+}
+
 func newRunner(cfg Config, w workload, t Target) *runner {
 	r := &runner{cfg: cfg, w: w, target: t}
+	r.sale, _ = w.(*flashSale)
 	for i := range r.recs {
 		r.recs[i] = newRecorder()
 	}
+
+	// A closed loop keeps the client's backoff, or its refused callers would spin.
+	r.retries = cfg.Rate > 0 && cfg.hasShoppers()
+	if retrying, ok := t.(retryingTarget); ok && r.retries {
+		r.target = retrying.withoutRetries()
+	}
+
 	return r
 }
 
-// run runs the load and returns the merged measurements.
-func (r *runner) run(ctx context.Context) (*recorder, error) {
+// plan sets the measured window of a load that starts now, and returns its schedule.
+func (r *runner) plan() *schedule {
 	limit := r.w.tasks()
 	if limit == 0 {
 		limit = uint64(r.cfg.Tasks)
 	}
+
 	r.start = time.Now()
 	r.begin, r.end = r.start.Add(r.cfg.Warmup), r.start.Add(r.cfg.Warmup+r.cfg.Duration)
 	if limit > 0 { // no warm-up: every task is measured
@@ -52,30 +72,55 @@ func (r *runner) run(ctx context.Context) (*recorder, error) {
 		r.end = p.until()
 	}
 	r.tick = timelineInterval(r.end.Sub(r.start))
-	s := newSchedule(r.cfg, r.start, r.end, limit)
-	ctx, cancel := context.WithDeadline(ctx, r.end.Add(drainTimeout))
-	defer cancel()
-	var wg sync.WaitGroup
+
+	if r.sale != nil {
+		r.cfg.Warmup = 0
+		r.begin, r.end, r.tick = r.start, r.start.Add(maxDuration), time.Second
+	}
+
+	return newSchedule(r.cfg, r.start, r.end, limit)
+}
+
+// run runs the load and returns the merged measurements.
+func (r *runner) run(ctx context.Context) (*recorder, error) {
+	s := r.plan()
+	loadCtx, cancel := context.WithDeadline(ctx, r.end.Add(drainTimeout))
+
+	var observers sync.WaitGroup
+	if r.sale != nil {
+		observers.Go(func() {
+			r.sale.awaitEnd(loadCtx, r.target)
+			s.stop()
+		})
+	}
+
+	var callers sync.WaitGroup
 	if r.cfg.Rate > 0 {
-		r.pace(ctx, s, &wg)
+		r.pace(loadCtx, s, &callers)
 	} else {
 		for c := range r.cfg.Callers {
-			wg.Go(func() { r.caller(ctx, s, r.recs[c%recorderCount]) })
+			callers.Go(func() { r.caller(loadCtx, s, r.recs[c%recorderCount]) })
 		}
 	}
-	wg.Wait()
+	callers.Wait()
+	finished := time.Now()
+
+	cancel()
+	observers.Wait()
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("run: %w", err)
 	}
-	if limit > 0 {
-		if now := time.Now(); now.Before(r.end) {
-			r.end = now
-		}
+
+	mayEndEarly := s.limit > 0 || r.sale != nil
+	if mayEndEarly && finished.Before(r.end) {
+		r.end = finished
 	}
+
 	sum := newRecorder()
 	for _, rec := range r.recs {
 		sum.merge(rec)
 	}
+
 	return sum, nil
 }
 
@@ -114,7 +159,7 @@ type arrival struct {
 
 // pace hands each arrival to a free caller when it is due. Callers start on demand, because the stacks of thousands
 // of idle goroutines would add garbage collection work to the measured process. If all callers are busy, arrivals
-// wait, and the wait counts as latency.
+// wait up to maxLateness, and the wait counts as latency.
 func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 	sleep, cleanup := sleeperFactory()
 	defer cleanup()
@@ -148,160 +193,24 @@ func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 			})
 			continue
 		}
+
+		leaves := due.Add(maxLateness)
+		if s.limit > 0 { // a fixed number of tasks is meant to run in full
+			leaves = r.end.Add(drainTimeout - maxLateness)
+		}
+
 		select {
 		case arrivals <- a:
+		case <-time.After(time.Until(leaves)):
+			r.giveUp(taskDropped, due, r.recs[0])
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// do runs a task and records its latency from the due time.
-func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
-	measured := !due.Before(r.begin)
-	late := time.Since(due) > lateAfter
-	phase := ""
-	if p, ok := r.w.(phasedWorkload); ok {
-		phase = p.phase(due)
-	}
-	from := due // the first call is timed from its due time, later calls from the previous response
-	for i := range t {
-		responses := r.send(ctx, &t[i])
-		done := time.Now()
-		if ctx.Err() != nil {
-			return
-		}
-		rec.mu.Lock()
-		ok := r.recordResponses(rec, &t[i], responses, done)
-		last := i == len(t)-1 || !ok
-		if measured {
-			rec.calls += uint64(len(responses))
-			record(rec.hist(t[i].op), done.Sub(from))
-			if phase != "" {
-				record(rec.hist("phase:"+phase), done.Sub(from))
-			}
-		}
-		if measured && last {
-			record(rec.taskLatency, done.Sub(due))
-			rec.tasks++
-			if late {
-				rec.late++
-			}
-		}
-		if last && r.inWindow(done) {
-			rec.tasksInWindow++
-		}
-		rec.mu.Unlock()
-		r.completed.Add(uint64(len(responses) * len(t[i].commands)))
-		if last {
-			return
-		}
-		from = done
-	}
-}
-
 // inWindow reports whether the given time is within the measured window.
 func (r *runner) inWindow(at time.Time) bool { return !at.Before(r.begin) && at.Before(r.end) }
 
-// send sends a step's call, duplicating or retrying it as the step specifies. It returns all responses; the caller
-// acts on the last one.
-func (r *runner) send(ctx context.Context, s *step) (responses [][]Reply) {
-	if t, ok := r.target.(stockTarget); ok && s.op == claimStep {
-		return [][]Reply{{t.claim(ctx, &s.commands[0])}}
-	}
-	if t, ok := r.target.(checkoutTarget); ok && s.op == checkStep {
-		return [][]Reply{{t.checkCode(ctx, &s.commands[0])}}
-	}
-	if t, ok := r.target.(bulkTarget); ok && s.op == bulkStep {
-		return [][]Reply{t.doBulk(ctx, s.commands)}
-	}
-	if s.duplicate {
-		var duplicate []Reply
-		var wg sync.WaitGroup
-		wg.Go(func() { duplicate = r.target.Do(ctx, s.commands) })
-		responses = append(responses, r.target.Do(ctx, s.commands))
-		wg.Wait()
-		responses = append(responses, duplicate)
-	} else {
-		responses = append(responses, r.target.Do(ctx, s.commands))
-	}
-	if s.lost { // treat the responses so far as lost
-		responses = append(responses, r.target.Do(ctx, s.commands))
-	}
-	return responses
-}
-
-// recordResponses counts a call's responses, records any problems and reports whether all commands were accepted. The
-// caller must hold rec.mu.
-func (r *runner) recordResponses(rec *recorder, s *step, responses [][]Reply, done time.Time) bool {
-	n := int(done.Sub(r.start) / r.tick)
-	for len(rec.ticks) <= n {
-		rec.ticks = append(rec.ticks, tick{})
-	}
-	ok := true
-	for _, replies := range responses {
-		if len(replies) != len(s.commands) {
-			rec.addProblem(fmt.Sprintf("%s: %d commands returned %d replies", s.op, len(s.commands), len(replies)))
-			return false
-		}
-		ok = true
-		for i := range replies {
-			if !r.recordReply(rec, s, &s.commands[i], &replies[i], &rec.ticks[n], r.inWindow(done)) {
-				ok = false
-			}
-		}
-	}
-	rec.tally.addEffects(s.effects, ok)
-	for i := range s.commands {
-		rec.tally.add(&s.commands[i], &responses[len(responses)-1][i])
-		effects := 0
-		for _, replies := range responses {
-			if replies[i].Code == "" && !replies[i].Replayed {
-				effects++
-			}
-		}
-		if effects > 1 {
-			rec.addProblem(fmt.Sprintf("%s %s took effect %d times", s.op, s.commands[i].Key, effects))
-		}
-	}
-	return ok
-}
-
-func (r *runner) recordReply(rec *recorder, s *step, c *ledger.Command, reply *Reply, t *tick, inWindow bool) (accepted bool) {
-	outcome := "accepted"
-	switch {
-	case reply.Code != "":
-		outcome = string(reply.Code)
-	case reply.Replayed:
-		outcome = "replayed"
-	}
-	completed := reply.Code == "" || r.w.expect(reply.Code)
-	if inWindow {
-		rec.counts[outcome]++
-		if completed {
-			rec.commandsInWindow++
-		}
-		if reply.Code == "" { // only an accepted command's reply names a bucket
-			rec.byBucket[bucketKey{c.Budget.Key, reply.Bucket}]++
-		}
-	}
-	switch {
-	case reply.Code == "":
-		t.commands++
-		return true
-	case completed:
-		t.refused++
-	default:
-		t.failed++
-		r.recordUnexpected(rec, s, c, reply)
-	}
-	return false
-}
-
-// recordUnexpected records an unexpected rejection as a problem. Retryable errors such as overload are not problems;
-// they only lower the throughput.
-func (r *runner) recordUnexpected(rec *recorder, s *step, c *ledger.Command, reply *Reply) {
-	if !reply.retryable() {
-		rec.addProblem(fmt.Sprintf("%s %s: %v", s.op, c.Key, reply.err()))
-	}
-}
+// measures reports whether a task that is due at the given time counts in the results.
+func (r *runner) measures(due time.Time) bool { return !due.Before(r.begin) }

@@ -28,6 +28,9 @@ type Reply struct {
 	Requested, Available int64
 	// Err is the error, if any.
 	Err error
+
+	// short is set if a paid commit did not spend its whole revision, as when its holds had expired.
+	short bool
 }
 
 func (r Reply) err() error {
@@ -204,7 +207,8 @@ func makeBudget(b budgetSpec, do func(ledger.Command) error) error {
 func replyOf(r *ledger.Reply) Reply {
 	if r.Err == nil {
 		o := &r.Result.Outcome
-		return Reply{Replayed: r.Result.Replayed, Bucket: o.Bucket.Index, Amount: o.Amount}
+		short := r.Result.Order != nil && r.Result.Order.Note != ""
+		return Reply{Replayed: r.Result.Replayed, Bucket: o.Bucket.Index, Amount: o.Amount, short: short}
 	}
 	out := Reply{Code: ledger.Internal, Err: r.Err}
 	var rej *ledger.Rejection

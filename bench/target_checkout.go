@@ -48,7 +48,7 @@ func orderReply(order *cofferv1.Order, err error) Reply {
 	if err != nil {
 		return failureOf(err)
 	}
-	return Reply{Replayed: order.GetReplayed()}
+	return Reply{Replayed: order.GetReplayed(), short: order.GetNote() != ""}
 }
 
 func (e *executor) createOncePerCustomer(ctx context.Context, budget ledger.BudgetID, text string) error {

@@ -96,6 +96,15 @@ func (r *remote) hasJoined(ctx context.Context, nodes int) bool {
 
 func (g *nodeGroup) next() *remote { return g.nodes[g.turn.Add(1)%uint64(len(g.nodes))] }
 
+func (g *nodeGroup) withoutRetries() Target {
+	view := &nodeGroup{remote: g.remote}
+	for _, n := range g.nodes {
+		view.nodes = append(view.nodes, &remote{client: n.once})
+	}
+
+	return view
+}
+
 // Do implements Target.
 func (g *nodeGroup) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	return g.next().Do(ctx, cmds)

@@ -23,6 +23,8 @@ import (
 // remote is a Target that calls a Coffer server through the Go client.
 type remote struct {
 	client *client.Client
+	// once is like client, but does not retry.
+	once *client.Client
 	// metricsClient fetches the server's metrics.
 	metricsClient *http.Client
 	url           string
@@ -48,9 +50,12 @@ func newRemote(url string, cfg Config, tlsConfig *tls.Config, token string) *rem
 	}
 	return &remote{
 		client: client.New(url, opts...), url: url, token: token, hasLedger: true, stop: func() error { return nil },
+		once:          client.New(url, append(opts, client.WithMaxAttempts(1))...),
 		metricsClient: &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: tlsConfig.Clone(), ForceAttemptHTTP2: true}},
 	}
 }
+
+func (r *remote) withoutRetries() Target { return &remote{client: r.once} }
 
 func openServer(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	token := ""
@@ -299,6 +304,7 @@ func (r *remote) Engine() string { return r.engine }
 // Close implements Target.
 func (r *remote) Close() error {
 	r.client.Close()
+	r.once.Close()
 	r.metricsClient.CloseIdleConnections()
 	return r.stop()
 }

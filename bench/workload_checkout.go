@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -41,13 +42,15 @@ type checkoutTarget interface {
 // because creating one for every customer would take as long as the load.
 type checkout struct{ baseWorkload }
 
-func newCheckout(cfg Config, round int) (workload, error) {
+func newCheckout(cfg Config, round int) (workload, error) { return checkoutOf(cfg, round), nil }
+
+func checkoutOf(cfg Config, round int) *checkout {
 	w := &checkout{newBaseWorkload(cfg, round, 1, ledger.Policy{})}
 	for i := range cfg.Budgets {
 		id := w.names.budget("wallet" + strconv.Itoa(i))
 		w.specs = append(w.specs, budgetSpec{id: id, buckets: 1, funded: walletFunds, wallet: true})
 	}
-	return w, nil
+	return w
 }
 
 func (w *checkout) code() string { return w.names.prefix + ".WELCOME" }
@@ -86,10 +89,21 @@ func (w *checkout) order(name, customer string, i uint64) *checkoutOrder {
 		code:       w.code(),
 		budget:     w.specs[0].id,
 		wallet:     wallets[i%uint64(len(wallets))].id,
+		ttl:        holdTTL,
 	}
 }
 
 func (w *checkout) check(ctx context.Context, t Target, tally *tally) ([]Check, error) {
+	balances, err := w.checkBalances(ctx, t, tally, (*budgetTally).explains)
+	if err != nil {
+		return nil, err
+	}
+
+	return []Check{balances, w.checkOncePerCustomer(ctx, t)}, nil
+}
+
+// checkBalances compares the budget and every wallet with the responses.
+func (w *checkout) checkBalances(ctx context.Context, t Target, tally *tally, explains func(*budgetTally, ledger.Balances) bool) (Check, error) {
 	var wrong atomic.Int64
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(prepareCallers)
@@ -100,18 +114,17 @@ func (w *checkout) check(ctx context.Context, t Target, tally *tally) ([]Check, 
 			if err != nil {
 				return fmt.Errorf("balances of %s: %w", spec.id, err)
 			}
-			if got.Funded != spec.funded || !want.explains(got) {
+			if got.Funded != spec.funded || !explains(want, got) {
 				wrong.Add(1)
 			}
 			return nil
 		})
 	}
 	if err := g.Wait(); err != nil {
-		return nil, err
+		return Check{}, err
 	}
-	balances := checkf("balances match the responses", wrong.Load() == 0,
-		"%d of %d budgets and wallets differ", wrong.Load(), len(w.specs))
-	return []Check{balances, w.checkOncePerCustomer(ctx, t)}, nil
+	return checkf("balances match the responses", wrong.Load() == 0,
+		"%d of %d budgets and wallets differ", wrong.Load(), len(w.specs)), nil
 }
 
 // checkOncePerCustomer verifies that the target enforces the code's limit, which the load itself never reaches.
@@ -134,6 +147,7 @@ type checkoutOrder struct {
 	attributes     []ledger.Attribute
 	code           string
 	budget, wallet ledger.BudgetID
+	ttl            time.Duration
 
 	revision         uint64
 	discount, credit int64 // of that revision, in minor units
@@ -149,7 +163,7 @@ func (o *checkoutOrder) hold(op string, discount, credit int64) step {
 	o.revision++
 	o.discount, o.credit = discount, credit
 	c := o.command(ledger.OpHoldOrder)
-	c.TTL, c.Attributes = holdTTL, o.attributes
+	c.TTL, c.Attributes = o.ttl, o.attributes
 	c.Cart.Benefits = []ledger.CartBenefit{
 		{Key: benefit, Code: o.code, Amount: discount, Currency: currency},
 		{Key: creditBenefit, Budget: o.wallet, Wallet: true, Amount: credit, Currency: currency},
@@ -160,14 +174,14 @@ func (o *checkoutOrder) hold(op string, discount, credit int64) step {
 func (o *checkoutOrder) commit() step {
 	c := o.command(ledger.OpCommitOrder)
 	c.ID, c.Cart.Paid = "pay-"+o.key.Order, true
-	return step{op: "commit", commands: []ledger.Command{c}, effects: []effect{
+	return step{op: "commit", settles: true, commands: []ledger.Command{c}, effects: []effect{
 		{budget: o.budget, held: -o.discount, spent: o.discount},
 		{budget: o.wallet, held: -o.credit, spent: o.credit},
 	}}
 }
 
 func (o *checkoutOrder) release() step {
-	return step{op: "release", commands: []ledger.Command{o.command(ledger.OpReleaseOrder)}, effects: []effect{
+	return step{op: "release", settles: true, commands: []ledger.Command{o.command(ledger.OpReleaseOrder)}, effects: []effect{
 		{budget: o.budget, held: -o.discount},
 		{budget: o.wallet, held: -o.credit},
 	}}
@@ -176,7 +190,7 @@ func (o *checkoutOrder) release() step {
 // refund returns a step that refunds both benefits in one call. It uses Reverse, which the older binary of a
 // comparison also has.
 func (o *checkoutOrder) refund() step {
-	s := step{op: "refund"}
+	s := step{op: "refund", settles: true}
 	add := func(benefit string, budget ledger.BudgetID, minor int64) {
 		c := ledger.Command{Op: ledger.OpReverse, Key: o.key, ID: "refund", Amount: minor}
 		c.Key.Benefit = benefit

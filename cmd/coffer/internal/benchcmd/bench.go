@@ -28,7 +28,7 @@ type Bench struct {
 // benchLoad holds the flags that describe the load.
 type benchLoad struct {
 	Workload   string        `help:"Workload (see: coffer bench list)." default:"hot" placeholder:"NAME"`
-	Rate       string        `help:"Tasks per second; max for a closed loop in which each caller waits for its response; or a percentage of the max rate, such as 50%." default:"max"`
+	Rate       string        `help:"Tasks per second; max for a closed loop in which each caller waits for its response; or a percentage of the max rate, such as 50% or 300%." default:"max"`
 	Arrivals   string        `help:"Arrival process for a fixed rate: poisson or constant." default:"poisson"`
 	Callers    int           `help:"Number of callers with --rate max; otherwise the limit on tasks in flight (default 64, or 4096 with a rate)." placeholder:"N"`
 	Warmup     time.Duration `help:"Warm-up time before measuring starts." default:"2s"`
@@ -37,10 +37,10 @@ type benchLoad struct {
 	Seed       uint64        `help:"Random seed. The same seed generates the same orders." default:"1"`
 	Batch      int           `help:"Commands per call in the batch workload." default:"100"`
 	Buckets    int           `help:"Buckets per budget (default: set by the workload)." placeholder:"N"`
-	Budgets    int           `help:"Number of budgets in the zipf workload, or of wallets in the checkout workload." default:"1000"`
+	Budgets    int           `help:"Number of budgets in the zipf workload, or of wallets in checkout and flash-sale." default:"1000"`
 	Exponent   float64       `help:"Exponent of the zipf workload; must be above 1." default:"1.1"`
 	Preload    int           `help:"Reservations to preload (grown), coupon codes (claims, unique-codes), or holds to expire (expiry-storm)." default:"100000"`
-	Orders     int           `help:"Number of orders in the exhaust workload." default:"5000"`
+	Orders     int           `help:"Number of orders in the exhaust workload, or that the budget of flash-sale pays for." default:"5000"`
 	Duplicates float64       `help:"Fraction of calls sent twice concurrently in the lifecycle workload." default:"0.05"`
 	Lost       float64       `help:"Fraction of responses dropped in the lifecycle workload." default:"0.02"`
 	Apart      bool          `help:"Send each reserve and its commit as separate calls."`
@@ -91,6 +91,9 @@ func (benchRun) Help() string {
 scheduled, not from when it was sent. If the audit or a check fails, the command prints no
 results and exits with code 1.
 
+With a rate, the results say how many tasks were offered, served and refused. A shopper whose
+check or hold is refused leaves; a refused commit, release or refund is counted and retried.
+
 --store fdb and --distance start a private FoundationDB cluster from the installed fdbserver,
 behind a delaying proxy. The results then include FoundationDB's reads, writes and bytes per
 order, and with --nodes the nodes' CPU time. To include background work in them, the run takes
@@ -99,6 +102,7 @@ about half a minute longer.
 Examples:
   coffer bench --workload checkout
   coffer bench --workload checkout --store fdb --nodes 3
+  coffer bench --workload flash-sale --rate 300%
   coffer bench --workload hot
   coffer bench --workload spread --rate 2000 --duration 30s --report spread.html
   coffer bench --workload spread --rate 50%

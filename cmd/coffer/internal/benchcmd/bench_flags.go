@@ -21,16 +21,23 @@ var conditionalFlags = []struct {
 	{"protocol", "with the targets node, server, noop", onTarget("node", "server", "noop")},
 	{"unary", "with the targets node, server, noop", onTarget("node", "server", "noop")},
 	{"batch", "with the workload batch, or the target raw", func(cfg *bench.Config) bool { return cfg.Workload == "batch" || cfg.Target == "raw" }},
-	{"budgets", "with the workloads zipf, checkout", onWorkload("zipf", "checkout")},
+	{"budgets", "with the workloads zipf, checkout, flash-sale", onWorkload("zipf", "checkout", "flash-sale")},
 	{"exponent", "with the workload zipf", onWorkload("zipf")},
 	{"preload", "with the workloads grown, claims, unique-codes, expiry-storm", onWorkload("grown", "claims", "unique-codes", "expiry-storm")},
-	{"orders", "with the workload exhaust", onWorkload("exhaust")},
+	{"orders", "with the workloads exhaust, flash-sale", onWorkload("exhaust", "flash-sale")},
+	{"warmup", whenTimed, isTimed},
+	{"duration", whenTimed, isTimed},
 	{"duplicates", "with the workload lifecycle", onWorkload("lifecycle")},
 	{"lost", "with the workload lifecycle", onWorkload("lifecycle")},
 	{"apart", "with the workloads spread, grown, file", onWorkload("spread", "grown", "file")},
 	{"customers", "with the workloads hot, shared-code, unique-codes", onWorkload("hot", "shared-code", "unique-codes")},
 	{"arrivals", "with a --rate other than max", func(cfg *bench.Config) bool { return cfg.Rate > 0 || cfg.PeakShare > 0 }},
 }
+
+const whenTimed = "with a percentage as --rate, or a workload other than flash-sale, which runs until it is sold out"
+
+// isTimed reports whether a round of the run lasts for a given time.
+func isTimed(cfg *bench.Config) bool { return cfg.Workload != "flash-sale" || cfg.PeakShare > 0 }
 
 func onTarget(names ...string) func(*bench.Config) bool {
 	return func(cfg *bench.Config) bool { return slices.Contains(names, cfg.Target) }

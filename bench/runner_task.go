@@ -1,0 +1,221 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// The backoff of a step that settles an order matches that of the Go client.
+const (
+	firstRetryDelay = 20 * time.Millisecond
+	maxRetryDelay   = 2 * time.Second
+)
+
+// do runs a task and records its latency from the due time.
+func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
+	late := time.Since(due) > lateAfter
+
+	ended := taskServed
+	at := due // the first call is timed from its due time, later calls from the previous response
+	for i := 0; i < len(t) && ended == taskServed; i++ {
+		ended, at = r.doStep(ctx, &t[i], due, at, rec)
+	}
+
+	if ended == taskUnfinished {
+		r.giveUp(ended, due, rec)
+		return
+	}
+	if r.sale != nil {
+		r.sale.observe(t, ended, at.Sub(r.start))
+	}
+
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+
+	if r.measures(due) {
+		rec.addTask(ended, at.Sub(due), late)
+	}
+	if r.inWindow(at) {
+		rec.addCompletion(ended)
+	}
+}
+
+// giveUp counts a task that has no latency, because it never began or never ended.
+func (r *runner) giveUp(ended fate, due time.Time, rec *recorder) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+
+	if r.measures(due) {
+		rec.fates[ended]++
+	}
+}
+
+// doStep runs a step of the task that was due at the given time, and records its latency since from.
+func (r *runner) doStep(ctx context.Context, s *step, due, from time.Time, rec *recorder) (ended fate, done time.Time) {
+	responses, refused := r.sendWithRetries(ctx, s)
+	done = time.Now()
+
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+
+	if r.measures(due) {
+		rec.calls += uint64(len(responses))
+		record(rec.hist(s.op), done.Sub(from))
+		if phase := r.phase(due); phase != "" {
+			record(rec.hist("phase:"+phase), done.Sub(from))
+		}
+		if refused {
+			rec.refusedCalls[s.op]++
+		}
+	}
+
+	if ctx.Err() != nil {
+		rec.tally.addEffects(s.effects, false)
+		return taskUnfinished, done
+	}
+
+	r.completed.Add(uint64(len(responses) * len(s.commands)))
+
+	return r.recordResponses(rec, s, responses, done), done
+}
+
+// phase returns the workload's phase for a task's due time, or "".
+func (r *runner) phase(due time.Time) string {
+	if p, ok := r.w.(phasedWorkload); ok {
+		return p.phase(due)
+	}
+	return ""
+}
+
+// sendWithRetries sends a step, and reports whether its first attempt was refused. A refused shopper leaves, but a
+// shop must settle its orders, so the runner retries those steps in the client's place.
+func (r *runner) sendWithRetries(ctx context.Context, s *step) (responses [][]Reply, refused bool) {
+	for attempt := 1; ; attempt++ {
+		responses = r.send(ctx, s)
+		if fateOf(responses[len(responses)-1]) != taskRefused {
+			return responses, attempt > 1
+		}
+
+		mayRetry := r.retries && s.settles && attempt < client.DefaultMaxAttempts
+		if !mayRetry {
+			return responses, true
+		}
+
+		live := pause.For(ctx, pause.Backoff(firstRetryDelay, maxRetryDelay, attempt-1))
+		if !live {
+			return responses, true
+		}
+	}
+}
+
+// send sends a step's call, duplicating or retrying it as the step specifies. It returns all responses; the caller
+// acts on the last one.
+func (r *runner) send(ctx context.Context, s *step) (responses [][]Reply) {
+	if t, ok := r.target.(stockTarget); ok && s.op == claimStep {
+		return [][]Reply{{t.claim(ctx, &s.commands[0])}}
+	}
+	if t, ok := r.target.(checkoutTarget); ok && s.op == checkStep {
+		return [][]Reply{{t.checkCode(ctx, &s.commands[0])}}
+	}
+	if t, ok := r.target.(bulkTarget); ok && s.op == bulkStep {
+		return [][]Reply{t.doBulk(ctx, s.commands)}
+	}
+	if s.duplicate {
+		var duplicate []Reply
+		var wg sync.WaitGroup
+		wg.Go(func() { duplicate = r.target.Do(ctx, s.commands) })
+		responses = append(responses, r.target.Do(ctx, s.commands))
+		wg.Wait()
+		responses = append(responses, duplicate)
+	} else {
+		responses = append(responses, r.target.Do(ctx, s.commands))
+	}
+	if s.lost { // treat the responses so far as lost
+		responses = append(responses, r.target.Do(ctx, s.commands))
+	}
+	return responses
+}
+
+// recordResponses counts a call's responses, records any problems and returns the fate of its task so far. The
+// caller must hold rec.mu.
+func (r *runner) recordResponses(rec *recorder, s *step, responses [][]Reply, done time.Time) fate {
+	n := int(done.Sub(r.start) / r.tick)
+	for len(rec.ticks) <= n {
+		rec.ticks = append(rec.ticks, tick{})
+	}
+	ok := true
+	for _, replies := range responses {
+		if len(replies) != len(s.commands) {
+			rec.addProblem(fmt.Sprintf("%s: %d commands returned %d replies", s.op, len(s.commands), len(replies)))
+			return taskRejected
+		}
+		ok = true
+		for i := range replies {
+			if !r.recordReply(rec, s, &s.commands[i], &replies[i], &rec.ticks[n], r.inWindow(done)) {
+				ok = false
+			}
+		}
+	}
+
+	last := responses[len(responses)-1]
+	rec.tally.addEffects(s.effects, ok && !last[0].short)
+	for i := range s.commands {
+		rec.tally.add(&s.commands[i], &last[i])
+		effects := 0
+		for _, replies := range responses {
+			if replies[i].Code == "" && !replies[i].Replayed {
+				effects++
+			}
+		}
+		if effects > 1 {
+			rec.addProblem(fmt.Sprintf("%s %s took effect %d times", s.op, s.commands[i].Key, effects))
+		}
+	}
+
+	return fateOf(last)
+}
+
+func (r *runner) recordReply(rec *recorder, s *step, c *ledger.Command, reply *Reply, t *tick, inWindow bool) (accepted bool) {
+	outcome := "accepted"
+	switch {
+	case reply.Code != "":
+		outcome = string(reply.Code)
+	case reply.Replayed:
+		outcome = "replayed"
+	}
+	completed := reply.Code == "" || r.w.expect(reply.Code)
+	if inWindow {
+		rec.counts[outcome]++
+		if completed {
+			rec.commandsInWindow++
+		}
+		if reply.Code == "" { // only an accepted command's reply names a bucket
+			rec.byBucket[bucketKey{c.Budget.Key, reply.Bucket}]++
+		}
+	}
+	switch {
+	case reply.Code == "":
+		t.commands++
+		return true
+	case completed:
+		t.refused++
+	default:
+		t.failed++
+		r.recordUnexpected(rec, s, c, reply)
+	}
+	return false
+}
+
+// recordUnexpected records an unexpected rejection as a problem. Retryable errors such as overload are not problems;
+// they only lower the throughput.
+func (r *runner) recordUnexpected(rec *recorder, s *step, c *ledger.Command, reply *Reply) {
+	if !reply.retryable() {
+		rec.addProblem(fmt.Sprintf("%s %s: %v", s.op, c.Key, reply.err()))
+	}
+}
