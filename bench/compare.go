@@ -7,6 +7,7 @@ import (
 	"math"
 	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // postgresCallers lists the caller counts tried to find PostgreSQL's best throughput.
@@ -23,6 +24,8 @@ type CompareConfig struct {
 	// Against, if set, is the path of a second coffer binary. Each side then runs twice, once with Base.Binary and once
 	// with this binary, and each ratio compares those two runs.
 	Against string
+	// PostgresCallers, if not empty, lists the only numbers of callers with which PostgreSQL runs.
+	PostgresCallers []int
 }
 
 // Comparison is the result of Compare.
@@ -99,20 +102,27 @@ func (c CompareConfig) sides() ([]Config, []Side, error) {
 			cfgs, out = append(cfgs, cfg), append(out, Side{Name: name})
 			continue
 		}
-		cfgs, out = append(cfgs, cfg), append(out, Side{Name: fmt.Sprintf("%s, %d callers", name, cfg.Callers), group: name})
-		if cfg.Rate != 0 || i == 0 {
-			continue
-		}
-		for _, n := range postgresCallers {
-			if n == cfg.Callers {
-				continue
-			}
+		for _, n := range c.callerCounts(cfg, i == 0) {
 			variant := cfg
 			variant.Callers = n
 			cfgs, out = append(cfgs, variant), append(out, Side{Name: fmt.Sprintf("%s, %d callers", name, n), group: name})
 		}
 	}
 	return cfgs, out, nil
+}
+
+// callerCounts returns the numbers of callers with which a PostgreSQL side runs.
+func (c CompareConfig) callerCounts(side Config, first bool) []int {
+	switch {
+	case len(c.PostgresCallers) > 0:
+		return c.PostgresCallers
+	case side.Rate != 0 || first:
+		return []int{side.Callers}
+	}
+
+	others := slices.DeleteFunc(slices.Clone(postgresCallers), func(n int) bool { return n == side.Callers })
+
+	return append([]int{side.Callers}, others...)
 }
 
 // Distant reports whether any side simulates network latency (Config.Distance), which requires Deps.Cluster.
@@ -139,15 +149,15 @@ func (c CompareConfig) Validate() error {
 // Compare runs the sides alternately (A B A B …) and audits each. It returns a *VoidError if any side fails its
 // checks or audit.
 //
-// On a private cluster, each run starts with an empty store and ends with its own audit, so that one side's
-// background work does not slow another. Otherwise all sides stay open and keep their data.
+// On a private cluster, or with the reconciler at work, each run opens its own target and ends with its own audit, so
+// that one side's background work does not slow another. Otherwise all sides stay open and keep their data.
 func Compare(ctx context.Context, c CompareConfig, deps Deps) (*Comparison, error) {
 	cfgs, sides, err := c.sides()
 	if err != nil {
 		return nil, err
 	}
 	run := runTogether
-	if deps.Cluster != nil {
+	if deps.Cluster != nil || c.Base.Reconcile > 0 {
 		run = runIsolated
 	}
 	if err := run(ctx, c.Rounds, cfgs, sides, deps); err != nil {
@@ -242,6 +252,12 @@ func (b *Bench) runSide(ctx context.Context, sides []Side, i int, audit bool) er
 		s.Audit = r.Audit
 	}
 	s.Results, s.PerSecond = append(s.Results, r), append(s.PerSecond, r.CommandsPerSecond)
+
+	if r.Course != nil {
+		line := fmt.Sprintf("%s, round %d: %.0f tasks/s; %s", s.Name, len(s.Results), r.TasksPerSecond, r.Course.background())
+		b.deps.note(strings.TrimSuffix(line, "; "))
+	}
+
 	return nil
 }
 
@@ -250,7 +266,8 @@ func openSide(ctx context.Context, cfg *Config, openCfgs []Config, openBenches [
 	for i := range openCfgs {
 		candidate := *cfg
 		candidate.Callers, candidate.RunID = openCfgs[i].Callers, openCfgs[i].RunID
-		if cfg.Target == "postgres" && candidate == openCfgs[i] {
+		hasConnections := cfg.Callers <= max(openCfgs[i].Callers, slices.Max(postgresCallers))
+		if cfg.Target == "postgres" && candidate == openCfgs[i] && hasConnections {
 			return openBenches[i], nil
 		}
 	}

@@ -42,6 +42,15 @@ type Config struct {
 	Seed     uint64        `json:"seed"`
 	// Tasks, if not 0, ends the load after that many tasks, all of which are measured.
 	Tasks int `json:"tasks,omitempty"`
+	// Interval, if not 0, is the time between samples of the latency, the backlogs and the nodes' memory.
+	Interval time.Duration `json:"interval_ns,omitempty"`
+	// Ramp, if not 0, makes Run search for the highest rate at which the p99 stays within it and no backlog grows. The
+	// search starts at the given rate, if any, and requires an Interval.
+	Ramp time.Duration `json:"ramp_p99_ns,omitempty"`
+	// Reconcile, if not 0, is the grace and the interval of the nodes' reconciler. The default grace outlasts most runs.
+	Reconcile time.Duration `json:"reconcile_ns,omitempty"`
+	// Webhook makes the nodes deliver every event to a receiver in this process.
+	Webhook bool `json:"webhook,omitempty"`
 
 	// Batch is the number of commands per call for the batch workload and the raw target.
 	Batch int `json:"batch"`
@@ -101,6 +110,8 @@ const (
 	maxBatch     = 1000
 	maxPreload   = 100_000_000
 	maxOrders    = 10_000_000
+	minInterval  = 100 * time.Millisecond
+	maxSamples   = 10_000
 	maxDuration  = 24 * time.Hour
 	maxDistance  = 500 * time.Millisecond // leaves time for several round trips within a transaction's 4 s limit
 )
@@ -142,7 +153,7 @@ func (c Config) Validate() error {
 		bounds.Must(c.Duration > 0 && c.Duration <= maxDuration, "duration", c.Duration, "more than 0, up to "+maxDuration.String()),
 		bounds.Must((c.Workload == "file") == (c.File != ""), "file", strconv.Quote(c.File), "a CSV file for the file workload, and empty for other workloads"),
 		bounds.Must(c.Target != "server" || c.URL != "", "url", `""`, "the server's base URL"),
-	}, c.combinationErrors()...)...)
+	}, append(c.combinationErrors(), c.monitorErrors()...)...)...)
 }
 
 // storeTargets lists the targets that use the storage engine supplied by Deps.
@@ -172,7 +183,7 @@ func (c Config) combinationErrors() (errs []error) {
 		if !slices.Contains([]string{"hot", "spread", "batch", "zipf"}, c.Workload) {
 			errs = append(errs, fmt.Errorf("workload %s does not run on the raw engine (allowed: hot, spread, batch, zipf): it has no ledger logic", c.Workload))
 		}
-		if c.Rate != 0 || c.PeakShare != 0 {
+		if c.Rate != 0 || c.PeakShare != 0 || c.Ramp != 0 {
 			errs = append(errs, errors.New("the raw engine runs at --rate max only, because it measures peak throughput"))
 		}
 	}
@@ -196,6 +207,27 @@ func (c Config) combinationErrors() (errs []error) {
 	}
 	return errs
 }
+
+// monitorErrors validates the settings of samples and ramps. Some of the errors may be nil.
+func (c Config) monitorErrors() []error {
+	errs := []error{bounds.Check("ramp", c.Ramp, 0, time.Minute), bounds.Check("reconcile", c.Reconcile, 0, time.Hour)}
+	if c.Interval != 0 || c.Ramp > 0 {
+		errs = append(errs, bounds.Check("interval", c.Interval, max(minInterval, c.Duration/maxSamples), maxDuration))
+	}
+	if c.Ramp <= 0 {
+		return errs
+	}
+
+	endsEarly := c.Tasks > 0 || slices.Contains([]string{"exhaust", "expiry-storm", "flash-sale", "claims", "unique-codes", "file"}, c.Workload)
+	if endsEarly {
+		errs = append(errs, errors.New("a ramp requires a load that lasts for --duration (allowed: no --tasks, and a workload such as checkout or hot)"))
+	}
+
+	return append(errs, bounds.Must(c.Duration >= minSamples*c.Interval, "duration", c.Duration, "three intervals or more in a ramp"))
+}
+
+// startsNodes reports whether the target consists of nodes that the run configures.
+func (c Config) startsNodes() bool { return c.Target == "node" || c.Target == "http" }
 
 // hasShoppers reports whether each task is a customer's checkout.
 func (c Config) hasShoppers() bool { return c.Workload == "checkout" || c.Workload == "flash-sale" }

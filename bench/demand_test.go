@@ -59,6 +59,24 @@ func TestStuckTargetHasAResult(t *testing.T) {
 	})
 }
 
+func TestStarvedGeneratorDropsOldArrivals(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := testConfig(t, "hot", "executor")
+		cfg.Rate, cfg.Arrivals, cfg.Duration, cfg.Tasks = 10, Constant, 10*time.Second, 0
+		w, _ := newHot(cfg, 0)
+		r := newRunner(cfg, w, &fake{})
+		s := r.plan()
+		time.Sleep(maxLateness + 1950*time.Millisecond)
+
+		var callers sync.WaitGroup
+		r.pace(t.Context(), s, &callers)
+		callers.Wait()
+
+		wantEqual(t, "dropped", r.recs[0].fates[taskDropped], 20)
+		wantEqual(t, "sent", r.completed.Load(), 80)
+	})
+}
+
 // shedding refuses the holds of every tenth order, and the first attempt of every commit.
 type shedding struct {
 	*executor

@@ -204,3 +204,36 @@ func batchPlot(r *Result) *figure {
 	}
 	return f
 }
+
+// rampPlot plots the p99 of each step of a ramp by its rate. It returns nil if the run was no ramp.
+func rampPlot(r *Result) *figure {
+	if r.Ramp == nil {
+		return nil
+	}
+
+	limit := 1000 * r.Config.Ramp.Seconds()
+	low, high := limit, limit
+	var points []xy
+	for _, s := range r.Ramp.Steps {
+		if s.P99 > 0 { // a step that served nothing has no latency
+			points = append(points, xy{s.Rate, 1000 * s.P99})
+			low, high = min(low, 1000*s.P99), max(high, 1000*s.P99)
+		}
+	}
+
+	capacity := r.Ramp.Capacity
+	highestRate := r.Ramp.Steps[len(r.Ramp.Steps)-1].Rate
+	f := newFigure(linearAxis("offered tasks/s", highestRate), logAxis("milliseconds", low, high))
+	f.curve("p99 of served tasks", plotBlue, points...)
+	f.curve("limit", plotRed, xy{0, limit}, xy{f.x.high, limit})
+	if capacity > 0 {
+		f.curve("capacity", plotInk, xy{capacity, f.y.low}, xy{capacity, f.y.high})
+	}
+
+	for _, p := range points {
+		at := f.place(p)
+		fmt.Fprintf(&f.body, "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"2.5\" fill=%q/>\n", at.x, at.y, plotBlue)
+	}
+
+	return f
+}

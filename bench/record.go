@@ -46,6 +46,10 @@ type recorder struct {
 	servedLatency  *hdr.Histogram
 	servedInWindow uint64
 	refusedCalls   map[string]uint64 // by operation
+
+	// The monitor resets these at each sample.
+	recentLatency *hdr.Histogram
+	recentShed    uint64
 }
 
 // bucketKey identifies a bucket, the unit of contention.
@@ -162,7 +166,7 @@ func (t *tally) merge(o *tally) {
 func newRecorder() *recorder {
 	return &recorder{
 		hists: map[string]*hdr.Histogram{}, taskLatency: newHist(), counts: map[string]uint64{}, byBucket: map[bucketKey]uint64{},
-		servedLatency: newHist(), refusedCalls: map[string]uint64{},
+		servedLatency: newHist(), recentLatency: newHist(), refusedCalls: map[string]uint64{},
 	}
 }
 
@@ -177,6 +181,16 @@ func (r *recorder) addTask(ended fate, took time.Duration, late bool) {
 	}
 	if late {
 		r.late++
+	}
+}
+
+// addRecent counts a finished task for the monitor.
+func (r *recorder) addRecent(ended fate, took time.Duration) {
+	if ended == taskServed {
+		record(r.recentLatency, took)
+	}
+	if ended == taskRefused {
+		r.recentShed++
 	}
 }
 

@@ -33,7 +33,8 @@ type page struct {
 	R                             *Result
 	Workload, Target, Help, Rate  string
 	Conditions, Contention, Store []tableRow
-	Demand                        []tableRow
+	RampPlot                      *figure
+	Demand, Course, Ramp          []tableRow
 	Latencies                     []latencyRow
 	Throughput, Latency, Batches  *figure
 }
@@ -56,7 +57,7 @@ func WriteReport(w io.Writer, r *Result) error {
 	p := page{
 		R: r, Workload: r.Config.Workload, Target: r.Config.Target, Help: WorkloadHelp(r.Config.Workload) + "; " + TargetHelp(r.Config.Target),
 		Rate: r.Config.rateName(), Conditions: r.conditionRows(), Contention: r.contentionRows(), Store: r.Store.rows(),
-		Demand:     append(r.demandRows(), r.Sale.rows()...),
+		Demand: append(r.demandRows(), r.Sale.rows()...), Course: r.Course.rows(), Ramp: r.Ramp.rows(r.Config.Ramp), RampPlot: rampPlot(r),
 		Latencies:  []latencyRow{{"whole tasks", r.Latency}},
 		Throughput: throughputPlot(r), Latency: latencyPlot(r), Batches: batchPlot(r),
 	}
@@ -119,11 +120,16 @@ func (r *Result) contentionRows() []tableRow {
 
 // Summary returns the result as name-value rows for a table.
 func (r *Result) Summary() [][2]string {
-	rows := [][2]string{
+	var rows [][2]string
+	for _, n := range r.Ramp.rows(r.Config.Ramp) {
+		rows = append(rows, [2]string{n.Name, n.Value})
+	}
+
+	rows = append(rows, [][2]string{
 		{"commands/s", strconv.FormatFloat(r.CommandsPerSecond, 'f', 0, 64)},
 		{"tasks/s", strconv.FormatFloat(r.TasksPerSecond, 'f', 0, 64)},
 		{"commands", fmt.Sprintf("%d in %.1f s", r.Commands, r.Seconds)},
-	}
+	}...)
 	if r.PeakTasksPerSecond > 0 {
 		rows = append(rows, [2]string{"peak tasks/s", strconv.FormatFloat(r.PeakTasksPerSecond, 'f', 0, 64)})
 	}
@@ -131,7 +137,7 @@ func (r *Result) Summary() [][2]string {
 	if r.StormRatio > 0 {
 		rows = append(rows, [2]string{"storm p99 ÷ quiet p99", strconv.FormatFloat(r.StormRatio, 'f', 2, 64)})
 	}
-	for _, n := range slices.Concat(r.demandRows(), r.Sale.rows(), r.contentionRows(), r.Store.rows()) {
+	for _, n := range slices.Concat(r.demandRows(), r.Sale.rows(), r.Course.rows(), r.contentionRows(), r.Store.rows()) {
 		rows = append(rows, [2]string{n.Name, n.Value})
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Outcomes)) {

@@ -31,6 +31,10 @@ type Result struct {
 	Demand demand `json:"demand"`
 	// Sale is the outcome of the workload "flash-sale".
 	Sale *saleResult `json:"sale,omitempty"`
+	// Course holds the samples and trends that Config.Interval asks for.
+	Course *course `json:"course,omitempty"`
+	// Ramp is the search that Config.Ramp asks for. The other fields then describe its best step.
+	Ramp *ramp `json:"ramp,omitempty"`
 	// Outcomes counts commands by outcome: "accepted", "replayed" or a rejection code.
 	Outcomes map[string]uint64 `json:"outcomes"`
 	// Late is the fraction of arrivals that started more than 2 ms late because no caller or CPU was free. The wait
@@ -173,7 +177,7 @@ func (r *runner) result(rec *recorder, before, after Counters) (*Result, error) 
 	out := &Result{
 		Config: r.cfg, Seconds: secs, Tasks: rec.tasks, Calls: rec.calls, Commands: rec.commandsInWindow,
 		CommandsPerSecond: float64(rec.commandsInWindow) / secs, TasksPerSecond: float64(rec.tasksInWindow) / secs, Outcomes: rec.counts,
-		Late: float64(rec.late) / float64(max(rec.tasks, 1)), Demand: demand, Latency: percentiles(rec.taskLatency),
+		Late: float64(rec.late) / float64(max(rec.tasks, 1)), Demand: demand, Course: r.course, Latency: percentiles(rec.taskLatency),
 		Operations: map[string]Percentiles{}, IntervalSeconds: r.tick.Seconds(), hist: rec.taskLatency,
 	}
 	if r.sale != nil {

@@ -23,10 +23,16 @@ type Bench struct {
 	round  int
 	// metered makes Drive report the work done by the private FoundationDB cluster (Result.Store).
 	metered bool
+	// note receives each sample, or is nil. Only a single run reports them as they come.
+	note func(line string)
 }
 
-// Run runs one round and audits it. It returns a *VoidError if a check or the audit fails.
+// Run runs one round and audits it, or a ramp of such rounds. It returns a *VoidError if a check or an audit fails.
 func Run(ctx context.Context, cfg Config, deps Deps) (res *Result, err error) {
+	if cfg.Ramp > 0 {
+		return runRamp(cfg, deps, func(step Config) (*Result, error) { return runAlone(ctx, step, deps) })
+	}
+
 	b, err := Open(ctx, cfg, deps)
 	if err != nil {
 		return nil, err
@@ -46,6 +52,7 @@ func Run(ctx context.Context, cfg Config, deps Deps) (res *Result, err error) {
 	}
 	// Metering delays the start of the load. Skip it for expiry-storm, whose holds would expire during the delay.
 	b.metered = deps.Cluster != nil && cfg.Workload != "expiry-storm"
+	b.note = deps.Note
 	if res, err = b.Drive(ctx); err != nil {
 		return nil, err
 	}
@@ -107,7 +114,19 @@ func (b *Bench) Drive(ctx context.Context) (*Result, error) {
 	if err := b.prepare(ctx, w); err != nil {
 		return nil, err
 	}
-	return b.measure(ctx, w)
+
+	sinks, ok := b.target.(sinkTarget)
+	if !ok || !b.cfg.Webhook || !b.cfg.startsNodes() {
+		return b.measure(ctx, w)
+	}
+
+	stopSink, err := sinks.startSink(ctx, fmt.Sprintf("bench-%s-%d", b.cfg.RunID, b.round))
+	if err != nil {
+		return nil, err
+	}
+	res, err := b.measure(ctx, w)
+
+	return res, errors.Join(err, stopSink())
 }
 
 // measure runs a prepared workload and its checks.
@@ -121,6 +140,7 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 		return nil, fmt.Errorf("counters of %s: %w", b.cfg.Target, err)
 	}
 	r := newRunner(b.cfg, w, b.target)
+	r.note = b.note
 	stop := b.watch(ctx, r)
 	cpuTime := cpuTimeUsed()
 	b.setDistance(b.cfg.Distance)

@@ -1,11 +1,14 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
 // runner runs one round of a workload against a target.
@@ -16,6 +19,10 @@ type runner struct {
 	sale   *flashSale // w, if it is a flash sale
 	// retries is set if the runner decides which calls to retry, instead of the target's client.
 	retries bool
+
+	nodes  monitoredTarget   // nil if the target has none
+	note   func(line string) // receives each sample; may be nil
+	course *course           // set by run, with Config.Interval
 
 	start      time.Time     // start of the load, including the warm-up
 	begin, end time.Time     // the measured window, which excludes the warm-up
@@ -43,6 +50,7 @@ type retryingTarget interface {
 func newRunner(cfg Config, w workload, t Target) *runner {
 	r := &runner{cfg: cfg, w: w, target: t}
 	r.sale, _ = w.(*flashSale)
+	r.nodes, _ = t.(monitoredTarget)
 	for i := range r.recs {
 		r.recs[i] = newRecorder()
 	}
@@ -94,6 +102,11 @@ func (r *runner) run(ctx context.Context) (*recorder, error) {
 		})
 	}
 
+	var monitorErr error
+	if r.cfg.Interval > 0 {
+		observers.Go(func() { r.course, monitorErr = r.monitor(loadCtx) })
+	}
+
 	var callers sync.WaitGroup
 	if r.cfg.Rate > 0 {
 		r.pace(loadCtx, s, &callers)
@@ -105,13 +118,17 @@ func (r *runner) run(ctx context.Context) (*recorder, error) {
 	callers.Wait()
 	finished := time.Now()
 
+	mayEndEarly := s.limit > 0 || r.sale != nil
+	if r.cfg.Interval > 0 && !mayEndEarly { // the last arrival may precede the last sample
+		pause.For(ctx, time.Until(r.end))
+	}
+
 	cancel()
 	observers.Wait()
-	if err := ctx.Err(); err != nil {
+	if err := cmp.Or(ctx.Err(), monitorErr); err != nil {
 		return nil, fmt.Errorf("run: %w", err)
 	}
 
-	mayEndEarly := s.limit > 0 || r.sale != nil
 	if mayEndEarly && finished.Before(r.end) {
 		r.end = finished
 	}
@@ -170,6 +187,14 @@ func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 		if !ok {
 			return
 		}
+
+		// A generator that is short of CPU time catches up here, without building tasks or waiting for timers.
+		leaves := r.lastStart(s, due)
+		if time.Now().After(leaves) {
+			r.giveUp(taskDropped, due, r.recs[0])
+			continue
+		}
+
 		a := arrival{r.w.task(i), due}
 		for wait := time.Until(due); wait > 0 && ctx.Err() == nil; wait = time.Until(due) {
 			sleep(min(wait, maxSleep))
@@ -194,11 +219,6 @@ func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 			continue
 		}
 
-		leaves := due.Add(maxLateness)
-		if s.limit > 0 { // a fixed number of tasks is meant to run in full
-			leaves = r.end.Add(drainTimeout - maxLateness)
-		}
-
 		select {
 		case arrivals <- a:
 		case <-time.After(time.Until(leaves)):
@@ -207,6 +227,14 @@ func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 			return
 		}
 	}
+}
+
+// lastStart returns the time after which an arrival is dropped.
+func (r *runner) lastStart(s *schedule, due time.Time) time.Time {
+	if s.limit > 0 { // a fixed number of tasks is meant to run in full
+		return r.end.Add(drainTimeout - maxLateness)
+	}
+	return due.Add(maxLateness)
 }
 
 // inWindow reports whether the given time is within the measured window.

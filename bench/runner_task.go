@@ -38,6 +38,7 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
 
+	rec.addRecent(ended, at.Sub(due))
 	if r.measures(due) {
 		rec.addTask(ended, at.Sub(due), late)
 	}
@@ -51,6 +52,7 @@ func (r *runner) giveUp(ended fate, due time.Time, rec *recorder) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
 
+	rec.recentShed++
 	if r.measures(due) {
 		rec.fates[ended]++
 	}

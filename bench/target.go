@@ -96,7 +96,7 @@ type Deps struct {
 	// OpenEngine opens the storage engine in dir.
 	OpenEngine func(ctx context.Context, dir string) (kv.Store, error)
 	// StartNode runs a node on a free loopback port with its store in dir,
-	// and returns its base URL and a function that drains the node.
+	// and returns its base URL and a function that drains the node. It must apply Config.Reconcile and Config.Webhook.
 	StartNode func(ctx context.Context, dir string) (url string, stop func() error, err error)
 	// ServeAPI serves h on a free loopback port with a node's HTTP settings, and returns the base URL and a function
 	// that shuts the server down.
@@ -111,6 +111,8 @@ type Deps struct {
 	Version string
 	// Progress, if not nil, receives progress updates.
 	Progress func(Progress)
+	// Note, if not nil, receives a line for each interval of a run, step of a ramp and round of a long comparison.
+	Note func(line string)
 }
 
 // Progress is a progress update.
@@ -134,6 +136,12 @@ func (d Deps) engineName() string {
 func (d Deps) progress(p Progress) {
 	if d.Progress != nil {
 		d.Progress(p)
+	}
+}
+
+func (d Deps) note(line string) {
+	if d.Note != nil {
+		d.Note(line)
 	}
 }
 

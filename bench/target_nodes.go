@@ -59,10 +59,11 @@ func (g *nodeGroup) start(ctx context.Context, cfg Config, deps Deps, dir string
 		peers = append(peers, fmt.Sprintf("%s=127.0.0.1:%d", id, port))
 	}
 	for _, id := range ids {
-		url, stop, err := startProcess(ctx, cmp.Or(cfg.Binary, deps.Executable), deps.Store(dir), id,
+		env := append(cfg.nodeEnv(),
 			"COFFER_CLUSTER_PEERS="+strings.Join(peers, ","),
 			"COFFER_CLUSTER_DATA_DIR="+filepath.Join(dir, id),
 			"COFFER_CLUSTER_ADVERTISE=auto")
+		url, stop, err := startProcess(ctx, cmp.Or(cfg.Binary, deps.Executable), deps.Store(dir), id, env...)
 		if err != nil {
 			return err
 		}
@@ -134,6 +135,18 @@ func (g *nodeGroup) Counters(ctx context.Context) (Counters, error) {
 		}
 	}
 	return sum, nil
+}
+
+func (g *nodeGroup) nodeMetrics(ctx context.Context) (all []metrics, err error) {
+	for _, n := range g.nodes {
+		m, err := n.nodeMetrics(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, m...)
+	}
+
+	return all, nil
 }
 
 // Close implements Target.

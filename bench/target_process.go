@@ -78,3 +78,15 @@ func followLog(log io.Reader, serving chan<- string) (last string) {
 	_, _ = io.Copy(io.Discard, log) // drain the log if an overlong line stopped the scanner
 	return last
 }
+
+// nodeEnv returns the settings that the run changes in a node process.
+func (c Config) nodeEnv() (env []string) {
+	if c.Reconcile > 0 {
+		env = append(env, "COFFER_RECONCILE_GRACE="+c.Reconcile.String(), "COFFER_RECONCILE_INTERVAL="+c.Reconcile.String())
+	}
+	if c.Webhook {
+		env = append(env, "COFFER_RELAY_PRIVATE_WEBHOOKS=true")
+	}
+
+	return env
+}

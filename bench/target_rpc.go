@@ -82,7 +82,7 @@ func openNode(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	start := deps.StartNode
 	if cfg.Binary != "" && deps.Store != nil {
 		start = func(ctx context.Context, dir string) (string, func() error, error) {
-			return startProcess(ctx, cfg.Binary, deps.Store(dir), "bench")
+			return startProcess(ctx, cfg.Binary, deps.Store(dir), "bench", cfg.nodeEnv()...)
 		}
 	} else if cfg.Binary != "" || start == nil {
 		return nil, errors.New("cannot start a node: Deps.StartNode or Deps.Store is not set")
@@ -248,9 +248,31 @@ func (r *remote) Counters(ctx context.Context) (Counters, error) {
 	if !r.hasLedger {
 		return Counters{NoConflicts: true}, nil
 	}
+
+	m, err := r.scrape(ctx)
+	if errors.Is(err, errNoMetrics) {
+		err = nil
+	}
+
+	return countersOf(m), err
+}
+
+func (r *remote) nodeMetrics(ctx context.Context) ([]metrics, error) {
+	if !r.hasLedger {
+		return nil, nil
+	}
+
+	m, err := r.scrape(ctx)
+
+	return []metrics{m}, err
+}
+
+var errNoMetrics = errors.New("the server does not serve its metrics")
+
+func (r *remote) scrape(ctx context.Context) (metrics, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(r.url, "/")+"/metrics", nil)
 	if err != nil {
-		return Counters{}, err
+		return nil, err
 	}
 	httpClient := *r.metricsClient
 	if r.token != "" {
@@ -259,18 +281,18 @@ func (r *remote) Counters(ctx context.Context) (Counters, error) {
 	}
 	res, err := httpClient.Do(req)
 	if err != nil {
-		return Counters{}, err
+		return nil, err
 	}
 	defer res.Body.Close() //nolint:errcheck // read only
 	if res.StatusCode != http.StatusOK {
-		return Counters{NoConflicts: true}, nil
+		return nil, fmt.Errorf("%w: %s", errNoMetrics, res.Status)
 	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(res.Body)
 	if err != nil {
-		return Counters{}, fmt.Errorf("read metrics: %w", err)
+		return nil, fmt.Errorf("read metrics: %w", err)
 	}
-	return countersOf(families), nil
+	return families, nil
 }
 
 // countersOf extracts the counters from a node's metrics.

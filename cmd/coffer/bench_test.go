@@ -34,6 +34,17 @@ func TestBench(t *testing.T) {
 	}
 }
 
+// A node refuses a sink on loopback unless the run has configured it, in this process or in another.
+func TestBenchConfiguresItsNodes(t *testing.T) {
+	t.Setenv(childEnv, "1")
+	for _, target := range []string{"node", "http"} {
+		r := decode[bench.Result](t, must(t, "bench", "--target", target, "--scanners", "--webhook", "--json", "--tasks", "20", "--duration", "1m"))
+		if got := len(r.Course.Work["relay"]); got != 1 {
+			t.Errorf("target %s reports the deliveries of %d nodes, want 1", target, got)
+		}
+	}
+}
+
 func TestBenchExhaust(t *testing.T) {
 	t.Parallel()
 	out := must(t, "bench", "--workload", "exhaust", "--orders", "400", "--duration", "1m")
@@ -88,15 +99,20 @@ func TestBenchModel(t *testing.T) {
 func TestBenchFaults(t *testing.T) {
 	t.Parallel()
 	for words, args := range map[string]string{
-		`workload is "none"`:               "--workload none",
-		"rate is \"fast\"":                 "--rate fast",
-		"callers is -1":                    "--callers=-1",
-		"--store is \"here\"":              "--store here",
-		"only 1 side to compare":           "compare node",
-		"between is -1s":                   "model --between=-1s",
-		"target is \"nowhere\"":            "compare --vs nowhere",
-		"does not run on the raw engine":   "--target raw --workload lifecycle",
-		"a CSV file for the file workload": "--workload file",
+		`workload is "none"`:                "--workload none",
+		"rate is \"fast\"":                  "--rate fast",
+		"a ramp requires a load that lasts": "--ramp 1s --workload flash-sale",
+		"interval is 1ms":                   "--interval 1ms",
+		"--webhook has no effect":           "--webhook --target executor",
+		"--duration has no effect":          "--workload flash-sale --duration 1m",
+		"callers is 0":                      "compare --vs postgres --pg-callers 0",
+		"callers is -1":                     "--callers=-1",
+		"--store is \"here\"":               "--store here",
+		"only 1 side to compare":            "compare node",
+		"between is -1s":                    "model --between=-1s",
+		"target is \"nowhere\"":             "compare --vs nowhere",
+		"does not run on the raw engine":    "--target raw --workload lifecycle",
+		"a CSV file for the file workload":  "--workload file",
 	} {
 		fails(t, exitUsage, words, append([]string{"bench"}, strings.Fields(args)...)...)
 	}

@@ -1,6 +1,7 @@
 package benchcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,9 +49,12 @@ type benchLoad struct {
 	File       string        `help:"CSV input of the file workload, with columns order_id, benefit_key, amount_minor and optionally budget." placeholder:"FILE"`
 	Protocol   string        `help:"Protocol of the client: connect, grpc or grpcweb." default:"connect"`
 	Unary      bool          `help:"Send each command in its own call instead of batching concurrent commands."`
-	Store      string        `help:"Storage engine of in-process targets: embedded, fdb for a private FoundationDB cluster, fdb:FILE, or a PostgreSQL URL. On the last two, every target except node deletes its data afterwards." default:"embedded" placeholder:"STORE"`
+	Store      string        `help:"Storage engine of in-process targets: embedded, fdb or postgres for a private server, fdb:FILE, or a PostgreSQL URL. On the last two, every target except node deletes its data afterwards." default:"embedded" placeholder:"STORE"`
 	Distance   time.Duration `help:"Add this time to each round trip to the store, such as 10ms. Implies --store fdb."`
 	Nodes      int           `help:"Run this many nodes as separate processes, and call them in turn. Requires --store fdb." placeholder:"N"`
+	Scanners   bool          `help:"Lower the grace and interval of the nodes' reconciler to 2s, so that it works during the run, and report whether the scanners keep up."`
+	Webhook    bool          `help:"Have the nodes deliver every event to a webhook on loopback."`
+	Interval   time.Duration `help:"Sample latency, backlogs and memory this often, and report whether they grow (default with --scanners or --ramp: a twelfth of --duration)."`
 	Dir        string        `help:"Put temporary stores here (default: the system's temporary directory)." placeholder:"DIR"`
 	PgDsn      string        `help:"Use this PostgreSQL server instead of starting one. The benchmark drops and recreates its own schema." placeholder:"DSN"`
 	Pipeline   bool          `help:"Run the commands of one call in a single PostgreSQL transaction."`
@@ -58,14 +62,27 @@ type benchLoad struct {
 	cli.CAFlag `embed:""`
 }
 
+const (
+	// reconcileAfter is the reconciler's grace and interval with --scanners. It outlasts a checkout, but not a run.
+	reconcileAfter = 2 * time.Second
+
+	defaultSamples     = 12
+	minDefaultInterval = 100 * time.Millisecond
+)
+
 func (l *benchLoad) config(target string) (bench.Config, error) {
 	cfg := bench.Config{
 		Workload: l.Workload, Target: target, Arrivals: bench.Arrivals(l.Arrivals), Callers: l.Callers, Warmup: l.Warmup,
 		Duration: l.Duration, Seed: l.Seed, Tasks: l.Tasks, Batch: l.Batch, Buckets: l.Buckets, Budgets: l.Budgets, Exponent: l.Exponent,
 		Preload: l.Preload, Orders: l.Orders, Duplicates: l.Duplicates, Lost: l.Lost, Apart: l.Apart, Customers: l.Customers, File: l.File,
 		Protocol: l.Protocol, Unary: l.Unary, Dir: l.Dir, DSN: l.PgDsn, Pipeline: l.Pipeline, URL: l.Server, Distance: l.Distance,
-		Nodes: l.Nodes,
+		Nodes: l.Nodes, Webhook: l.Webhook, Interval: l.Interval,
 	}
+	if l.Scanners {
+		cfg.Reconcile = reconcileAfter
+		cfg.Interval = cmp.Or(l.Interval, max(l.Duration/defaultSamples, minDefaultInterval))
+	}
+
 	if err := cfg.ParseRate(l.Rate); err != nil {
 		return cfg, cli.Usage(err)
 	}
@@ -79,9 +96,10 @@ func (l *benchLoad) config(target string) (bench.Config, error) {
 }
 
 type benchRun struct {
-	Target    string `help:"Target (see: coffer bench list)." default:"node" placeholder:"NAME"`
-	Report    string `help:"Write a self-contained HTML report with charts to this file." placeholder:"FILE.html"`
-	Profile   string `name:"cpu-profile" help:"Write a CPU profile of the run here, for go tool pprof." placeholder:"FILE"`
+	Target    string        `help:"Target (see: coffer bench list)." default:"node" placeholder:"NAME"`
+	Report    string        `help:"Write a self-contained HTML report with charts to this file." placeholder:"FILE.html"`
+	Profile   string        `name:"cpu-profile" help:"Write a CPU profile of the run here, for go tool pprof." placeholder:"FILE"`
+	Ramp      time.Duration `help:"Find the highest rate at which the p99 stays within this time and no backlog grows. Implies --scanners." placeholder:"P99"`
 	benchLoad `embed:""`
 }
 
@@ -94,6 +112,9 @@ results and exits with code 1.
 With a rate, the results say how many tasks were offered, served and refused. A shopper whose
 check or hold is refused leaves; a refused commit, release or refund is counted and retried.
 
+--ramp runs and audits one step after another, each for --duration. It starts at --rate, or at
+70% of the max rate, and ends when it knows the capacity to within a tenth.
+
 --store fdb and --distance start a private FoundationDB cluster from the installed fdbserver,
 behind a delaying proxy. The results then include FoundationDB's reads, writes and bytes per
 order, and with --nodes the nodes' CPU time. To include background work in them, the run takes
@@ -103,6 +124,8 @@ Examples:
   coffer bench --workload checkout
   coffer bench --workload checkout --store fdb --nodes 3
   coffer bench --workload flash-sale --rate 300%
+  coffer bench --workload checkout --ramp 250ms --duration 30s --report ramp.html
+  coffer bench --workload checkout --scanners --webhook --rate 200 --duration 20m
   coffer bench --workload hot
   coffer bench --workload spread --rate 2000 --duration 30s --report spread.html
   coffer bench --workload spread --rate 50%
@@ -113,10 +136,12 @@ Examples:
 
 // Run executes "coffer bench run".
 func (b *benchRun) Run(c *cli.Context) (err error) {
+	b.Scanners = b.Scanners || b.Ramp > 0
 	cfg, err := b.config(b.Target)
 	if err != nil {
 		return err
 	}
+	cfg.Ramp = b.Ramp
 	if err := cfg.Validate(); err != nil {
 		return cli.Usagef("bench: %w", err)
 	}

@@ -18,6 +18,7 @@ type benchCompare struct {
 	Vs        []string `help:"Additional baseline target." placeholder:"NAME"`
 	Rounds    int      `help:"Number of runs per side." default:"5"`
 	Against   string   `help:"Also run each side with this coffer binary, and compare the two versions." placeholder:"FILE"`
+	PgCallers []int    `help:"Run PostgreSQL only with this number of callers; repeatable." placeholder:"N"`
 	benchLoad `embed:""`
 }
 
@@ -30,7 +31,8 @@ its best result. The raw engine uses the batch sizes of the first side.
 
 With --against, each side runs with this binary and with the other, each as a separate
 process under the same load, and the ratios compare the two. On a private FoundationDB
-cluster (--store fdb, or a distance), every run starts empty and has its own audit.
+cluster (--store fdb, or a distance), every run starts empty and has its own audit. With
+--scanners, so does every run on a temporary store.
 
 Settings of a side: apart, batch, buckets, budgets, callers, customers, distance, exponent, file,
 nodes, orders, pipeline, preload, protocol, rate, target, unary, url, workload.
@@ -59,7 +61,7 @@ func (b *benchCompare) Run(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	comparison := bench.CompareConfig{Base: cfg, Sides: b.allSides(), Rounds: b.Rounds, Against: b.Against}
+	comparison := bench.CompareConfig{Base: cfg, Sides: b.allSides(), Rounds: b.Rounds, Against: b.Against, PostgresCallers: b.PgCallers}
 	if b.Against != "" {
 		if comparison.Base.Binary, err = b.currentBinary(); err != nil {
 			return err
@@ -86,7 +88,7 @@ func (b *benchCompare) Run(c *cli.Context) (err error) {
 // currentBinary checks that --against can be used, and returns the path of this binary.
 func (b *benchCompare) currentBinary() (string, error) {
 	if strings.Contains(b.Store, ":") {
-		return "", cli.Usagef("--against requires a separate store for each version (allowed: --store embedded, or --store fdb)")
+		return "", cli.Usagef("--against requires a separate store for each version (allowed: --store embedded, fdb or postgres)")
 	}
 	if _, err := exec.LookPath(b.Against); err != nil {
 		return "", cli.Usagef("--against must name a coffer binary: %w", err)

@@ -3,7 +3,6 @@ package benchcmd
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -12,7 +11,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/bench"
-	"github.com/coffer-ledger/coffer/bench/fdbserver"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -22,35 +20,8 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// privateCluster is the value of --store that starts a FoundationDB cluster for the run.
-const privateCluster = "fdb"
-
-// sharedStore returns the cluster or database that the flags select, or nil if each target gets its own embedded
-// store. If the cluster is private, it also returns the running server.
-func sharedStore(c *cli.Context, l *benchLoad, addsLatency bool) (*storage.Location, *fdbserver.Server, error) {
-	switch {
-	case addsLatency || l.Store == privateCluster:
-		// Fail before starting a server if this binary was built without FoundationDB.
-		if _, err := (storage.Location{Kind: "fdb"}).Open(c.Ctx, true); storage.Problem(err) == "NOT_BUILT" {
-			return nil, nil, errors.Unwrap(err)
-		}
-		server, err := fdbserver.Start(c.Ctx, l.Dir)
-		if err != nil {
-			return nil, nil, err
-		}
-		return &storage.Location{Kind: "fdb", Path: server.ClusterFile()}, server, nil
-	case l.Store == "embedded":
-		return nil, nil, nil
-	}
-	loc, err := cli.ParseStore(l.Store)
-	if err == nil && loc.Kind == "embedded" {
-		err = cli.Usagef("--store is %.80q (allowed: embedded, a PostgreSQL URL, fdb or fdb:FILE; --dir sets the directory of temporary stores)", l.Store)
-	}
-	return &loc, nil, err
-}
-
 // benchDeps returns the engine and node constructors for a benchmark. addsLatency is true if any run simulates
-// network latency (--distance). The returned function shuts down the private cluster, if one was started.
+// network latency (--distance). The returned function shuts down the private server, if one was started.
 func benchDeps(c *cli.Context, l *benchLoad, addsLatency bool) (deps bench.Deps, stop func() error, err error) {
 	tlsConfig, err := l.CAFlag.TLSConfig(c, l.Server)
 	if err != nil {
@@ -60,23 +31,17 @@ func benchDeps(c *cli.Context, l *benchLoad, addsLatency bool) (deps bench.Deps,
 	if err != nil {
 		return deps, nil, err
 	}
-	shared, server, err := sharedStore(c, l, addsLatency)
+	stores, err := openStores(c, l, addsLatency)
 	if err != nil {
 		return deps, nil, err
 	}
-	locationFor := func(dir string) storage.Location {
-		if shared != nil {
-			return *shared
-		}
-		return storage.Location{Kind: "embedded", Path: dir}
-	}
 	log := zerolog.New(c.Err).Level(zerolog.WarnLevel).With().Timestamp().Logger()
 	deps = bench.Deps{
-		Store:      func(dir string) string { return locationFor(dir).String() },
+		Store:      func(dir string) string { return stores.location(dir).String() },
 		Executable: executable,
-		OpenEngine: func(ctx context.Context, dir string) (kv.Store, error) { return locationFor(dir).Open(ctx, false) },
+		OpenEngine: func(ctx context.Context, dir string) (kv.Store, error) { return stores.location(dir).Open(ctx, false) },
 		StartNode: func(ctx context.Context, dir string) (string, func() error, error) {
-			return benchNode(ctx, locationFor(dir), c.Version, log)
+			return benchNode(ctx, l, stores.location(dir), c.Version, log)
 		},
 		ServeAPI: func(ctx context.Context, h http.Handler) (string, func() error, error) {
 			return node.Bare(ctx, benchNodeConfig("embedded:none"), h, log)
@@ -90,15 +55,14 @@ func benchDeps(c *cli.Context, l *benchLoad, addsLatency bool) (deps bench.Deps,
 		},
 		Token: c.AccessToken, TLS: tlsConfig,
 		Version: c.Version, Progress: benchProgress(c),
+		Shared: stores.shared, Cluster: stores.cluster,
+		Note: func(line string) {
+			clearProgress(c)
+			c.Notef("%s\n", line)
+		},
 	}
-	if shared != nil {
-		deps.Shared = map[string]string{"fdb": "FoundationDB", "postgres": "PostgreSQL"}[shared.Kind]
-	}
-	if server == nil {
-		return deps, func() error { return nil }, nil
-	}
-	deps.Shared, deps.Cluster = "FoundationDB (one private process behind a proxy)", server
-	return deps, server.Stop, nil
+
+	return deps, stores.stop, nil
 }
 
 // benchNodeConfig returns the default configuration with a free loopback port. The node ID is unique because the
@@ -111,9 +75,15 @@ func benchNodeConfig(location string) node.Config {
 }
 
 // benchNode starts a node and waits until it is ready.
-func benchNode(ctx context.Context, loc storage.Location, version string, log zerolog.Logger) (url string, stop func() error, err error) {
+func benchNode(ctx context.Context, l *benchLoad, loc storage.Location, version string, log zerolog.Logger) (url string, stop func() error, err error) {
+	cfg := benchNodeConfig(loc.String())
+	cfg.Relay.PrivateWebhooks = l.Webhook
+	if l.Scanners {
+		cfg.Reconcile.Grace, cfg.Reconcile.Interval = reconcileAfter, reconcileAfter
+	}
+
 	ready := make(chan string, 1)
-	n, err := node.New(benchNodeConfig(loc.String()), node.Deps{
+	n, err := node.New(cfg, node.Deps{
 		OpenStore: func(ctx context.Context) (kv.Store, error) { return loc.Open(ctx, false) },
 		StoreKind: loc.Kind, Prefix: loc.KeyPrefix(), Version: version, Collector: storage.Collector, Log: log,
 		OnReady: func(url string) { ready <- url },

@@ -1,6 +1,7 @@
 package benchcmd
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/bench"
@@ -16,6 +17,9 @@ var conditionalFlags = []struct {
 	{"server", "with the target server", onTarget("server")},
 	{"ca", "with the target server", onTarget("server")},
 	{"pg-dsn", "with the target postgres", onTarget("postgres")},
+	{"pg-callers", "with the target postgres", onTarget("postgres")},
+	{"scanners", "with the targets node, http", onTarget("node", "http")},
+	{"webhook", "with the targets node, http", onTarget("node", "http")},
 	{"pipeline", "with the target postgres", onTarget("postgres")},
 	{"store", "with the targets node, http, executor, raw, rmw", onTarget("node", "http", "executor", "raw", "rmw")},
 	{"protocol", "with the targets node, server, noop", onTarget("node", "server", "noop")},
@@ -78,6 +82,11 @@ func (l *benchLoad) checkUnused(given map[string]bool, sides ...string) error {
 
 // Check rejects flags that the run would ignore.
 func (b *benchRun) Check(given map[string]bool) error {
+	if b.Ramp > 0 { // its steps have a rate even without --rate
+		given = maps.Clone(given)
+		delete(given, "arrivals")
+	}
+
 	return b.benchLoad.checkUnused(given, b.Target)
 }
 

@@ -1,0 +1,179 @@
+package bench
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// A series grows if its median in the last third of a run exceeds an earlier third's by more than noise.
+const (
+	minSamples = 3
+	// A p99 is noisy, so it may rise by half, and by latencySlack milliseconds.
+	latencyFactor, latencySlack = 1.5, 10
+	// Memory may rise by a tenth, and by memorySlack MiB.
+	memoryFactor, memorySlack = 1.1, 16
+	// A lag may rise by its follower's period, and by lagSlack seconds for the pass itself.
+	lagSlack = 2
+)
+
+// course is how a run developed over time.
+type course struct {
+	Samples []sample `json:"samples"`
+	// The trends are empty if there are fewer than minSamples.
+	Latency  []trend `json:"latency"`
+	Backlogs []trend `json:"backlogs"`
+	Memory   []trend `json:"memory"`
+	// Work counts the background work of each follower on each node.
+	Work map[string][]float64 `json:"work"`
+}
+
+// trend compares the end of a series with an earlier part.
+type trend struct {
+	Name  string  `json:"name"`
+	Unit  string  `json:"unit"`
+	From  float64 `json:"from"`
+	To    float64 `json:"to"`
+	Grows bool    `json:"grows"`
+}
+
+// newCourse judges a run's samples, of which the first is from the start of the measured window.
+func newCourse(cfg Config, samples []sample) *course {
+	c := &course{Work: map[string][]float64{}}
+	if len(samples) == 0 {
+		return c
+	}
+
+	base, last := &samples[0], &samples[len(samples)-1]
+	for name, nodes := range last.work {
+		for i, total := range nodes {
+			c.Work[name] = append(c.Work[name], total-base.work[name][i])
+		}
+	}
+
+	c.Samples = samples[1:]
+	if len(c.Samples) >= minSamples {
+		c.judge(cfg)
+	}
+
+	return c
+}
+
+func (c *course) judge(cfg Config) {
+	first, _, last := c.thirds(func(s *sample) float64 { return 1000 * s.Latency.P99 })
+	c.Latency = []trend{{"p99", "ms", first, last, last > latencyFactor*first+latencySlack}}
+
+	nodes := len(c.Samples[0].Memory)
+	if nodes == 0 {
+		return
+	}
+
+	for _, f := range followers {
+		period := f.period
+		if f.name == "reconcile" {
+			period = cmp.Or(cfg.Reconcile, period)
+		}
+
+		first, _, last := c.thirds(func(s *sample) float64 { return s.Lag[f.name] })
+		c.Backlogs = append(c.Backlogs, trend{f.name + " lag", "s", first, last, last > first+period.Seconds()+lagSlack})
+	}
+
+	// Caches fill at first, so memory is compared with the middle of the run.
+	for i := range nodes {
+		_, middle, last := c.thirds(func(s *sample) float64 { return s.Memory[i] })
+		c.Memory = append(c.Memory, trend{fmt.Sprint("memory of node ", i+1), "MiB", middle, last, last > memoryFactor*middle+memorySlack})
+	}
+}
+
+// thirds returns the median of a value in each third of the run.
+func (c *course) thirds(value func(*sample) float64) (first, middle, last float64) {
+	var v []float64
+	for i := range c.Samples {
+		v = append(v, value(&c.Samples[i]))
+	}
+
+	n := len(v) / 3
+
+	return median(v[:n]), median(v[n : len(v)-n]), median(v[len(v)-n:])
+}
+
+// growing lists the names of the trends that grow, or returns "".
+func growing(trends []trend) string {
+	var names []string
+	for _, t := range trends {
+		if t.Grows {
+			names = append(names, t.Name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// rows formats the trends and the division of work for a table.
+func (c *course) rows() (rows []tableRow) {
+	if c == nil {
+		return nil
+	}
+
+	trends := slices.Concat(c.Latency, c.Backlogs, c.Memory)
+	for _, t := range trends {
+		verdict := "steady"
+		if t.Grows {
+			verdict = "GROWS"
+		}
+		rows = append(rows, tableRow{t.Name, fmt.Sprintf("%s: %.1f, then %.1f %s", verdict, t.From, t.To, t.Unit)})
+	}
+
+	verdict := cmp.Or(growing(trends), "nothing")
+	if len(trends) == 0 {
+		verdict = fmt.Sprintf("unknown: the run had fewer than %d intervals", minSamples)
+	}
+	rows = append(rows, tableRow{"what grows", verdict})
+
+	return append(rows, c.workRows()...)
+}
+
+func (c *course) workRows() (rows []tableRow) {
+	if len(c.Work) == 0 {
+		return nil
+	}
+
+	all := make([]float64, len(c.Work[followers[0].name]))
+	for _, f := range followers {
+		rows = append(rows, tableRow{f.name + " work", formatShares(c.Work[f.name], f.unit)})
+		for i, n := range c.Work[f.name] {
+			all[i] += n
+		}
+	}
+
+	return append(rows, tableRow{"all background work", formatShares(all, "items")})
+}
+
+// formatShares formats the sum of the nodes' counts, and each node's share of it.
+func formatShares(nodes []float64, unit string) string {
+	sum := 0.0
+	for _, n := range nodes {
+		sum += n
+	}
+
+	text := fmt.Sprintf("%.0f %s", sum, unit)
+	if sum == 0 || len(nodes) == 1 {
+		return text
+	}
+
+	var shares []string
+	for _, n := range nodes {
+		shares = append(shares, fmt.Sprintf("%.0f %%", 100*n/sum))
+	}
+
+	return text + "; by node: " + strings.Join(shares, ", ")
+}
+
+// background summarizes in one line whether the nodes' scanners kept up. It returns "" if that is unknown.
+func (c *course) background() string {
+	if c == nil || len(c.Backlogs) == 0 {
+		return ""
+	}
+
+	return fmt.Sprintf("growing backlogs: %s; reconciled %s", cmp.Or(growing(c.Backlogs), "none"), formatShares(c.Work["reconcile"], "orders"))
+}

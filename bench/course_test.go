@@ -1,0 +1,76 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+)
+
+// aging has two nodes. The first has a cache that fills and a lag that saws. The second has the metrics of 0.4.0, a
+// leak, and a reconciler that never catches up.
+type aging struct {
+	*fake
+	start time.Time
+}
+
+func (a aging) nodeMetrics(context.Context) (nodes []metrics, err error) {
+	s := int(time.Since(a.start).Seconds())
+	gauge := func(name, labels string, v int) string {
+		return fmt.Sprintf("# TYPE %s gauge\n%[1]s%s %d\n", name, labels, v)
+	}
+
+	healthy := gauge("process_resident_memory_bytes", "", min(s, 30)*10<<20) +
+		gauge("coffer_follower_lag_seconds", `{follower="integrity"}`, s/7%10) +
+		gauge("coffer_follower_work_total", `{follower="reconcile"}`, 3*s)
+	leaking := gauge("process_resident_memory_bytes", "", (100+3*s)<<20) +
+		gauge("coffer_reconcile_behind_seconds", "", s) +
+		gauge("coffer_reconcile_orders_total", "", s)
+
+	for _, text := range []string{healthy, leaking} {
+		parser := expfmt.NewTextParser(model.UTF8Validation)
+		m, err := parser.TextToMetricFamilies(strings.NewReader(text))
+		if err != nil {
+			return nil, err
+		}
+		nodes = append(nodes, m)
+	}
+
+	return nodes, nil
+}
+
+func TestCourseNamesWhatGrows(t *testing.T) {
+	for callTime, want := range map[time.Duration]string{
+		time.Millisecond:       "reconcile lag, memory of node 2",
+		101 * time.Millisecond: "p99, reconcile lag, memory of node 2",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cfg := testConfig(t, "hot", "node")
+			cfg.Rate, cfg.Arrivals, cfg.Callers, cfg.Tasks = 10, Constant, 1, 0
+			cfg.Warmup, cfg.Interval = 5*time.Second, 10*time.Second
+			b := &Bench{cfg: cfg, target: aging{slowTarget(callTime), time.Now()}}
+
+			r, err := b.Drive(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			c := r.Course
+			wantEqual(t, "samples", len(c.Samples), 6)
+			wantEqual(t, "growing", growing(slices.Concat(c.Latency, c.Backlogs, c.Memory)), want)
+			wantEqual(t, "summary", c.background(), "growing backlogs: reconcile lag; reconciled 240 orders; by node: 75 %, 25 %")
+		})
+	}
+}
+
+func TestShortCourseHasNoVerdict(t *testing.T) {
+	rows := newCourse(Config{}, make([]sample, minSamples)).rows()
+
+	wantEqual(t, "verdict", rows[0].Value, "unknown: the run had fewer than 3 intervals")
+}

@@ -1,0 +1,177 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	dto "github.com/prometheus/client_model/go"
+
+	"github.com/coffer-ledger/coffer/ledger/pause"
+)
+
+// monitoredTarget is a target whose nodes serve metrics.
+type monitoredTarget interface {
+	// nodeMetrics returns the metrics of each node, always in the same order.
+	nodeMetrics(ctx context.Context) ([]metrics, error)
+}
+
+// metrics holds one node's metrics by name.
+type metrics map[string]*dto.MetricFamily
+
+// follower is a kind of background work that grows with the traffic.
+type follower struct {
+	name string
+	unit string // of its work
+	// lag and work name the metrics to read if the node has no coffer_follower metrics for it, as 0.4.0 has none.
+	lag, work string
+	// period is the default time between its passes. Its lag rises and falls by that much even if it keeps up.
+	period time.Duration
+}
+
+var followers = []follower{
+	{"index", "entries", "coffer_lists_behind_seconds", "coffer_lists_entries_total", time.Second},
+	{"integrity", "entries", "coffer_integrity_last_pass_seconds", "coffer_integrity_entries_total", scannerPeriod},
+	{"reconcile", "orders", "coffer_reconcile_behind_seconds", "coffer_reconcile_orders_total", scannerPeriod},
+	{"relay", "events", "coffer_sink_lag_seconds", "coffer_sink_delivered_total", time.Second},
+	{"expiry", "holds", "coffer_expiry_oldest_overdue_seconds", "coffer_expired_total", time.Second},
+}
+
+func valueOf(m *dto.Metric) float64 { return m.GetGauge().GetValue() + m.GetCounter().GetValue() }
+
+// sum adds up the series of a metric.
+func (m metrics) sum(name string) (sum float64) {
+	for _, series := range m[name].GetMetric() {
+		sum += valueOf(series)
+	}
+	return sum
+}
+
+// ofFollower returns a follower's series of the named metric, or else the metric fallback.
+func (m metrics) ofFollower(name, follower, fallback string) float64 {
+	for _, series := range m[name].GetMetric() {
+		for _, label := range series.GetLabel() {
+			if label.GetValue() == follower {
+				return valueOf(series)
+			}
+		}
+	}
+	return m.sum(fallback)
+}
+
+// sample describes one interval of a run.
+type sample struct {
+	// At is the end of the interval, in seconds since the warm-up.
+	At              float64 `json:"at_seconds"`
+	ServedPerSecond float64 `json:"served_per_second"`
+	// Shed counts the tasks that were refused or found no caller.
+	Shed    uint64      `json:"shed"`
+	Latency Percentiles `json:"served_latency"`
+	// Lag is the longest lag of each follower on any node.
+	Lag map[string]float64 `json:"lag_seconds"`
+	// Memory is the resident memory of each node.
+	Memory []float64 `json:"resident_mib"`
+
+	work map[string][]float64 // by follower and node, since the node started
+}
+
+// monitor takes a sample at each Config.Interval of the measured window, until ctx ends.
+func (r *runner) monitor(ctx context.Context) (*course, error) {
+	var samples []sample
+	previous := r.start
+
+	for due := r.begin; !due.After(r.end); due = due.Add(r.cfg.Interval) {
+		pause.For(ctx, time.Until(due))
+		now := time.Now()
+		if now.Before(due) { // the load has ended
+			break
+		}
+
+		// Samples that catch up after a slow one would be nearly empty, and would look healthy.
+		missed := len(samples) > 0 && now.Sub(due) > r.cfg.Interval/2
+		if missed {
+			continue
+		}
+
+		s := r.sampleLoad(now.Sub(previous))
+		s.At = now.Sub(r.begin).Seconds()
+		previous = now
+		if err := r.sampleNodes(ctx, &s); err != nil {
+			return nil, err
+		}
+
+		// The first sample only sets the counters' base.
+		if len(samples) > 0 && r.note != nil {
+			r.note(s.String())
+		}
+		samples = append(samples, s)
+	}
+
+	return newCourse(r.cfg, samples), nil
+}
+
+// sampleLoad summarizes the tasks that have ended since the previous call, which was the given time ago.
+func (r *runner) sampleLoad(elapsed time.Duration) (s sample) {
+	latency := newHist()
+	for _, rec := range r.recs {
+		rec.mu.Lock()
+		latency.Merge(rec.recentLatency)
+		s.Shed += rec.recentShed
+		rec.recentLatency.Reset()
+		rec.recentShed = 0
+		rec.mu.Unlock()
+	}
+
+	s.Latency = percentiles(latency)
+	s.ServedPerSecond = float64(s.Latency.Count) / max(elapsed, time.Millisecond).Seconds()
+
+	return s
+}
+
+// sampleNodes adds the nodes' metrics to s, if the target has nodes.
+func (r *runner) sampleNodes(ctx context.Context, s *sample) error {
+	if r.nodes == nil {
+		return nil
+	}
+
+	// The last sample is due just as the load ends.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
+	defer cancel()
+	nodes, err := r.nodes.nodeMetrics(ctx)
+	if err != nil {
+		return fmt.Errorf("monitor the nodes: %w", err)
+	}
+
+	s.Lag, s.work = map[string]float64{}, map[string][]float64{}
+	for _, m := range nodes {
+		s.Memory = append(s.Memory, m.sum("process_resident_memory_bytes")/(1<<20))
+		for _, f := range followers {
+			s.Lag[f.name] = max(s.Lag[f.name], m.ofFollower("coffer_follower_lag_seconds", f.name, f.lag))
+			s.work[f.name] = append(s.work[f.name], m.ofFollower("coffer_follower_work_total", f.name, f.work))
+		}
+	}
+
+	return nil
+}
+
+// String formats the sample as one line.
+func (s *sample) String() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%5.0f s: %5.0f served/s, %d shed, p50 %.0f ms, p99 %.0f ms", s.At, s.ServedPerSecond, s.Shed, 1000*s.Latency.P50, 1000*s.Latency.P99)
+	if len(s.Memory) == 0 {
+		return b.String()
+	}
+
+	b.WriteString("; lag in s:")
+	for _, f := range followers {
+		fmt.Fprintf(&b, " %s %.1f", f.name, s.Lag[f.name])
+	}
+
+	b.WriteString("; MiB:")
+	for _, mib := range s.Memory {
+		fmt.Fprintf(&b, " %.0f", mib)
+	}
+
+	return b.String()
+}
