@@ -183,3 +183,15 @@ func TestProxy(t *testing.T) {
 		t.Errorf("read %d bytes, %v after the proxy closed", n, err)
 	}
 }
+
+func TestUsageAfterAWarning(t *testing.T) {
+	u, err := fdbserver.ParseUsage([]byte(`
+WARNING: Long delay (Ctrl-C to interrupt)
+{"cluster": {"workload": {"transactions": {"started": {}, "committed": {"counter": 7}},
+"operations": {"reads": {}, "writes": {}}, "keys": {"read": {}}, "bytes": {"read": {}, "written": {}}}}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	wantEqual(t, "commits", u.Commits, 7)
+}

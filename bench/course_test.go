@@ -74,3 +74,32 @@ func TestShortCourseHasNoVerdict(t *testing.T) {
 
 	wantEqual(t, "verdict", rows[0].Value, "unknown: the run had fewer than 3 intervals")
 }
+
+// unreachable fails its third scrape.
+type unreachable struct {
+	*fake
+	scrapes int
+}
+
+func (u *unreachable) nodeMetrics(context.Context) ([]metrics, error) {
+	u.scrapes++
+	if u.scrapes == 3 {
+		return nil, context.DeadlineExceeded
+	}
+	return []metrics{nil}, nil
+}
+
+func TestCourseSurvivesAFailedSample(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := testConfig(t, "hot", "node")
+		cfg.Rate, cfg.Tasks, cfg.Interval = 1, 0, 10*time.Second
+		b := &Bench{cfg: cfg, target: &unreachable{fake: &fake{}}}
+
+		r, err := b.Drive(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		wantEqual(t, "samples", len(r.Course.Samples), 5)
+	})
+}

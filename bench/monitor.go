@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -97,18 +98,30 @@ func (r *runner) monitor(ctx context.Context) (*course, error) {
 		s := r.sampleLoad(now.Sub(previous))
 		s.At = now.Sub(r.begin).Seconds()
 		previous = now
-		if err := r.sampleNodes(ctx, &s); err != nil {
+
+		err := r.sampleNodes(ctx, &s)
+		if errors.Is(err, errNoMetrics) && len(samples) == 0 {
 			return nil, err
+		}
+		if err != nil { // an overloaded node may miss a sample, which must not cost the whole result
+			r.report(err.Error())
+			continue
 		}
 
 		// The first sample only sets the counters' base.
-		if len(samples) > 0 && r.note != nil {
-			r.note(s.String())
+		if len(samples) > 0 {
+			r.report(s.String())
 		}
 		samples = append(samples, s)
 	}
 
 	return newCourse(r.cfg, samples), nil
+}
+
+func (r *runner) report(line string) {
+	if r.note != nil {
+		r.note(line)
+	}
 }
 
 // sampleLoad summarizes the tasks that have ended since the previous call, which was the given time ago.

@@ -140,6 +140,9 @@ func (s *Server) Usage(ctx context.Context) (Usage, error) {
 
 // ParseUsage extracts the totals from the output of fdbcli's "status json".
 func ParseUsage(status []byte) (Usage, error) {
+	// fdbcli first prints a warning if the cluster is slow to respond.
+	status = status[max(0, bytes.IndexByte(status, '{')):]
+
 	var doc struct {
 		Cluster struct {
 			Workload map[string]map[string]struct{ Counter float64 }
