@@ -168,6 +168,37 @@ func TestWorkReturnsWhatNobodyReads(t *testing.T) {
 	}
 }
 
+// leavingQueue loses its worker during the commit of a lease.
+type leavingQueue struct {
+	Queue
+	leave func()
+}
+
+func (q leavingQueue) Lease(ctx context.Context, p work.Place, n int, d time.Duration, worker string) ([]work.Job, error) {
+	jobs, err := q.Queue.Lease(ctx, p, n, d, worker)
+	q.leave()
+	if ctx.Err() != nil {
+		return nil, &ledger.Rejection{Code: ledger.OutcomeUnknown} // as an engine does
+	}
+	return jobs, err
+}
+
+func TestWorkReturnsWhatItLeasesAsTheWorkerLeaves(t *testing.T) {
+	w := newQueueEnv(t)
+	w.enqueue("a")
+	ctx, leave := context.WithCancel(t.Context())
+	stream := workStream{
+		service: &queueService{queue: leavingQueue{w.store.Jobs, leave}}, held: map[work.Key]string{},
+		leaseParams: leaseParams{place: work.Place{Tenant: "default", Queue: "q"}, maxJobs: 1, worker: "w1", lease: time.Hour},
+		stream:      sendFunc(func(*cofferv1.WorkResponse) error { return nil }),
+	}
+
+	_ = stream.run(ctx)
+	if state := w.job("a").GetState(); state != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY {
+		t.Errorf("the task is %s, want it ready", state)
+	}
+}
+
 // notify wakes all waiters, and entries without waiters are removed.
 func TestBells(t *testing.T) {
 	var b notifier

@@ -168,7 +168,7 @@ func (w *workStream) deliver(ctx context.Context) (free int, err error) {
 	if free = w.maxJobs - len(w.held); free <= 0 {
 		return 0, nil
 	}
-	jobs, err := w.service.queue.Lease(ctx, w.place, free, w.lease, w.worker)
+	jobs, err := w.leaseJobs(ctx, free)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.LeaseLimit}) {
 		return 0, nil // other workers hold too many leases; wait as if no slot were free
 	}
@@ -186,6 +186,21 @@ func (w *workStream) deliver(ctx context.Context) (free int, err error) {
 		w.held[jobs[i].Key] = jobs[i].Token
 	}
 	return free - len(jobs), nil
+}
+
+// leaseJobs leases up to n tasks. A worker that leaves does not interrupt the commit, because leases with an unknown
+// outcome could not be returned. The store has its own timeout.
+func (w *workStream) leaseJobs(ctx context.Context, n int) ([]work.Job, error) {
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+
+	jobs, err := w.service.queue.Lease(context.WithoutCancel(ctx), w.place, n, w.lease, w.worker)
+	if err == nil && ctx.Err() != nil {
+		w.returnLeases(ctx, jobs)
+		return nil, ctx.Err()
+	}
+	return jobs, err
 }
 
 // returnLeases requeues tasks that did not reach the worker. Requeuing a task that did arrive is harmless, because
