@@ -168,11 +168,7 @@ func (d *callLimits) interceptor(next connect.ServerFunc) connect.ServerFunc {
 		defer memory.End()
 
 		if bytes := scanBytes[spec.Procedure]; bytes > 0 {
-			release, err := d.scans.reserve(ctx, tenant, bytes)
-			if err != nil {
-				return err
-			}
-			defer release()
+			return d.scans.serve(ctx, tenant, bytes, stream, func(s connect.ServerStream) error { return next(ctx, spec, s) })
 		}
 		return next(ctx, spec, stream)
 	}

@@ -2,18 +2,14 @@ package rpc
 
 import (
 	"context"
-	"time"
 
+	"connectrpc.com/connect/v2"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
-
-// maxScanWait is how long a full scan waits for memory. Its request is still unread, so the wait must end before a
-// node's deadline for request bodies. Config.MaxScans bounds the number that wait.
-const maxScanWait = 20 * time.Second
 
 // scanBytes holds what each full scan reserves: an audit for a round of buckets, and the others for their pages and
 // the row groups of files.
@@ -33,21 +29,34 @@ func newScanMemory(f promauto.Factory, size int64) scanMemory {
 	return scanMemory{newMemoryLimit(f, "scan", "bytes for audits and exports", 0, size), size}
 }
 
-// reserve waits until memory is free. It fails with OVERLOADED after maxScanWait.
+// serve runs a scan within its memory. The scan waits only once its request is read, because a node has a deadline for
+// request bodies.
+func (m scanMemory) serve(ctx context.Context, tenant string, bytes int64, stream connect.ServerStream, scan func(connect.ServerStream) error) error {
+	var release func()
+	defer func() {
+		if release != nil {
+			release()
+		}
+	}()
+
+	return scan(&observedStream{ServerStream: stream, received: func(any) (err error) {
+		if release == nil {
+			release, err = m.reserve(ctx, tenant, bytes)
+		}
+		return err
+	}})
+}
+
+// reserve waits until memory is free, for as long as the caller does. Config.MaxScans bounds the number that wait.
 func (m scanMemory) reserve(ctx context.Context, tenant string, bytes int64) (release func(), _ error) {
 	needed := int(min(bytes, m.size)) // even the smallest node runs one scan at a time
-	giveUp := time.Now().Add(maxScanWait)
 
 	share, refusal := m.limit.Acquire(tenant, needed)
-	for refusal != nil && time.Now().Before(giveUp) {
+	for refusal != nil {
 		if !pause.For(ctx, refusal.RetryAfter) {
 			return nil, ctx.Err()
 		}
 		share, refusal = m.limit.Acquire(tenant, needed)
-	}
-	if refusal != nil {
-		refusal.Instead = "retry when another audit or export has ended, or give the node more memory"
-		return nil, refusal
 	}
 	return func() { m.limit.Release(share, needed) }, nil
 }

@@ -3,15 +3,12 @@ package rpc
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promauto"
-
-	"github.com/coffer-ledger/coffer/ledger"
 )
 
 func TestScansWaitForMemory(t *testing.T) {
@@ -31,7 +28,7 @@ func TestScansWaitForMemory(t *testing.T) {
 			}()
 			synctest.Wait()
 		}
-		expect := func(want error, wantStarted int64) error {
+		expect := func(want error, wantStarted int64) {
 			t.Helper()
 			err := <-results
 			if !errors.Is(err, want) {
@@ -41,14 +38,9 @@ func TestScansWaitForMemory(t *testing.T) {
 			if got := started.Load(); got != wantStarted {
 				t.Errorf("%d scans have started, want %d", got, wantStarted)
 			}
-			return err
 		}
 
 		scan(t.Context(), "", 500) // more than there is
-		scan(t.Context(), "refused", 10)
-		if err := expect(&ledger.Rejection{Code: ledger.Overloaded}, 1); !strings.Contains(err.Error(), "audits and exports") {
-			t.Errorf("the refusal does not name its cause: %v", err)
-		}
 
 		ctx, cancel := context.WithCancel(t.Context())
 		scan(ctx, "cancelled", 10)
@@ -56,6 +48,7 @@ func TestScansWaitForMemory(t *testing.T) {
 		expect(context.Canceled, 1)
 
 		scan(t.Context(), "patient", 10)
+		time.Sleep(time.Hour)
 		finish <- struct{}{}
 		expect(nil, 2)
 		finish <- struct{}{}
