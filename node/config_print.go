@@ -37,7 +37,7 @@ var settingDocs = map[string]string{
 	"oidc.groups":             "Roles of each group: GROUP=TENANT:ROLE+ROLE,… such as care=shop:support,sre=*:operator. People in none of them have no access.",
 
 	"executor.batch_limit":    "Maximum commands per transaction (commands).",
-	"executor.queue_limit":    "Maximum commands queued for one bucket, or by one tenant for another node; more are rejected with OVERLOADED (commands).",
+	"executor.queue_limit":    "Maximum commands queued for one bucket, or by one tenant for another node; more are rejected with OVERLOADED. As many commits, releases and refunds may wait in addition (commands).",
 	"executor.total_limit":    "Maximum commands in flight across all buckets and tenants. A tenant, even the only one, may use half of the slots that other tenants are not using; more are rejected with OVERLOADED (commands).",
 	"executor.tenant_limit":   "Maximum commands in flight per tenant; 0: only total_limit applies. A request from a tenant with none in flight is accepted in full (commands).",
 	"executor.tenant_rate":    "Maximum average command rate per tenant on this node, with bursts of twice that; 0: unlimited (commands per second).",

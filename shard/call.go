@@ -16,6 +16,7 @@ import (
 type call struct {
 	e         *Executor
 	localOnly bool       // disables forwarding
+	urgent    bool       // see priority.go
 	span      trace.Span // nil if the call is not traced
 	// share is the tenant's admission quota, or nil if the commands count against no tenant.
 	share      *admission.Share
@@ -33,6 +34,13 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	if len(tasks) == 0 {
 		return
 	}
+
+	c.urgent = c.e.ordinary.mayBePassedBy(cmds)
+	if !c.urgent {
+		c.e.ordinary.add(cmds, 1)
+		defer c.e.ordinary.add(cmds, -1)
+	}
+
 	c.unanswered.Store(int64(len(tasks)))
 	c.e.router.routeCodes(ctx, tasks)
 	chains := c.chains(tasks)

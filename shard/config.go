@@ -18,7 +18,7 @@ type Config struct {
 	BatchLimit int `yaml:"batch_limit"`
 	// QueueLimit is the maximum number of commands queued per bucket, and per tenant for each peer node. Further
 	// commands are rejected with OVERLOADED. A call's commands for one benefit are accepted or rejected together, and
-	// count as one command in a peer queue.
+	// count as one command in a peer queue. As many commits, releases and refunds may be queued in addition.
 	QueueLimit int `yaml:"queue_limit"`
 	// TotalLimit is the maximum number of pending commands across all buckets and tenants. A tenant may use half of
 	// the slots that other tenants are not using, even if it is the only tenant. Commands from the leader's background

@@ -2,7 +2,7 @@
 // ledger, ledger/store and shard/admission.
 //
 //	Do ──▶ admit ──▶ route ──▶ bucket queue ──▶ batch ──▶ store.Apply ──▶ replies
-//	         │         │       (bounded, FIFO)
+//	         │         │       (bounded)
 //	         │         └─ bucket unknown: read the reservation row first
 //	         └─ one admission slot per command, or OVERLOADED
 //
@@ -55,14 +55,16 @@
 // bucket yet. Forwarded commands are sent round-robin by tenant. The number of concurrent batches is bounded, and
 // waiting batches also run round-robin by tenant (see batchLimiter).
 //
+// Calls that only commit, release or refund pass the others in a long queue (see priority.go).
+//
 // # Multiple nodes
 //
 // Each bucket has a preferred node (see Prefer). A command whose bucket prefers a peer is queued for that peer. One
-// request per peer is in flight, and commands that arrive meanwhile are sent in the next request. If the peer does not
-// respond in time, the commands run locally. This is safe because a command that already took effect finds its
-// receipt. Commands that a peer of another version does not understand also run locally, so a cluster can mix two
-// versions. A forwarded command is never forwarded again (see Local). The choice of a preferred node affects only
-// performance, never correctness.
+// request per peer is in flight, and one more for urgent calls. Commands that arrive meanwhile are sent in the next
+// request. If the peer does not respond in time, the commands run locally. This is safe because a command that already
+// took effect finds its receipt. Commands that a peer of another version does not understand also run locally, so a
+// cluster can mix two versions. A forwarded command is never forwarded again (see Local). The choice of a preferred node
+// affects only performance, never correctness.
 //
 // # The path of a reserve
 //

@@ -28,6 +28,8 @@ type Executor struct {
 	peers   Peers            // nil on a single node
 	pending *admission.Limit // limits commands that are accepted but not completed
 
+	ordinary ordinaryOrders
+
 	perBudget int // maximum concurrent batches per budget
 
 	mu         sync.Mutex
@@ -61,6 +63,7 @@ func New(cfg Config, st *store.Store) (*Executor, error) {
 		return nil, fmt.Errorf("shard config: %w", err)
 	}
 	e := &Executor{cfg: cfg, store: st, pending: cfg.admission(), batchers: map[ledger.BudgetID]*batcher{}, peerQueues: map[string]*peerQueue{}, idle: make(chan struct{})}
+	e.ordinary.commands = map[orderID]int{}
 	e.router.store, e.limiter.limit = st, maxBatches
 	// In a container, either NumCPU or GOMAXPROCS can exceed the number of usable processors, so take the smaller.
 	processors := min(runtime.NumCPU(), runtime.GOMAXPROCS(0))

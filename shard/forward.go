@@ -39,16 +39,24 @@ type Peers interface {
 type peerQueue struct {
 	e    *Executor
 	node string
+	// urgent is the peer's second queue, for urgent calls. It is nil in that queue.
+	urgent *peerQueue
+	*peerHealth
 
-	mu           sync.Mutex
-	chains       admission.FairQueue[*chain]
-	running      bool      // a goroutine is executing run
-	backoffUntil time.Time // forwarding is suspended until this time
-	failures     int       // consecutive failures
+	mu      sync.Mutex
+	chains  admission.FairQueue[*chain]
+	running bool // a goroutine is executing run
 
 	returningCallers returnTracker // decides whether a request waits for more commands
 
 	requests int // number of requests sent; used only by the goroutine in run
+}
+
+// peerHealth is shared by the two queues of a peer.
+type peerHealth struct {
+	healthMu     sync.Mutex
+	backoffUntil time.Time // forwarding is suspended until this time
+	failures     int       // consecutive failures
 }
 
 // dispatch queues a chain either for the preferred peer of its next command or for the local bucket. It returns an
@@ -72,10 +80,15 @@ func (e *Executor) peerQueueOf(c *chain) *peerQueue {
 	if node == "" {
 		return nil
 	}
-	if p := e.peerQueue(node); !p.inBackoff() {
-		return p
+
+	p := e.peerQueue(node)
+	switch {
+	case p.inBackoff():
+		return nil
+	case c.call.urgent:
+		return p.urgent
 	}
-	return nil
+	return p
 }
 
 func (e *Executor) peerQueue(node string) *peerQueue {
@@ -83,15 +96,16 @@ func (e *Executor) peerQueue(node string) *peerQueue {
 	defer e.mu.Unlock()
 	p := e.peerQueues[node]
 	if p == nil {
-		p = &peerQueue{e: e, node: node}
+		p = &peerQueue{e: e, node: node, peerHealth: new(peerHealth)}
+		p.urgent = &peerQueue{e: e, node: node, peerHealth: p.peerHealth}
 		e.peerQueues[node] = p
 	}
 	return p
 }
 
-func (p *peerQueue) inBackoff() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (p *peerHealth) inBackoff() bool {
+	p.healthMu.Lock()
+	defer p.healthMu.Unlock()
 	return time.Now().Before(p.backoffUntil)
 }
 
@@ -211,18 +225,30 @@ func (p segment) applyPeerReplies(replies []ledger.Reply) (healthy bool) {
 }
 
 // resetBackoff clears the count of consecutive failures.
-func (p *peerQueue) resetBackoff() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (p *peerHealth) resetBackoff() {
+	p.healthMu.Lock()
+	defer p.healthMu.Unlock()
 	p.failures = 0
 }
 
-// startBackoff suspends forwarding to the peer and returns the chains that were queued for it.
-func (p *peerQueue) startBackoff() (waiting []*chain) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+// suspend starts the next backoff, unless the peer's other queue has just done so.
+func (p *peerHealth) suspend() {
+	p.healthMu.Lock()
+	defer p.healthMu.Unlock()
+	if time.Now().Before(p.backoffUntil) {
+		return
+	}
+
 	p.backoffUntil = time.Now().Add(min(initialBackoff<<min(p.failures, maxDoublings), maxBackoff))
 	p.failures++
+}
+
+// startBackoff suspends forwarding to the peer and returns the chains that were in this queue.
+func (p *peerQueue) startBackoff() (waiting []*chain) {
+	p.suspend()
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	for c, ok := p.chains.Take(); ok; c, ok = p.chains.Take() {
 		if c.markDequeued(); !c.isAbandoned() {
 			waiting = append(waiting, c)

@@ -102,6 +102,9 @@ func (e *Executor) lockBatcher(id ledger.BudgetID) *batcher {
 // admitted commands bypass the limit. Leader commands do too, so that client load cannot block them.
 func (e *Executor) enqueue(c *chain) error {
 	t, limit := c.tasks[c.done], e.cfg.QueueLimit
+	if c.call.urgent {
+		limit *= 2 // new holds cannot fill the second half
+	}
 	if c.wasAdmitted() || t.cmd.Term != 0 {
 		limit = math.MaxInt
 	}
@@ -227,6 +230,10 @@ func (b *batcher) targetSize() int {
 // take appends up to limit commands to batch, skipping abandoned ones. A chain is split only if it alone exceeds
 // limit.
 func (q *queue) take(batch []segment, limit int) []segment {
+	if q.commands > limit {
+		q.promote(limit - limit/4) // a flood of refunds or expiries must not stop all holds
+	}
+
 	batch = slices.Grow(batch, min(len(q.chains), limit))
 	n, commands := 0, 0
 	for _, c := range q.chains {

@@ -1,0 +1,80 @@
+package shard
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// A call is urgent if it only finishes what has begun. It passes the other calls in a bucket's queue, and has its own
+// queue to each peer. Urgency belongs to whole calls, so that the commands of a call keep their order.
+
+// finishes reports whether c acts on what an order already has, as a commit, release or refund does, or continues the
+// change of a cart.
+func finishes(c *ledger.Command) bool {
+	if c.Op == ledger.OpHoldOrder {
+		return c.Cart != nil && c.Cart.Done != 0
+	}
+	return c.Step != nil || !c.Op.Opens() && !c.Op.OnBudget()
+}
+
+// ordinaryOrders counts the commands of the pending calls that are not urgent, by order.
+type ordinaryOrders struct {
+	mu       sync.Mutex
+	commands map[orderID]int
+}
+
+type orderID struct{ tenant, order string }
+
+// add counts cmds, or removes them if sign is -1.
+func (o *ordinaryOrders) add(cmds []ledger.Command, sign int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	for i := range cmds {
+		id := orderID{cmds[i].Key.Tenant, cmds[i].Key.Order}
+		if n := o.commands[id] + sign; n > 0 {
+			o.commands[id] = n
+		} else {
+			delete(o.commands, id)
+		}
+	}
+}
+
+// mayBePassedBy reports whether a call is urgent. It is not if it could pass an earlier command of one of its orders.
+func (o *ordinaryOrders) mayBePassedBy(cmds []ledger.Command) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	for i := range cmds {
+		c := &cmds[i]
+		if !finishes(c) || o.commands[orderID{c.Key.Tenant, c.Key.Order}] > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// promote moves the oldest urgent chains to the front, until they have room commands.
+func (q *queue) promote(room int) {
+	isUrgent := func(c *chain) bool { return c.call.urgent }
+	if !slices.ContainsFunc(q.chains, isUrgent) {
+		return
+	}
+
+	var passed []*chain
+	front := q.chains[:0]
+	for _, c := range q.chains {
+		if room <= 0 {
+			break
+		}
+		if isUrgent(c) {
+			front = append(front, c)
+			room -= len(c.ready())
+		} else {
+			passed = append(passed, c)
+		}
+	}
+	copy(q.chains[len(front):], passed)
+}
