@@ -227,6 +227,8 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 		out["template"], out["order_ids"] = map[string]any{"commit": map[string]any{"benefit_key": "c"}}, []any{"o-1"}
 	case "FindGiftCards":
 		out["suffix"] = "7123"
+	case "CheckCodes":
+		out["checks"] = []any{map[string]any{"code": "OURS-777123", "order_id": "o-1"}}
 	case "ClaimCodes":
 		out["claims"] = []any{map[string]any{"budget": "B", "customer": "c-1", "idempotency_key": "k"}}
 	case "ImportRecords":
@@ -273,7 +275,7 @@ func emptyFor(name string) string {
 		return "BUDGET_NOT_FOUND"
 	case strings.HasPrefix(call, "List") && call != "ListParked", strings.HasPrefix(call, "Find"), call == "Lease", call == "GetApprovalPolicy":
 		return "{}"
-	case call == "CheckCode":
+	case call == "CheckCode", call == "CheckCodes":
 		return "CODE_REFUSED"
 	case call == "BookStatement":
 		return "PAYMENT_NOT_FOUND"

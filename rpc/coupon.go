@@ -18,6 +18,8 @@ type couponService struct {
 	checker CodeChecker
 	codes   *coupons.Store
 	metrics *metrics
+	rules   rules
+	carts   *cartGates
 	sharing sharing
 	refused func(store.CodeQuery, *ledger.Rejection) // may be nil
 }

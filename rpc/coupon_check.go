@@ -3,6 +3,7 @@ package rpc
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
@@ -10,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
+	"github.com/coffer-ledger/coffer/rpc/internal/shedding"
 )
 
 // CodeChecker checks coupon codes. *store.Store implements it. Errors are as for Reader. Implementations must be safe
@@ -18,24 +20,98 @@ type CodeChecker interface {
 	CheckCode(ctx context.Context, q store.CodeQuery) (store.CodeCheck, error)
 }
 
+// groupChecker is a CodeChecker that takes several queries at once.
+type groupChecker interface {
+	CheckCodes(ctx context.Context, queries []store.CodeQuery) ([]store.CodeCheck, []error)
+}
+
+var _ groupChecker = (*store.Store)(nil)
+
 func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
-	q := store.CodeQuery{
+	q, r := codeQueryOf(ctx, m)
+	if r != nil {
+		return nil, r
+	}
+
+	checks, errs := s.admitChecks(ctx, []store.CodeQuery{q})
+	if errs[0] != nil {
+		return nil, errs[0]
+	}
+	return s.answerCheck(ctx, q, checks[0]), nil
+}
+
+func (s *couponService) CheckCodes(ctx context.Context, m *cofferv1.CheckCodesRequest) (*cofferv1.CheckCodesResponse, error) {
+	results := make([]*cofferv1.CodeCheckResult, len(m.GetChecks()))
+
+	var queries []store.CodeQuery
+	var indexes []int
+	for i, request := range m.GetChecks() {
+		q, r := codeQueryOf(ctx, request)
+		r = cmp.Or(s.rules.check(request), r)
+		if r != nil {
+			results[i] = s.failedCheck(r)
+			continue
+		}
+		queries, indexes = append(queries, q), append(indexes, i)
+	}
+
+	checks, errs := s.admitChecks(ctx, queries)
+	for n, i := range indexes {
+		if errs[n] != nil {
+			results[i] = s.failedCheck(convert.RejectionOf(errs[n]))
+			continue
+		}
+		answer := s.answerCheck(ctx, queries[n], checks[n])
+		results[i] = &cofferv1.CodeCheckResult{Result: &cofferv1.CodeCheckResult_Check{Check: answer}}
+	}
+	return &cofferv1.CheckCodesResponse{Results: results}, nil
+}
+
+func (s *couponService) failedCheck(r *ledger.Rejection) *cofferv1.CodeCheckResult {
+	s.metrics.rejected(r)
+	return &cofferv1.CodeCheckResult{Result: &cofferv1.CodeCheckResult_Error{Error: convert.CommandError(r)}}
+}
+
+// admitChecks runs queries once their tenant's gate lets them.
+func (s *couponService) admitChecks(ctx context.Context, queries []store.CodeQuery) (checks []store.CodeCheck, errs []error) {
+	if len(queries) == 0 {
+		return nil, nil
+	}
+
+	r := s.carts.do(ctx, shedding.Check, len(queries), func() { checks, errs = s.runChecks(withGuesser(ctx), queries) })
+	if r != nil {
+		return nil, slices.Repeat([]error{r}, len(queries))
+	}
+	return checks, errs
+}
+
+func (s *couponService) runChecks(ctx context.Context, queries []store.CodeQuery) ([]store.CodeCheck, []error) {
+	if group, ok := s.checker.(groupChecker); ok && len(queries) > 1 {
+		return group.CheckCodes(ctx, queries)
+	}
+
+	checks, errs := make([]store.CodeCheck, len(queries)), make([]error, len(queries))
+	for i, q := range queries {
+		checks[i], errs[i] = s.checker.CheckCode(ctx, q)
+	}
+	return checks, errs
+}
+
+func codeQueryOf(ctx context.Context, m *cofferv1.CheckCodeRequest) (q store.CodeQuery, r *ledger.Rejection) {
+	q = store.CodeQuery{
 		Tenant: tenantOf(ctx), Code: m.GetCode(), Attributes: convert.AttributesOf(m.GetAttributes()), Order: m.GetOrderId(),
 		// A check normally has to name a customer, so that guesses can be rate limited. Operators and proposers need not
 		// name one, because they can already look up any code with GetCode.
 		Anonymous: hasRoleOrIsOperator(ctx, codeFinders),
 	}
 	if m.GetBudget() != "" {
-		budget, r := parseBudgetName(ctx, m.GetBudget())
-		if r != nil {
-			return nil, r
-		}
-		q.Budget = budget
+		q.Budget, r = parseBudgetName(ctx, m.GetBudget())
 	}
-	check, err := s.checker.CheckCode(withGuesser(ctx), q)
-	if err != nil {
-		return nil, err
-	}
+	return q, r
+}
+
+// answerCheck returns what the caller may learn from a check, and records a refusal.
+func (s *couponService) answerCheck(ctx context.Context, q store.CodeQuery, check store.CodeCheck) *cofferv1.CheckCodeResponse {
 	if r := check.Refusal; r != nil {
 		if s.refused != nil && canRedeem(ctx) && (q.Order != "" || len(q.Attributes) > 0) {
 			s.refused(q, r)
@@ -44,7 +120,7 @@ func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequ
 		if hasRoleOrIsOperator(ctx, reviewerRoles|staffRoles) {
 			detail.CodeReason = string(r.CodeReason)
 		}
-		return &cofferv1.CheckCodeResponse{Rejection: detail}, nil
+		return &cofferv1.CheckCodeResponse{Rejection: detail}
 	}
 	code := check.Code
 	res := &cofferv1.CheckCodeResponse{
@@ -64,7 +140,7 @@ func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequ
 		}
 		res.ExpireTime = convert.Timestamp(card.End())
 	}
-	return res, nil
+	return res
 }
 
 // canRedeem reports whether the caller may place orders.

@@ -142,6 +142,8 @@ func batchSize(request any) int {
 		return len(m.GetCommands())
 	case *cofferv1.ExecuteBulkRequest:
 		return len(m.GetOrderIds())
+	case *cofferv1.CheckCodesRequest:
+		return len(m.GetChecks())
 	case *cofferv1.ClaimCodesRequest:
 		return len(m.GetClaims())
 	case *cofferv1.SubmitFactsRequest:

@@ -102,6 +102,7 @@ var permissions = map[string]permission{
 
 	cofferv1connect.CouponServiceCreateCodeProcedure:         {serviceRole | marketingRole, false},
 	cofferv1connect.CouponServiceCheckCodeProcedure:          {readerRoles | checkoutRole | supportRole, false},
+	cofferv1connect.CouponServiceCheckCodesProcedure:         {readerRoles | checkoutRole | supportRole, false},
 	cofferv1connect.CouponServiceGetCodeProcedure:            {readerRoles | staffRoles, false},
 	cofferv1connect.CouponServiceListCodesProcedure:          {readerRoles | staffRoles, false},
 	cofferv1connect.CouponServiceListCustomerCodesProcedure:  {readerRoles | orderStaff, false},

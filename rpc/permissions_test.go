@@ -100,6 +100,7 @@ PaymentService GetChannel service auditor approver proposer
 PaymentService ListChannels service auditor approver proposer
 CouponService CreateCode service
 CouponService CheckCode service auditor approver proposer
+CouponService CheckCodes service auditor approver proposer
 CouponService GetCode service auditor approver proposer
 CouponService ListCodes service auditor approver proposer
 CouponService ListCustomerCodes service auditor approver proposer
@@ -161,7 +162,7 @@ BudgetService ReshardBudget proposer
 // jobCalls independently lists the calls of each job role.
 const jobCalls = `
 checkout ReservationService HoldOrder CommitOrder ReleaseOrder RefundOrder GetOrder Execute
-checkout CouponService CheckCode ClaimCode ClaimCodes
+checkout CouponService CheckCode CheckCodes ClaimCode ClaimCodes
 checkout PaymentService StartPayment ReportPayment RefundPayment GetPayment
 checkout FactService SubmitFacts GetFact
 marketing BudgetService GetBudget ListBudgets GetSpending GetShares CreateBudget FundBudget
@@ -178,7 +179,7 @@ support BudgetService GetBudget ListBudgets GetSpending GetShares
 support LimitService GetLimit ListLimits GetLimitUsage UpdateLimit
 support CouponService UpdateCode FindGiftCards GetCodeRedemptions
 support CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches ListCustomerCodes
-support CouponService CheckCode
+support CouponService CheckCode CheckCodes
 support ApprovalService GetApprovalPolicy ListApprovals GetApproval Reject
 support LedgerService ListRefusals ExplainOrder
 support ReservationService GetOrder GetReservation ListReservations FindReservations RefundOrder Refund

@@ -21,6 +21,7 @@ var itemizedProcedures = map[string]bool{
 	cofferv1connect.ReservationServiceExecuteProcedure:     true,
 	cofferv1connect.ReservationServiceExecuteBulkProcedure: true,
 	cofferv1connect.ReservationServicePreviewProcedure:     true,
+	cofferv1connect.CouponServiceCheckCodesProcedure:       true,
 	cofferv1connect.CouponServiceClaimCodesProcedure:       true,
 	cofferv1connect.FactServiceSubmitFactsProcedure:        true,
 }
@@ -95,6 +96,10 @@ func itemErrors(response any) (texts echoes) {
 		}
 	case *cofferv1.PreviewResponse:
 		texts.add(m.GetResult().GetError().GetDetail())
+	case *cofferv1.CheckCodesResponse:
+		for _, item := range m.GetResults() {
+			texts.add(item.GetError().GetDetail())
+		}
 	case *cofferv1.ClaimCodesResponse:
 		for _, item := range m.GetResults() {
 			texts.add(item.GetError().GetDetail())

@@ -27,6 +27,7 @@ type Server struct {
 	cfg        Config
 	ready      func() bool
 	gate       *gate
+	carts      *cartGates
 	sessions   Sessions
 	rpc        *connect.Server
 	mountPeers func(connecthttp.ServeMux) // mounts the node-to-node service; nil if forwarding is disabled
@@ -53,9 +54,10 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	m := newMetrics(deps.Registerer)
 	s := &Server{cfg: cfg, ready: deps.Ready, gate: newGate(cfg, &deps), sessions: deps.Sessions, mux: http.NewServeMux(), draining: deps.Leaving}
 	s.rpc = connect.NewServer(newInterceptors(cfg, &deps, s.gate, m, rules)...)
+	s.carts = newCartGates(deps.Registerer)
 	s.registerApprovalsAndWrapExecutor(&deps)
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, refreshShare: deps.Hear, sharing: sharing{deps.Sharing}})
-	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: deps.Executor, reads: deps.Reader, lists: deps.Lists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
+	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: gatedExecutor{deps.Executor, s.carts}, reads: deps.Reader, lists: deps.Lists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, &creditService{
 		exec: deps.Executor, reads: deps.Reader, cards: deps.Imports,
 		charges: reservationService{exec: deps.Executor, reads: deps.Reader, metrics: m},
@@ -69,7 +71,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	if deps.Cases != nil {
 		cofferv1connect.RegisterCaseServiceHandler(s.rpc, &caseService{deps.Executor, deps.Cases, deps.Reader, deps.Maintainer, deps.PaymentStore, deps.Orders})
 	}
-	s.registerWorkServices(&deps, m)
+	s.registerWorkServices(&deps, m, rules)
 	if p := deps.Peers; p != nil {
 		inner := connect.NewServer(observeInterceptor(m, deps.Log), edgeInterceptor)
 		cofferv1connect.RegisterClusterServiceHandler(inner, &clusterService{local: p.Here, run: p.Run})
@@ -126,7 +128,7 @@ func newInterceptors(cfg Config, deps *Deps, g *gate, m *metrics, rules rules) [
 }
 
 // registerWorkServices registers the queue, fact, payment, coupon and saga services whose dependencies are set.
-func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
+func (s *Server) registerWorkServices(deps *Deps, m *metrics, rules rules) {
 	if deps.Queue != nil {
 		cofferv1connect.RegisterQueueServiceHandler(s.rpc, &queueService{queue: deps.Queue, metrics: m, draining: deps.Leaving})
 	}
@@ -149,7 +151,10 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
 		cofferv1connect.RegisterImportServiceHandler(s.rpc, &importService{deps.Imports})
 	}
 	if deps.Coupons != nil {
-		cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{metrics: m, codes: deps.Coupons, checker: deps.CodeChecker, refused: deps.RefusedCheck, sharing: sharing{deps.Sharing}})
+		cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{
+			metrics: m, codes: deps.Coupons, checker: deps.CodeChecker, refused: deps.RefusedCheck, sharing: sharing{deps.Sharing},
+			rules: rules, carts: s.carts,
+		})
 	}
 	if deps.Sagas != nil && deps.SagaLists != nil {
 		cofferv1connect.RegisterSagaServiceHandler(s.rpc, &sagaService{sagas: deps.Sagas, lists: deps.SagaLists})

@@ -67,6 +67,7 @@ func TestCodesStaySecret(t *testing.T) {
 		"ReservationService/ExecuteBulk": `{"template":` + strings.Replace(reserve, `"order_id":"o",`, "", 1) + `,"order_ids":["p"]}`,
 		"ReservationService/HoldOrder":   cart,
 		"ReservationService/Preview":     `{"command":` + reserve + `}`,
+		"CouponService/CheckCodes":       `{"checks":[{"code":"A","order_id":"X\u0001"}]}`,
 		"CouponService/ClaimCodes":       `{"claims":[{"budget":"X","customer":"c","idempotency_key":"k"}]}`,
 	} {
 		for role, code := range map[string]string{"operator": text, "service": "4H7N-2W9R-K7PA"} {

@@ -62,19 +62,22 @@ var errNotSent = errors.New("the command was not sent")
 // Each caller keeps its own deadline, cancellation and results. Two calls for the same benefit never share a batch
 // and are sent in order. The commands of one call stay together and in order.
 //
-// R is the result of one command. A claim of a coupon code counts as a command without a benefit.
+// R is the result of one command. A claim or check of a coupon code counts as a command without a benefit.
 type combiner[R result] struct {
 	limit   int                                                 // maximum batches in flight, excluding those older than slowAfter
 	timeout time.Duration                                       // per call, including queue time; 0 for none
 	distant time.Duration                                       // batches linger if responses take at least this long; 0 for never
 	size    int                                                 // maximum commands in a batch; 0 for MaxBatch
 	execute func(ctx context.Context, wire []byte) ([]R, error) // sends an encoded request
+	// eager sends a full batch even beyond limit, so that a small size does not bound the client's throughput.
+	eager bool
 
 	mu       sync.Mutex
 	queue    []*sharedCall[R]
-	waiting  int // commands in the queue
-	batches  int // batches that are about to be sent, or in flight for less than slowAfter
-	inFlight int // commands in these batches
+	orders   map[string]int // commands in the queue, by order ID
+	waiting  int            // commands in the queue
+	batches  int            // batches that are about to be sent, or in flight for less than slowAfter
+	inFlight int            // commands in these batches
 	// linger is how long a batch collects calls. It is 0 unless the server is distant and calls are concurrent.
 	linger    time.Duration
 	lingering bool // a batch is collecting calls
@@ -85,7 +88,7 @@ type batcher = combiner[*cofferv1.CommandResult]
 
 // result is the result of one command in a shared request.
 type result interface {
-	*cofferv1.CommandResult | *cofferv1.ClaimResult
+	*cofferv1.CommandResult | *cofferv1.ClaimResult | *cofferv1.CodeCheckResult
 	GetError() *cofferv1.CommandError
 }
 
@@ -93,6 +96,9 @@ type result interface {
 func isEmpty(r any) bool {
 	if claim, ok := r.(*cofferv1.ClaimResult); ok {
 		return claim.GetClaim() == nil
+	}
+	if check, ok := r.(*cofferv1.CodeCheckResult); ok {
+		return check.GetCheck() == nil
 	}
 	command, _ := r.(*cofferv1.CommandResult)
 	return command.GetOutcome() == nil && command.GetOrder() == nil
@@ -164,7 +170,7 @@ func (b *combiner[R]) send(ctx context.Context, p *encodedCommands) ([]R, error)
 		return nil, connect.NewError(connect.CodeUnavailable, "too many commands are queued in this client").WithCause(errNotSent)
 	}
 	b.queue = append(b.queue, c)
-	b.waiting += c.commands
+	b.countQueued(c, 1)
 	b.start()
 	b.mu.Unlock()
 	var expired <-chan time.Time
@@ -218,20 +224,29 @@ func (b *combiner[R]) abandon(c *sharedCall[R]) (sent bool) {
 	}
 	if i := slices.Index(b.queue, c); i >= 0 {
 		b.queue = slices.Delete(b.queue, i, i+1)
-		b.waiting -= c.commands
+		b.countQueued(c, -1)
 	}
 	return false
 }
 
 // shouldFlush reports whether a batch should be sent now. The caller must hold mu.
 func (b *combiner[R]) shouldFlush() bool {
-	return b.waiting > 0 && (b.waiting*flushDivisor >= b.inFlight || b.linger > 0)
+	return b.waiting > 0 && (b.waiting*flushDivisor >= b.inFlight || b.linger > 0 || b.overflows())
 }
+
+// overflows reports whether a batch is due whatever is in flight. The caller must hold mu.
+func (b *combiner[R]) overflows() bool { return b.eager && b.waiting >= b.size }
 
 // start begins sending a batch in a new goroutine, if one is due. The caller must hold mu.
 func (b *combiner[R]) start() {
 	b.check()
-	if b.batches < b.limit && !b.lingering && b.shouldFlush() {
+	switch {
+	case b.lingering:
+	case b.overflows():
+		b.batches++
+		b.lingering = true
+		go b.run(0)
+	case b.batches < b.limit && b.shouldFlush():
 		b.batches++
 		b.lingering = b.linger > 0
 		go b.run(b.linger)
@@ -241,7 +256,7 @@ func (b *combiner[R]) start() {
 // check asserts that the combiner's counters are within bounds and consistent. The caller must hold mu.
 func (b *combiner[R]) check() {
 	invariant.Locked(&b.mu, "combiner.check")
-	invariant.Check(b.batches >= 0 && b.batches <= b.limit, "%d batches are in flight (allowed: 0 to %d)", b.batches, b.limit)
+	invariant.Check(b.batches >= 0 && (b.eager || b.batches <= b.limit), "%d batches are in flight (allowed: 0 to %d)", b.batches, b.limit)
 	invariant.Check(b.inFlight >= 0 && (b.batches > 0 || b.inFlight == 0), "%d commands are in %d batches in flight", b.inFlight, b.batches)
 	invariant.Check(b.waiting >= len(b.queue) && (len(b.queue) > 0 || b.waiting == 0), "%d commands are queued in %d calls", b.waiting, len(b.queue))
 }
@@ -304,13 +319,16 @@ func (b *combiner[R]) take(cancel context.CancelFunc) *batch[R] {
 		}
 		invariant.Check(c.batch == nil, "a call is in two batches")
 		c.batch = next
+		b.countQueued(c, -1)
 		next.commands += c.commands
 		next.calls = append(next.calls, c)
 	}
 	clear(b.queue[len(rest):])
 	b.queue = rest
-	b.waiting -= next.commands
 	b.inFlight += next.commands
+	if b.eager {
+		b.start()
+	}
 	return next
 }
 

@@ -69,6 +69,8 @@ type Client struct {
 
 	claims  *combiner[*cofferv1.ClaimResult] // nil if batching is disabled
 	batcher *batcher                         // nil if batching is disabled
+	checks  *checker                         // nil if batching is disabled
+	lanes   [lanes]*batcher                  // the first is batcher
 	opt     clientOptions
 	base    string // the server's base URL
 }
@@ -114,7 +116,7 @@ func WithAttemptTimeout(d time.Duration) Option {
 
 // WithoutBatching sends each call in its own request.
 //
-// By default, the client batches concurrent commands and Execute calls of up to 16 commands; a command is sent
+// By default, the client batches concurrent checks, commands and Execute calls of up to 16 commands; a command is sent
 // immediately if no batch is in flight. A batch does not use any caller's context, so context values such as trace
 // spans do not reach the HTTP client. Use this option if the HTTP client needs such values. Calls that set their own
 // headers (connect.NewClientContext) are never batched.
@@ -174,6 +176,12 @@ func newClient(baseURL string, o clientOptions) *Client {
 	}
 	if !o.noBatching {
 		client.batcher = newCombiner(client.reservations.Execute, MaxBatch, o.attemptTimeout)
+		carts := newCombiner(client.reservations.Execute, maxCarts, o.attemptTimeout)
+		carts.eager = true
+		settling := newCombiner(client.reservations.Execute, MaxBatch, o.attemptTimeout)
+		client.lanes = [lanes]*batcher{laneOthers: client.batcher, laneCarts: carts, laneSettling: settling}
+
+		client.checks = newChecker(client.coupons, o.attemptTimeout)
 		client.claims = newCombiner(client.coupons.ClaimCodes, MaxClaims, o.attemptTimeout)
 	}
 	return client

@@ -16,9 +16,10 @@ import (
 // encodedCommands holds the encoded commands of a call, ready to be concatenated with those of other calls. The caller
 // may modify its messages after they are encoded.
 type encodedCommands struct {
-	wire     []byte            // an encoded ExecuteRequest or ClaimCodesRequest with only these commands
+	wire     []byte            // an encoded request with only these commands
 	commands int               // number of commands
 	benefits []ledger.OrderKey // the benefit of each command
+	lane     lane
 }
 
 // encodeCommands encodes commands for a shared batch. It returns nil if a command is empty or cannot be encoded (for example,
@@ -29,11 +30,17 @@ func encodeCommands(msgs ...*cofferv1.Command) *encodedCommands {
 		return nil
 	}
 	p := &encodedCommands{wire: wire, commands: len(msgs)}
-	for _, m := range msgs {
+	for i, m := range msgs {
 		if m.GetCommand() == nil {
 			return nil
 		}
 		p.benefits = append(p.benefits, benefitOf(m))
+
+		if i == 0 {
+			p.lane = laneOf(m)
+		} else if p.lane != laneOf(m) {
+			p.lane = laneOthers
+		}
 	}
 	return p
 }
@@ -149,7 +156,7 @@ func sendCommand[Req proto.Message, Res, Out any](
 ) (*Out, error) {
 	if c.canBatch(ctx) {
 		if p := encodeCommands(commandOf(req)); p != nil {
-			res, _, err := callWithAttempts(ctx, c, kindCommand, c.batcher.sendOne, p, new(int))
+			res, _, err := callWithAttempts(ctx, c, kindCommand, c.sendInLane, p, new(int))
 			if err != nil {
 				return nil, err
 			}

@@ -17,12 +17,6 @@ func (c *Client) CreateCode(ctx context.Context, req *cofferv1.CreateCodeRequest
 	return call(ctx, c, kindCommand, c.coupons.CreateCode, req)
 }
 
-// CheckCode reports whether an order could redeem a code now. A refused code is not an error; see the response's
-// Rejection. A refused code counts as one failed guess, however often the call is retried.
-func (c *Client) CheckCode(ctx context.Context, req *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
-	return call(ctx, c, kindRead, c.coupons.CheckCode, req)
-}
-
 // GetCode returns a code by its ID or text.
 func (c *Client) GetCode(ctx context.Context, req *cofferv1.GetCodeRequest) (*cofferv1.GetCodeResponse, error) {
 	return call(ctx, c, kindRead, c.coupons.GetCode, req)

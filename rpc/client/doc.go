@@ -9,7 +9,7 @@
 //
 // # Batching
 //
-// Concurrent commands are combined into batches automatically. Each caller keeps its own deadline and result. See
+// Concurrent commands and checks of codes are combined into batches. Each caller keeps its own deadline and result. See
 // [WithoutBatching]. For bulk loads, use [Client.ExecuteBulk].
 //
 // # Dependencies

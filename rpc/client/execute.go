@@ -141,7 +141,7 @@ func (c *Client) senderFor(ctx context.Context, msgs []*cofferv1.Command) func(c
 	if len(msgs) <= maxSharedCommands && c.canBatch(ctx) {
 		if p := encodeCommands(msgs...); p != nil {
 			return func(ctx context.Context, _ *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
-				results, err := c.batcher.send(ctx, p)
+				results, err := c.batcherFor(p).send(ctx, p)
 				if err != nil {
 					return nil, err
 				}

@@ -33,6 +33,7 @@ var operations = []operation{
 	{call, "ListCases", ``},
 	{call, "GetCase", `"case_id":"$case"`},
 	{call, "ExportCase", `"case_id":"$case"`},
+	{call, "CheckCodes", `"checks":[{"code":"SUMMER","attributes":{"customer":"c-7"}}]`},
 	{call, "CheckCode", `"code":"SUMMER","attributes":{"customer":"c-7"}`},
 	{call, "GetCode", `"code":"SUMMER"`},
 	{call, "ListCodes", `"budget":"summer"`},

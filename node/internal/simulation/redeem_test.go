@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -159,6 +160,15 @@ func (v *voucher) revoke(a *agent) {
 	v.revoked = true
 }
 
+// checkTwice sends two copies of a check in one call, which count as one guess. It returns the first answer.
+func checkTwice(c *api, ctx context.Context, request *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) { //nolint:revive // like a method
+	res, err := c.Coupons().CheckCodes(ctx, &cofferv1.CheckCodesRequest{Checks: []*cofferv1.CheckCodeRequest{request, request}})
+	if err != nil || res.GetResults()[0].GetError() != nil {
+		return c.CheckCode(ctx, request)
+	}
+	return res.GetResults()[0].GetCheck(), nil
+}
+
 // guess tries wrong codes and finally the right one. It must get no more answers than the limit allows.
 func (v *voucher) guess(a *agent) {
 	began, answers := a.now(), 0
@@ -167,7 +177,7 @@ func (v *voucher) guess(a *agent) {
 		if answers == guessLimit {
 			request.Code = v.text // without a customer, whom the address alone would not lock out
 		}
-		res, err := attempt(a, (*api).CheckCode, request)
+		res, err := attempt(a, checkTwice, request)
 		switch detail := res.GetRejection(); {
 		case err != nil && !transient(client.ReasonOf(err)):
 			a.abort("a check failed: %v", err)

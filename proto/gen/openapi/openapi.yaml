@@ -1251,6 +1251,23 @@ components:
         valid:
           type: boolean
       type: object
+    CheckCodesRequest:
+      properties:
+        checks:
+          items:
+            $ref: '#/components/schemas/CheckCodeRequest'
+          type: array
+      required:
+        - checks
+      type: object
+    CheckCodesResponse:
+      properties:
+        results:
+          description: One result for each check, in order.
+          items:
+            $ref: '#/components/schemas/CodeCheckResult'
+          type: array
+      type: object
     ClaimCodeRequest:
       properties:
         budget:
@@ -1459,6 +1476,15 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+      type: object
+    CodeCheckResult:
+      properties:
+        check:
+          allOf:
+            - $ref: '#/components/schemas/CheckCodeResponse'
+          description: The response of CheckCode, also for a refused code.
+        error:
+          $ref: '#/components/schemas/CommandError'
       type: object
     CodeRecord:
       description: CodeRecord is a code with its state in another system. Its text identifies it.
@@ -9777,6 +9803,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: CheckCode
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/CheckCodes:
+    post:
+      description: CheckCodes makes several checks in one call. Each succeeds or fails on its own, and their guesses count in order.
+      operationId: CouponCheckCodes
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CheckCodesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CheckCodesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: CheckCodes
       tags:
         - CouponService
   /coffer.v1.CouponService/ClaimCode:

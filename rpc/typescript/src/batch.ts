@@ -1,12 +1,12 @@
 import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { Code, ConnectError, type Transport, type UnaryResponse } from "@connectrpc/connect";
 
-import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
-import { type EncodedCommand, encodeCommand, mergeCommands, responseOf } from "./command.js";
-import { isInvalidRequest, NotSentError } from "./retry.js";
+import { type EncodedCommand, encodeCheck, encodeCommand, responseOf } from "./command.js";
+import { type Lane, laneOf } from "./lanes.js";
+import { isInvalidRequest, isRejection, NotSentError } from "./retry.js";
 
-/** The maximum number of commands in a request, as on the server. */
-const maxBatch = 1000;
+/** How long the calls of an optional lane are sent alone after the server has refused its method. */
+const aloneForMs = 60_000;
 /** The number of batches that a client may have in flight. */
 const maxBatches = 3;
 /** The maximum number of queued commands. */
@@ -33,17 +33,26 @@ interface Batch {
 }
 
 /**
- * Returns a transport that combines concurrent commands into `Execute` requests, because HTTP costs many times more
+ * Returns a transport that combines concurrent commands and checks into batches, because HTTP costs many times more
  * than a command. Each caller keeps its own timeout, cancellation and result. A call with its own headers is sent
  * alone, because they could carry a tenant or credentials.
  */
 export function withBatching(base: Transport): Transport {
-  const batcher = new Batcher(base);
+  const batchers = new Map<Lane, Batcher>();
+
+  /** Returns the batcher of a lane, or that in which an earlier call for the order is queued. */
+  const batcherFor = (lane: Lane, { order }: EncodedCommand): Batcher => {
+    const own = batchers.get(lane) ?? new Batcher(base, lane);
+    batchers.set(lane, own);
+    return [...batchers.values()].find((other) => order !== undefined && other.orders.has(order)) ?? own;
+  };
+
   return {
     stream: base.stream.bind(base),
     unary(method, signal, timeoutMs, header, input, contextValues) {
-      const command = header || contextValues || signal?.aborted ? undefined : encodeCommand(method, input);
-      if (command === undefined) {
+      const command = header || contextValues || signal?.aborted ? undefined : (encodeCommand(method, input) ?? encodeCheck(method, input));
+      const batcher = command && batcherFor(laneOf(method), command);
+      if (command === undefined || batcher === undefined || Date.now() < batcher.aloneUntil) {
         return base.unary(method, signal, timeoutMs, header, input, contextValues);
       }
       return batcher.send({ ...command, method, input }, signal, timeoutMs) as Promise<never>; // the response is of this method
@@ -57,13 +66,21 @@ export function withBatching(base: Transport): Transport {
  * earlier would split the callers into ever smaller batches.
  */
 class Batcher {
+  /** The number of queued calls of each order. */
+  readonly orders = new Map<string | undefined, number>();
+  /** In milliseconds since the epoch; see `aloneForMs`. */
+  aloneUntil = 0;
+
   private readonly queue = new Set<Call>();
   /** The batches that have been in flight for less than `slowAfterMs`, and their commands. */
   private batches = 0;
   private inFlight = 0;
   private scheduled = false;
 
-  constructor(private readonly base: Transport) {}
+  constructor(
+    private readonly base: Transport,
+    private readonly lane: Lane,
+  ) {}
 
   send(command: Omit<Call, "deadline" | "settle">, signal: AbortSignal | undefined, timeoutMs = 0): Promise<UnaryResponse> {
     if (this.queue.size >= maxWaiting) {
@@ -71,7 +88,7 @@ class Batcher {
     }
     return new Promise((resolve, reject) => {
       const abandon = (message: string, code: Code): void => {
-        const unsent = this.queue.delete(call);
+        const unsent = this.dequeue(call);
         call.settle(new ConnectError(message, code, undefined, undefined, unsent ? new NotSentError() : undefined));
         if (call.batch?.waiting.size === 0) {
           call.batch.abort.abort();
@@ -95,8 +112,30 @@ class Batcher {
       };
       signal?.addEventListener("abort", cancel);
       this.queue.add(call);
+      this.orders.set(call.order, (this.orders.get(call.order) ?? 0) + 1);
       this.schedule();
     });
+  }
+
+  /** Removes a call from the queue, and reports whether it was there. */
+  private dequeue(call: Call): boolean {
+    if (!this.queue.has(call)) {
+      return false;
+    }
+    this.queue.delete(call);
+
+    const left = (this.orders.get(call.order) ?? 0) - 1;
+    if (left > 0) {
+      this.orders.set(call.order, left);
+    } else {
+      this.orders.delete(call.order);
+    }
+    return true;
+  }
+
+  private isDue(): boolean {
+    const overflows = this.lane.eager === true && this.queue.size >= this.lane.size;
+    return overflows || (this.batches < maxBatches && this.queue.size >= Math.max(1, this.inFlight));
   }
 
   private schedule(): void {
@@ -106,7 +145,7 @@ class Batcher {
     this.scheduled = true;
     setImmediate(() => {
       this.scheduled = false;
-      while (this.batches < maxBatches && this.queue.size >= Math.max(1, this.inFlight)) {
+      while (this.isDue()) {
         void this.run();
       }
     });
@@ -115,15 +154,15 @@ class Batcher {
   /** Sends one batch, with at most one command for each key. */
   private async run(): Promise<void> {
     const batch: Batch = { waiting: new Set(), abort: new AbortController() };
-    const keys = new Set<string>();
+    const keys = new Set<Call["key"]>();
     for (const call of this.queue) {
       if (keys.has(call.key)) {
         continue;
       }
-      this.queue.delete(call);
+      this.dequeue(call);
       call.batch = batch;
       batch.waiting.add(call);
-      if (keys.add(call.key).size === maxBatch) {
+      if (keys.add(call.key).size === this.lane.size) {
         break;
       }
     }
@@ -153,7 +192,7 @@ class Batcher {
         const timeoutMs = first.deadline && Math.max(1, first.deadline - Date.now());
         return first.settle(await this.base.unary(first.method, batch.abort.signal, timeoutMs, undefined, first.input));
       }
-      const { header, trailer, message } = await this.base.unary(ReservationService.method.execute, batch.abort.signal, undefined, undefined, mergeCommands(calls));
+      const { header, trailer, message } = await this.lane.send(this.base, batch.abort.signal, calls);
       if (message.results.length !== calls.length) {
         throw new ConnectError(`${calls.length} commands returned ${message.results.length} results`, Code.Internal);
       }
@@ -163,6 +202,12 @@ class Batcher {
       }
     } catch (reason) {
       const error = ConnectError.from(reason);
+      const methodRefused = this.lane.optional && isRejection(error) && error.code !== Code.InvalidArgument;
+      if (calls.length > 1 && methodRefused) {
+        this.aloneUntil = Date.now() + aloneForMs;
+        await Promise.all(calls.map((call) => this.deliver([call], batch)));
+        return;
+      }
       if (calls.length > 1 && isInvalidRequest(error)) {
         await this.deliver(calls.slice(0, calls.length >> 1), batch);
         return this.deliver(calls.slice(calls.length >> 1), batch);

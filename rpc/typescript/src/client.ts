@@ -32,7 +32,7 @@ export interface Options extends Partial<RetryOptions> {
   plainToken?: boolean;
   /** The tenant. Optional if the token is for one tenant. */
   tenant?: string;
-  /** Whether concurrent commands share requests. Defaults to true. */
+  /** Whether concurrent commands and checks of codes share requests. Defaults to true. */
   batching?: boolean;
 }
 

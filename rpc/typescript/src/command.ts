@@ -2,14 +2,17 @@ import { create, type DescMethod, type Message, toBinary } from "@bufbuild/proto
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { Code, ConnectError } from "@connectrpc/connect";
 
+import { CheckCodeRequestSchema, type CodeCheckResult, CouponService } from "../gen/coffer/v1/coupon_pb.js";
 import { type CommandError, type CommandResult, CommandSchema, type ExecuteRequest, ExecuteRequestSchema } from "../gen/coffer/v1/reservation_pb.js";
 import { ErrorDetailSchema } from "../gen/coffer/v1/types_pb.js";
 
-/** A command that can share a request with others. */
+/** A command or check that can share a request with others. */
 export interface EncodedCommand {
   /** Identifies the benefit, whole order or charge that the command affects. */
-  key: string;
-  /** The encoded `Command`, with its length prefix. */
+  key: string | symbol;
+  /** The ID of the order or charge. A check has none. */
+  order?: string | undefined;
+  /** The encoded message, with its length prefix. */
   wire: Uint8Array;
 }
 
@@ -29,7 +32,21 @@ export function encodeCommand(method: DescMethod, input: object): EncodedCommand
   const { orderId, benefitKey, jobId }: { orderId?: string; benefitKey?: string; jobId?: string } = input;
   try {
     const command = create(CommandSchema, { command: { case: name, value: input } as never });
-    return { key: JSON.stringify([orderId, benefitKey, jobId]), wire: new BinaryWriter().bytes(toBinary(CommandSchema, command)).finish() };
+    const wire = new BinaryWriter().bytes(toBinary(CommandSchema, command)).finish();
+    return { key: JSON.stringify([orderId, benefitKey, jobId]), order: orderId ?? jobId, wire };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Is like `encodeCommand` for `CheckCodes`. */
+export function encodeCheck(method: DescMethod, input: object): EncodedCommand | undefined {
+  if (method !== CouponService.method.checkCode) {
+    return undefined;
+  }
+  try {
+    const check = create(CheckCodeRequestSchema, input);
+    return { key: Symbol(), wire: new BinaryWriter().bytes(toBinary(CheckCodeRequestSchema, check)).finish() };
   } catch {
     return undefined;
   }
@@ -43,9 +60,12 @@ export function mergeCommands(commands: EncodedCommand[]): ExecuteRequest {
 }
 
 /** Returns the response or the error that the command would have had as a single call. */
-export function responseOf(method: DescMethod, { result }: CommandResult): Message | ConnectError {
+export function responseOf(method: DescMethod, { result }: CommandResult | CodeCheckResult): Message | ConnectError {
   if (result.case === "error") {
     return rejectionOf(result.value);
+  }
+  if (result.case === "check") {
+    return result.value;
   }
   if (result.case === undefined || result.case !== method.output.fields[0]?.name) {
     return new ConnectError(`the response has no result of ${method.name}`, Code.Internal);

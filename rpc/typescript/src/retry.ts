@@ -64,6 +64,11 @@ const rejections = new Set([
   Code.Unimplemented, Code.Unauthenticated, Code.PermissionDenied, Code.DataLoss,
 ]);
 
+/** Reports whether a request was not applied, and would be rejected again. */
+export function isRejection({ code }: ConnectError): boolean {
+  return rejections.has(code);
+}
+
 /** Reports whether a request was rejected for its content, as opposed to its credentials. */
 export function isInvalidRequest({ code }: ConnectError): boolean {
   return rejections.has(code) && code !== Code.Unauthenticated && code !== Code.PermissionDenied;

@@ -9,7 +9,7 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 
 import { encodeCommand } from "../src/command.js";
-import { Coffer, type CofferError, type CommandResultSchema, CreditService, type Options, ReservationService } from "../src/index.js";
+import { Coffer, type CofferError, type CommandResultSchema, CouponService, CreditService, type Options, ReservationService } from "../src/index.js";
 
 const errors: Record<string, { code: string; detail: object }> = {
   poor: { code: "failed_precondition", detail: { reason: "INSUFFICIENT_BUDGET", field: "commands[1].amount_minor", value: "9", message: "is too much", limit: "5", next: "fund it" } },
@@ -52,8 +52,25 @@ async function server(t: TestContext, options: Partial<Options> = {}) {
           await receive(ids, signal);
           const results = ids.filter((id) => id !== "short").map((orderId, i): MessageInitShape<typeof CommandResultSchema> => {
             const error = errors[orderId];
-            const kind = commands[i]!.command.case === "holdOrder" ? "order" : "outcome";
+            const kind = commands[i]!.command.case?.endsWith("Order") ? "order" : "outcome";
             return { result: error ? { case: "error", value: error } : { case: kind, value: { orderId } } };
+          });
+          return { results };
+        },
+      }).service(CouponService, {
+        async checkCode({ code }, { signal }) {
+          await receive([code], signal);
+          return { codeId: code };
+        },
+        async checkCodes({ checks }, { signal }) {
+          const codes = checks.map(({ code }) => code);
+          await receive(codes, signal);
+          if (codes.includes("old")) {
+            throw new ConnectError("no such method", Code.Unimplemented);
+          }
+          const results = codes.map((codeId) => {
+            const error = errors[codeId];
+            return { result: error ? { case: "error" as const, value: error } : { case: "check" as const, value: { codeId } } };
           });
           return { results };
         },
@@ -76,9 +93,10 @@ async function server(t: TestContext, options: Partial<Options> = {}) {
 
 test("concurrent commands share a request and get their own results", async (t) => {
   const { coffer, reserve, requests } = await server(t);
-  const [a, b, c] = await Promise.all([reserve("a"), coffer.reservations.holdOrder({ orderId: "b" }), coffer.credits.charge({ jobId: "c" })]);
+  const hold = (orderId: string) => coffer.reservations.holdOrder({ orderId });
+  const [a, b, c] = await Promise.all([reserve("a"), hold("b"), coffer.credits.charge({ jobId: "c" }), hold("d")]);
   assert.deepEqual([a, b.$typeName, b.order?.orderId, c.$typeName, c.outcome?.orderId], ["a", "coffer.v1.HoldOrderResponse", "b", "coffer.v1.ChargeResponse", "c"]);
-  assert.deepEqual(requests, [["a", "b", "c"]]);
+  assert.deepEqual(requests.sort(), [["a", "c"], ["b", "d"]]);
 });
 
 test("all commands on orders and charges can be batched, except resolve", () => {
@@ -163,4 +181,30 @@ test("a stuck batch does not block later commands, and ends when its callers giv
   const closed = once(events, "closed");
   stop.abort();
   await Promise.all([closed, ...stuck]);
+});
+
+test("commits wait only for the holds of their own order", async (t) => {
+  const { coffer, requests, events } = await server(t);
+  const { holdOrder, commitOrder, commit } = coffer.reservations;
+  const arrived = once(events, "held");
+  const slow = Promise.all([holdOrder({ orderId: "held" }), commit({ orderId: "held", benefitKey: "coupon" })]);
+  await Promise.all([commitOrder({ orderId: "a" }), commitOrder({ orderId: "b" }), arrived]);
+  events.emit("release");
+  await slow;
+  assert.deepEqual(requests.sort(), [["a", "b"], ["held", "held"]]);
+});
+
+test("concurrent checks share a request and get their own results", async (t) => {
+  const { coffer, requests } = await server(t);
+  const check = (code: string) => coffer.coupons.checkCode({ code }).then(({ codeId }) => codeId, (e: CofferError) => e.reason);
+  assert.deepEqual(await Promise.all(["a", "a", "poor", "busy"].map(check)), ["a", "a", "INSUFFICIENT_BUDGET", "busy"]);
+  assert.deepEqual(requests, [["a", "a", "poor", "busy"], ["busy"]]);
+});
+
+test("checks are sent alone to a server without CheckCodes", async (t) => {
+  const { coffer, requests } = await server(t, { maxAttempts: 1 });
+  const check = async (code: string) => (await coffer.coupons.checkCode({ code })).codeId;
+  assert.deepEqual(await Promise.all(["old", "a"].map(check)), ["old", "a"]);
+  assert.deepEqual(await Promise.all(["b", "c"].map(check)), ["b", "c"]);
+  assert.deepEqual(requests.map((r) => r.length), [2, 1, 1, 1, 1]);
 });

@@ -3433,6 +3433,178 @@ func (x *GetCodeRedemptionsResponse) GetIncomplete() bool {
 	return false
 }
 
+type CheckCodesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Checks        []*CheckCodeRequest    `protobuf:"bytes,1,rep,name=checks,proto3" json:"checks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckCodesRequest) Reset() {
+	*x = CheckCodesRequest{}
+	mi := &file_coffer_v1_coupon_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckCodesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckCodesRequest) ProtoMessage() {}
+
+func (x *CheckCodesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_coupon_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckCodesRequest.ProtoReflect.Descriptor instead.
+func (*CheckCodesRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *CheckCodesRequest) GetChecks() []*CheckCodeRequest {
+	if x != nil {
+		return x.Checks
+	}
+	return nil
+}
+
+type CodeCheckResult struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Types that are valid to be assigned to Result:
+	//
+	//	*CodeCheckResult_Check
+	//	*CodeCheckResult_Error
+	Result        isCodeCheckResult_Result `protobuf_oneof:"result"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CodeCheckResult) Reset() {
+	*x = CodeCheckResult{}
+	mi := &file_coffer_v1_coupon_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CodeCheckResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CodeCheckResult) ProtoMessage() {}
+
+func (x *CodeCheckResult) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_coupon_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CodeCheckResult.ProtoReflect.Descriptor instead.
+func (*CodeCheckResult) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *CodeCheckResult) GetResult() isCodeCheckResult_Result {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *CodeCheckResult) GetCheck() *CheckCodeResponse {
+	if x != nil {
+		if x, ok := x.Result.(*CodeCheckResult_Check); ok {
+			return x.Check
+		}
+	}
+	return nil
+}
+
+func (x *CodeCheckResult) GetError() *CommandError {
+	if x != nil {
+		if x, ok := x.Result.(*CodeCheckResult_Error); ok {
+			return x.Error
+		}
+	}
+	return nil
+}
+
+type isCodeCheckResult_Result interface {
+	isCodeCheckResult_Result()
+}
+
+type CodeCheckResult_Check struct {
+	// The response of CheckCode, also for a refused code.
+	Check *CheckCodeResponse `protobuf:"bytes,1,opt,name=check,proto3,oneof"`
+}
+
+type CodeCheckResult_Error struct {
+	Error *CommandError `protobuf:"bytes,2,opt,name=error,proto3,oneof"`
+}
+
+func (*CodeCheckResult_Check) isCodeCheckResult_Result() {}
+
+func (*CodeCheckResult_Error) isCodeCheckResult_Result() {}
+
+type CheckCodesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One result for each check, in order.
+	Results       []*CodeCheckResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckCodesResponse) Reset() {
+	*x = CheckCodesResponse{}
+	mi := &file_coffer_v1_coupon_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckCodesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckCodesResponse) ProtoMessage() {}
+
+func (x *CheckCodesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_coupon_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckCodesResponse.ProtoReflect.Descriptor instead.
+func (*CheckCodesResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *CheckCodesResponse) GetResults() []*CodeCheckResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
 var File_coffer_v1_coupon_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_coupon_proto_rawDesc = "" +
@@ -3720,7 +3892,15 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x03top\x18\x02 \x03(\v2\x11.coffer.v1.CouponR\x03top\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\x03 \x01(\bR\n" +
-	"incomplete*j\n" +
+	"incomplete\"Y\n" +
+	"\x11CheckCodesRequest\x12D\n" +
+	"\x06checks\x18\x01 \x03(\v2\x1b.coffer.v1.CheckCodeRequestB\x0f\xbaH\f\x92\x01\t\b\x01\x10@\"\x03\xd8\x01\x03R\x06checks\"\x82\x01\n" +
+	"\x0fCodeCheckResult\x124\n" +
+	"\x05check\x18\x01 \x01(\v2\x1c.coffer.v1.CheckCodeResponseH\x00R\x05check\x12/\n" +
+	"\x05error\x18\x02 \x01(\v2\x17.coffer.v1.CommandErrorH\x00R\x05errorB\b\n" +
+	"\x06result\"J\n" +
+	"\x12CheckCodesResponse\x124\n" +
+	"\aresults\x18\x01 \x03(\v2\x1a.coffer.v1.CodeCheckResultR\aresults*j\n" +
 	"\bCodeKind\x12\x19\n" +
 	"\x15CODE_KIND_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10CODE_KIND_SHARED\x10\x01\x12\x14\n" +
@@ -3746,11 +3926,13 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x1aCODE_BATCH_STATE_COMPLETED\x10\x03\x12\x1f\n" +
 	"\x1bCODE_BATCH_STATE_CANCELLING\x10\x04\x12\x1e\n" +
 	"\x1aCODE_BATCH_STATE_CANCELLED\x10\x05\x12\x1b\n" +
-	"\x17CODE_BATCH_STATE_FAILED\x10\x062\xb6\f\n" +
+	"\x17CODE_BATCH_STATE_FAILED\x10\x062\x86\r\n" +
 	"\rCouponService\x12I\n" +
 	"\n" +
 	"CreateCode\x12\x1c.coffer.v1.CreateCodeRequest\x1a\x1d.coffer.v1.CreateCodeResponse\x12K\n" +
-	"\tCheckCode\x12\x1b.coffer.v1.CheckCodeRequest\x1a\x1c.coffer.v1.CheckCodeResponse\"\x03\x90\x02\x02\x12E\n" +
+	"\tCheckCode\x12\x1b.coffer.v1.CheckCodeRequest\x1a\x1c.coffer.v1.CheckCodeResponse\"\x03\x90\x02\x02\x12N\n" +
+	"\n" +
+	"CheckCodes\x12\x1c.coffer.v1.CheckCodesRequest\x1a\x1d.coffer.v1.CheckCodesResponse\"\x03\x90\x02\x02\x12E\n" +
 	"\aGetCode\x12\x19.coffer.v1.GetCodeRequest\x1a\x1a.coffer.v1.GetCodeResponse\"\x03\x90\x02\x01\x12K\n" +
 	"\tListCodes\x12\x1b.coffer.v1.ListCodesRequest\x1a\x1c.coffer.v1.ListCodesResponse\"\x03\x90\x02\x01\x12c\n" +
 	"\x11ListCustomerCodes\x12#.coffer.v1.ListCustomerCodesRequest\x1a$.coffer.v1.ListCustomerCodesResponse\"\x03\x90\x02\x01\x12F\n" +
@@ -3786,7 +3968,7 @@ func file_coffer_v1_coupon_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_coupon_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_coffer_v1_coupon_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_coffer_v1_coupon_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_coffer_v1_coupon_proto_goTypes = []any{
 	(CodeKind)(0),                      // 0: coffer.v1.CodeKind
 	(CodeState)(0),                     // 1: coffer.v1.CodeState
@@ -3837,44 +4019,47 @@ var file_coffer_v1_coupon_proto_goTypes = []any{
 	(*FindGiftCardsResponse)(nil),      // 46: coffer.v1.FindGiftCardsResponse
 	(*GetCodeRedemptionsRequest)(nil),  // 47: coffer.v1.GetCodeRedemptionsRequest
 	(*GetCodeRedemptionsResponse)(nil), // 48: coffer.v1.GetCodeRedemptionsResponse
-	nil,                                // 49: coffer.v1.CheckCodeRequest.AttributesEntry
-	(*timestamppb.Timestamp)(nil),      // 50: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 51: google.protobuf.Duration
-	(*LimitException)(nil),             // 52: coffer.v1.LimitException
-	(*ErrorDetail)(nil),                // 53: coffer.v1.ErrorDetail
-	(*LimitUsage)(nil),                 // 54: coffer.v1.LimitUsage
-	(*CommandError)(nil),               // 55: coffer.v1.CommandError
-	(*RegionConfirmations)(nil),        // 56: coffer.v1.RegionConfirmations
+	(*CheckCodesRequest)(nil),          // 49: coffer.v1.CheckCodesRequest
+	(*CodeCheckResult)(nil),            // 50: coffer.v1.CodeCheckResult
+	(*CheckCodesResponse)(nil),         // 51: coffer.v1.CheckCodesResponse
+	nil,                                // 52: coffer.v1.CheckCodeRequest.AttributesEntry
+	(*timestamppb.Timestamp)(nil),      // 53: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 54: google.protobuf.Duration
+	(*LimitException)(nil),             // 55: coffer.v1.LimitException
+	(*ErrorDetail)(nil),                // 56: coffer.v1.ErrorDetail
+	(*LimitUsage)(nil),                 // 57: coffer.v1.LimitUsage
+	(*CommandError)(nil),               // 58: coffer.v1.CommandError
+	(*RegionConfirmations)(nil),        // 59: coffer.v1.RegionConfirmations
 }
 var file_coffer_v1_coupon_proto_depIdxs = []int32{
-	50, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
-	50, // 1: coffer.v1.CodeTerms.end_time:type_name -> google.protobuf.Timestamp
-	51, // 2: coffer.v1.CodeTerms.valid_for:type_name -> google.protobuf.Duration
-	51, // 3: coffer.v1.CodeTerms.notice:type_name -> google.protobuf.Duration
+	53, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
+	53, // 1: coffer.v1.CodeTerms.end_time:type_name -> google.protobuf.Timestamp
+	54, // 2: coffer.v1.CodeTerms.valid_for:type_name -> google.protobuf.Duration
+	54, // 3: coffer.v1.CodeTerms.notice:type_name -> google.protobuf.Duration
 	0,  // 4: coffer.v1.Coupon.kind:type_name -> coffer.v1.CodeKind
 	1,  // 5: coffer.v1.Coupon.state:type_name -> coffer.v1.CodeState
 	4,  // 6: coffer.v1.Coupon.terms:type_name -> coffer.v1.CodeTerms
-	50, // 7: coffer.v1.Coupon.assign_time:type_name -> google.protobuf.Timestamp
+	53, // 7: coffer.v1.Coupon.assign_time:type_name -> google.protobuf.Timestamp
 	5,  // 8: coffer.v1.Coupon.eligibility:type_name -> coffer.v1.Eligibility
-	50, // 9: coffer.v1.Coupon.expire_time:type_name -> google.protobuf.Timestamp
-	50, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
-	52, // 11: coffer.v1.Coupon.exceptions:type_name -> coffer.v1.LimitException
+	53, // 9: coffer.v1.Coupon.expire_time:type_name -> google.protobuf.Timestamp
+	53, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
+	55, // 11: coffer.v1.Coupon.exceptions:type_name -> coffer.v1.LimitException
 	2,  // 12: coffer.v1.CodeBatch.kind:type_name -> coffer.v1.CodeBatchKind
 	3,  // 13: coffer.v1.CodeBatch.state:type_name -> coffer.v1.CodeBatchState
 	4,  // 14: coffer.v1.CodeBatch.terms:type_name -> coffer.v1.CodeTerms
-	50, // 15: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
-	50, // 16: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
+	53, // 15: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
+	53, // 16: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
 	0,  // 17: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
 	4,  // 18: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
 	6,  // 19: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	49, // 20: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
-	53, // 21: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	52, // 20: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
+	56, // 21: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
 	0,  // 22: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
-	50, // 23: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
+	53, // 23: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
 	13, // 24: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
-	50, // 25: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
+	53, // 25: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
 	6,  // 26: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	54, // 27: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
+	57, // 27: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
 	1,  // 28: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
 	6,  // 29: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
 	1,  // 30: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
@@ -3883,10 +4068,10 @@ var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	6,  // 33: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
 	20, // 34: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
 	21, // 35: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
-	55, // 36: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
+	58, // 36: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
 	23, // 37: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
 	6,  // 38: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	56, // 39: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	59, // 39: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
 	4,  // 40: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
 	7,  // 41: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
 	4,  // 42: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
@@ -3898,57 +4083,63 @@ var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	7,  // 48: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
 	7,  // 49: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
 	7,  // 50: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	50, // 51: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
-	50, // 52: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
-	52, // 53: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
+	53, // 51: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
+	53, // 52: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
+	55, // 53: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
 	6,  // 54: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	56, // 55: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	59, // 55: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
 	7,  // 56: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
 	6,  // 57: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
 	6,  // 58: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
-	9,  // 59: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
-	11, // 60: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
-	14, // 61: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
-	16, // 62: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
-	18, // 63: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
-	20, // 64: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
-	22, // 65: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
-	25, // 66: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
-	27, // 67: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
-	41, // 68: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
-	45, // 69: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
-	47, // 70: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
-	29, // 71: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
-	31, // 72: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
-	33, // 73: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
-	35, // 74: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
-	37, // 75: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
-	43, // 76: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
-	39, // 77: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
-	10, // 78: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
-	12, // 79: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
-	15, // 80: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
-	17, // 81: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
-	19, // 82: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
-	21, // 83: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
-	24, // 84: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
-	26, // 85: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
-	28, // 86: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
-	42, // 87: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
-	46, // 88: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
-	48, // 89: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
-	30, // 90: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
-	32, // 91: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
-	34, // 92: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
-	36, // 93: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
-	38, // 94: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
-	44, // 95: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
-	40, // 96: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
-	78, // [78:97] is the sub-list for method output_type
-	59, // [59:78] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	11, // 59: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
+	12, // 60: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
+	58, // 61: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
+	50, // 62: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
+	9,  // 63: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
+	11, // 64: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
+	49, // 65: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
+	14, // 66: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
+	16, // 67: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
+	18, // 68: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
+	20, // 69: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
+	22, // 70: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
+	25, // 71: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
+	27, // 72: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
+	41, // 73: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
+	45, // 74: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
+	47, // 75: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
+	29, // 76: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
+	31, // 77: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
+	33, // 78: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
+	35, // 79: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
+	37, // 80: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
+	43, // 81: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
+	39, // 82: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
+	10, // 83: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
+	12, // 84: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
+	51, // 85: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
+	15, // 86: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
+	17, // 87: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
+	19, // 88: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
+	21, // 89: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
+	24, // 90: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
+	26, // 91: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
+	28, // 92: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
+	42, // 93: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
+	46, // 94: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
+	48, // 95: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
+	30, // 96: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
+	32, // 97: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
+	34, // 98: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
+	36, // 99: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
+	38, // 100: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
+	44, // 101: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
+	40, // 102: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
+	83, // [83:103] is the sub-list for method output_type
+	63, // [63:83] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_coupon_proto_init() }
@@ -3967,13 +4158,17 @@ func file_coffer_v1_coupon_proto_init() {
 	}
 	file_coffer_v1_coupon_proto_msgTypes[37].OneofWrappers = []any{}
 	file_coffer_v1_coupon_proto_msgTypes[39].OneofWrappers = []any{}
+	file_coffer_v1_coupon_proto_msgTypes[46].OneofWrappers = []any{
+		(*CodeCheckResult_Check)(nil),
+		(*CodeCheckResult_Error)(nil),
+	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_coupon_proto_rawDesc), len(file_coffer_v1_coupon_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   46,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -3258,6 +3258,30 @@ class CheckCodeResponse(TypedDict):
     expiring: List[ExpiringCredits]
 
 
+class CheckCodeRequest(TypedDict, total=False):
+    #: The code as the customer typed it.
+    code: str
+    #: The attributes that the order would have. Failed guesses are counted by customer and by address, unless the
+    #: server is configured otherwise.
+    attributes: Dict[str, str]
+    #: The order that would redeem the code, or a session. Guesses are counted by it if no attribute identifies the
+    #: customer. A request with neither is rejected, except from operators and proposers.
+    order_id: str
+    #: If set, a code of another budget is refused.
+    budget: str
+
+
+class CodeCheckResult(TypedDict):
+    #: The response of CheckCode, also for a refused code.
+    check: NotRequired[CheckCodeResponse]
+    error: NotRequired[CommandError]
+
+
+class CheckCodesResponse(TypedDict):
+    #: One result for each check, in order.
+    results: List[CodeCheckResult]
+
+
 class GetCodeResponse(TypedDict):
     coupon: NotRequired[Coupon]
     #: What the request's customer has left of uses_per_customer. Unset if the code does not count by customer.

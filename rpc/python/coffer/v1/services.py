@@ -2908,6 +2908,18 @@ class CouponService(Service):
             "budget": budget,
         })
 
+    def check_codes(
+        self,
+        *,
+        checks: List[messages.CheckCodeRequest],
+    ) -> messages.CheckCodesResponse:
+        """CheckCodes makes several checks in one call. Each succeeds or fails on its own, and their guesses count
+        in order.
+        """
+        return self._unary("CouponService/CheckCodes", messages.CheckCodesResponse, {
+            "checks": checks,
+        })
+
     def get_code(
         self,
         *,

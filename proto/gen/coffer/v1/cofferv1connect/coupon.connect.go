@@ -28,6 +28,8 @@ const (
 	CouponServiceCreateCodeProcedure = "/coffer.v1.CouponService/CreateCode"
 	// CouponServiceCheckCodeProcedure is the procedure name of the CouponService's CheckCode RPC.
 	CouponServiceCheckCodeProcedure = "/coffer.v1.CouponService/CheckCode"
+	// CouponServiceCheckCodesProcedure is the procedure name of the CouponService's CheckCodes RPC.
+	CouponServiceCheckCodesProcedure = "/coffer.v1.CouponService/CheckCodes"
 	// CouponServiceGetCodeProcedure is the procedure name of the CouponService's GetCode RPC.
 	CouponServiceGetCodeProcedure = "/coffer.v1.CouponService/GetCode"
 	// CouponServiceListCodesProcedure is the procedure name of the CouponService's ListCodes RPC.
@@ -84,6 +86,14 @@ var (
 			StreamType:       connect.StreamTypeUnary,
 			Schema:           v1.File_coffer_v1_coupon_proto.Services().ByName("CouponService").Methods().ByName("CheckCode"),
 			Procedure:        CouponServiceCheckCodeProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
+	couponServiceCheckCodesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_coupon_proto.Services().ByName("CouponService").Methods().ByName("CheckCodes"),
+			Procedure:        CouponServiceCheckCodesProcedure,
 			IdempotencyLevel: connect.IdempotencyIdempotent,
 		}
 	})
@@ -226,6 +236,8 @@ type CouponServiceClient interface {
 	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
 	// nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
 	CheckCode(context.Context, *v1.CheckCodeRequest) (*v1.CheckCodeResponse, error)
+	// CheckCodes makes several checks in one call. Each succeeds or fails on its own, and their guesses count in order.
+	CheckCodes(context.Context, *v1.CheckCodesRequest) (*v1.CheckCodesResponse, error)
 	// GetCode returns a code by its ID or, for operators and proposers, by its text.
 	GetCode(context.Context, *v1.GetCodeRequest) (*v1.GetCodeResponse, error)
 	// ListCodes lists the codes of a budget or of one of its batches. A page may be short and still have a next token.
@@ -285,6 +297,8 @@ type CouponServiceHandler interface {
 	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
 	// nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
 	CheckCode(context.Context, *v1.CheckCodeRequest) (*v1.CheckCodeResponse, error)
+	// CheckCodes makes several checks in one call. Each succeeds or fails on its own, and their guesses count in order.
+	CheckCodes(context.Context, *v1.CheckCodesRequest) (*v1.CheckCodesResponse, error)
 	// GetCode returns a code by its ID or, for operators and proposers, by its text.
 	GetCode(context.Context, *v1.GetCodeRequest) (*v1.GetCodeResponse, error)
 	// ListCodes lists the codes of a budget or of one of its batches. A page may be short and still have a next token.
@@ -335,6 +349,7 @@ func RegisterCouponServiceHandler(server *connect.Server, svc CouponServiceHandl
 	server.Register(
 		connect.Method{Spec: couponServiceCreateCodeSpec(), Handler: adapter.createCode},
 		connect.Method{Spec: couponServiceCheckCodeSpec(), Handler: adapter.checkCode},
+		connect.Method{Spec: couponServiceCheckCodesSpec(), Handler: adapter.checkCodes},
 		connect.Method{Spec: couponServiceGetCodeSpec(), Handler: adapter.getCode},
 		connect.Method{Spec: couponServiceListCodesSpec(), Handler: adapter.listCodes},
 		connect.Method{Spec: couponServiceListCustomerCodesSpec(), Handler: adapter.listCustomerCodes},
@@ -364,6 +379,10 @@ func (UnimplementedCouponServiceHandler) CreateCode(context.Context, *v1.CreateC
 
 func (UnimplementedCouponServiceHandler) CheckCode(context.Context, *v1.CheckCodeRequest) (*v1.CheckCodeResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CouponService.CheckCode is not implemented")
+}
+
+func (UnimplementedCouponServiceHandler) CheckCodes(context.Context, *v1.CheckCodesRequest) (*v1.CheckCodesResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CouponService.CheckCodes is not implemented")
 }
 
 func (UnimplementedCouponServiceHandler) GetCode(context.Context, *v1.GetCodeRequest) (*v1.GetCodeResponse, error) {
@@ -449,6 +468,14 @@ func (c *couponServiceClient) CreateCode(ctx context.Context, req *v1.CreateCode
 func (c *couponServiceClient) CheckCode(ctx context.Context, req *v1.CheckCodeRequest) (*v1.CheckCodeResponse, error) {
 	var res v1.CheckCodeResponse
 	if err := c.client.CallUnary(ctx, couponServiceCheckCodeSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *couponServiceClient) CheckCodes(ctx context.Context, req *v1.CheckCodesRequest) (*v1.CheckCodesResponse, error) {
+	var res v1.CheckCodesResponse
+	if err := c.client.CallUnary(ctx, couponServiceCheckCodesSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -610,6 +637,18 @@ func (h couponServiceHandler) checkCode(ctx context.Context, _ connect.Spec, str
 		return err
 	}
 	res, err := h.svc.CheckCode(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h couponServiceHandler) checkCodes(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CheckCodesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CheckCodes(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,89 @@
+package rpc
+
+import (
+	"context"
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/capped"
+	"github.com/coffer-ledger/coffer/rpc/internal/shedding"
+)
+
+const (
+	// maxCombinedCarts is the most holds that the clients combine. A larger call is a bulk load, which its sender paces.
+	maxCombinedCarts = 64
+	// maxCartGates is the number of tenants whose gates are remembered.
+	maxCartGates = 16384
+)
+
+// cartGates holds back each tenant's new carts during an overload. They wait on the node that was called, before their
+// first step, so a cart that has entered is not refused between its steps or after forwarding.
+type cartGates struct {
+	shed *prometheus.CounterVec
+
+	mu       sync.Mutex
+	byTenant capped.Map[string, *shedding.Gate]
+}
+
+func newCartGates(reg prometheus.Registerer) *cartGates {
+	shed := promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
+		Name: "coffer_rpc_shed_total", Help: "Holds of carts and checks of codes refused during an overload, by kind.",
+	}, []string{"kind"})
+	shed.WithLabelValues(shedding.Hold.String())
+	shed.WithLabelValues(shedding.Check.String())
+	return &cartGates{shed: shed}
+}
+
+func (g *cartGates) of(tenant string) *shedding.Gate {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if g.byTenant[tenant] == nil {
+		g.byTenant.Put(tenant, shedding.New(), maxCartGates)
+	}
+	return g.byTenant[tenant]
+}
+
+// do is [shedding.Gate.Do] for the caller's tenant.
+func (g *cartGates) do(ctx context.Context, kind shedding.Kind, items int, work func()) *ledger.Rejection {
+	r := g.of(tenantOf(ctx)).Do(ctx, kind, items, work)
+	if r != nil && r.Code == ledger.Overloaded {
+		g.shed.WithLabelValues(kind.String()).Add(float64(items))
+	}
+	return r
+}
+
+// gatedExecutor sends the calls that only hold carts through their tenant's gate.
+type gatedExecutor struct {
+	Executor
+	gates *cartGates
+}
+
+func (e gatedExecutor) DoAll(ctx context.Context, cmds []ledger.Command) (replies []ledger.Reply) {
+	if !areNewCarts(cmds) {
+		return e.Executor.DoAll(ctx, cmds)
+	}
+
+	r := e.gates.do(ctx, shedding.Hold, len(cmds), func() { replies = e.Executor.DoAll(ctx, cmds) })
+	if r == nil {
+		return replies
+	}
+
+	replies = make([]ledger.Reply, len(cmds))
+	for i := range replies {
+		replies[i].Err = r
+	}
+	return replies
+}
+
+func areNewCarts(cmds []ledger.Command) bool {
+	for i := range cmds {
+		if cmds[i].Op != ledger.OpHoldOrder {
+			return false
+		}
+	}
+	return len(cmds) > 0 && len(cmds) <= maxCombinedCarts
+}

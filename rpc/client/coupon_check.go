@@ -1,0 +1,96 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"connectrpc.com/connect/v2"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+)
+
+// aloneFor is how long checks are sent alone after CheckCodes was refused, as it is by servers up to 0.4.0.
+const aloneFor = time.Minute
+
+var errSendAlone = errors.New("the checks cannot share a request")
+
+// CheckCode reports whether an order could redeem a code now. A refused code is not an error; see the response's
+// Rejection. A refused code counts as one failed guess, however often the call is retried. Concurrent calls share a
+// request, as commands do; see [WithoutBatching].
+func (c *Client) CheckCode(ctx context.Context, req *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
+	if !c.canBatch(ctx) {
+		return call(ctx, c, kindRead, c.coupons.CheckCode, req)
+	}
+
+	res, _, err := callWithAttempts(ctx, c, kindRead, c.checks.send, req, new(int))
+	return res, err
+}
+
+// checker combines checks into CheckCodes requests.
+type checker struct {
+	coupons    cofferv1connect.CouponServiceClient
+	shared     *combiner[*cofferv1.CodeCheckResult]
+	aloneUntil atomic.Pointer[time.Time]
+}
+
+func newChecker(coupons cofferv1connect.CouponServiceClient, timeout time.Duration) *checker {
+	c := &checker{coupons: coupons}
+	c.shared = newCombiner(c.sendBatch, maxCarts, timeout)
+	c.shared.eager = true
+	c.aloneUntil.Store(new(time.Time))
+	return c
+}
+
+// send makes one attempt.
+func (c *checker) send(ctx context.Context, req *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
+	alone := withTimeout(c.shared.timeout, c.coupons.CheckCode)
+	if time.Now().Before(*c.aloneUntil.Load()) {
+		return alone(ctx, req)
+	}
+
+	wire, err := proto.Marshal(&cofferv1.CheckCodesRequest{Checks: []*cofferv1.CheckCodeRequest{req}})
+	if err != nil { // a call of its own reports which field cannot be encoded
+		return alone(ctx, req)
+	}
+
+	res, err := c.shared.sendOne(ctx, &encodedCommands{wire: wire, commands: 1})
+	if errors.Is(err, errSendAlone) {
+		return alone(ctx, req)
+	}
+	return res.GetCheck(), err
+}
+
+// sendBatch sends the checks that are encoded in the unknown fields of req.
+func (c *checker) sendBatch(ctx context.Context, req *cofferv1.CheckCodesRequest) (*cofferv1.CheckCodesResponse, error) {
+	wire := req.ProtoReflect().GetUnknown()
+	if _, _, first := protowire.ConsumeField(wire); first == len(wire) {
+		return c.sendOnly(ctx, wire)
+	}
+
+	res, err := c.coupons.CheckCodes(ctx, req)
+	if err == nil || classify(err, true).retry {
+		return res, err
+	}
+
+	if connect.CodeOf(err) != connect.CodeInvalidArgument { // which one oversized check can cause
+		c.aloneUntil.Store(new(time.Now().Add(aloneFor)))
+	}
+	return nil, errSendAlone
+}
+
+// sendOnly sends a batch of one check as CheckCode, which every server has.
+func (c *checker) sendOnly(ctx context.Context, wire []byte) (*cofferv1.CheckCodesResponse, error) {
+	var req cofferv1.CheckCodesRequest
+	if err := proto.Unmarshal(wire, &req); err != nil {
+		return nil, err
+	}
+
+	res, err := c.coupons.CheckCode(ctx, req.GetChecks()[0])
+	result := &cofferv1.CodeCheckResult{Result: &cofferv1.CodeCheckResult_Check{Check: res}}
+	return &cofferv1.CheckCodesResponse{Results: []*cofferv1.CodeCheckResult{result}}, err
+}

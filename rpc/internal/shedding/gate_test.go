@@ -1,0 +1,136 @@
+package shedding
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// node is a model of a node. Each call waits for one processor, and then for the store.
+type node struct {
+	gate           *Gate
+	cost, distance time.Duration
+
+	mu        sync.Mutex
+	busyUntil time.Time
+	running   int
+	ahead     []int // for each commit, the calls that it found running
+	refused   [kinds]int
+	atOnce    int // refusals without a wait
+}
+
+func (n *node) locked(f func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	f()
+}
+
+func (n *node) work() {
+	var done time.Time
+	n.locked(func() {
+		n.running++
+		n.busyUntil = ledger.Later(n.busyUntil, time.Now()).Add(n.cost)
+		done = n.busyUntil
+	})
+	time.Sleep(time.Until(done) + n.distance)
+	n.locked(func() { n.running-- })
+}
+
+func (n *node) checkout() {
+	for _, kind := range []Kind{Check, Hold} {
+		began := time.Now()
+		if r := n.gate.Do(context.Background(), kind, 1, n.work); r != nil {
+			n.locked(func() {
+				n.refused[kind]++
+				if time.Since(began) == 0 {
+					n.atOnce++
+				}
+			})
+			return
+		}
+	}
+	n.locked(func() { n.ahead = append(n.ahead, n.running) })
+	n.work()
+}
+
+// offer starts checkouts at a steady rate, and returns how many were paid by the time of the last.
+func (n *node) offer(perSecond, seconds int) (paid int) {
+	var customers sync.WaitGroup
+	for range perSecond * seconds {
+		customers.Go(n.checkout)
+		time.Sleep(time.Second / time.Duration(perSecond))
+	}
+	n.locked(func() { paid = len(n.ahead) })
+	customers.Wait()
+	return paid
+}
+
+func within(t *testing.T, what string, got, least, most int) {
+	t.Helper()
+	if got < least || got > most {
+		t.Errorf("%s: got %d, want %d to %d", what, got, least, most)
+	}
+}
+
+func TestThreeTimesTheCapacity(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := &node{gate: New(), cost: time.Millisecond} // 333 checkouts a second
+		paid := n.offer(1000, 15)
+
+		slices.Sort(n.ahead)
+		within(t, "paid checkouts", paid, 4700, 5000)
+		within(t, "refused holds", n.refused[Hold], 0, 0)
+		within(t, "refused checks", n.refused[Check], 9000, 10000)
+		within(t, "refusals without a wait", n.atOnce, 7500, 10000)
+		within(t, "calls ahead of the median commit", n.ahead[len(n.ahead)/2], 0, 4*minSize)
+		within(t, "calls ahead of any commit", slices.Max(n.ahead), 0, 2*firstSize)
+
+		n.refused[Check] = 0
+		n.offer(260, 3)
+		within(t, "refused checks after the overload", n.refused[Check], 0, 0)
+		within(t, "items left in the gate", n.gate.window.running, 0, 0)
+	})
+}
+
+func TestDistanceIsNoOverload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := &node{gate: New(), cost: 50 * time.Microsecond, distance: 300 * time.Millisecond}
+		n.offer(2000, 5)
+		within(t, "paid checkouts", len(n.ahead), 10000, 10000)
+	})
+}
+
+func TestStallIsNoOverload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := &node{gate: New(), cost: 200 * time.Microsecond}
+		time.AfterFunc(time.Second, func() {
+			n.locked(func() { n.busyUntil = time.Now().Add(2 * time.Second) })
+		})
+		n.offer(500, 6)
+		within(t, "paid checkouts", len(n.ahead), 3000, 3000)
+	})
+}
+
+func TestWaitsEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := New()
+		impatient, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+
+		_ = g.Do(t.Context(), Hold, firstSize, func() {
+			for want, ctx := range map[ledger.Code]context.Context{ledger.Unavailable: impatient, ledger.Overloaded: t.Context()} {
+				r := g.Do(ctx, Hold, 1, func() { t.Error("the work ran") })
+				if r.Code != want {
+					t.Errorf("got %s, want %s", r.Code, want)
+				}
+			}
+		})
+		within(t, "waiting holds", g.waiting[Hold], 0, 0)
+		within(t, "items left in the gate", g.window.running, 0, 0)
+	})
+}
