@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"slices"
 	"sync"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -58,18 +57,13 @@ func (o *ordinaryOrders) mayBePassedBy(cmds []ledger.Command) bool {
 
 // promote moves the oldest urgent chains to the front, until they have room commands.
 func (q *queue) promote(room int) {
-	isUrgent := func(c *chain) bool { return c.call.urgent }
-	if !slices.ContainsFunc(q.chains, isUrgent) {
-		return
-	}
-
 	var passed []*chain
 	front := q.chains[:0]
 	for _, c := range q.chains {
 		if room <= 0 {
 			break
 		}
-		if isUrgent(c) {
+		if c.call.urgent {
 			front = append(front, c)
 			room -= len(c.ready())
 		} else {

@@ -38,11 +38,20 @@ type queue struct {
 	index     uint16 // bucket index
 	chains    []*chain
 	commands  int  // number of queued commands
+	urgent    int  // those of urgent calls
 	abandoned int  // commands abandoned since the last sweep
 	slow      bool // the last batch took longer than slowBatch
 	// claimed is set while the queue is ready or a batch has a claim on it.
 	claimed bool
 	batches int // running batches that took commands from the queue
+}
+
+// count adds n commands of a chain to the queue's counts.
+func (q *queue) count(c *chain, n int) {
+	q.commands += n
+	if c.call.urgent {
+		q.urgent += n
+	}
 }
 
 // batcher forms batches from the queues of one budget. Only one batch at a time has a claim on a queue, so
@@ -102,9 +111,6 @@ func (e *Executor) lockBatcher(id ledger.BudgetID) *batcher {
 // admitted commands bypass the limit. Leader commands do too, so that client load cannot block them.
 func (e *Executor) enqueue(c *chain) error {
 	t, limit := c.tasks[c.done], e.cfg.QueueLimit
-	if c.call.urgent {
-		limit *= 2 // new holds cannot fill the second half
-	}
 	if c.wasAdmitted() || t.cmd.Term != 0 {
 		limit = math.MaxInt
 	}
@@ -115,16 +121,21 @@ func (e *Executor) enqueue(c *chain) error {
 		q = &queue{index: t.bucket.Index}
 		b.queues[q.index] = q
 	}
-	if q.commands >= limit {
+
+	ahead := q.commands
+	if c.call.urgent {
+		ahead = q.urgent // so that new holds cannot keep it out
+	}
+	if ahead >= limit {
 		return &ledger.Rejection{
-			Code: ledger.Overloaded, Field: "queue", Value: fmt.Sprint(q.commands + 1),
+			Code: ledger.Overloaded, Field: "queue", Value: fmt.Sprint(ahead + 1),
 			Limit: fmt.Sprint(limit), Message: "commands are waiting for " + describeQueue(t.bucket), RetryAfter: 50 * time.Millisecond,
 		}
 	}
 	c.markQueued()
 	q.chains = append(q.chains, c)
 	n := len(c.ready())
-	q.commands += n
+	q.count(c, n)
 	b.returningCallers.arrive(n)
 	if b.offer(q); b.reserveBatch() {
 		go b.run()
@@ -230,7 +241,7 @@ func (b *batcher) targetSize() int {
 // take appends up to limit commands to batch, skipping abandoned ones. A chain is split only if it alone exceeds
 // limit.
 func (q *queue) take(batch []segment, limit int) []segment {
-	if q.commands > limit {
+	if q.commands > limit && q.urgent > 0 {
 		q.promote(limit - limit/4) // a flood of refunds or expiries must not stop all holds
 	}
 
@@ -242,12 +253,12 @@ func (q *queue) take(batch []segment, limit int) []segment {
 			break
 		}
 		n, commands = n+1, commands+ready
+		q.count(c, -ready)
 		if p := c.start(limit); len(p.tasks) > 0 {
 			batch = append(batch, p)
 		}
 	}
 	q.chains = q.chains[n:]
-	q.commands -= commands
 	return batch
 }
 
@@ -329,7 +340,7 @@ func (b *batcher) sweep(bucket uint16, abandoned int) {
 	q.chains = slices.DeleteFunc(q.chains, func(c *chain) bool {
 		abandoned := c.isAbandoned()
 		if abandoned {
-			q.commands -= len(c.ready())
+			q.count(c, -len(c.ready()))
 		}
 		return abandoned
 	})
