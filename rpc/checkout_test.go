@@ -37,7 +37,7 @@ type sale struct {
 
 const saleCost = 2 * time.Millisecond
 
-func onSale(t *testing.T, funds int64, test func(*testing.T, *sale)) {
+func onSale(t *testing.T, funds int64, test func(*testing.T, *sale), opts ...client.Option) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -61,7 +61,8 @@ func onSale(t *testing.T, funds int64, test func(*testing.T, *sale)) {
 		})
 		must(err)
 
-		s.Client = client.New("http://127.0.0.1", client.WithHTTPClient(&http.Client{Transport: s}), client.WithTenant(budget.Tenant), client.WithMaxAttempts(1))
+		opts = append(opts, client.WithHTTPClient(&http.Client{Transport: s}), client.WithTenant(budget.Tenant), client.WithMaxAttempts(1))
+		s.Client = client.New("http://127.0.0.1", opts...)
 		test(t, s)
 	})
 }
@@ -70,10 +71,10 @@ func (s *sale) RoundTrip(r *http.Request) (*http.Response, error) {
 	method, w := path.Base(r.URL.Path), httptest.NewRecorder()
 	s.count(method, 1)
 	if s.old && method == "CheckCodes" {
-		http.NotFound(w, r)
-	} else {
-		s.server.ServeHTTP(w, r)
+		r = r.Clone(r.Context())
+		r.URL.Path += "Unknown"
 	}
+	s.server.ServeHTTP(w, r)
 	return w.Result(), r.Body.Close()
 }
 
@@ -189,10 +190,10 @@ func TestCombinedChecksAnswerLikeSingleOnes(t *testing.T) {
 		{Code: "\xff"},
 		nil,
 	}
-	for _, old := range []bool{false, true} {
-		t.Run(fmt.Sprint("old server ", old), func(t *testing.T) {
+	for name, protocol := range map[string]client.Protocol{"new": client.ProtocolConnect, "old": client.ProtocolConnect, "old web": client.ProtocolGRPCWeb} {
+		t.Run(name, func(t *testing.T) {
 			onSale(t, 1, func(t *testing.T, s *sale) {
-				s.old = old
+				s.old = name != "new"
 				var want []string
 				for _, req := range requests {
 					want = append(want, fmt.Sprint(s.CheckCode(t.Context(), req)))
@@ -211,7 +212,7 @@ func TestCombinedChecksAnswerLikeSingleOnes(t *testing.T) {
 				}
 				callers.Wait()
 				s.want(t, "CheckCodes", 1, 2)
-			})
+			}, client.WithProtocol(protocol))
 		})
 	}
 }

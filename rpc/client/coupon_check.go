@@ -73,8 +73,14 @@ func (c *checker) sendBatch(ctx context.Context, req *cofferv1.CheckCodesRequest
 	}
 
 	res, err := c.coupons.CheckCodes(ctx, req)
-	if err == nil || classify(err, true).retry {
+	if err == nil || ctx.Err() != nil {
 		return res, err
+	}
+
+	// Over gRPC-Web, a server answers an unknown call with HTTP status 505, which has no code.
+	temporary := classify(err, true).retry && connect.CodeOf(err) != connect.CodeUnknown
+	if temporary {
+		return nil, err
 	}
 
 	if connect.CodeOf(err) != connect.CodeInvalidArgument { // which one oversized check can cause
