@@ -89,17 +89,18 @@ const (
 	// partition.
 	maxWindow = 4096
 	maxEvents = 1 << 16
-	// saveInterval is how often the cursor is written during deliveries, so that many deliveries share one transaction.
-	// idleSaveInterval applies instead while the cursor moves only past events that the sink's filter excludes.
+	// deliveredSaveInterval is how often the cursor is written during deliveries, so that many share one transaction.
+	deliveredSaveInterval = 500 * time.Millisecond
+	// saveInterval applies instead if an event must be parked or the sink's status has changed.
+	// idleSaveInterval applies while the cursor moves only past events that the sink's filter excludes.
 	saveInterval     = 50 * time.Millisecond
 	idleSaveInterval = time.Second
 	// errorSaveInterval is how often a sink's error status is saved if only the message has changed.
 	errorSaveInterval = 10 * time.Second
 	// syncInterval is the minimum time between checks for operator changes, such as a rewind or a retry request.
 	syncInterval = 100 * time.Millisecond
-	// trimInterval is how often the outbox is trimmed, by at most trimPages pages per partition.
+	// trimInterval is how often the outbox is trimmed.
 	trimInterval = time.Minute
-	trimPages    = 64
 	// lagBlocks is the most undelivered blocks that Status counts per partition.
 	lagBlocks = 1000
 	// shutdownTimeout bounds writing the final cursors and releasing the leases.

@@ -41,14 +41,15 @@
 //
 // Without a running sink, the relay reads one key per second and holds no lease or watch. Otherwise it needs one watch
 // and one read per second for each idle partition, regardless of the number of sinks, and one transaction per
-// Config.Batch deliveries or per 50 ms. After a crash, all events beyond the stored cursor are delivered again: those
+// Config.Batch deliveries or per 500 ms. After a crash, all events beyond the stored cursor are delivered again: those
 // delivered since the last such transaction, and those delivered while an earlier event was still in flight. The sink's
 // limits bound the events in flight; maxWindow and maxEvents bound the events in memory. A slow sink does not delay
 // other sinks.
 //
 // # Retention
 //
-// Outbox pointers are trimmed once every sink has passed them and their blocks are older than Config.Retention. A
+// Outbox pointers are trimmed once every sink, the order index and the reconciler have passed them,
+// and their blocks are older than Config.Retention. A
 // subscriber may therefore lag by up to Config.Retention. A paused sink prevents trimming indefinitely: it loses
 // nothing, and the outbox grows by about 60 bytes per block until the sink is resumed or deleted. Without any sink,
 // only archiving (node/scan) trims the outbox. Ledger blocks stay until they are archived.

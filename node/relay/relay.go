@@ -357,8 +357,9 @@ func (r *Relay) runTrimmer(ctx context.Context) {
 }
 
 func (r *Relay) trim(ctx context.Context, f outbox.Fence) error {
-	for range trimPages {
-		n, err := r.st.TrimOutbox(ctx, f, r.st.Now().Add(-r.cfg.Retention))
+	before := r.st.Now().Add(-r.cfg.Retention) // fixed, so that the loop ends at any rate of traffic
+	for {
+		n, err := r.st.TrimOutbox(ctx, f, before)
 		if err != nil || n == 0 {
 			return err
 		}
@@ -366,5 +367,4 @@ func (r *Relay) trim(ctx context.Context, f outbox.Fence) error {
 		r.trimmed += uint64(n)
 		r.mu.Unlock()
 	}
-	return nil
 }

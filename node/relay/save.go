@@ -17,8 +17,10 @@ func (f *flow) saveAfter() (after time.Duration, needed bool) {
 	switch {
 	case f.unsaved >= f.r.cfg.Batch:
 		return 0, true
-	case f.unsaved > 0, f.headMustPark() && f.parkCapacity() > 0, (blockedReason == "") != (f.cursor.Trouble == ""):
+	case f.headMustPark() && f.parkCapacity() > 0, (blockedReason == "") != (f.cursor.Trouble == ""):
 		return saveInterval, true
+	case f.unsaved > 0:
+		return deliveredSaveInterval, true
 	case f.headMustPark():
 		return idleSaveInterval, true
 	case f.donePos != f.cursor.At:

@@ -25,6 +25,7 @@ type Signals struct {
 	mu      sync.Mutex
 	waiters [schema.Partitions]chan struct{} // closed to wake waiters; nil if there are none
 	demand  [schema.Partitions]chan struct{} // signals that there is a waiter
+	changed [schema.Partitions]time.Time     // when each partition last had new events
 }
 
 // maxIdlePolls is the number of polls without a change after which waiters are woken anyway.
@@ -83,9 +84,36 @@ func (s *Signals) run(ctx context.Context, partition uint64) {
 			return
 		case <-s.demand[partition]:
 		}
-		last = s.waitForChange(ctx, partition, last)
+		current := s.waitForChange(ctx, partition, last)
 		s.broadcast(partition)
+
+		if current != last {
+			pause.For(ctx, s.recordChange(partition))
+		}
+		last = current
 	}
+}
+
+// Each wakeup costs three transactions, and one batch of checkouts writes to most partitions. So after a wakeup, a
+// partition rests for restPerPartition for each other one that has changed within maxRest, and at most that long.
+const (
+	restPerPartition = 25 * time.Millisecond
+	maxRest          = 200 * time.Millisecond
+)
+
+// recordChange notes that a partition has new events, and returns how long it rests.
+func (s *Signals) recordChange(partition uint64) (rest time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	now := time.Now()
+	s.changed[partition] = now
+	for other, at := range s.changed {
+		if uint64(other) != partition && now.Sub(at) <= maxRest {
+			rest += restPerPartition
+		}
+	}
+	return min(rest, maxRest)
 }
 
 // waitForChange waits until a partition's change counter differs from lastSeen, but for at most maxIdlePolls polls, and
