@@ -197,12 +197,7 @@ func (n *Node) joinPeers(p *components) (err error) {
 	}
 	log := n.log.With().Str("part", "members").Logger()
 	// localStatus returns the number of buckets that this node serves, and its leadership term (0 unless it leads).
-	localStatus := func() (int, uint64) {
-		if s := p.leader.Status(); s.Leading {
-			return p.exec.Stats().Active, s.Term
-		}
-		return p.exec.Stats().Active, 0
-	}
+	localStatus := func() (int, uint64) { return p.exec.Stats().Active, p.leaderTerm() }
 	if n.cfg.Cluster.Advertise == "" {
 		p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, p.ledger.Cluster, nil, localStatus, log)
 		return err

@@ -109,7 +109,7 @@ var settingDocs = map[string]string{
 	"integrity.freeze":     "Reject new reservations on a budget in which a difference was found.",
 	"integrity.interval":   "Time between passes over the budgets (duration).",
 	"integrity.pass_limit": "Maximum budgets per pass; the next pass continues after them (budgets).",
-	"integrity.rate":       "Maximum replay rate, for new and old entries separately; checking a bucket counts as sixteen entries (entries per second).",
+	"integrity.rate":       "Maximum replay rate, for new and old entries separately; checking a bucket counts as sixteen entries. 0 limits only old entries, to 40,000 on each node. Any other value keeps the scanner on the leader (entries per second).",
 	"integrity.full_every": "Time between full replays of a bucket's ledger (duration).",
 
 	"archive.files":         "Location of archive files for old entries and settled orders: a directory, or s3://BUCKET/PREFIX. Empty: nothing is archived.",
@@ -134,7 +134,7 @@ var settingDocs = map[string]string{
 	"reconcile.enabled":  "Continuously compare orders with their payments and with external records. If off, only coffer reconcile does.",
 	"reconcile.interval": "Time between scans for orders that are due for comparison (duration).",
 	"reconcile.grace":    "How long an order must be unchanged before a difference counts (duration).",
-	"reconcile.rate":     "Maximum comparison rate (orders per second).",
+	"reconcile.rate":     "Maximum comparison rate, or 0 for no limit. Any other value keeps the scanner on the leader (orders per second).",
 
 	"lists.enabled":  "Index orders by budget, state, age and ids. If off, the lists are not updated.",
 	"lists.interval": "Time between scans for new ledger entries (duration).",

@@ -10,8 +10,9 @@ import (
 
 // followerStatus describes this node's part in one follower of the outbox.
 type followerStatus struct {
-	lag  time.Duration
-	work uint64
+	lag        time.Duration
+	work       uint64
+	partitions int
 }
 
 func followerStat(name, help string, kind prometheus.ValueType, get func(*followerStatus) float64) stat[followerStatus] {
@@ -20,6 +21,7 @@ func followerStat(name, help string, kind prometheus.ValueType, get func(*follow
 
 var followerStats = stats[followerStatus]{
 	followerStat("lag_seconds", "Time since a follower was last up to date in this node's partitions: index, integrity, reconcile or relay.", prometheus.GaugeValue, func(s *followerStatus) float64 { return s.lag.Seconds() }),
+	followerStat("partitions", "Partitions of a follower that are assigned to this node.", prometheus.GaugeValue, func(s *followerStatus) float64 { return float64(s.partitions) }),
 	followerStat("work_total", "Entries that this node indexed or verified, orders that it compared, or events that it delivered.", prometheus.CounterValue, func(s *followerStatus) float64 { return float64(s.work) }),
 }
 
@@ -32,9 +34,9 @@ func (p *components) followerStatuses(relayed *relay.Status) map[string]follower
 
 	index, integrity, reconcile := p.lists.Status(), p.integrityScanner.Status(), p.reconciler.Status()
 	return map[string]followerStatus{
-		"index":     {index.Behind, index.Entries},
-		"integrity": {integrity.Behind, integrity.Entries},
-		"reconcile": {reconcile.Behind, reconcile.Orders},
-		"relay":     {sinkLag, relayed.Delivered},
+		indexFollower:     {index.Behind, index.Entries, p.partitionsOf(indexFollower)},
+		integrityFollower: {integrity.Behind, integrity.Entries, p.partitionsOf(integrityFollower)},
+		reconcileFollower: {reconcile.Behind, reconcile.Orders, p.partitionsOf(reconcileFollower)},
+		relayFollower:     {sinkLag, relayed.Delivered, relayed.Partitions},
 	}
 }

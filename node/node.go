@@ -21,6 +21,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/node/election"
 	"github.com/coffer-ledger/coffer/node/faults"
+	"github.com/coffer-ledger/coffer/node/internal/assign"
 	"github.com/coffer-ledger/coffer/node/internal/backup"
 	"github.com/coffer-ledger/coffer/node/internal/oidc"
 	"github.com/coffer-ledger/coffer/node/members"
@@ -146,6 +147,8 @@ type components struct {
 	// members is nil for a single-process store. peers is nil if forwarding is off.
 	members *members.Members
 	peers   *rpc.PeerClient
+	// followers runs the scanners that nodes share. It is nil if members is.
+	followers *assign.Runner
 }
 
 // Run serves until ctx is done, then drains and returns nil. It returns an error if the node cannot start, a
@@ -281,6 +284,7 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	if err = n.joinPeers(p); err != nil {
 		return nil, err
 	}
+	n.wireFollowers(p)
 	reg := n.registry(p, metered)
 	handler, err := n.handler(p, chain.Clients, reg)
 	if err != nil {

@@ -59,7 +59,7 @@ func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
 	return nil
 }
 
-// scanners returns the scanners that the leader runs. Readiness checks and metrics use the same list.
+// scanners returns all scanners. Readiness checks and metrics use the same list.
 func (p *components) scanners() []scan.Scanner {
 	return []scan.Scanner{p.expiry, p.work, p.paymentScanner, p.transferScanner, p.shares, p.rebalancer, p.integrityScanner, p.reconciler, p.lists, p.spendingScanner, p.archive, p.privacy}
 }
@@ -77,7 +77,10 @@ type Scanners struct {
 func (p *components) scannerErr(failAfter time.Duration) error {
 	for _, s := range p.scanners() {
 		progress := s.Progress()
-		if err := progress.Err(failAfter); err != nil && (!progress.WarnOnly || failAfter == 0) {
+
+		// A follower that fails everywhere must not take every node out of service.
+		warnOnly := progress.WarnOnly || p.isAssigned(s) && p.leaderTerm() == 0
+		if err := progress.Err(failAfter); err != nil && (!warnOnly || failAfter == 0) {
 			return err
 		}
 	}
@@ -94,6 +97,10 @@ func (n *Node) scanContext(ctx context.Context) context.Context {
 
 // lead runs the scanners for as long as this node is the leader.
 func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
+	if p.followers != nil {
+		p.followers.Wake()
+	}
+
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		if err := p.ledger.MigrateCases(ctx); err != nil && ctx.Err() == nil {
@@ -102,6 +109,9 @@ func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 		return nil
 	})
 	for _, s := range p.scanners() {
+		if p.isAssigned(s) {
+			continue
+		}
 		g.Go(func() error {
 			if err := s.Run(ctx); err != nil {
 				return fmt.Errorf("%s scanner: %w", s.Progress().Name, err)

@@ -31,7 +31,7 @@ groups:
         expr: coffer_integrity_differences > 0 and coffer_leader == 1
         labels: {severity: page}
         annotations:
-          summary: The integrity scanner found {{ $value }} ledger inconsistencies; see the log of {{ $labels.instance }}.
+          summary: The integrity scanner found {{ $value }} ledger inconsistencies; see the open cases.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferledgerdiffers
 
       - alert: CofferLedgerUnproved

@@ -12,12 +12,16 @@
 //	Archive    old entries ──▶ file ──▶ CHECKPOINT ──▶ delete blocks and settled orders (ledger/store/archiver)
 //	Reconcile  changed orders ──▶ compare with payments and facts ──▶ cases
 //
+// Lists, Integrity and Reconcile grow with traffic. Every node of a cluster runs them, on the partitions that the leader
+// has assigned to it (node/internal/assign, db.WithPartitions).
+//
 // Concurrent scanners waste work but are safe. The expiry index is only a hint: EXPIRE is rejected if the reservation
 // has since been committed, released or extended. Task and fact rows are reread in the transaction that changes them.
 // A stale rebalancing plan is rejected, and plans made from the same state share idempotency keys.
 //
 // Scanners whose work can wait use batch priority, which a saturated cluster serves last: the full replay, Archive,
-// Reconcile and Lists. The other scanners keep the default priority, because they matter most at peak load. Expiry,
+// and, except on FoundationDB, Reconcile and Lists.
+// The other scanners keep the default priority, because they matter most at peak load. Expiry,
 // Work and payments return held funds; Rebalance, Shares and transfers move funds to where orders need them; Spending
 // warns before a budget is exhausted; and the incremental replay bounds how long a corrupt budget keeps selling.
 // Heartbeats and lease renewals, which are not scanners, also use the default priority, since delaying them would cause

@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 	"unicode"
 
@@ -63,7 +63,7 @@ type Cases interface {
 
 // Integrity is the scanner that replays each bucket's ledger, both incrementally and periodically in full, and
 // compares the result with the bucket row. On a difference it logs, opens a case and freezes the budget, which blocks
-// new reservations but not commits, releases or refunds. Call Run on the leader; the other methods are safe for
+// new reservations but not commits, releases or refunds. Its methods other than Run are safe for
 // concurrent use.
 //
 // Each difference freezes its budget only once, so a budget that an operator unfreezes stays open until a new
@@ -82,32 +82,14 @@ type Integrity struct {
 	// lastRecheck records, per open case, when a full replay last confirmed the difference.
 	lastRecheck map[string]time.Time
 
-	mu       sync.Mutex
-	known    capped.Map[string, difference] // by tenant and location
-	counters IntegrityCounters
-	lag      uint64 // running count of unverified entries; becomes counters.Lag once all budgets are visited
+	mu        sync.Mutex
+	known     capped.Map[string, difference] // by tenant and location
+	elsewhere int                            // open cases in the partitions of other nodes
+	counters  IntegrityCounters
+	lag       uint64 // running count of unverified entries; becomes counters.Lag once all budgets are visited
 	// upToDateAt is the start of the last round over all budgets that left no new entry unverified, or of Run.
 	upToDateAt time.Time
 }
-
-// sweep is a loop over all budgets that runs either the incremental or the full replay.
-type sweep struct {
-	loop
-	round schema.Round // RoundNew for the incremental replay, RoundAll for the full one
-	next  []byte       // cursor of the next pass; nil for the first budget
-	// lastWallet is the cursor among the changed wallets; zero for the first.
-	lastWallet ledger.BucketID
-	// roundBegan is when the sweep last started from the first budget and wallet.
-	roundBegan time.Time
-
-	// began and entries are the start time and the cost of the current page, for rate limiting.
-	began   time.Time
-	entries atomic.Int64
-	// verified holds the buckets of the current page that have nothing left to replay.
-	verified map[ledger.BucketID]bool
-}
-
-func (s *sweep) betweenRounds() bool { return s.next == nil && s.lastWallet == ledger.BucketID{} }
 
 // IntegrityCounters holds the integrity scanner's totals since the process started.
 type IntegrityCounters struct {
@@ -128,7 +110,7 @@ type IntegrityStatus struct {
 	IntegrityCounters
 	Running   bool
 	SincePass time.Duration
-	// Differences is the number of known unresolved differences.
+	// Differences is the number of known unresolved differences, including those that other nodes have found.
 	Differences int
 	// Behind is the time since all new entries were last verified, or zero when not running.
 	Behind time.Duration
@@ -144,6 +126,7 @@ func NewIntegrity(cfg IntegrityConfig, v Verifier, cases Cases, exec Executor, l
 	for _, s := range []*sweep{&g.incremental, &g.fullReplay} {
 		s.loop = newLoop("integrity", cfg.Interval, noStall, func(ctx context.Context) (bool, error) { return g.pass(ctx, s) }, log)
 	}
+	g.incremental.rate, g.fullReplay.rate = cfg.Rate, cmp.Or(cfg.Rate, defaultReplayRate)
 	g.fullReplay.priority = kv.PriorityBatch
 	g.incremental.now = time.Now // with a clock, the loop starts passes at fixed times, however long each takes
 	return g, nil
@@ -155,8 +138,12 @@ func (g *Integrity) Run(ctx context.Context) error {
 	if !g.cfg.Enabled {
 		return nil
 	}
+
+	// The partitions may differ from those of the last call, and only a whole round may close their cases.
+	g.incremental.next, g.incremental.changed = nil, nil
 	g.mu.Lock()
 	g.upToDateAt = time.Now()
+	maps.DeleteFunc(g.known, func(_ string, d difference) bool { return !ownsCase(ctx, &d.caseFile) })
 	g.mu.Unlock()
 
 	ctx, stop := context.WithCancel(ctx)
@@ -178,7 +165,7 @@ func (g *Integrity) Status() IntegrityStatus {
 	incremental, full := g.incremental.status(), g.fullReplay.status()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	s := IntegrityStatus{IntegrityCounters: g.counters, Running: incremental.running, SincePass: max(incremental.sincePass, full.sincePass), Differences: len(g.known)}
+	s := IntegrityStatus{IntegrityCounters: g.counters, Running: incremental.running, SincePass: max(incremental.sincePass, full.sincePass), Differences: len(g.known) + g.elsewhere}
 	s.Passes, s.Failed = incremental.passes, incremental.failed+full.failed
 	if s.Running {
 		s.Behind = time.Since(g.upToDateAt)
@@ -214,7 +201,7 @@ func (g *Integrity) walk(ctx context.Context, s *sweep, read pageReader) (more b
 			errs = append(errs, g.closeCases(ctx))
 		}
 
-		if err := throttle(ctx, s.began, int(s.entries.Load()), g.cfg.Rate); err != nil {
+		if err := s.throttle(ctx); err != nil {
 			return false, err
 		}
 		if s.next == nil {
@@ -247,7 +234,7 @@ func (g *Integrity) verifyBucket(ctx context.Context, v *views.Budget, id ledger
 	floor := v.Policy.Floor()
 	var step audit.Verification
 	for range maxSteps {
-		if err := throttle(ctx, s.began, int(s.entries.Load()), g.cfg.Rate); err != nil {
+		if err := s.throttle(ctx); err != nil {
 			return false, err
 		}
 		step, err = g.verifier.VerifyNext(ctx, id, floor, s.round, g.cfg.FullEvery)

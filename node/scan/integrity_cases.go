@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -99,6 +100,14 @@ func (g *Integrity) reportDifference(ctx context.Context, v *views.Budget, d dif
 	return err
 }
 
+// ownsCase reports whether this node verifies the subject of a case.
+func ownsCase(ctx context.Context, c *casefile.Case) bool {
+	if id, ok := ledger.ParseBucket(c.Budget, c.Subject); ok {
+		return ownsBucket(ctx, id)
+	}
+	return ownsBudget(ctx, c.Budget)
+}
+
 // closeCases closes the cases of buckets that are consistent again. It must run after all budgets have
 // been verified.
 func (g *Integrity) closeCases(ctx context.Context) error {
@@ -106,8 +115,12 @@ func (g *Integrity) closeCases(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	total := len(openCases)
+	openCases = slices.DeleteFunc(openCases, func(c casefile.Case) bool { return !ownsCase(ctx, &c) })
+
 	unresolved := map[string]bool{}
 	g.mu.Lock()
+	g.elsewhere = total - len(openCases)
 	for _, d := range g.known {
 		unresolved[d.caseFile.Tenant+"\x00"+d.caseFile.Subject] = true
 	}

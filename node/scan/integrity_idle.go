@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -27,6 +28,8 @@ func (g *Integrity) findVerified(ctx context.Context, s *sweep, budgets []views.
 	for i := range budgets {
 		buckets = append(buckets, budgets[i].Buckets...)
 	}
+	buckets = slices.DeleteFunc(buckets, func(b ledger.Bucket) bool { return !ownsBucket(ctx, b.ID) })
+
 	unverified, err := v.Unverified(ctx, buckets, s.round, g.cfg.FullEvery)
 	if err != nil {
 		return err

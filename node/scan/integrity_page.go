@@ -19,6 +19,10 @@ func (g *Integrity) verifyPage(ctx context.Context, s *sweep, page *views.Budget
 	}
 
 	for _, u := range page.Unreadable {
+		if !ownsBudget(ctx, u.ID) {
+			continue
+		}
+
 		var v *views.Budget
 		if u.Budget != nil {
 			v = &views.Budget{Budget: *u.Budget}
@@ -39,6 +43,9 @@ func (g *Integrity) verifyBudgets(ctx context.Context, budgets []views.Budget, s
 		v := &budgets[i]
 		for j := range v.Buckets {
 			id := v.Buckets[j].ID
+			if !ownsBucket(ctx, id) {
+				continue
+			}
 			if s.verified[id] {
 				g.markResolved(v.ID, location(id, s.round))
 				continue
@@ -51,7 +58,7 @@ func (g *Integrity) verifyBudgets(ctx context.Context, budgets []views.Budget, s
 				return err
 			})
 		}
-		if s.round == schema.RoundNew {
+		if s.round == schema.RoundNew && ownsBudget(ctx, v.ID) {
 			checks = append(checks, func() error { return g.countBuckets(ctx, v) })
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -43,6 +43,7 @@ func (g *Integrity) verifyNext(ctx context.Context, s *sweep) (more bool, err er
 		}
 	}
 	if !tracked {
+		s.changed = nil
 		return g.walk(ctx, s, g.verifier.AllBudgets)
 	}
 
@@ -62,10 +63,6 @@ func (g *Integrity) verifyWallets(ctx context.Context, s *sweep) (more bool, err
 		s.began = time.Now()
 		s.entries.Store(0)
 		page, err := g.nextWallets(ctx, s)
-		if err != nil {
-			return false, err
-		}
-
 		for i := range page.Steps {
 			step := &page.Steps[i]
 			g.countStep(s, step, sharedStepCost)
@@ -75,7 +72,10 @@ func (g *Integrity) verifyWallets(ctx context.Context, s *sweep) (more bool, err
 			}
 		}
 
-		if err := throttle(ctx, s.began, int(s.entries.Load()), g.cfg.Rate); err != nil {
+		if err != nil {
+			return false, err
+		}
+		if err := s.throttle(ctx); err != nil {
 			return false, err
 		}
 		if !page.More {
@@ -87,19 +87,47 @@ func (g *Integrity) verifyWallets(ctx context.Context, s *sweep) (more bool, err
 }
 
 func (g *Integrity) nextWallets(ctx context.Context, s *sweep) (audit.WalletPage, error) {
-	if s.round == schema.RoundAll {
+	switch {
+	case s.round == schema.RoundNew:
+		return g.nextChanged(ctx, s)
+	case db.OwnsRest(ctx):
 		return g.wallets.ReplayWallets(ctx, g.cfg.FullEvery)
 	}
+	return audit.WalletPage{}, nil
+}
 
-	page, err := g.wallets.VerifyChanged(ctx, s.lastWallet)
-	switch {
-	case err != nil:
-	case !page.More:
-		s.lastWallet = ledger.BucketID{}
-	case len(page.Steps) > 0:
-		s.lastWallet = page.Steps[len(page.Steps)-1].Bucket
+// nextChanged verifies a page of changed wallets in each of the next few partitions. One that fails waits for the next
+// round, and the steps of the others are returned with its error.
+func (g *Integrity) nextChanged(ctx context.Context, s *sweep) (all audit.WalletPage, err error) {
+	if len(s.changed) == 0 {
+		partitions, err := g.wallets.ChangedPartitions(ctx)
+		if err != nil {
+			return all, err
+		}
+		for _, p := range partitions {
+			s.changed = append(s.changed, walletCursor{partition: p})
+		}
 	}
-	return page, err
+
+	pages := make([]audit.WalletPage, min(len(s.changed), db.ScanWidth(ctx)))
+	err = db.Overlap(ctx, len(pages), len(pages), func(i int) error {
+		page, err := g.wallets.VerifyChanged(ctx, s.changed[i].partition, s.changed[i].after)
+		if err == nil {
+			pages[i] = page
+		}
+		return err
+	})
+
+	for i, page := range pages {
+		all.Steps = append(all.Steps, page.Steps...)
+		if page.More && len(page.Steps) > 0 {
+			last := page.Steps[len(page.Steps)-1].Bucket
+			s.changed = append(s.changed, walletCursor{s.changed[i].partition, last})
+		}
+	}
+	s.changed = s.changed[len(pages):]
+	all.More = len(s.changed) > 0
+	return all, err
 }
 
 // settleWallet forgets the differences of a wallet that is consistent. One with a problem is verified again as a campaign

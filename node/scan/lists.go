@@ -35,7 +35,7 @@ type Follower interface {
 	Follow(ctx context.Context) (entries int, more bool, err error)
 }
 
-// Lists is the scanner that keeps the order index up to date. Call Run on the leader; the other methods are safe for
+// Lists is the scanner that keeps the order index up to date. Its methods other than Run are safe for
 // concurrent use.
 type Lists struct {
 	cfg  ListsConfig
@@ -65,6 +65,9 @@ func NewLists(cfg ListsConfig, idx Follower, log zerolog.Logger) (*Lists, error)
 	x.loop.priority = kv.PriorityBatch
 	return x, nil
 }
+
+// SetPriority replaces the batch priority of the scanner's transactions. Call it before Run.
+func (x *Lists) SetPriority(p kv.Priority) { x.loop.priority = p }
 
 // Run indexes the ledger until ctx is done, then returns nil. If the scanner is disabled, it returns nil at once. Run
 // may be called again.

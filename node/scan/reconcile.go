@@ -27,13 +27,13 @@ type ReconcileConfig struct {
 	Interval time.Duration `yaml:"interval"`
 	// Grace is how long an order must be unchanged before a difference is reported.
 	Grace time.Duration `yaml:"grace"`
-	// Rate limits the orders compared per second, to protect request latency.
+	// Rate limits the orders compared per second. Zero means no limit.
 	Rate int `yaml:"rate"`
 }
 
 // DefaultReconcileConfig returns the defaults, with a grace period of 15 minutes.
 func DefaultReconcileConfig() ReconcileConfig {
-	return ReconcileConfig{Enabled: true, Interval: 10 * time.Second, Grace: 15 * time.Minute, Rate: 2000}
+	return ReconcileConfig{Enabled: true, Interval: 10 * time.Second, Grace: 15 * time.Minute}
 }
 
 // Validate reports every field that is out of range.
@@ -41,12 +41,12 @@ func (c ReconcileConfig) Validate() error {
 	return errors.Join(
 		bounds.Check("interval", c.Interval, 10*time.Millisecond, time.Hour),
 		bounds.Check("grace", c.Grace, 0, 7*24*time.Hour),
-		bounds.Check("rate", c.Rate, 1, 1<<20),
+		bounds.Check("rate", c.Rate, 0, 1<<20),
 	)
 }
 
-// compareBatchSize is the number of orders compared at once. It is small to protect request latency.
-const compareBatchSize = 16
+// pacedBatchSize is the number of orders compared at once under a rate limit, which is set to protect request latency.
+const pacedBatchSize = 16
 
 // Orders is the store of the Reconcile scanner. It finds the orders that have changed, reconciles them and maintains
 // their cases. *reconciler.Reconciler implements it.
@@ -70,7 +70,7 @@ type Orders interface {
 
 // Reconcile is the scanner that compares orders with their payments and with facts from other systems. It checks an
 // order once the order has been unchanged for the grace period, and keeps rechecking orders with open cases so that
-// resolved cases close promptly. Call Run on the leader; the other methods are safe for concurrent use. Concurrent
+// resolved cases close promptly. Its methods other than Run are safe for concurrent use. Concurrent
 // scanners are safe, because they open identical cases.
 type Reconcile struct {
 	cfg    ReconcileConfig
@@ -80,6 +80,7 @@ type Reconcile struct {
 	settle settleFunc // see RetryExceptions
 
 	due         [schema.Partitions]time.Time // per partition, time of the first entry still in its grace period
+	unfinished  time.Time                    // the cutoff of the last pass, if that left a backlog
 	caseCursor  []byte                       // where the recheck of open cases resumes
 	lastRecheck time.Time                    // when open cases were last rechecked
 	newCases    []casefile.Case              // opened in the current pass
@@ -112,6 +113,9 @@ func NewReconcile(cfg ReconcileConfig, orders Orders, log zerolog.Logger) (*Reco
 	return x, nil
 }
 
+// SetPriority replaces the batch priority of the scanner's transactions. Call it before Run.
+func (x *Reconcile) SetPriority(p kv.Priority) { x.loop.priority = p }
+
 // settleFunc evaluates the open facts of an order.
 type settleFunc = func(ctx context.Context, tenant, order string) error
 
@@ -136,14 +140,14 @@ func (x *Reconcile) Pass(ctx context.Context) error { return x.loop.once(ctx) }
 
 // pass compares one batch of due orders from each source. A failing source does not block the others.
 func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
-	began, graceCutoff := time.Now(), x.orders.Now().Add(-x.cfg.Grace)
+	began, graceCutoff := time.Now(), x.nextCutoff()
 	if !x.cfg.Enabled {
 		return false, x.orders.Skip(ctx, graceCutoff)
 	}
 	var backlog atomic.Bool
 	process := func(p reconciler.Part, err error) error {
 		if err == nil {
-			err = x.compare(ctx, p.Orders, x.settle)
+			err = x.compare(ctx, &p, x.settle)
 		}
 		if err == nil {
 			err = x.orders.Done(ctx, &p)
@@ -159,7 +163,8 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 	x.newCases = nil
 	unread := x.unreadPartitions(ctx)
 	err = db.Overlap(ctx, schema.Partitions, db.ScanWidth(ctx), func(p int) error {
-		if graceCutoff.Before(x.due[p]) || unread != nil && !unread[p] {
+		idle := graceCutoff.Before(x.due[p]) || unread != nil && !unread[p]
+		if idle || !db.Owns(ctx, uint64(p)) {
 			return nil
 		}
 		batch, err := x.orders.Entries(ctx, uint64(p), graceCutoff)
@@ -179,13 +184,27 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 		x.log.Warn().Int("differences", len(x.newCases)).Str("tenant", c.Tenant).Str("case", c.ID()).Int64("amount_minor", c.Amount).Str("currency", c.Currency).
 			Msg("reconciliation found differences; showing the first")
 	}
-	more = backlog.Load()
+	more, x.unfinished = backlog.Load(), time.Time{}
+	if more {
+		x.unfinished = graceCutoff
+	}
 	if err == nil && !more {
 		x.mu.Lock()
 		x.upToDateAt = began
 		x.mu.Unlock()
 	}
 	return more, err
+}
+
+// nextCutoff returns the time up to which a pass compares. A backlog keeps its cutoff for an interval. Otherwise each page
+// of a busy partition would bring a few more orders in every other one, in transactions of their own.
+func (x *Reconcile) nextCutoff() time.Time {
+	cutoff := x.orders.Now().Add(-x.cfg.Grace)
+	age := cutoff.Sub(x.unfinished)
+	if age > 0 && age < x.cfg.Interval {
+		return x.unfinished
+	}
+	return cutoff
 }
 
 // unreadPartitions reports which partitions have new entries. It returns nil if it cannot tell, for example after a
@@ -201,7 +220,7 @@ func (x *Reconcile) unreadPartitions(ctx context.Context) []bool {
 
 // recheckOpenCases compares the next page of orders with open cases, at most once per interval.
 func (x *Reconcile) recheckOpenCases(ctx context.Context) error {
-	if time.Since(x.lastRecheck) < x.cfg.Interval {
+	if !db.OwnsRest(ctx) || time.Since(x.lastRecheck) < x.cfg.Interval {
 		return nil
 	}
 	orders, next, err := x.orders.Open(ctx, x.caseCursor)
@@ -209,15 +228,20 @@ func (x *Reconcile) recheckOpenCases(ctx context.Context) error {
 		return err
 	}
 	x.caseCursor, x.lastRecheck = next, time.Now()
-	return x.compare(ctx, orders, nil)
+	return x.compare(ctx, &reconciler.Part{Orders: orders}, nil)
 }
 
 // compare reconciles orders in rate-limited batches. If settle is not nil, compare calls it for each order with a fact
 // in state EXCEPTION.
-func (x *Reconcile) compare(ctx context.Context, orders []reconciler.Key, settle settleFunc) error {
-	for len(orders) > 0 {
-		start, n := time.Now(), min(len(orders), db.BatchSize(ctx, compareBatchSize))
-		results, _, err := x.orders.Orders(ctx, orders[:n], reconciler.Look{Grace: x.cfg.Grace})
+func (x *Reconcile) compare(ctx context.Context, p *reconciler.Part, settle settleFunc) error {
+	batchSize := reconciler.MaxOrders
+	if x.cfg.Rate != 0 {
+		batchSize = pacedBatchSize
+	}
+
+	for orders := p.Orders; len(orders) > 0; {
+		start, n := time.Now(), min(len(orders), db.BatchSize(ctx, batchSize))
+		results, _, err := x.orders.Orders(ctx, orders[:n], p.Look(x.cfg.Grace))
 		if err != nil {
 			return err
 		}
@@ -230,7 +254,7 @@ func (x *Reconcile) compare(ctx context.Context, orders []reconciler.Key, settle
 			}
 		}
 		orders = orders[n:]
-		if !pause.For(ctx, x.charge(start, n)) {
+		if !pause.For(ctx, x.charge(start, len(results))) {
 			return ctx.Err()
 		}
 	}
@@ -240,6 +264,10 @@ func (x *Reconcile) compare(ctx context.Context, orders []reconciler.Key, settle
 // charge counts n orders, compared since start, against the rate that all partitions share. It returns how long the
 // caller must wait.
 func (x *Reconcile) charge(start time.Time, n int) time.Duration {
+	if x.cfg.Rate == 0 {
+		return 0
+	}
+
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.busyUntil.Before(start) {

@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/capped"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
@@ -158,8 +159,8 @@ func (s *Spending) Status() SpendingStatus {
 		out.Budgets = append(out.Budgets, b.BudgetSpending)
 	}
 	slices.SortFunc(out.Budgets, func(a, b BudgetSpending) int {
-		if hasAlerts(&a.Budget) != hasAlerts(&b.Budget) {
-			if hasAlerts(&a.Budget) {
+		if schema.HasAlerts(&a.Budget) != schema.HasAlerts(&b.Budget) {
+			if schema.HasAlerts(&a.Budget) {
 				return -1
 			}
 			return 1
@@ -170,12 +171,10 @@ func (s *Spending) Status() SpendingStatus {
 	return out
 }
 
-func hasAlerts(b *ledger.Budget) bool { return b.Policy.AlertSpent != 0 || b.Policy.AlertDry != 0 }
-
 // isMonitored reports whether the scanner tracks b. Wallets are tracked only if they have alerts, because there may
 // be one per customer.
 func isMonitored(b *ledger.Budget) bool {
-	return b.State != ledger.BudgetClosed && (b.Kind == ledger.KindPromotion || hasAlerts(b))
+	return b.State != ledger.BudgetClosed && (b.Kind == ledger.KindPromotion || schema.HasAlerts(b))
 }
 
 func (s *Spending) pass(ctx context.Context) (more bool, err error) {

@@ -29,12 +29,24 @@ func (s *Auditor) sums() *sums.Store { return sums.New(s.db, s.Views) }
 // VerifyChanged and ReplayWallets can replace a walk over all budgets.
 func (s *Auditor) TracksWallets(ctx context.Context) (bool, error) { return s.sums().Built(ctx) }
 
-// VerifyChanged is [Auditor.VerifyNext] for the next wallets after the given one that have new blocks. A wallet with a
-// problem or with more blocks stays marked as changed.
-func (s *Auditor) VerifyChanged(ctx context.Context, after ledger.BucketID) (page WalletPage, err error) {
+// ChangedPartitions returns those of the partitions of ctx in which VerifyChanged has work.
+func (s *Auditor) ChangedPartitions(ctx context.Context) (partitions []uint64, err error) {
+	owned := db.Owned(ctx)
+	changed, err := db.ReadEach(ctx, s.db, owned, schema.Partitions, s.sums().HasChanged)
+	for i := range changed {
+		if changed[i] {
+			partitions = append(partitions, owned[i])
+		}
+	}
+	return partitions, err
+}
+
+// VerifyChanged is [Auditor.VerifyNext] for a partition's next wallets after the given one that have new blocks. A wallet
+// with a problem or with more blocks stays marked as changed.
+func (s *Auditor) VerifyChanged(ctx context.Context, partition uint64, after ledger.BucketID) (page WalletPage, err error) {
 	marks := s.sums()
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		ids, more, err := marks.Changed(tx, after, db.BatchSize(ctx, walletsPerTx))
+		ids, more, err := marks.Changed(tx, partition, after, db.BatchSize(ctx, walletsPerTx))
 		if err != nil {
 			return err
 		}

@@ -24,19 +24,23 @@ func TermOf(ctx context.Context) uint64 {
 }
 
 // fence wraps fn to check the term of ctx, if any, against the leader row. The read is serializable, so a concurrent
-// claim causes a conflict and the retry sees the new term.
+// claim causes a conflict and the retry sees the new term. The same goes for [WithPartitions].
 func (s *DB) fence(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) func(kv.Tx, kv.Attempt) error {
 	term := TermOf(ctx)
 	if term == 0 {
 		return fn
 	}
 	return func(tx kv.Tx, a kv.Attempt) error {
+		checkGrant := readGrant(ctx, tx)
 		l, err := AwaitLeader(tx.Get(s.Keys.Leader()))
 		if err != nil {
 			return err
 		}
 		if l.Term != term {
 			return l.StaleTerm(term)
+		}
+		if err := checkGrant(); err != nil {
+			return err
 		}
 		return fn(tx, a)
 	}

@@ -118,3 +118,13 @@ func (x *Lists) advance(ctx context.Context, pages []*blockPage) error {
 		return x.sums.Follow(tx, blocks)
 	})
 }
+
+// guardAcrossPartitions makes tx conflict with a change of an attempt that was refunded into another bucket. Two nodes
+// index such an attempt, and the one with the older snapshot must not commit last.
+func (x *Lists) guardAcrossPartitions(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt) {
+	for i := range a.Receipts {
+		if a.Receipts[i].Sink != nil {
+			tx.AddReadConflict(kv.KeyRange(x.keys.Reservation(key)))
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/catalog"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -26,46 +27,21 @@ type backlog struct {
 	cursors []event.Position
 }
 
-// backlog finds the pending work. It uses one transaction, so polling an idle index is cheap.
+// backlog finds the pending work in the partitions of ctx. It uses one transaction, so polling an idle index is cheap.
 func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		awaitBuilds := x.readBuilds(tx.Snapshot())
-		positions, err := x.readCursors(tx.Snapshot())
-		if err != nil || positions == nil {
+		cursors, missing, err := x.outbox.Lagging(tx, x.keys.IndexCursor, db.Owned(ctx))
+		if err != nil || missing {
 			b = backlog{missing: true}
 			return err
 		}
-		if b, err = awaitBuilds(); err != nil {
-			return err
-		}
 
-		unread, err := x.outbox.Unread(tx, positions)
-		for p := range unread {
-			if unread[p] {
-				b.cursors = append(b.cursors, positions[p])
-			}
-		}
+		b, err = awaitBuilds()
+		b.cursors = cursors
 		return err
 	})
 	return b, err
-}
-
-// readCursors returns the index's position in each partition, or nil if there is no index.
-func (x *Lists) readCursors(r kv.Reader) (_ []event.Position, err error) {
-	positions, rows := make([]event.Position, schema.Partitions), make([]kv.Value, schema.Partitions)
-	for p := range rows {
-		rows[p] = r.Get(x.keys.IndexCursor(uint64(p)))
-	}
-
-	for p, row := range rows {
-		if _, ok, err := row.Wait(); err != nil || !ok {
-			return nil, err
-		}
-		if positions[p], err = x.keys.AwaitPosition(row, uint64(p)); err != nil {
-			return nil, err
-		}
-	}
-	return positions, nil
 }
 
 // readBuilds issues the reads of the backfills' cursors, and returns a function that waits for them.

@@ -44,7 +44,7 @@ func New(d *db.DB, v *views.Views, o *outbox.Outbox, c *calls.Calls) *Lists {
 }
 
 // Follow indexes a batch of new entries. It returns the number indexed and whether more are waiting. If several calls
-// run concurrently, only one makes progress.
+// run concurrently, only one makes progress in each partition; see [db.WithPartitions].
 func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) {
 	b, err := x.backlog(ctx)
 	if err != nil {
@@ -56,12 +56,15 @@ func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) 
 
 	entries, more, err = x.followPartitions(ctx, b.cursors, db.ScanWidth(ctx))
 	if errors.Is(err, &ledger.Rejection{Code: ledger.EventsTrimmed}) {
-		return entries, true, x.Drop(ctx) // unread events were trimmed, so the index must be rebuilt
+		return entries, true, x.Drop(ctx) // the index was disabled, or a node of 0.4.0 has trimmed
 	}
 	if err != nil {
 		return entries, false, err
 	}
 
+	if !db.OwnsRest(ctx) {
+		return entries, more, nil
+	}
 	for _, step := range x.buildSteps(&b) {
 		hasMore, err := step(ctx)
 		if err != nil {

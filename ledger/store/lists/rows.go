@@ -120,6 +120,7 @@ func (x indexer) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry)
 			continue
 		}
 		if a != last || en.Type.Opens() { // a refund into another partition may come first
+			x.guardAcrossPartitions(tx, res.Key, a)
 			x.putState(tx, res.Key, a, en.Type.Opens())
 			last = a
 		}

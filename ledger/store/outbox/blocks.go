@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -26,64 +28,110 @@ type BlockPage struct {
 	More bool
 }
 
-// pageBlocks is the maximum number of blocks per page. Under load, it takes only a few blocks to reach a page's limit
-// on entries, so a higher value would only read pointers that are not used.
-const pageBlocks = 8 * BlockReadAhead
+// pointerReads holds the sizes of the reads of pointers for one page. A few blocks of a busy budget fill a page, so the
+// first read is small. Blocks of wallets have an entry or two, and need the second.
+var pointerReads = [...]int{maxBlocksAhead, 3 * maxBlocksAhead}
+
+// maxBlocksAhead is the maximum number of blocks that are read at once, and thus in vain at the end of a page.
+const maxBlocksAhead = 8 * BlockReadAhead
 
 // ReadBlocks returns the blocks of all tenants after a cursor in its partition, with at most limit entries in total
 // unless a single block has more. limit must be positive. Cursors are validated as in ReadEvents. An unreadable block
 // is returned without entries, and the audit reports it.
 func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int) (BlockPage, error) {
-	var page BlockPage
-	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+	return s.ReadBlocksUntil(ctx, after, limit, time.Time{})
+}
+
+// ReadBlocksUntil is like ReadBlocks, but the page ends with the first block after a time, unless that is zero.
+func (s *Outbox) ReadBlocksUntil(ctx context.Context, after event.Position, limit int, until time.Time) (BlockPage, error) {
+	var page pageBuilder
+	unfenced := db.WithTerm(ctx, 0) // nothing is written, and the fence would cost a round trip
+	err := s.db.Transact(unfenced, func(tx kv.Tx, _ kv.Attempt) error {
 		r := tx.Snapshot()
 		incarnation, from, err := s.checkCursor(tx, r, after)
 		if err != nil {
 			return err
 		}
-		pointerPage := EventPage{Next: from}
-		pointers, err := s.pointersAfter(r, &pointerPage, incarnation, pageBlocks)
-		if err != nil {
-			return err
-		}
-		page = BlockPage{Next: pointerPage.Next, More: pointerPage.More}
-		if page.Blocks, err = s.blocksAt(r, pointers, limit); err != nil {
-			return err
-		}
-		for _, p := range pointers[:len(page.Blocks)] {
-			page.Ends, page.Plain = append(page.Ends, EndOfBlock(p.at)), append(page.Plain, schema.IsPlainPointer(p.value))
-			page.Pointers = append(page.Pointers, bytes.Clone(p.value))
-		}
-		if n := len(page.Blocks); n < len(pointers) {
-			page.Next, page.More = page.Ends[n-1], true
+
+		page = pageBuilder{limit: limit, until: until}
+		cursor := EventPage{Next: from}
+		for _, size := range pointerReads {
+			cursor.More = false
+			pointers, err := s.pointersAfter(r, &cursor, incarnation, size)
+			if err != nil {
+				return err
+			}
+			added, err := s.addBlocks(r, &page, pointers)
+			if err != nil {
+				return err
+			}
+
+			page.Next, page.More = cursor.Next, cursor.More
+			if added < len(pointers) {
+				page.Next, page.More = page.Ends[len(page.Ends)-1], true
+			}
+			if page.full || !page.More {
+				break
+			}
 		}
 		return nil
 	})
-	return page, err
+	return page.BlockPage, err
 }
 
-// blocksAt reads the blocks for pointers up to a total of limit entries, but always at least one block.
-func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []*ledger.Block, err error) {
+// pageBuilder fills a BlockPage.
+type pageBuilder struct {
+	BlockPage
+	entries, limit int
+	until          time.Time
+	full           bool
+}
+
+// ahead returns the number of blocks to read next. The average size so far estimates how many more fit. It at least
+// doubles the page, so that a low estimate cannot cause many round trips.
+func (p *pageBuilder) ahead() int {
+	n := len(p.Blocks)
+	fitting := (p.limit - p.entries) * n / max(1, p.entries)
+	return min(maxBlocksAhead, max(n, 1+min(BlockReadAhead*n, fitting)))
+}
+
+// add appends a block, and reports whether it fits. The first always does.
+func (p *pageBuilder) add(from *pointer, b *ledger.Block) bool {
+	p.entries += len(b.Entries)
+	late := !p.until.IsZero() && b.Time.After(p.until)
+	p.full = late || p.entries >= p.limit
+	if p.entries > p.limit && len(p.Blocks) > 0 {
+		return false
+	}
+
+	p.Blocks = append(p.Blocks, b)
+	p.Ends = append(p.Ends, EndOfBlock(from.at))
+	p.Plain = append(p.Plain, schema.IsPlainPointer(from.value))
+	p.Pointers = append(p.Pointers, bytes.Clone(from.value))
+	return true
+}
+
+// addBlocks adds the blocks of pointers to a page until it is full, and returns their number.
+func (s *Outbox) addBlocks(r kv.Reader, page *pageBuilder, pointers []pointer) (added int, err error) {
 	var reads []kv.Value
-	for i, entries := 0, 0; i < len(pointers) && entries < limit; i++ {
+	for i := 0; i < len(pointers) && !page.full; i++ {
 		if i == len(reads) {
-			// Use the average size of the blocks read so far to estimate how many more fit. At least double the number
-			// of blocks read, so that a low estimate cannot cause many round trips.
-			ahead := max(i, 1+min(BlockReadAhead*i, (limit-entries)*i/max(1, entries)))
-			reads = append(reads, s.readBlocks(r, pointers[i:min(len(pointers), i+ahead)], anyBucket)...)
+			ahead := pointers[i:min(len(pointers), i+page.ahead())]
+			reads = append(reads, s.readBlocks(r, ahead, anyBucket)...)
 		}
+
 		b, err := s.awaitBlock(&pointers[i], reads[i])
 		switch {
 		case schema.IsCorrupt(err):
 			b = &ledger.Block{Bucket: pointers[i].bucket, First: pointers[i].first}
 		case err != nil:
-			return nil, err
+			return 0, err
 		}
-		if entries += len(b.Entries); i == 0 || entries <= limit {
-			blocks = append(blocks, b)
+		if page.add(&pointers[i], b) {
+			added++
 		}
 	}
-	return blocks, nil
+	return added, nil
 }
 
 // awaitBlock waits for and decodes the block that p refers to. A row of milestones counts as an empty block.

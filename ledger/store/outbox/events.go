@@ -37,6 +37,7 @@ type Outbox struct {
 	source     string
 	currencies currencyCache
 	indexer    Indexer
+	followers  []func(partition uint64) schema.Key // see KeepFor
 }
 
 // New returns the outbox of a store. Events carry the given source, or event.DefaultSource if it is empty.

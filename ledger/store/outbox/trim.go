@@ -15,6 +15,12 @@ import (
 // TrimPage is the maximum number of pointers deleted per trim.
 const TrimPage = 256
 
+// KeepFor makes TrimOutbox wait for a follower as it does for a sink. cursorKey names the follower's cursors. Call KeepFor
+// before the outbox is in use.
+func (s *Outbox) KeepFor(cursorKey func(partition uint64) schema.Key) {
+	s.followers = append(s.followers, cursorKey)
+}
+
 // TrimOutbox deletes a page of a partition's oldest pointers, if all sinks have passed them and their blocks were
 // written before the given time. It returns the number of pointers deleted; the blocks stay. It waits until there is a
 // full page, except at the end of an earlier incarnation, which cannot gain more pointers. Paused sinks hold back
@@ -26,6 +32,13 @@ const TrimPage = 256
 func (s *Outbox) TrimOutbox(ctx context.Context, f Fence, before time.Time) (trimmed int, err error) {
 	err = s.relayTx(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		trimmed = 0
+
+		// A follower's cursor only moves forward, so a snapshot read suffices.
+		var followers []kv.Value
+		for _, cursorKey := range s.followers {
+			followers = append(followers, tx.Snapshot().Get(cursorKey(f.Partition)))
+		}
+
 		if err := s.checkLease(tx, f); err != nil {
 			return err
 		}
@@ -33,6 +46,16 @@ func (s *Outbox) TrimOutbox(ctx context.Context, f Fence, before time.Time) (tri
 		if err != nil || !ok {
 			return err
 		}
+		for _, cursor := range followers {
+			at, err := s.keys.AwaitPosition(cursor, f.Partition)
+			if err != nil {
+				return err
+			}
+			if at.Before(slowest) {
+				slowest = at
+			}
+		}
+
 		page := EventPage{Next: StartOfEvents(f.Partition)}
 		pointers, err := s.pointersAfter(tx.Snapshot(), &page, slowest.Incarnation, TrimPage)
 		if err != nil || len(pointers) == 0 || len(pointers) < TrimPage && page.Next.Incarnation >= slowest.Incarnation {

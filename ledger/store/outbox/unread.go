@@ -38,3 +38,31 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 	}
 	return unread, nil
 }
+
+// Lagging returns a follower's position in each of the given partitions that is [Outbox.Unread]. cursorKey names its
+// cursors. If one is absent, Lagging returns the start of that partition, and sets missing.
+func (s *Outbox) Lagging(tx kv.Tx, cursorKey func(partition uint64) schema.Key, partitions []uint64) (lagging []event.Position, missing bool, err error) {
+	rows := make([]kv.Value, len(partitions))
+	for i, p := range partitions {
+		rows[i] = tx.Snapshot().Get(cursorKey(p))
+	}
+
+	cursors := make([]event.Position, len(partitions))
+	for i, p := range partitions {
+		cursors[i], err = s.keys.AwaitPosition(rows[i], p)
+		if err != nil {
+			return nil, false, err
+		}
+		if cursors[i].IsZero() {
+			cursors[i], missing = StartOfEvents(p), true
+		}
+	}
+
+	unread, err := s.Unread(tx, cursors)
+	for i := range unread {
+		if unread[i] {
+			lagging = append(lagging, cursors[i])
+		}
+	}
+	return lagging, missing, err
+}

@@ -14,21 +14,30 @@ import (
 
 // changedRanges returns the key ranges of the change markers written before the given time. A change marker records
 // that an order's payments or facts changed. The last range holds markers in the layout of store format 2. A node keeps
-// writing that layout until it learns of the format upgrade.
-func (r *Reconciler) changedRanges(before time.Time) []kv.Range {
-	return append(r.keys.SpreadChangedOrders(before), r.keys.ChangedOrders(before))
+// writing that layout until it learns of the format upgrade. Ranges are divided among nodes as partitions are.
+func (r *Reconciler) changedRanges(ctx context.Context, before time.Time) (ranges []kv.Range) {
+	for slot, rng := range r.keys.SpreadChangedOrders(before) {
+		if db.Owns(ctx, uint64(slot)%schema.Partitions) {
+			ranges = append(ranges, rng)
+		}
+	}
+	if db.OwnsRest(ctx) {
+		ranges = append(ranges, r.keys.ChangedOrders(before))
+	}
+	return ranges
 }
 
 // Changed returns a batch of orders whose payments or facts changed before the given time, oldest first. It reads the
 // oldest markers of every range in one round trip.
 func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err error) {
-	ranges := r.changedRanges(before)
+	ranges := r.changedRanges(ctx, before)
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		p = Part{}
 		pending := make([]kv.Rows, len(ranges))
 		for i, rng := range ranges {
 			limit := pageOrders
-			if i < schema.ChangedSlots {
+			ofFormat2 := db.OwnsRest(ctx) && i == len(ranges)-1
+			if !ofFormat2 {
 				limit /= schema.ChangedSlots
 			}
 			pending[i] = tx.Range(rng, kv.RangeOptions{Limit: db.BatchSize(ctx, limit)})
@@ -67,7 +76,7 @@ func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err
 
 // Skip discards the change markers before the given time. It is used while reconciliation is disabled.
 func (r *Reconciler) Skip(ctx context.Context, before time.Time) error {
-	return r.Done(ctx, &Part{done: clearRanges(r.changedRanges(before))})
+	return r.Done(ctx, &Part{done: clearRanges(r.changedRanges(ctx, before))})
 }
 
 func clearRanges(ranges []kv.Range) func(kv.Tx) error {

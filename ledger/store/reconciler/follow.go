@@ -36,6 +36,8 @@ type Part struct {
 	More bool
 	// Lost reports that earlier events were trimmed before their orders were compared.
 	Lost bool
+	// causes holds the entries that make each order due. It is nil if the orders come from change markers.
+	causes map[Key][]entryID
 	// done saves the progress after the orders have been compared.
 	done func(tx kv.Tx) error
 }
@@ -62,7 +64,7 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 	if from.IsZero() {
 		from = outbox.StartOfEvents(partition)
 	}
-	page, err := r.outbox.ReadBlocks(ctx, from, db.BatchSize(ctx, pageEntries))
+	page, err := r.outbox.ReadBlocksUntil(ctx, from, db.BatchSize(ctx, pageEntries), before)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.EventsTrimmed}) {
 		p.Lost = true
 		page, err = r.outbox.ReadBlocks(ctx, outbox.StartOfEvents(partition), pageEntries)
@@ -83,18 +85,7 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 	if next == cursor {
 		return p, nil
 	}
-	seen := map[Key]bool{}
-	for _, b := range page.Blocks {
-		for i := range b.Entries {
-			en := &b.Entries[i]
-			k := Key{b.Bucket.Budget.Tenant, en.Order}
-			if !needsComparison(en) || seen[k] {
-				continue
-			}
-			seen[k] = true
-			p.Orders = append(p.Orders, k)
-		}
-	}
+	p.addOrders(page.Blocks)
 	blocks := slices.DeleteFunc(page.Blocks, func(b *ledger.Block) bool { return b.First == 0 }) // rows of milestones
 	trimmed := p.Lost
 	p.done = func(tx kv.Tx) error {

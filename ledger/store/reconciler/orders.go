@@ -57,6 +57,9 @@ type Look struct {
 	Files map[Key]*difference.Line
 	// archived holds the archived rows when a single order is compared.
 	archived *archivedRows
+	// causes is set by [Part.Look], and reservations by dueOrders.
+	causes       map[Key][]entryID
+	reservations map[Key]kv.Rows
 }
 
 // Result is the outcome of comparing one order.
@@ -87,11 +90,18 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 	}
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		cutoff = r.db.Now()
-		stored, err := r.readOrders(tx, opts, orders, results, archived)
+		due, withReads, err := r.dueOrders(tx, opts, orders)
 		if err != nil {
 			return err
 		}
-		for i, k := range orders {
+
+		results = results[:len(due)]
+		clear(casesChanged)
+		stored, err := r.readOrders(tx, withReads, due, results, archived)
+		if err != nil {
+			return err
+		}
+		for i, k := range due {
 			o := stored[i]
 			if o == nil {
 				continue

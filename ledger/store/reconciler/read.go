@@ -75,7 +75,7 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 	payments, carts, facts, caseRows, histories := tables[0], tables[1], tables[2], tables[3], tables[4]
 	pending, hasPayments := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
 	for i, k := range orders {
-		reservations := tx.Range(r.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: maxBenefits + 1})
+		reservations := r.readReservations(tx, opts, k)
 		if opts.Files[k] != nil && hasPayments[k.Tenant] == nil {
 			hasPayments[k.Tenant] = r.checkHasPayments(tx, k.Tenant)
 		}

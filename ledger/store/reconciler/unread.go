@@ -3,26 +3,20 @@ package reconciler
 import (
 	"context"
 
-	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Unread reports, for each partition, whether it may have entries that the reconciler has not read. It uses one
-// transaction.
+// transaction, and looks only at the partitions of ctx.
 func (r *Reconciler) Unread(ctx context.Context) (unread []bool, err error) {
 	err = r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		var rows [schema.Partitions]kv.Value
-		for p := range uint64(schema.Partitions) {
-			rows[p] = tx.Snapshot().Get(r.keys.ReconcileCursor(p))
+		lagging, _, err := r.outbox.Lagging(tx, r.keys.ReconcileCursor, db.Owned(ctx))
+		unread = make([]bool, schema.Partitions)
+		for _, at := range lagging {
+			unread[at.Partition] = true
 		}
-		cursors := make([]event.Position, schema.Partitions)
-		for p := range uint64(schema.Partitions) {
-			if cursors[p], err = r.keys.AwaitPosition(rows[p], p); err != nil {
-				return err
-			}
-		}
-		unread, err = r.outbox.Unread(tx, cursors)
 		return err
 	})
 	return unread, err

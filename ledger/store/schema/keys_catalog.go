@@ -53,8 +53,7 @@ func (s *Keys) CatalogEntries(b *ledger.Budget) (entries []Key) {
 		return entries
 	}
 
-	hasAlerts := b.Policy.AlertSpent != 0 || b.Policy.AlertDry != 0
-	if b.Kind == ledger.KindWallet && hasAlerts {
+	if b.Kind == ledger.KindWallet && HasAlerts(b) {
 		entries = append(entries, s.WatchedWallets().Budget(b.ID))
 	}
 	for _, limit := range b.Limits {
@@ -62,6 +61,9 @@ func (s *Keys) CatalogEntries(b *ledger.Budget) (entries []Key) {
 	}
 	return entries
 }
+
+// HasAlerts reports whether a budget has a spending alert, which makes a wallet one of [Keys.WatchedWallets].
+func HasAlerts(b *ledger.Budget) bool { return b.Policy.AlertSpent != 0 || b.Policy.AlertDry != 0 }
 
 // Catalog replaces the index entries of a budget. old is nil for a new one.
 func (s *Keys) Catalog(tx kv.Tx, old, next *ledger.Budget) {

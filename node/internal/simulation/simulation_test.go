@@ -35,7 +35,7 @@ func TestMain(m *testing.M) { testengine.Main(m) }
 
 // actors start in this order, one after the other, before any fault is injected.
 var actors = []func(*agent){
-	startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startRedeemers, startClaims, startBulkLoad,
+	startCluster, startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startRedeemers, startClaims, startBulkLoad,
 	startRevocations, startSolos, startBuyers, startSums, startFaults,
 }
 

@@ -92,6 +92,9 @@ type site struct {
 	isolated atomic.Bool
 	// processes are all nodes that were started, the current one last.
 	processes []*process
+	// clustered makes nodes share the followers of the outbox. helpers are the nodes that get no calls.
+	clustered bool
+	helpers   []*process
 }
 
 func (w *world) addSite(name string) *site {
@@ -140,7 +143,7 @@ func (s *site) chooseDistance() time.Duration {
 func (s *site) url() string { return "http://" + s.address }
 
 func (s *site) close() {
-	for _, p := range s.processes {
+	for _, p := range slices.Concat(s.processes, s.helpers) {
 		p.crash()
 		<-p.done
 	}
@@ -229,14 +232,22 @@ func (p *process) crash() {
 }
 
 // boot starts a node, which takes over leadership and new connections.
-func (s *site) boot() {
+func (s *site) boot() { s.processes = append(s.processes, s.launch(s.config())) }
+
+func (s *site) launch(cfg node.Config) *process {
+	kind := "embedded"
+	if s.clustered {
+		kind = "fdb"
+		cfg.Cluster.Heartbeat, cfg.Cluster.DeadAfter = scanInterval, 3*scanInterval
+	}
+
 	ctx, stop := context.WithCancel(context.Background())
 	p := &process{Store: testengine.Distant(s.t, s.engine, s.distance), meter: s.meter, stop: stop, done: make(chan struct{})}
 	if s.overlapping {
 		p.Store = distant.New(s.engine, distant.Options{IgnoreRecent: true})
 	}
-	n, err := node.New(s.config(), node.Deps{
-		StoreKind: "embedded", Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(),
+	n, err := node.New(cfg, node.Deps{
+		StoreKind: kind, Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(),
 		OpenStore:   func(context.Context) (kv.Store, error) { return p, nil },
 		OpenArchive: func(context.Context, string) (archive.Files, error) { return &s.files, nil },
 		Listen: func(_ context.Context, address string) (net.Listener, error) {
@@ -254,13 +265,13 @@ func (s *site) boot() {
 	if err != nil {
 		panic(err)
 	}
-	s.processes = append(s.processes, p)
 	go func() {
 		defer close(p.done)
 		if err := n.Run(ctx); err != nil && !p.crashed.Load() {
 			s.complain("the node ended: " + err.Error())
 		}
 	}()
+	return p
 }
 
 func (s *site) clock() *db.Clock {

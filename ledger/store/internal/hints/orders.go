@@ -73,27 +73,15 @@ func (s Set) Add(k ledger.OrderKey) { s[string(unprefixed.Reservation(k))] = tru
 
 // laggingCursors returns the follower's position in each partition that has more events.
 func laggingCursors(ctx context.Context, d *db.DB, events *outbox.Outbox) (lagging []event.Position, err error) {
-	cursors := make([]event.Position, schema.Partitions)
-	err = Read(ctx, d, func(r kv.Reader) error {
-		return db.Interleave(r, len(cursors), func(r kv.Reader, p int) (err error) {
-			cursors[p], err = d.Keys.AwaitPosition(r.Get(d.Keys.IndexCursor(uint64(p))), uint64(p))
-			return err
-		})
-	})
+	err = Read(ctx, d, func(kv.Reader) error { return nil }) // fails unless the hints are complete
 	if err != nil {
 		return nil, err
 	}
 
-	var unread []bool
 	err = d.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
-		unread, err = events.Unread(tx, cursors)
+		lagging, _, err = events.Lagging(tx, d.Keys.IndexCursor, db.Owned(ctx))
 		return err
 	})
-	for p := range unread {
-		if unread[p] {
-			lagging = append(lagging, cursors[p])
-		}
-	}
 	return lagging, err
 }
 

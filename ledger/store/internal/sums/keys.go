@@ -14,7 +14,7 @@ import (
 //	0, tenant, funder, key, bucket           queued because the wallet got a code; written with the code
 //	1, tenant, funder, key, bucket           queued because blocks are missing from the sums
 //	2, tenant, funder, key, bucket           queued because it could not be read; only reports try again
-//	3, tenant, funder, key, bucket           a wallet with blocks that the integrity scanner has not seen
+//	3, partition, tenant, funder, key, bucket  a wallet with blocks that the integrity scanner has not seen
 //	4                                        the state
 //	5                                        the next bucket of the backfill; absent once it is complete
 //	6, tenant, funder, key, bucket           cursor

@@ -38,6 +38,8 @@ func Update(tx kv.Tx, r kv.Reader, keys *schema.Keys, codes []Code) error {
 		}
 		p.used, p.counted = schema.DecodeCount(used), schema.DecodeCount(counted)
 		if p.used != p.counted {
+			// If the counter returns to the tally meanwhile, the follower of another partition finds nothing to update.
+			tx.AddReadConflict(kv.KeyRange(keys.UniqueCodeUses(c.Tenant, c.ID)))
 			p.row = r.Get(keys.Code(c.Tenant, c.ID))
 		}
 	}
