@@ -20,7 +20,7 @@
 // A stale rebalancing plan is rejected, and plans made from the same state share idempotency keys.
 //
 // Scanners whose work can wait use batch priority, which a saturated cluster serves last: the full replay, Archive,
-// and, except on FoundationDB, Reconcile and Lists.
+// and Reconcile and Lists, except on FoundationDB, which would starve those two for as long as a peak lasts.
 // The other scanners keep the default priority, because they matter most at peak load. Expiry,
 // Work and payments return held funds; Rebalance, Shares and transfers move funds to where orders need them; Spending
 // warns before a budget is exhausted; and the incremental replay bounds how long a corrupt budget keeps selling.

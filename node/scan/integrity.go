@@ -140,7 +140,7 @@ func (g *Integrity) Run(ctx context.Context) error {
 	}
 
 	// The partitions may differ from those of the last call, and only a whole round may close their cases.
-	g.incremental.next, g.incremental.changed = nil, nil
+	g.incremental.rewind()
 	g.mu.Lock()
 	g.upToDateAt = time.Now()
 	maps.DeleteFunc(g.known, func(_ string, d difference) bool { return !ownsCase(ctx, &d.caseFile) })

@@ -37,6 +37,13 @@ type walletCursor struct {
 
 func (s *sweep) betweenRounds() bool { return s.next == nil && len(s.changed) == 0 }
 
+// rewind makes the next pass start a round.
+func (s *sweep) rewind() {
+	s.passLock <- struct{}{}
+	defer func() { <-s.passLock }()
+	s.next, s.changed = nil, nil
+}
+
 // throttle waits until the rate allows what the current page has cost.
 func (s *sweep) throttle(ctx context.Context) error {
 	if s.rate == 0 {
