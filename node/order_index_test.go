@@ -184,3 +184,20 @@ func TestSweepReadsWhatIsDue(t *testing.T) {
 		t.Errorf("a sweep takes %d reads beside 10 young orders, and %d beside 100", few, many)
 	}
 }
+
+// Orders are filed by day only from the first sweep on. Those that it finds too young must still be swept later.
+func TestSweepReachesOrdersFromBeforeTheFirst(t *testing.T) {
+	t.Parallel()
+	const retention = 72 * time.Hour
+	m := newMall(t, storetest.New(t), 2)
+	m.openWallets(0, 1)
+	m.checkOut(0, 1)
+	m.follow()
+
+	m.sweep(m.Now().Add(-retention))
+	m.expect("a young customer", m.export(0), "[order o-0 wallet w-0000000]")
+
+	m.age(2 * retention)
+	m.sweep(m.Now().Add(-retention))
+	m.expect("an old customer", m.export(0), "[]")
+}
