@@ -93,7 +93,7 @@ func (a *audit) checkAbove(ctx context.Context) error {
 		a.count(1, checkOutbox, checkTransition)
 		current := buckets[i]
 		if current.unreadable {
-			if a.cuts[a.bucketHash(ab.bucket)] != nil { // a bucket that was already unreadable was reported with its page
+			if a.cuts.get(a.bucketHash(ab.bucket)) != nil { // a bucket that was already unreadable was reported with its page
 				a.report(checkReadable, "bucket %s of tenant %s became unreadable during the audit", ab.bucket, ab.bucket.Budget.Tenant)
 			}
 			continue

@@ -124,6 +124,7 @@ type audit struct {
 	exact bool
 
 	*round
+	rules    ruleTable
 	pages    int32  // the pages of budgets read so far
 	replayed uint64 // the entries replayed in all passes
 
@@ -186,7 +187,7 @@ func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done ui
 
 func (s *Auditor) newAudit(progress func(string, uint64)) *audit {
 	a := &audit{
-		s: s, progress: progress,
+		s: s, progress: progress, rules: newRuleTable(),
 		dismissed: map[caseID][]casefile.Case{}, damaged: map[ledger.BucketID][]span{},
 		interned: schema.Names{}, existsCache: map[string]bool{}, cases: map[caseID]bool{}, above: map[ledger.BucketID]*aboveCut{},
 	}

@@ -20,7 +20,7 @@ func (a *audit) readBudgets(ctx context.Context) (err error) {
 	maxCuts := db.BatchSize(ctx, cutsPerRound)
 	rest := a.span
 	for size := firstPageBudgets; !isEmpty(rest); size = min(2*size, maxPageBudgets) {
-		if !a.exact && len(a.cuts) >= maxCuts {
+		if !a.exact && len(a.cuts.index) >= maxCuts {
 			a.span.End = rest.Begin
 			break
 		}

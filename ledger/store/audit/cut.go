@@ -2,7 +2,6 @@ package audit
 
 import (
 	"context"
-	"unique"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -14,7 +13,6 @@ type cut struct {
 	archived  uint64 // the last archived entry
 	converted uint64 // a wallet's last entry from before it had lots
 	until     int64  // the budget's entries before this Unix millisecond are archived
-	rules     unique.Handle[rules]
 
 	// trimmed is the last block whose outbox pointer was trimmed. firstPointer and lastPointer are the blocks of the
 	// first and latest pointers read. A block is identified by its first entry.
@@ -26,6 +24,7 @@ type cut struct {
 	// page numbers the transaction that read the budget, and clock has the low bits of a wallet's clock at that time.
 	page  int32
 	clock uint32
+	rules int32 // see ruleTable
 
 	// These are set if a residue means nothing, because some of its terms are archived, damaged or have changed.
 	grantsUnknown, lotsUnknown, commandsUnknown bool
@@ -98,7 +97,7 @@ func (a *audit) bucketOf(ctx context.Context, id ledger.BucketID) (*bucketRef, p
 	if k := a.kept[hash]; k != nil {
 		return &k.bucketRef, inRound, nil
 	}
-	if c := a.cuts[hash]; c != nil {
+	if c := a.cuts.get(hash); c != nil {
 		a.ref = bucketRef{cut: c, id: id, hash: hash, damaged: a.damaged[id]}
 		return &a.ref, inRound, nil
 	}
@@ -116,24 +115,23 @@ func (a *audit) bucketOf(ctx context.Context, id ledger.BucketID) (*bucketRef, p
 // takeCut returns the cut of a bucket that was just read. An exact pass of a round gets the cut of the first pass.
 func (a *audit) takeCut(k *bucketAudit) *cut {
 	if a.exact {
-		if a.cuts == nil { // the rounds are over
+		if a.cuts.index == nil { // the rounds are over
 			return &cut{head: k.Seq}
 		}
-		if c := a.cuts[k.hash]; c != nil {
+		if c := a.cuts.get(k.hash); c != nil {
 			return c
 		}
 		return &cut{}
 	}
 
 	b := k.budget
-	c := &cut{head: k.Seq, archived: k.begin.Seq, until: schema.UnixMilli(b.until), trimmed: k.trimMarker, page: a.pages}
-	c.rules = unique.Make(rules{currency: b.Currency, maxOverCommit: b.maxOverCommit, hasLots: k.Lots != nil})
+	c := a.cuts.put(k.hash, cut{head: k.Seq, archived: k.begin.Seq, until: schema.UnixMilli(b.until), trimmed: k.trimMarker, page: a.pages})
+	c.rules = a.rules.number(rules{currency: b.Currency, maxOverCommit: b.maxOverCommit, hasLots: k.Lots != nil})
 	c.lotsUnknown = !b.until.IsZero() || k.begin.Seq > 0 // some allocations are in the archive
 	if k.Lots != nil {
 		c.converted, c.clock = k.Wallet.Conversion.Seq, uint32(k.Lots.Clock)
 	}
 
-	a.cuts[k.hash] = c
 	if into := k.MergedInto(); !into.IsZero() {
 		a.successors[c] = a.bucketHash(ledger.BucketID{Budget: into})
 	}

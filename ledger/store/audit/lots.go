@@ -33,7 +33,7 @@ func (a *audit) tally(k *bucketRef) lots.Tally {
 
 // visitCharge checks that an attempt's allocations cover what it has taken from a wallet, and tallies them.
 func (a *audit) visitCharge(res *ledger.Reservation, at *ledger.Attempt, k *bucketRef) {
-	if !k.rules.Value().hasLots {
+	if !a.rules.of(k.cut).hasLots {
 		return
 	}
 
@@ -89,7 +89,7 @@ func (a *audit) joinFamilies() {
 // lastSuccessor follows a wallet's merges as far as the round reaches.
 func (a *audit) lastSuccessor(c *cut) *cut {
 	for range len(a.successors) { // damaged rows may form a cycle
-		next := a.cuts[a.successors[c]]
+		next := a.cuts.get(a.successors[c])
 		if next == nil {
 			break
 		}

@@ -48,7 +48,7 @@ func (a *audit) visitReceipt(ctx context.Context, row kv.KeyValue) error {
 	}
 
 	command := a.commandFingerprint(kind, id)
-	first.confirmGrant(command, rc)
+	first.confirmGrant(a.rules.of(first), command, rc)
 	if schema.UnixMilli(rc.At) >= first.until { // skip receipts from before the archive cutoff
 		first.off.commands -= command.short() * uint64(weight)
 	}
@@ -115,7 +115,7 @@ type commandSummary struct {
 
 // firstCut returns the cut of a budget's first bucket, or nil.
 func (a *audit) firstCut(id ledger.BudgetID) *cut {
-	return a.cuts[a.bucketHash(ledger.BucketID{Budget: id})]
+	return a.cuts.get(a.bucketHash(ledger.BucketID{Budget: id}))
 }
 
 // matchCommands compares the receipts and entries of budgets individually. It reads in an order that excludes races:

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// cutsPerRound bounds the audit's memory, at about 170 bytes a cut. Each further round rereads the reservations, the
+// cutsPerRound bounds the audit's memory, at about 150 bytes a cut. Each further round rereads the reservations, the
 // receipts and the outbox, which are not ordered by budget.
 const cutsPerRound = 1 << 20
 
@@ -20,7 +20,7 @@ type round struct {
 	// first is set in the round that also runs the checks that involve no bucket.
 	first bool
 
-	cuts       map[uint64]*cut // by bucketHash
+	cuts       cutTable
 	successors map[*cut]uint64 // the bucketHash of each merged wallet's successor
 	// kept holds whole buckets by bucketHash, in a round that examines suspects. It is nil in other rounds.
 	kept map[uint64]*bucketAudit
@@ -31,7 +31,7 @@ type round struct {
 }
 
 func newRound(span kv.Range) *round {
-	return &round{span: span, cuts: map[uint64]*cut{}, successors: map[*cut]uint64{}}
+	return &round{span: span, cuts: cutTable{index: map[uint64]int32{}}, successors: map[*cut]uint64{}}
 }
 
 // runRounds audits all budgets, and the rows that refer to their entries.

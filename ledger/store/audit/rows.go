@@ -212,7 +212,7 @@ func (a *audit) checkAttempt(res *ledger.Reservation, at *ledger.Attempt, k *buc
 		return
 	}
 	a.visitCharge(res, at, k)
-	l, rules := &at.Leg, k.rules.Value()
+	l, rules := &at.Leg, a.rules.of(k.cut)
 	if limit := rules.maxOverCommit.Limit(l.Amount); l.Committed-l.Amount-sumIncreases(at) > limit {
 		a.report(checkLimits, "reservation %s of tenant %s, attempt %d committed %d of %d; over_commit allows %d more",
 			res.Key, res.Key.Tenant, at.Number, l.Committed, l.Amount, limit)

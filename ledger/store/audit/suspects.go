@@ -46,7 +46,7 @@ func (a *audit) visitBucketRow(ctx context.Context, row kv.KeyValue, found *susp
 		return nil //nolint:nilerr // reported as an audit problem
 	}
 
-	c := a.cuts[a.bucketHash(id)]
+	c := a.cuts.get(a.bucketHash(id))
 	if c == nil {
 		exists, err := a.exists(ctx, a.s.keys.Budget(id.Budget))
 		if err == nil && !exists {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-	"unique"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -39,9 +38,9 @@ func (p *pageAudit) collectTerms(g walletGrant) {
 	k := g.wallet
 	fitsCut := k.awaited.key == 0 && len(g.Kinds) == 0 && !g.extended && k.Amendment(g.Seq) == nil
 	if g.hasReceipt() && fitsCut {
-		rules := k.rules.Value()
+		rules := p.rules.of(k.cut)
 		rules.grantPriority, rules.grantFree = g.Priority, g.Free
-		k.rules = unique.Make(rules)
+		k.rules = p.rules.number(rules)
 		k.awaited = awaitedGrant{p.commandFingerprint(ledger.EntryFund, g.Key).short(), schema.UnixMilli(g.Expires)}
 		g.awaited = true
 	}
@@ -52,12 +51,12 @@ func (p *pageAudit) collectTerms(g walletGrant) {
 }
 
 // confirmGrant ends the wait for a grant if rc, which has the given command fingerprint, created it.
-func (c *cut) confirmGrant(command fingerprint, rc *ledger.BudgetReceipt) {
+func (c *cut) confirmGrant(terms rules, command fingerprint, rc *ledger.BudgetReceipt) {
 	if c.awaited.key != command.short() {
 		return
 	}
 
-	g := ledger.Grant{Priority: c.rules.Value().grantPriority, Free: c.rules.Value().grantFree}
+	g := ledger.Grant{Priority: terms.grantPriority, Free: terms.grantFree}
 	if c.awaited.expires != 0 {
 		g.Expires = time.UnixMilli(c.awaited.expires)
 	}
