@@ -17,13 +17,15 @@ import (
 // heap is large, for example while an archive file is written.
 const gcPercent = 400
 
-// maxGarbage caps heap growth between collections, in bytes. GOGC never drops below 100, so a live heap that is larger
-// than maxGarbage may still double.
+// maxGarbage caps heap growth between collections, in bytes.
 const maxGarbage = 96 << 20
+
+// minGCPercent overrides maxGarbage for a large live heap, which would otherwise be collected all the time.
+const minGCPercent = 50
 
 // GCPercentFor returns the GOGC value for a live heap of the given size in bytes.
 func GCPercentFor(live uint64) int {
-	return int(min(max(100*maxGarbage/max(live, 1), 100), gcPercent)) //nolint:gosec // up to gcPercent
+	return int(min(max(100*maxGarbage/max(live, 1), minGCPercent), gcPercent)) //nolint:gosec // up to gcPercent
 }
 
 // gcFixed is set once SaveMemory has chosen a fixed GOGC. TuneGC then stops adjusting it.
@@ -51,10 +53,6 @@ func SaveMemory() {
 		debug.SetGCPercent(50)
 	}
 }
-
-// nonGoMemory estimates the memory that the Go runtime does not track: the engine's cache and write buffers, and
-// socket buffers.
-const nonGoMemory = 512 << 20
 
 // LimitMemory sets Go's memory limit from the container's or machine's memory, unless GOMEMLIMIT is set. The memory
 // budgets for messages and events are derived from this limit.
