@@ -139,8 +139,13 @@ func (g *Gate) leave(p pass) {
 	defer g.mu.Unlock()
 
 	g.window.leave(p)
+
+	wasOverloaded := g.overloaded()
 	g.standing += min(time.Since(g.lastResult), maxGap)
 	g.lastResult = time.Now()
+	if g.overloaded() && !wasOverloaded {
+		g.window.probe()
+	}
 
 	for kind := range kinds {
 		g.serve(kind)

@@ -79,16 +79,16 @@ func within(t *testing.T, what string, got, least, most int) {
 
 func TestThreeTimesTheCapacity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &node{gate: New(), cost: time.Millisecond} // 333 checkouts a second
+		n := &node{gate: New(), cost: time.Millisecond}      // 333 checkouts a second
+		n.busyUntil = time.Now().Add(200 * time.Millisecond) // a cold start
 		paid := n.offer(1000, 15)
 
-		slices.Sort(n.ahead)
+		afterOnset := n.ahead[len(n.ahead)/4:]
 		within(t, "paid checkouts", paid, 4700, 5000)
 		within(t, "refused holds", n.refused[Hold], 0, 0)
 		within(t, "refused checks", n.refused[Check], 9000, 10000)
-		within(t, "refusals without a wait", n.atOnce, 7500, 10000)
-		within(t, "calls ahead of the median commit", n.ahead[len(n.ahead)/2], 0, 4*minSize)
-		within(t, "calls ahead of any commit", slices.Max(n.ahead), 0, 2*firstSize)
+		within(t, "refusals without a wait", n.atOnce, n.refused[Check]/2, 10000)
+		within(t, "calls ahead of a commit", slices.Max(afterOnset), 0, firstSize)
 
 		n.refused[Check] = 0
 		n.offer(260, 3)

@@ -7,7 +7,9 @@ import (
 
 const (
 	// minSize is enough items to fill batches.
-	minSize = 64
+	minSize = 32
+	// quietSize is the most items that run on a quiet node.
+	quietSize = 64
 	// firstSize lets a burst into a quiet node.
 	firstSize = 256
 	maxSize   = 16384
@@ -18,15 +20,19 @@ const (
 )
 
 // window is the number of items that may run at once. It is resized in rounds, so that they take twice as long as they
-// do with at most minSize. With a distant store, more items take no longer, so it grows. On a saturated node, twice as
+// do when few run. With a distant store, more items take no longer, so it grows. On a saturated node, twice as
 // many take twice as long, so it stays small.
 type window struct {
 	size, running int
-	// latency is the mean of the last round, and unloaded that with at most minSize items.
-	latency, unloaded time.Duration
+	// unloaded is the mean latency of a quiet round, or of one of minSize.
+	unloaded time.Duration
+	// perItem is the mean time between two results of the last round.
+	perItem time.Duration
 	// opening is set if the last round showed that the node can do much more.
 	opening bool
-	round   round
+	// settling is set during the first round of a probe, which still competes with the work of the larger window.
+	settling bool
+	round    round
 }
 
 // round measures the items that have entered since the last resize.
@@ -47,7 +53,7 @@ func (w *window) hasRoom() bool { return w.running < w.size }
 
 // timeFor estimates how long it takes to make room for a number of items.
 func (w *window) timeFor(items int) time.Duration {
-	return w.latency * time.Duration(items) / time.Duration(w.size)
+	return w.perItem * time.Duration(items)
 }
 
 func (w *window) target() time.Duration { return min(max(2*w.unloaded, minTarget), maxTarget) }
@@ -75,18 +81,35 @@ func (w *window) leave(p pass) {
 	}
 }
 
-func (w *window) resize() {
-	quiet, filled := w.round.peak < minSize, w.round.peak >= w.size
-
-	w.latency = w.round.total / time.Duration(w.round.finished)
-	if quiet || w.size == minSize || w.latency < w.unloaded {
-		w.unloaded = w.latency
+// probe measures the unloaded latency again, which a cold start or a stall may have inflated. It leaves a large window
+// alone, since that would take long to grow back.
+func (w *window) probe() {
+	if w.size > 2*firstSize {
+		return
 	}
 
-	factor := min(max(float64(w.target())/float64(w.latency), 0.5), 2)
+	w.size, w.settling = minSize, true
+	w.round = round{number: w.round.number + 1}
+}
+
+func (w *window) resize() {
+	filled := w.round.peak >= w.size
+	quiet := !filled && w.round.peak <= quietSize
+
+	latency := w.round.total / time.Duration(w.round.finished)
+	if !w.settling {
+		w.perItem = latency / time.Duration(w.size)
+	}
+	if quiet || w.size == minSize || latency < w.unloaded {
+		w.unloaded = min(latency, w.target()) // one stalled round can only double it
+	}
+
+	factor := min(max(float64(w.target())/float64(latency), 0.5), 2)
 	w.opening = factor > 1.5 && w.size >= firstSize && w.size < maxSize
 
 	switch {
+	case w.settling:
+		w.settling = false
 	case quiet:
 		w.size = firstSize
 	case filled || factor < 1:
