@@ -102,7 +102,7 @@ groups:
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferbenefitsskipped
 
       - alert: CofferOverloaded
-        expr: sum by (job) (rate(coffer_overloaded_total[5m])) - sum by (job) (rate(coffer_tenant_limited_total[5m])) > 1
+        expr: sum by (job) (rate(coffer_overloaded_total[5m])) - sum by (job) (rate(coffer_tenant_limited_total[5m])) > 1 or sum by (job) (rate(coffer_rpc_shed_total[5m])) > 1
         for: 5m
         labels: {severity: page}
         annotations:

@@ -58,7 +58,7 @@ func TestCostOfCheckouts(t *testing.T) {
 			}
 
 			s.Clock.Advance(15 * time.Millisecond)
-			engine.expect(t, step.name, carts, step.reads, step.writes, func() { s.mustAll(cmds) })
+			engine.expect(t, step.name, carts, step.reads, step.writes, func() { s.applyTogether("sale", cmds) })
 		}
 	}
 
@@ -67,11 +67,34 @@ func TestCostOfCheckouts(t *testing.T) {
 	s.Audit()
 }
 
-func (s *shop) mustAll(cmds []ledger.Command) {
+// applyTogether routes commands as the executor does, and runs them as one batch, which the executor does not promise.
+func (s *shop) applyTogether(budget string, cmds []ledger.Command) {
 	s.t.Helper()
-	for _, r := range s.orders.DoAll(s.t.Context(), cmds) {
-		if r.Err != nil {
-			s.t.Fatal(r.Err)
+	ctx := s.t.Context()
+
+	for i := range cmds {
+		c := &cmds[i]
+		*c = c.Normalize()
+
+		var err error
+		if c.Op == ledger.OpHoldOrder {
+			err = s.IdentifyCode(ctx, c)
+			s.CodeBudgets(ctx, []*ledger.Command{c})
+		} else {
+			_, err = s.Routes(ctx, []*ledger.Command{c})
+		}
+		if err != nil {
+			s.t.Fatal(err)
+		}
+	}
+
+	results, err := s.Apply(ctx, &ledger.BucketID{Budget: storetest.Budget(budget)}, cmds)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	for _, r := range results {
+		if r.Err != nil || r.Result.Order.Pending != nil {
+			s.t.Fatalf("the command is not done: %+v", r.Reply)
 		}
 	}
 }

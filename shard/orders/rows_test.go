@@ -152,3 +152,12 @@ func TestOneSignalWakesAllPartitions(t *testing.T) {
 		}
 	}
 }
+
+func (s *shop) mustAll(cmds []ledger.Command) {
+	s.t.Helper()
+	for _, r := range s.orders.DoAll(s.t.Context(), cmds) {
+		if r.Err != nil {
+			s.t.Fatal(r.Err)
+		}
+	}
+}
