@@ -101,9 +101,10 @@ func (s *Outbox) slowestCursor(tx kv.Tx, partition uint64) (slowest event.Positi
 func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
 	last := EndOfBlock(pointers[len(pointers)-1].at)
 	tx.AddReadConflict(kv.KeyRange(s.keys.Trimmed(last.Partition))) // a relay and the archiver may trim concurrently
-	prefix := s.keys.PointersOf(last.Incarnation, last.Partition)
-	end := s.keys.PointersFrom(last).Begin
-	tx.ClearRange(kv.Range{Begin: prefix.All().Begin, End: append(end, 0)})
+
+	// The range must not overlap those of earlier trims, which would take the embedded engine quadratic time.
+	begin, end := s.keys.PointersFrom(pointers[0].at).Begin, s.keys.PointersFrom(last).Begin
+	tx.ClearRange(kv.Range{Begin: begin, End: kv.After(end)})
 	tx.Set(s.keys.Trimmed(last.Partition), schema.EncodePosition(last))
 	lastBlock := map[ledger.BucketID]uint64{}
 	for i := range pointers {
