@@ -6,7 +6,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -132,60 +131,4 @@ func (t *trace) adjust(rc *ledger.Receipt) (violation string) {
 		violation = fmt.Sprintf("records an amount of %d, with %d held and %d committed", o.Amount, t.held, t.committed)
 	}
 	return violation
-}
-
-// readOrders checks that each order with a pending change is in the due index, and that a reservation is fenced
-// (locked) only by its order's pending change.
-func (a *audit) readOrders(ctx context.Context) error {
-	if err := a.readHistories(ctx); err != nil {
-		return err
-	}
-	return tableAudit[order.Row]{
-		Table: schema.Orders, phase: "orders", check: checkOrders,
-		state: func(o *order.Row) fmt.Stringer { return orderState{o} },
-		related: func(r kv.Reader, o *order.Row, f *findings) error {
-			checkInlineHistory(o, f)
-
-			rows, _, err := r.Range(a.s.keys.OrderPrefix(o.Tenant, o.ID).All(), kv.RangeOptions{}).Wait()
-			for _, row := range rows {
-				res, err := a.s.keys.DecodeReservationRow(row)
-				if err == nil && res.Fence != 0 && (o.Pending == nil || res.Fence != o.Fence) {
-					f.add(checkOrders, "reservation %s of tenant %s waits for change %d of its order, which is not pending", res.Key, o.Tenant, res.Fence)
-				}
-			}
-			return err
-		},
-	}.run(ctx, a)
-}
-
-func checkInlineHistory(o *order.Row, f *findings) {
-	if o.InlineHistory == "" {
-		return
-	}
-	if _, err := schema.ReadInlineHistory(o); err != nil {
-		f.add(checkReadable, "the history of order %s of tenant %s cannot be read: %v", o.ID, o.Tenant, schema.Unwrapped(err))
-	}
-}
-
-// readHistories checks that the revisions and payment bindings of orders can be read.
-func (a *audit) readHistories(ctx context.Context) error {
-	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableHistory).All(), func(rows []kv.KeyValue) error {
-		a.count(uint64(len(rows)), checkReadable)
-		for i := range rows {
-			if _, err := a.s.keys.DecodeHistory(rows[i : i+1]); err != nil {
-				a.report(checkReadable, "order history key %x cannot be read: %v", rows[i].Key, schema.Unwrapped(err))
-			}
-		}
-		return nil
-	})
-}
-
-// orderState describes an order in messages.
-type orderState struct{ *order.Row }
-
-func (o orderState) String() string {
-	if o.Pending != nil {
-		return "PENDING"
-	}
-	return "SETTLED"
 }

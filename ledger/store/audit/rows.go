@@ -15,7 +15,7 @@ import (
 func (a *audit) readReservations(ctx context.Context) error {
 	var n uint64
 	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReservation).All(), func(rows []kv.KeyValue) error {
-		var quoted []ledger.OrderKey
+		var quoted, fenced []ledger.OrderKey
 		for _, row := range rows {
 			n++
 			a.countRow(checkReadable, checkParentExists, checkState, checkOneAttemptHolds, checkUnique, checkLimits, checkEventSeq)
@@ -25,6 +25,9 @@ func (a *audit) readReservations(ctx context.Context) error {
 			}
 			if a.firstReading() {
 				a.recordReservation(&a.row)
+			}
+			if a.firstReading() && a.row.Fence != 0 {
+				fenced = append(fenced, a.row.Key)
 			}
 			if a.row.Archive != 0 {
 				continue
@@ -37,6 +40,9 @@ func (a *audit) readReservations(ctx context.Context) error {
 			}
 		}
 		if err := a.checkAllocations(ctx, quoted); err != nil {
+			return err
+		}
+		if err := a.checkFences(ctx, fenced); err != nil {
 			return err
 		}
 		if err := a.checkAboveIfFull(ctx); err != nil {

@@ -3,6 +3,7 @@ package sums
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -13,8 +14,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// ordersPerTx is the number of reservations that one transaction of loadEffects reads.
-const ordersPerTx = 256
+const (
+	// ordersPerTx is the number of reservations that one transaction of loadEffects reads.
+	ordersPerTx = 64
+	// effectReaders is the number of those transactions that overlap. The reservations of a block are scattered, so in a
+	// large store each read waits for the disk.
+	effectReaders = 8
+)
 
 // effect is what only a receipt knows about its entry.
 type effect struct {
@@ -129,11 +135,10 @@ func unlessCorrupt(err error) error {
 
 // loadEffects is like readEffects in transactions of its own, and also reads the archive.
 func (s *Store) loadEffects(ctx context.Context, blocks []*ledger.Block) (effects, error) {
-	known, lookups := effects{}, lookupsIn(blocks)
-	for part := range slices.Chunk(lookups, ordersPerTx) {
-		if err := s.db.Read(ctx, func(r kv.Reader) error { return s.readEffects(r, part, known) }); err != nil {
-			return nil, err
-		}
+	lookups := lookupsIn(blocks)
+	known, err := s.loadStoredEffects(ctx, lookups)
+	if err != nil {
+		return nil, err
 	}
 
 	archive := s.views.ReadArchive()
@@ -150,6 +155,21 @@ func (s *Store) loadEffects(ctx context.Context, blocks []*ledger.Block) (effect
 		}
 	}
 	return known, nil
+}
+
+func (s *Store) loadStoredEffects(ctx context.Context, lookups []lookup) (effects, error) {
+	parts := slices.Collect(slices.Chunk(lookups, ordersPerTx))
+	found := make([]effects, len(parts))
+	err := db.Overlap(ctx, len(parts), effectReaders, func(i int) error {
+		found[i] = effects{}
+		return s.db.Read(ctx, func(r kv.Reader) error { return s.readEffects(r, parts[i], found[i]) })
+	})
+
+	known := make(effects, len(lookups))
+	for _, part := range found {
+		maps.Copy(known, part)
+	}
+	return known, err
 }
 
 func (known effects) deriveArchived(ctx context.Context, archive *views.Reading, l *lookup) error {

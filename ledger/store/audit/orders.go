@@ -1,0 +1,100 @@
+package audit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/order"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// readOrders checks that each order with a pending change is in the due index.
+func (a *audit) readOrders(ctx context.Context) error {
+	if err := a.readHistories(ctx); err != nil {
+		return err
+	}
+	return tableAudit[order.Row]{
+		Table: schema.Orders, phase: "orders", check: checkOrders,
+		state: func(o *order.Row) fmt.Stringer { return orderState{o} },
+		related: func(_ kv.Reader, o *order.Row, f *findings) error {
+			checkInlineHistory(o, f)
+			return nil
+		},
+	}.run(ctx, a)
+}
+
+// checkFences checks that reservations are fenced (locked) only by the pending change of their order. A change may have
+// ended since they were scanned, so it reads each again, together with its order.
+func (a *audit) checkFences(ctx context.Context, fenced []ledger.OrderKey) error {
+	for page := range slices.Chunk(fenced, rowsPerTx) {
+		err := a.inspect(ctx, func(r kv.Reader, f *findings) error {
+			return db.Interleave(r, len(page), func(r kv.Reader, i int) error { return a.checkFence(r, page[i], f) })
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a *audit) checkFence(r kv.Reader, k ledger.OrderKey, f *findings) error {
+	reservation := r.Get(a.s.keys.Reservation(k))
+	o, err := schema.Orders.Get(a.s.keys, r, a.s.keys.Order(k.Tenant, k.Order))
+	if schema.IsCorrupt(err) {
+		return nil // readOrders reports it
+	}
+	if err != nil {
+		return err
+	}
+
+	raw, exists, err := reservation.Wait()
+	if err != nil || !exists {
+		return err
+	}
+	res, err := schema.DecodeReservation(k, raw)
+	if err != nil {
+		return schema.Corrupt("reservation "+k.String(), err)
+	}
+
+	pending := o != nil && o.Pending != nil && o.Fence == res.Fence
+	if res.Fence != 0 && !pending {
+		f.add(checkOrders, "reservation %s of tenant %s waits for change %d of its order, which is not pending", k, k.Tenant, res.Fence)
+	}
+	return nil
+}
+
+func checkInlineHistory(o *order.Row, f *findings) {
+	if o.InlineHistory == "" {
+		return
+	}
+	if _, err := schema.ReadInlineHistory(o); err != nil {
+		f.add(checkReadable, "the history of order %s of tenant %s cannot be read: %v", o.ID, o.Tenant, schema.Unwrapped(err))
+	}
+}
+
+// readHistories checks that the revisions and payment bindings of orders can be read.
+func (a *audit) readHistories(ctx context.Context) error {
+	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableHistory).All(), func(rows []kv.KeyValue) error {
+		a.count(uint64(len(rows)), checkReadable)
+		for i := range rows {
+			if _, err := a.s.keys.DecodeHistory(rows[i : i+1]); err != nil {
+				a.report(checkReadable, "order history key %x cannot be read: %v", rows[i].Key, schema.Unwrapped(err))
+			}
+		}
+		return nil
+	})
+}
+
+// orderState describes an order in messages.
+type orderState struct{ *order.Row }
+
+func (o orderState) String() string {
+	if o.Pending != nil {
+		return "PENDING"
+	}
+	return "SETTLED"
+}
