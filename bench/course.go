@@ -62,7 +62,9 @@ func newCourse(cfg Config, samples []sample) *course {
 
 func (c *course) judge(cfg Config) {
 	first, _, last := c.thirds(func(s *sample) float64 { return 1000 * s.Latency.P99 })
-	c.Latency = []trend{{"p99", "ms", first, last, last > latencyFactor*first+latencySlack}}
+	if first > 0 && last > 0 { // a third in which little was served has no latency to compare
+		c.Latency = []trend{{"p99", "ms", first, last, last > latencyFactor*first+latencySlack}}
+	}
 
 	nodes := len(c.Samples[0].Memory)
 	if nodes == 0 {

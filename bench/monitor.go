@@ -171,7 +171,7 @@ func (r *runner) sampleNodes(ctx context.Context, s *sample) error {
 // String formats the sample as one line.
 func (s *sample) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%5.0f s: %5.0f served/s, %d shed, p50 %.0f ms, p99 %.0f ms", s.At, s.ServedPerSecond, s.Shed, 1000*s.Latency.P50, 1000*s.Latency.P99)
+	fmt.Fprintf(&b, "%5.0f s: %5.0f served/s, %d not served, p50 %.0f ms, p99 %.0f ms", s.At, s.ServedPerSecond, s.Shed, 1000*s.Latency.P50, 1000*s.Latency.P99)
 	if len(s.Memory) == 0 {
 		return b.String()
 	}
