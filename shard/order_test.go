@@ -252,7 +252,7 @@ func TestOrderHoldsWhateverFails(t *testing.T) {
 
 // wake ends the peer's backoff.
 func (p *peerQueue) wake() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.healthMu.Lock()
+	defer p.healthMu.Unlock()
 	p.backoffUntil = time.Time{}
 }

@@ -91,9 +91,9 @@ func TestEverythingComesBack(t *testing.T) {
 				if n < tenants && call%20 == 10 {
 					cmds = []ledger.Command{of(tenant, ledger.Command{Op: ledger.OpReshard, Budget: id, Buckets: 1 + rnd.IntN(8), ID: fmt.Sprint("r", call)})}
 				}
-				toPeer.mu.Lock()
+				toPeer.healthMu.Lock()
 				toPeer.backoffUntil = time.Time{} // cancel the peer's backoff
-				toPeer.mu.Unlock()
+				toPeer.healthMu.Unlock()
 				for i, r := range at.DoAll(ctx, cmds) {
 					accepted.Add(checkReply(t, &cmds[i], r))
 				}
