@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -160,15 +161,7 @@ func (m *importer) importBalance(w *balanceImport, out *Imported) error {
 	if w.void != nil {
 		w.void.Terms.Replaced = w.fund != nil
 	}
-	last, changed, err := m.runInTurn(w.create, w.freeze, w.void)
-	if err == nil && last.Err == nil && w.fund != nil {
-		if m.onlyLowers(w) {
-			m.review.Exempt = w.fund
-		}
-		var funded bool
-		last, funded, err = m.runInTurn(w.fund)
-		changed = changed || funded
-	}
+	last, changed, err := m.replaceBalance(w)
 	if err == nil && w.create == nil && last.Err == nil {
 		err = m.endRequests(w)
 	}
@@ -203,15 +196,56 @@ func (m *importer) endRequests(w *balanceImport) error {
 	return m.review.EndRequest(w.withKey(w.voidKey), reason)
 }
 
-// onlyLowers reports whether w.fund gives back no more than the void before it took, on the same terms.
-func (m *importer) onlyLowers(w *balanceImport) bool {
-	if w.last == nil {
+// replaceBalance runs the commands of w. The new version needs no approval if it gives back, on the same terms, no more
+// than the wallet loses in this transaction. An earlier void excuses nothing: an older file would undo it.
+func (m *importer) replaceBalance(w *balanceImport) (last Applied, changed bool, err error) {
+	if !w.changesOnlyAmount() {
+		return m.runInTurn(w.create, w.freeze, w.void, w.fund)
+	}
+
+	before, shortened, err := m.spendable(w)
+	if err != nil {
+		return last, false, err
+	}
+	last, changed, err = m.runInTurn(w.freeze, w.void)
+	if err != nil || last.Err != nil {
+		return last, changed, err
+	}
+	after, _, err := m.spendable(w)
+	if err != nil {
+		return last, changed, err
+	}
+
+	if !shortened && w.Amount <= before-after {
+		m.review.Exempt = w.fund
+	}
+	last, _, err = m.runInTurn(w.fund)
+	return last, changed, err
+}
+
+// changesOnlyAmount reports whether w replaces a version that was imported with the same terms.
+func (w *balanceImport) changesOnlyAmount() bool {
+	if w.void == nil || w.fund == nil {
 		return false
 	}
+
 	before := *w.fund
 	before.Amount, _ = w.last.Amount()
-	void := m.rows.Receipt(m.req.Tenant, w.voidKey).Value
-	return void != nil && w.fund.Amount <= void.Removed && bytes.Equal(before.Canonical(), w.last.Request)
+	return bytes.Equal(before.Canonical(), w.last.Request)
+}
+
+// spendable returns the balance of w's wallet, and whether the latest version now ends earlier than its record says.
+func (m *importer) spendable(w *balanceImport) (balance int64, shortened bool, err error) {
+	bucket, err := m.books.Bucket(ledger.BucketID{Budget: w.Wallet})
+	if err != nil {
+		return 0, false, err
+	}
+
+	shortened = slices.ContainsFunc(bucket.Value.Grants, func(g ledger.Grant) bool {
+		endsEarlier := !g.Expires.IsZero() && (w.Expires.IsZero() || g.Expires.Before(w.fund.Terms.Ends))
+		return g.Key == w.void.Terms.Name && endsEarlier
+	})
+	return bucket.Value.Available - bucket.Value.ExpiredCredits(m.now), shortened, nil
 }
 
 // dropNeedlessCommands clears the commands of w that must not run, and reports whether the balance has ended.

@@ -160,6 +160,36 @@ func TestLoweredImportNeedsNoApproval(t *testing.T) {
 	w.Audit()
 }
 
+func TestOlderImportNeedsApproval(t *testing.T) {
+	w := newImportWorld(t)
+	names := []string{"emptied", "raised-and-emptied", "ends-soon", "ended", "spent"}
+	for _, name := range names {
+		w.bring("created", false, importedCard(name, 10_000_000))
+	}
+	for name, life := range map[string]time.Duration{"ends-soon": 3 * time.Hour, "ended": time.Hour} {
+		shorten := storetest.OnBudget(ledger.OpUpdateGrant, name, name, 0)
+		shorten.Terms = &ledger.Terms{Name: ledger.OpeningKey(shorten.Budget, "", "1"), Ends: w.Now().Add(life)}
+		w.Must(shorten)
+	}
+	w.Clock.Advance(2 * time.Hour)
+	w.Must(storetest.OnBudget(ledger.OpBreakage, "ended", "breakage", 0))
+	if !w.redeem("spent", "CARD-spent", "c", 9_000_000) {
+		t.Fatal("the card does not pay")
+	}
+	w.guard(approval.Rule{Above: 100})
+
+	w.bring("updated", true, importedCard("emptied", 0), importedCard("spent", 9_999_999))
+	w.bring("APPROVAL_REQUIRED", true, importedCard("raised-and-emptied", 10_000_001))
+	w.bring("unchanged", true, importedCard("raised-and-emptied", 0))
+
+	for _, name := range names[:4] {
+		w.bring("APPROVAL_REQUIRED", true, importedCard(name, 9_999_999))
+	}
+	w.bring("APPROVAL_REQUIRED", true, importedCard("emptied", 10_000_000))
+	w.wantBalance("emptied", 0)
+	w.Audit()
+}
+
 // The buckets already have shares of the code when its past uses arrive, and must not keep them.
 func TestImportedUsesCountOnce(t *testing.T) {
 	w := newImportWorld(t)
@@ -288,7 +318,8 @@ func TestNewerRecordEndsTheRequestOfAnOlderOne(t *testing.T) {
 	w.guard(approval.Rule{Above: 100})
 	waiting := w.bring("APPROVAL_REQUIRED", true, importedCard("new", 500), importedCard("emptied", 1500), importedCard("lowered", 1500))
 	w.bring("unchanged", true, importedCard("new", 0), importedCard("emptied", 0))
-	w.bring("updated", true, importedCard("lowered", 800))
+	w.bring("APPROVAL_REQUIRED", true, importedCard("lowered", 800)) // the waiting raise has emptied the card
+	w.bring("updated", true, importedCard("lowered", 80))
 	for _, result := range waiting {
 		request, err := w.Approvals.Get(t.Context(), "t1", result.Rejection.Approval)
 		w.check(err)
