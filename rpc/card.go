@@ -42,7 +42,7 @@ func (s *creditService) SellGiftCard(ctx context.Context, m *cofferv1.SellGiftCa
 	if r = cmp.Or(r, fund.AcceptCallerKey()); r != nil {
 		return nil, r
 	}
-	card, err := s.cards.SellCard(ctx, req, fund, m.GetCustomer())
+	card, err := s.cards.SellCard(withAliases(ctx), req, fund, m.GetCustomer())
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (s *creditService) ReplaceGiftCard(ctx context.Context, m *cofferv1.Replace
 	if err != nil {
 		return nil, err
 	}
-	card, err := s.cards.ReplaceCard(ctx, req, m.GetReason())
+	card, err := s.cards.ReplaceCard(withAliases(ctx), req, m.GetReason())
 	if err != nil {
 		return nil, err
 	}

@@ -49,7 +49,7 @@ func (s *couponService) CreateCode(ctx context.Context, m *cofferv1.CreateCodeRe
 		}
 		req.Creator = callerFrom(ctx).Person
 	}
-	v, replayed, err := s.codes.Create(ctx, req)
+	v, replayed, err := s.codes.Create(withAliases(ctx), req)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect/v2"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/internal/apikeys"
@@ -40,6 +41,13 @@ func tenantOf(ctx context.Context) string { return callerFrom(ctx).tenant }
 func withCaller(ctx context.Context, c *caller) context.Context {
 	markTenant(ctx, c.tenant)
 	return context.WithValue(ctx, callerKey{}, c)
+}
+
+// withAliases lets the store recognize what the caller's API key did before a rotation. Generated codes depend on their
+// creator's name; no other result does.
+func withAliases(ctx context.Context) context.Context {
+	by := callerFrom(ctx)
+	return db.WithAliases(ctx, by.key.Aliases(by.Person))
 }
 
 // attributingExecutor is an Executor that sets each command's By field to the caller.

@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -63,7 +64,8 @@ func (s *Store) SellCard(ctx context.Context, req CardRequest, fund ledger.Comma
 		if wallet != nil && (!exists || code.Holder != holder) {
 			return &ledger.Rejection{
 				Code: ledger.IdempotencyConflict, Field: "wallet", Value: req.Wallet.String(),
-				Message: "exists, and was not created by this sale", Instead: "use another key and wallet",
+				Message: "exists, and was not created by this sale",
+				Instead: "repeat a sale with its first credential and values; another key and wallet would sell a second card",
 			}
 		}
 		if r := ledger.CheckOptionalID("customer", holder); r != nil {
@@ -181,7 +183,7 @@ func (s *Store) issueCard(
 		if err := b.require(schema.Format4, "selling or replacing a gift card"); err != nil {
 			return err
 		}
-		code, exists, err := b.cardCode(req, len(cmds) > 0)
+		code, exists, err := b.cardCode(req, db.Names(ctx, req.By.Person), len(cmds) > 0)
 		if err != nil {
 			return err
 		}
@@ -206,21 +208,21 @@ func (s *Store) issueCard(
 	return card, nil
 }
 
-// cardCode returns the requested code, either stored or new.
-func (b *batch) cardCode(req *CardRequest, sale bool) (code *coupon.Code, exists bool, err error) {
+// cardCode returns the requested code, either stored under one of the caller's names or new.
+func (b *batch) cardCode(req *CardRequest, names []string, sale bool) (code *coupon.Code, exists bool, err error) {
 	secret, err := b.s.Coupons.EnsureSecret(b.tx)
 	if err != nil {
 		return nil, false, err
 	}
-	r := coupon.Request{Budget: req.Wallet, Kind: coupon.GiftCard, Text: req.Text}
-	if r.Text == "" { // with the secret in the key, no other call and no other caller can derive the same text
-		r.Key = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%x %t %q %q", secret[:], sale, req.By.Person, req.Key)))
-	}
-	id, text, rej := r.Identify(secret)
-	if rej != nil {
-		return nil, false, rej
-	}
-	code, err = schema.Codes.Get(b.s.keys, b.tx, b.s.keys.Code(req.Wallet.Tenant, id))
+
+	stored, err := db.Gather(b.tx, names, func(tx kv.Reader, name string) (*coupon.Code, error) {
+		id, _, rej := req.codeRequest(secret, name, sale).Identify(secret)
+		if rej != nil {
+			return nil, rej
+		}
+		return schema.Codes.Get(b.s.keys, tx, b.s.keys.Code(req.Wallet.Tenant, id))
+	})
+	code = cmp.Or(stored...)
 	switch {
 	case err != nil:
 		return nil, false, err
@@ -233,11 +235,23 @@ func (b *batch) cardCode(req *CardRequest, sale bool) (code *coupon.Code, exists
 	if err != nil {
 		return nil, false, err
 	}
-	code, _, rej = coupon.Create(b.now, &r, id, text, cmp.Or(wallet, &ledger.Budget{Kind: ledger.KindWallet}), nil)
+
+	r := req.codeRequest(secret, req.By.Person, sale)
+	id, text, _ := r.Identify(secret) // validated above
+	code, _, rej := coupon.Create(b.now, r, id, text, cmp.Or(wallet, &ledger.Budget{Kind: ledger.KindWallet}), nil)
 	if rej != nil {
 		return nil, false, rej
 	}
 	return code, false, nil
+}
+
+// codeRequest returns the request for the card's code, as a caller with this name makes it.
+func (req *CardRequest) codeRequest(secret *coupon.Secret, name string, sale bool) *coupon.Request {
+	r := &coupon.Request{Budget: req.Wallet, Kind: coupon.GiftCard, Text: req.Text}
+	if r.Text == "" { // with the secret in the key, no other call and no other caller can derive the same text
+		r.Key = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%x %t %q %q", secret[:], sale, name, req.Key)))
+	}
+	return r
 }
 
 // createWallet returns the command, without its budget, that creates the wallet of a sale or an import.

@@ -80,7 +80,7 @@ func (s *Store) Create(ctx context.Context, req coupon.Request) (v *View, replay
 		}
 
 		if existing == nil && req.Creator != "" {
-			existing, err = s.admitCreator(tx, req, secret)
+			existing, err = s.admitCreator(tx, req, db.Names(ctx, req.Creator), secret)
 			if err != nil {
 				return err
 			}

@@ -27,8 +27,8 @@ const (
 )
 
 // admitCreator decides a service's request for a code that is not stored under its own key. It returns the code of an
-// earlier try, nil if the service may create one, or a rejection.
-func (s *Store) admitCreator(tx kv.Tx, req coupon.Request, secret *coupon.Secret) (*coupon.Code, error) {
+// earlier try, nil if the service may create one, or a rejection. names are all of the service's names.
+func (s *Store) admitCreator(tx kv.Tx, req coupon.Request, names []string, secret *coupon.Secret) (*coupon.Code, error) {
 	entries, _, err := tx.Range(s.keys.CodesOf(req.Budget, coupon.GiftCard).All(), kv.RangeOptions{Limit: maxCreatorCodes}).Wait()
 	if err != nil || len(entries) == 0 {
 		return nil, err
@@ -37,14 +37,20 @@ func (s *Store) admitCreator(tx kv.Tx, req coupon.Request, secret *coupon.Secret
 	if err != nil {
 		return nil, err
 	}
+
+	for _, name := range names {
+		if own := generatedFor(name, codes, req, secret); own != nil {
+			return own, nil
+		}
+	}
 	if len(codes) == maxCreatorCodes || slices.ContainsFunc(codes, isStopped) {
 		return nil, hasCode(req.Budget)
 	}
 
-	earlier := unscopedCode(codes, req, secret)
-	proven, err := s.createdWallet(tx.Snapshot(), req.Creator, req.Budget)
+	earlier := generatedFor("", codes, req, secret) // in release 0.3.0, all callers shared their keys
+	proven, err := s.createdWallet(tx.Snapshot(), names, req.Budget)
 	if err == nil && !proven && earlier != nil {
-		proven, err = s.createdCode(tx.Snapshot(), req.Creator, earlier)
+		proven, err = s.createdCode(tx.Snapshot(), names, earlier)
 	}
 	if err != nil {
 		return nil, err
@@ -60,9 +66,9 @@ func (s *Store) admitCreator(tx kv.Tx, req coupon.Request, secret *coupon.Secret
 // overrule the person who did.
 func isStopped(c coupon.Code) bool { return c.State == coupon.Revoked || c.Paused }
 
-// unscopedCode returns the code that release 0.3.0 generated for req, or nil. All callers shared its keys.
-func unscopedCode(codes []coupon.Code, req coupon.Request, secret *coupon.Secret) *coupon.Code {
-	req.Creator = ""
+// generatedFor returns the code that req generated when creator sent it, or nil.
+func generatedFor(creator string, codes []coupon.Code, req coupon.Request, secret *coupon.Secret) *coupon.Code {
+	req.Creator = creator
 	id, _, _ := req.Identify(secret) // the caller has validated req
 
 	for i := range codes {
@@ -73,8 +79,8 @@ func unscopedCode(codes []coupon.Code, req coupon.Request, secret *coupon.Secret
 	return nil
 }
 
-// createdWallet reports whether the wallet's first entry is still in the store, and names person as its actor.
-func (s *Store) createdWallet(r kv.Reader, person string, wallet ledger.BudgetID) (bool, error) {
+// createdWallet reports whether the wallet's first entry is still in the store, and has one of names as its actor.
+func (s *Store) createdWallet(r kv.Reader, names []string, wallet ledger.BudgetID) (bool, error) {
 	key := s.keys.Block(ledger.BucketID{Budget: wallet}, 1)
 	raw, stored, err := r.Get(key).Wait()
 	if err != nil || !stored {
@@ -85,12 +91,12 @@ func (s *Store) createdWallet(r kv.Reader, person string, wallet ledger.BudgetID
 	if err != nil {
 		return false, err
 	}
-	return block.Entries[0].Actor == person, nil
+	return slices.Contains(names, block.Entries[0].Actor), nil
 }
 
-// createdCode reports whether the activity log proves that person created c. The log names the wallet but not the code,
-// so person must be the only one who asked for a code of that wallet at the time.
-func (s *Store) createdCode(r kv.Reader, person string, c *coupon.Code) (bool, error) {
+// createdCode reports whether the activity log proves that the caller with these names created c. The log names the wallet
+// but not the code, so the caller must be the only one who asked for a code of that wallet at the time.
+func (s *Store) createdCode(r kv.Reader, names []string, c *coupon.Code) (bool, error) {
 	window := kv.Range{
 		Begin: schema.Activities.Prefix(s.keys, c.Budget.Tenant, c.Created.Add(-maxCreateDuration)),
 		End:   schema.Activities.Prefix(s.keys, c.Budget.Tenant, c.Created).All().End,
@@ -110,7 +116,7 @@ func (s *Store) createdCode(r kv.Reader, person string, c *coupon.Code) (bool, e
 			askers[a.Actor] = true
 		}
 	}
-	return len(askers) == 1 && askers[person], nil
+	return len(askers) == 1 && slices.ContainsFunc(names, func(name string) bool { return askers[name] }), nil
 }
 
 // mayHaveCreatedCode reports whether a call asked for a code of the wallet, and was not plainly refused.

@@ -15,3 +15,17 @@ func Actor(ctx context.Context) string {
 	person, _ := ctx.Value(actorKey{}).(string)
 	return person
 }
+
+type aliasesKey struct{}
+
+// WithAliases returns a context that lists the caller's other names. An API key has one for each person who has rotated
+// it, and may repeat what it did under any of them.
+func WithAliases(ctx context.Context, names []string) context.Context {
+	return context.WithValue(ctx, aliasesKey{}, names)
+}
+
+// Names returns person, followed by the names that [WithAliases] set.
+func Names(ctx context.Context, person string) []string {
+	aliases, _ := ctx.Value(aliasesKey{}).([]string)
+	return append([]string{person}, aliases...)
+}

@@ -25,7 +25,8 @@ type APIKey struct {
 	Budgets, Funders []string
 	// Rate is the maximum calls per second on each node, or 0 for no limit.
 	Rate uint64
-	// Secrets holds the current secret last, after those that a rotation has left valid for a while.
+	// Secrets holds the current secret last, after those that a rotation has left valid for a while. Those without
+	// a Sum have ended, and only record who has held the key.
 	Secrets []APISecret
 	// Rotation is the idempotency key of the latest rotation.
 	Rotation string

@@ -64,6 +64,21 @@ func (k *Key) match(sum access.Sum) (*Key, *access.Entry) {
 	return nil, nil
 }
 
+// Aliases returns the names other than current under which k has acted. A key is named after whoever obtained its token,
+// so that they cannot approve its requests, and a rotation can therefore rename it. k may be nil.
+func (k *Key) Aliases(current string) (names []string) {
+	if k == nil {
+		return nil
+	}
+
+	for i := range k.entries {
+		if name := k.entries[i].Person; name != current && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // Restricted reports whether k is limited to some budgets. k may be nil.
 func (k *Key) Restricted() bool { return k != nil && len(k.Budgets)+len(k.Funders) > 0 }
 

@@ -28,6 +28,8 @@ const (
 	maxKeys = 1000
 	// maxSecrets bounds the tokens of one key that are valid at the same time.
 	maxSecrets = 8
+	// maxFormerHolders bounds the people whom a key remembers after their tokens have ended.
+	maxFormerHolders = 16
 )
 
 // Create stores a key for person and returns its token. It sets the ID and the secret of k.
@@ -84,21 +86,22 @@ func (r *Ring) Rotate(ctx context.Context, req Rotation) (rotated *schema.APIKey
 		case req.ID != "" && req.ID == k.Rotation:
 			return rejection(ledger.APIKeyExists, k.Name, "was already rotated by this request")
 		}
-		k.Secrets = endSecrets(k.Secrets, now, req.Overlap)
-		if len(k.Secrets) >= maxSecrets {
+		former, valid := endSecrets(k.Secrets, now, req.Overlap)
+		if len(valid) >= maxSecrets {
 			return ledger.Invalid("overlap", req.Overlap.String(), fmt.Sprint(maxSecrets, " tokens per key"),
 				"would leave too many tokens valid")
 		}
 		fresh, sum, err := access.New(k.ID)
 		token, issued[sum], k.Rotation = fresh, fresh, req.ID
-		k.Secrets = append(k.Secrets, schema.APISecret{Sum: sum, Person: req.Person, Ends: k.Expires})
+		k.Secrets = slices.Concat(former, valid, []schema.APISecret{{Sum: sum, Person: req.Person, Ends: k.Expires}})
 		return err
 	})
 	return rotated, token, err
 }
 
-// endSecrets makes all secrets end within overlap, and returns those that are still valid.
-func endSecrets(secrets []schema.APISecret, now time.Time, overlap time.Duration) (valid []schema.APISecret) {
+// endSecrets makes all secrets end within overlap, and returns those that are still valid. Of the others it keeps the
+// latest of each person, without its hash; see [Key.Aliases].
+func endSecrets(secrets []schema.APISecret, now time.Time, overlap time.Duration) (former, valid []schema.APISecret) {
 	end := now.Add(overlap)
 	for _, s := range secrets {
 		if s.Ends.IsZero() || s.Ends.After(end) {
@@ -106,9 +109,13 @@ func endSecrets(secrets []schema.APISecret, now time.Time, overlap time.Duration
 		}
 		if s.Ends.After(now) {
 			valid = append(valid, s)
+			continue
 		}
+
+		former = slices.DeleteFunc(former, func(old schema.APISecret) bool { return old.Person == s.Person })
+		former = append(former, schema.APISecret{Person: s.Person, Ends: s.Ends})
 	}
-	return valid
+	return former[max(0, len(former)-maxFormerHolders):], valid
 }
 
 // Revoke ends a key. Revoking it again has no effect.
