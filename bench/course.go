@@ -126,13 +126,19 @@ func (c *course) rows() (rows []tableRow) {
 		rows = append(rows, tableRow{t.Name, fmt.Sprintf("%s: %.1f, then %.1f %s", verdict, t.From, t.To, t.Unit)})
 	}
 
-	verdict := cmp.Or(growing(trends), "nothing")
-	if len(trends) == 0 {
-		verdict = fmt.Sprintf("unknown: the run had fewer than %d intervals", minSamples)
-	}
-	rows = append(rows, tableRow{"what grows", verdict})
+	rows = append(rows, tableRow{"what grows", c.verdict(trends)})
 
 	return append(rows, c.workRows()...)
+}
+
+func (c *course) verdict(trends []trend) string {
+	switch {
+	case len(c.Samples) < minSamples:
+		return fmt.Sprintf("unknown: the run had fewer than %d intervals", minSamples)
+	case len(c.Latency) == 0:
+		return cmp.Or(growing(trends), "unknown: little was served in the first or last third")
+	}
+	return cmp.Or(growing(trends), "nothing")
 }
 
 func (c *course) workRows() (rows []tableRow) {
@@ -140,15 +146,10 @@ func (c *course) workRows() (rows []tableRow) {
 		return nil
 	}
 
-	all := make([]float64, len(c.Work[followers[0].name]))
 	for _, f := range followers {
 		rows = append(rows, tableRow{f.name + " work", formatShares(c.Work[f.name], f.unit)})
-		for i, n := range c.Work[f.name] {
-			all[i] += n
-		}
 	}
-
-	return append(rows, tableRow{"all background work", formatShares(all, "items")})
+	return rows
 }
 
 // formatShares formats the sum of the nodes' counts, and each node's share of it.

@@ -75,6 +75,15 @@ func TestShortCourseHasNoVerdict(t *testing.T) {
 	wantEqual(t, "verdict", rows[0].Value, "unknown: the run had fewer than 3 intervals")
 }
 
+func TestStalledCourseHasNoVerdict(t *testing.T) {
+	serving := sample{Latency: Percentiles{P99: 0.01}, Memory: []float64{100}}
+	stalled := sample{Memory: []float64{100}}
+
+	rows := newCourse(Config{}, []sample{serving, serving, serving, stalled}).rows()
+
+	wantEqual(t, "verdict", rows[len(rows)-1].Value, "unknown: little was served in the first or last third")
+}
+
 // unreachable fails its third scrape.
 type unreachable struct {
 	*fake
