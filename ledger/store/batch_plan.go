@@ -50,7 +50,7 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) (err e
 	if err := b.rows.Load(cmds); err != nil {
 		return err
 	}
-	if b.rows.HasOrders() {
+	if b.rows.HasOrders() { // the remembered carts may have been wrong
 		withCodes = b.predictCodes(bucketIDs, withCodes, b.storedCart)
 	}
 	b.prefetchHeldWallets(cmds)
@@ -149,7 +149,7 @@ func (b *batch) predictCodes(bucketIDs []ledger.BucketID, reserves []*ledger.Com
 	isHeld := func(c *ledger.Command) bool { return cartOf(c.Key).holds(c) }
 	reserves = slices.DeleteFunc(slices.Clone(reserves), isHeld)
 
-	b.codes.Prefetch(reserves)
+	b.codes.PrefetchGuesses(reserves)
 	if b.s.hints.remote() {
 		b.codes.PredictCounters(reserves, bucketIDs, &b.s.sharedCodes)
 	}

@@ -132,7 +132,8 @@ func (b *batch) checkCode(c ledger.Command, withOrder bool) (check CodeCheck, re
 		hint.ID = cmp.Or(hint.ID, c.CodeID)
 		uses = b.s.Limits.ReadCodeUses(b.tx, c.Key.Tenant, hint.ID, shared, b.s.hints.of(hint.Budget).budget)
 	}
-	if check.Code, err = b.loadCheck(&c, &resume, withOrder); err != nil {
+	check.Code, err = b.loadCheck(&c, &resume, withOrder)
+	if err != nil {
 		return check, reply, err
 	}
 	before, err := b.view(c.Budget)

@@ -97,15 +97,16 @@ func (s *openCarts) of(k ledger.OrderKey, now time.Time) openCart {
 
 // remember records the orders of a batch that has committed.
 func (s *openCarts) remember(orders []*rows.Order) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
 	for _, o := range orders {
 		key, cart := ledger.OrderKey{Tenant: o.Tenant, Order: o.ID}, describeCart(o)
-		if len(cart.buckets) == 0 || o.Pending != nil {
+		isOpen := len(cart.buckets) > 0 && o.Pending == nil
+
+		s.mu.Lock()
+		if isOpen {
+			s.carts.Put(key, cart, maxOpenCarts)
+		} else {
 			delete(s.carts, key)
-			continue
 		}
-		s.carts.Put(key, cart, maxOpenCarts)
+		s.mu.Unlock()
 	}
 }

@@ -40,9 +40,8 @@ func (s *Codes) PrefetchCodes(reserves []*ledger.Command) {
 	}
 }
 
-// Prefetch issues the reads of the codes and failed guesses of reserves, one table at a time.
-func (s *Codes) Prefetch(reserves []*ledger.Command) {
-	s.PrefetchCodes(reserves)
+// PrefetchGuesses issues the reads of the failed guesses of reserves.
+func (s *Codes) PrefetchGuesses(reserves []*ledger.Command) {
 	for _, c := range reserves {
 		for _, subject := range s.accountable(s.policy.Subjects(c)) {
 			s.guessesOf(c.Key.Tenant, subject)
