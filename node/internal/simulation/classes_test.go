@@ -40,8 +40,6 @@ func TestCostsKeepToTheirClasses(t *testing.T) {
 	small, large := measureOperations(t, fewCustomers), measureOperations(t, 10*fewCustomers)
 	for _, op := range operations {
 		before, after := small[op], large[op]
-		t.Logf("%6d %6d reads, %3d %3d writes: %s %s", before.reads, after.reads, before.writes, after.writes, op.name, op.args)
-
 		allowed := before.reads + slack
 		if op.class == search {
 			allowed += before.reads
@@ -120,7 +118,7 @@ func measureOperations(t *testing.T, customers int) map[operation]cost {
 // measureScanners adds the cost of two idle minutes.
 func (a *agent) measureScanners(costs map[operation]cost) {
 	for name, c := range a.meter.during(func() { a.sleep(2 * time.Minute) }) {
-		if name != "" {
+		if name != "" && name != upkeep {
 			wantClass(a.t, name)
 			op := operation{class: scanner, name: name}
 			costs[op] = cost{costs[op].reads + c.reads, costs[op].writes + c.writes}

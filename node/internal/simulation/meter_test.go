@@ -11,7 +11,15 @@ import (
 // cost counts operations on the store. A range counts as one read, and one more for each row.
 type cost struct{ reads, writes int }
 
-// A meter counts operations by the scanner that makes them. Everything else counts under the empty name.
+// upkeep names a node's background work other than scanners, such as heartbeats and the relay. Its timers are random, so
+// it must not count as part of a call that happens to run at the same time.
+const upkeep = "upkeep"
+
+func asUpkeep(ctx context.Context) context.Context {
+	return pprof.WithLabels(ctx, pprof.Labels("scanner", upkeep))
+}
+
+// A meter counts operations by the scanner that makes them. Those of calls count under the empty name.
 type meter struct {
 	mu    sync.Mutex
 	costs map[string]cost

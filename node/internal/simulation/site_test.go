@@ -241,7 +241,7 @@ func (s *site) launch(cfg node.Config) *process {
 		cfg.Cluster.Heartbeat, cfg.Cluster.DeadAfter = scanInterval, 3*scanInterval
 	}
 
-	ctx, stop := context.WithCancel(context.Background())
+	ctx, stop := context.WithCancel(asUpkeep(context.Background()))
 	p := &process{Store: testengine.Distant(s.t, s.engine, s.distance), meter: s.meter, stop: stop, done: make(chan struct{})}
 	if s.overlapping {
 		p.Store = distant.New(s.engine, distant.Options{IgnoreRecent: true})
