@@ -14,7 +14,7 @@ const MaxPlanBytes = 64
 // Terms holds the fields of commands on grants and plans, and the start and expiry times of a Fund command.
 type Terms struct {
 	// Name is the key of the grant, or the name of the plan, that the command acts on. For Close, it is the wallet
-	// to merge into.
+	// to merge into, and for Fund the grant that it replaces.
 	Name string
 	// Starts is the start of a grant, or the anchor of a plan. Ends is the expiry of a grant, or the time after which a
 	// plan starts no new period.
@@ -32,6 +32,8 @@ type Terms struct {
 	Free bool
 	// Replaced makes a void take back the grant's expired credits too, because a new grant stands for all of it.
 	Replaced bool
+	// Successor is that new grant, if it exists already. It pays for the spent part before any other credits do.
+	Successor string
 	// Into is the wallet that receives a transfer.
 	Into string
 	// Notice, if positive, is how long before a grant's expiry the note grant.expiring is published.

@@ -151,6 +151,9 @@ func (w *walletTx) prepareReplacement(family []*lots.Lot, c *Command) (voided []
 	if !c.Terms.Replaced {
 		return family, 0
 	}
+	if c.Terms.Successor != "" {
+		w.lots.RepayFirst(w.lots.Named(w.home.name, c.Terms.Successor))
+	}
 
 	for _, l := range family {
 		if l.Listing.Wallet != w.lots.Owner(w.home.name) {

@@ -228,7 +228,8 @@ var permissions = map[string]permission{
 	cofferv1connect.LedgerServiceListCasesProcedure:    {reviewerRoles | financeRole, false},
 	cofferv1connect.LedgerServiceReconcileProcedure:    {financeRole, false},
 
-	cofferv1connect.ImportServiceImportRecordsProcedure: {operatorOnly, false},
+	cofferv1connect.ImportServiceImportRecordsProcedure:     {operatorOnly, false},
+	cofferv1connect.ImportServiceListImportTargetsProcedure: {operatorOnly, false},
 
 	cofferv1connect.ReportServiceGetReportProcedure: {reviewerRoles | financeRole, false},
 	cofferv1connect.ReportServiceExportProcedure:    {auditorRole | marketingRole | financeRole, false},

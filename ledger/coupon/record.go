@@ -22,6 +22,9 @@ type Record struct {
 	Paused bool
 
 	Holder, ClaimKey, Batch string
+
+	// implied is what UsedUp has added to Used.
+	implied int64
 }
 
 // Origin is what a code remembers of the last [Record] that was applied to it.
@@ -30,6 +33,10 @@ type Origin struct {
 	Digest uint64
 	// Uses is the record's maximum. The code's own maximum differs once uses have moved between regions.
 	Uses int64
+	// Implied is the part of the imported uses that only the record's state stood for (format 5).
+	Implied int64
+	// Paused is set if the record paused the code, so that a later one may resume it (format 5).
+	Paused bool
 }
 
 // Normalize fills in defaults and validates the fields other than the budget and the text.
@@ -43,7 +50,8 @@ func (r *Record) Normalize() *ledger.Rejection {
 		if r.Terms.Uses == Unlimited {
 			r.Terms.Uses = max(r.Used, 1)
 		}
-		r.Used = max(r.Used, r.Terms.Uses)
+		r.implied = max(0, r.Terms.Uses-r.Used)
+		r.Used += r.implied
 	}
 	r.State = cmp.Or(r.State, InStock)
 	if r.State == InStock && (r.Kind != Unique || r.Holder != "" || r.Used > 0 || r.Terms.NoClaims) {
@@ -70,7 +78,8 @@ func (r *Record) origin() Origin {
 	if r.Paused || t.Fold {
 		numbers += fmt.Sprint(r.Paused, t.Fold)
 	}
-	return Origin{Digest: ledger.Hash64(0, numbers, t.Payload, r.Holder, r.ClaimKey) | 1, Uses: t.Uses}
+	digest := ledger.Hash64(0, numbers, t.Payload, r.Holder, r.ClaimKey) | 1
+	return Origin{Digest: digest, Uses: t.Uses, Implied: r.implied, Paused: r.Paused}
 }
 
 // Apply returns the code to store under id for a normalized record. old is the stored code or nil, and b is the
@@ -92,7 +101,7 @@ func (r *Record) Apply(now time.Time, id string, b *ledger.Budget, old *Code) (*
 		rej = checkBudget(now, b, c.Kind)
 	case old.Budget != c.Budget, old.Kind != c.Kind, old.State == Pending, old.Origin.Digest == 0 && old.Line == 0:
 		rej = Exists("code", old)
-	case old.Origin == c.Origin:
+	case old.Origin.Digest == c.Origin.Digest:
 		return old, nil
 	default:
 		rej = c.succeed(old)
@@ -126,13 +135,22 @@ func (c *Code) succeed(old *Code) *ledger.Rejection {
 	if c.State == InStock && c.Holder != "" {
 		c.State = Active
 	}
-	if old.Origin.Digest != 0 && c.Uses != Unlimited && old.Uses != Unlimited {
+	if c.Uses != Unlimited && old.hasImportedMaximum() {
 		c.Uses = max(0, c.Uses+old.Uses-old.Origin.Uses)
 	}
 	c.Text, c.Batch, c.Line, c.Created, c.Version = old.Text, old.Batch, old.Line, old.Created, old.Version+1
-	pausedHere := old.Paused && old.Changes > 0
-	c.Paused, c.BatchPaused = c.Paused || pausedHere, old.BatchPaused
+	c.BatchPaused = old.BatchPaused
+	if old.pausedHere() {
+		c.Paused, c.Origin.Paused = true, false
+	}
 	c.Exceptions, c.Changes, c.FirstTerms = old.Exceptions, old.Changes, old.FirstTerms
 	c.Noticed = old.Noticed && c.Expires().Equal(old.Expires())
 	return nil
 }
+
+// hasImportedMaximum reports whether the code's maximum is that of its record, plus what has changed here.
+func (c *Code) hasImportedMaximum() bool {
+	return c.Origin.Digest != 0 && c.Origin.Uses != Unlimited && c.Uses != Unlimited
+}
+
+func (c *Code) pausedHere() bool { return c.Paused && c.Changes > 0 && !c.Origin.Paused }

@@ -91,6 +91,8 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 		return nil
 	}
 	switch {
+	case c.Op == ledger.OpFund && c.Replacement() != nil:
+		err = b.runReplacement(c, out)
 	case c.Op.OnBudget():
 		err = b.runBudget(c, out)
 	case c.Op.OnOrder():

@@ -3,6 +3,8 @@ package store
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
@@ -21,7 +23,19 @@ type Import struct {
 	Records []ImportRecord
 	// Update lets a record replace the one that was imported before. DryRun writes nothing.
 	Update, DryRun bool
+	// Keep names the fields that the records do not state. They keep their stored values.
+	Keep []string
+	// SkipUnknownCodes lets usage of a code that does not exist count in its limits alone.
+	SkipUnknownCodes bool
 }
+
+// keepable lists the values of Import.Keep.
+var keepable = []string{
+	"state", "expired", "kind", "used", "customer", "max_uses", "per_customer", "starts", "ends", "valid_for_ms", "notice_ms",
+	"claims_per_customer", "events", "fold", "no_claims", "payload", "priority", "kinds", "free", "uses",
+}
+
+func (m *importer) keeps(field string) bool { return slices.Contains(m.req.Keep, field) }
 
 // ImportRecord is a code, a balance, both for a gift card, or past usage.
 type ImportRecord struct {
@@ -43,6 +57,21 @@ type Imported struct {
 	Debt int64
 	// Code is the record's code, if it has one, with the uses that the record states.
 	Code *coupons.View
+
+	// RecordID and Likeness are for a comparison with each [ImportTarget]. Only a new code or wallet has a likeness.
+	RecordID, Likeness string
+	// Kept names the fields that have other values than the record alone would give them, separated by spaces.
+	Kept string
+	// Change is the change of the wallet's balance. Restored is what had expired here or was voided, and is back.
+	Change, Restored int64
+	// UnknownCode is set for usage whose code was skipped.
+	UnknownCode bool
+}
+
+func (out *Imported) noteKept(fields ...string) {
+	fields = append(strings.Fields(out.Kept), fields...)
+	slices.Sort(fields)
+	out.Kept = strings.Join(slices.Compact(fields), " ")
 }
 
 // errImportDryRun aborts the transaction of a dry run.
@@ -51,6 +80,12 @@ var errImportDryRun = errors.New("dry run aborted")
 // Import stores records in one transaction, and returns a result for each. Money moves only through ordinary commands,
 // so approval rules, events and the audit treat it like any other. The error is a *ledger.Rejection.
 func (s *Store) Import(ctx context.Context, req Import) (results []Imported, err error) {
+	for _, field := range req.Keep {
+		if !slices.Contains(keepable, field) {
+			return nil, ledger.Invalid("keep", ledger.Excerpt(field), strings.Join(keepable, ", "), "is unknown")
+		}
+	}
+
 	var m *importer
 	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
 		m = &importer{batch: s.newBatch(tx, s.db.Now()), req: &req, seen: map[string]bool{}}

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
 	"strconv"
@@ -14,10 +13,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// An opening balance is a grant, and each update voids it and grants the next version. The void recovers what was
-// spent here, so the wallet changes by the difference. It comes first, so that a wallet never has two versions while
-// one of the commands waits for approval. The receipts of these commands are the only record of the import, because an
-// approved command runs without it.
+// An opening balance is a grant, and each update replaces it with the next version. The void of the old one recovers what
+// was spent here, so the wallet changes by the difference. Only the receipts tell which version is in effect, because an
+// approved command runs without the import.
 
 // OpeningBalance is what a wallet holds in another system.
 type OpeningBalance struct {
@@ -31,6 +29,8 @@ type OpeningBalance struct {
 	Priority        uint16
 	Kinds           []string
 	Frozen, Free    bool
+	// A balance that is Disabled or Expired gets no funds.
+	Disabled, Expired bool
 }
 
 // balanceImport is a balance with the commands that it may need.
@@ -38,10 +38,14 @@ type balanceImport struct {
 	OpeningBalance
 	code *codeImport // nil for store credit
 	// last is the receipt of the latest version's grant, or nil. void removes that grant, and fund adds the next.
-	last                       *ledger.BudgetReceipt
-	create, freeze, void, fund *ledger.Command
+	last                                 *ledger.BudgetReceipt
+	create, freeze, unfreeze, void, fund *ledger.Command
 	// voidKey and fundKey remain when their commands are not needed.
 	voidKey, fundKey string
+	// current is the FUND that would grant the latest version as it now stands, or nil.
+	current *ledger.Command
+	// previous is the last record, or nil.
+	previous *schema.Opening
 }
 
 func (o *OpeningBalance) key(version int) string {
@@ -58,9 +62,11 @@ func (m *importer) planBalance(r kv.Reader, o OpeningBalance, card *coupon.Recor
 			return nil, err
 		}
 		if w.Wallet.IsZero() {
-			w.Wallet = ledger.BudgetID{Tenant: m.req.Tenant, Key: "card-" + strings.Split(w.code.id, "_")[1]}
+			w.Wallet = w.code.wallet(m.req.Tenant)
 		}
 		w.code.Budget = w.Wallet
+		w.Disabled = w.Disabled || record.State == coupon.Revoked
+		w.Expired = w.Expired || record.State == coupon.Expired
 	}
 	if w.Amount < 0 || w.Amount > ledger.MaxSum {
 		allowed := "0 to " + strconv.FormatInt(ledger.MaxSum, 10)
@@ -69,15 +75,29 @@ func (m *importer) planBalance(r kv.Reader, o OpeningBalance, card *coupon.Recor
 	if err := m.once("wallet", w.key(0)); err != nil {
 		return nil, err
 	}
+
+	previous := r.Get(m.s.keys.Opening(w.Wallet, w.Grant))
 	version, err := m.readLastVersion(r, w)
 	if err != nil {
 		return nil, err
 	}
+	if err := w.awaitPrevious(previous); err != nil {
+		return nil, err
+	}
+
 	if rej := m.planCommands(w, version); rej != nil {
 		return nil, rej
 	}
 	m.books.PrefetchAll(w.Wallet)
 	return func(out *Imported) error { return m.importBalance(w, out) }, nil
+}
+
+// wallet returns the wallet of a card whose record names none.
+func (c *codeImport) wallet(tenant string) ledger.BudgetID {
+	if c.old != nil && c.old.Kind == coupon.GiftCard {
+		return c.old.Budget
+	}
+	return ledger.BudgetID{Tenant: tenant, Key: "card-" + strings.Split(c.id, "_")[1]}
 }
 
 // readLastVersion sets w.last and returns its version, or 0. Each round trip reads eight times as many receipts as the
@@ -114,7 +134,9 @@ func (m *importer) planCommands(w *balanceImport, version int) (rej *ledger.Reje
 	}
 	w.create = plan(createWallet(w.Currency))
 	if w.Frozen {
-		w.freeze = plan(ledger.Command{Op: ledger.OpFreeze, ID: ledger.OpeningKey(w.Wallet, "", "freeze")})
+		w.freeze = plan(ledger.Command{Op: ledger.OpFreeze, ID: w.freezeKey()})
+	} else if m.liftsFreeze(w) {
+		w.unfreeze = plan(ledger.Command{Op: ledger.OpUnfreeze, ID: w.freezeKey() + ":undo"})
 	}
 	if key := w.key(version); version > 0 {
 		w.voidKey = key + ":void"
@@ -125,8 +147,13 @@ func (m *importer) planCommands(w *balanceImport, version int) (rej *ledger.Reje
 		m.review.PrefetchRequest(w.withKey(w.fundKey))
 		return rej
 	}
+	w.fund = plan(m.newFund(w))
+	return rej
+}
+
+func (m *importer) newFund(w *balanceImport) ledger.Command {
 	fund := ledger.Command{
-		Op: ledger.OpFund, ID: w.fundKey, Amount: w.Amount, Currency: w.Currency,
+		Op: ledger.OpFund, Budget: w.Wallet, By: m.req.By, ID: w.fundKey, Amount: w.Amount, Currency: w.Currency,
 		Priority: w.Priority, Kinds: w.Kinds,
 	}
 	if !w.Starts.IsZero() || !w.Expires.IsZero() || w.Free {
@@ -134,147 +161,119 @@ func (m *importer) planCommands(w *balanceImport, version int) (rej *ledger.Reje
 	} else if len(w.Kinds) == 0 {
 		fund.Priority = max(fund.Priority, 1) // a FUND without any term would create no grant
 	}
-	w.fund = plan(fund)
-	return rej
+	return fund.Normalize()
 }
 
 func (m *importer) importBalance(w *balanceImport, out *Imported) error {
-	out.Wallet = w.Wallet
+	out.Wallet, out.RecordID = w.Wallet, ledger.OpeningKey(w.Wallet, w.Grant, "")
+	if err := m.decideBalance(w, out); err != nil {
+		return err
+	}
+
+	before, err := m.balanceOf(w.Wallet)
+	if err != nil {
+		return err
+	}
+	last, err := m.runCommands(w, out)
+	if err != nil {
+		return err
+	}
+	if last.Err != nil && !awaitsApproval(last.Err) {
+		return last.Err
+	}
+	after, err := m.balanceOf(w.Wallet)
+	if err != nil {
+		return err
+	}
+
+	out.Change = max(0, after.Available+after.Reserved) - max(0, before.Available+before.Reserved)
+	out.Replaced = out.Changed && w.previous != nil
+	if w.void != nil {
+		out.Debt = max(0, -after.Available)
+	}
+
+	m.putCard(w, out)
+	if err := m.putRecord(w, out); err != nil {
+		return err
+	}
+
+	if w.create == nil && last.Err == nil {
+		return m.endRequests(w)
+	}
+	return last.Err
+}
+
+// decideBalance settles the terms, the code and the commands of w. It writes nothing.
+func (m *importer) decideBalance(w *balanceImport, out *Imported) error {
 	wallet, err := m.books.Budget(w.Wallet)
 	if err != nil {
 		return err
 	}
 	if wallet == nil {
 		wallet = &ledger.Budget{ID: w.Wallet, Kind: ledger.KindWallet, Currency: w.Currency, State: ledger.BudgetOpen}
+		out.Likeness = likeness(m.secret, m.req.Tenant, w.name())
 	} else {
 		w.create = nil
 	}
+
+	if err := m.keepTerms(w, out); err != nil {
+		return err
+	}
 	if w.code != nil {
+		if err := m.keepCodeFields(w.code, w.storedCard()); err != nil {
+			return err
+		}
 		if err := m.decideCode(w.code, wallet); err != nil {
 			return err
 		}
 	}
+
 	out.Ended = m.dropNeedlessCommands(w, wallet)
-	if err := m.checkWallet(w, wallet); err != nil {
-		return err
+	return m.checkWallet(w, wallet)
+}
+
+// name returns what the other system calls the balance.
+func (w *balanceImport) name() string {
+	if w.code != nil {
+		return canonicalText(w.code.Text)
 	}
-	if w.void != nil {
-		w.void.Terms.Replaced = w.fund != nil
+	return w.Wallet.String()
+}
+
+// balanceOf returns the balances of a wallet without its expired credits, or zero if it does not exist.
+func (m *importer) balanceOf(wallet ledger.BudgetID) (ledger.Balances, error) {
+	definition, err := m.books.Budget(wallet)
+	if err != nil || definition == nil {
+		return ledger.Balances{}, err
 	}
-	last, changed, err := m.replaceBalance(w)
-	if err == nil && w.create == nil && last.Err == nil {
-		err = m.endRequests(w)
-	}
+	bucket, err := m.books.Bucket(ledger.BucketID{Budget: wallet})
 	if err != nil {
-		return err
+		return ledger.Balances{}, err
 	}
-	out.Changed, out.Replaced = changed, changed && w.last != nil
-	if w.void != nil && last.Err == nil {
-		out.Debt = max(0, -last.Result.Totals.Available)
-	}
-	if w.code != nil && (last.Err == nil || awaitsApproval(last.Err)) {
-		if c := w.code.next; c != w.code.old && !out.Ended && c.Notice == 0 && c.Ends.Equal(w.Expires) {
-			c.Ends = time.Time{} // the card ends with its grant
-		}
-		m.putCode(w.code, out)
-	}
-	return last.Err
+
+	balances := bucket.Value.Balances
+	balances.Available -= bucket.Value.ExpiredCredits(m.now)
+	return balances, nil
 }
 
-// withKey returns a command that identifies the approval request for one of w's keys.
-func (w *balanceImport) withKey(key string) *ledger.Command {
-	return &ledger.Command{Op: ledger.OpFund, Budget: w.Wallet, ID: key}
-}
-
-// endRequests closes what an earlier record has left waiting, so that its approval cannot overrule w.
-func (m *importer) endRequests(w *balanceImport) error {
-	const reason = "a later import has replaced it"
-	err := m.review.EndRequest(w.withKey(w.fundKey), reason)
-	if err != nil || w.last == nil {
-		return err
-	}
-	return m.review.EndRequest(w.withKey(w.voidKey), reason)
-}
-
-// replaceBalance runs the commands of w. The new version needs no approval if it gives back, on the same terms, no more
-// than the wallet loses in this transaction. An earlier void excuses nothing: an older file would undo it.
-func (m *importer) replaceBalance(w *balanceImport) (last Applied, changed bool, err error) {
-	if !w.changesOnlyAmount() {
-		return m.runInTurn(w.create, w.freeze, w.void, w.fund)
+// putCard writes the code of a gift card, if w has one.
+func (m *importer) putCard(w *balanceImport, out *Imported) {
+	if w.code == nil {
+		return
 	}
 
-	before, shortened, err := m.spendable(w)
-	if err != nil {
-		return last, false, err
+	if c := w.code.next; c != w.code.old && !out.Ended && c.Notice == 0 && c.Ends.Equal(w.Expires) {
+		c.Ends = time.Time{} // the card ends with its grant
 	}
-	last, changed, err = m.runInTurn(w.freeze, w.void)
-	if err != nil || last.Err != nil {
-		return last, changed, err
-	}
-	after, _, err := m.spendable(w)
-	if err != nil {
-		return last, changed, err
-	}
+	m.putCode(w.code, out)
 
-	if !shortened && w.Amount <= before-after {
-		m.review.Exempt = w.fund
-	}
-	last, _, err = m.runInTurn(w.fund)
-	return last, changed, err
-}
-
-// changesOnlyAmount reports whether w replaces a version that was imported with the same terms.
-func (w *balanceImport) changesOnlyAmount() bool {
-	if w.void == nil || w.fund == nil {
-		return false
-	}
-
-	before := *w.fund
-	before.Amount, _ = w.last.Amount()
-	return bytes.Equal(before.Canonical(), w.last.Request)
-}
-
-// spendable returns the balance of w's wallet, and whether the latest version now ends earlier than its record says.
-func (m *importer) spendable(w *balanceImport) (balance int64, shortened bool, err error) {
-	bucket, err := m.books.Bucket(ledger.BucketID{Budget: w.Wallet})
-	if err != nil {
-		return 0, false, err
-	}
-
-	shortened = slices.ContainsFunc(bucket.Value.Grants, func(g ledger.Grant) bool {
-		endsEarlier := !g.Expires.IsZero() && (w.Expires.IsZero() || g.Expires.Before(w.fund.Terms.Ends))
-		return g.Key == w.void.Terms.Name && endsEarlier
-	})
-	return bucket.Value.Available - bucket.Value.ExpiredCredits(m.now), shortened, nil
-}
-
-// dropNeedlessCommands clears the commands of w that must not run, and reports whether the balance has ended.
-func (m *importer) dropNeedlessCommands(w *balanceImport, wallet *ledger.Budget) (ended bool) {
-	if wallet.State != ledger.BudgetOpen {
-		w.freeze = nil
-	}
-	ended = !w.Expires.IsZero() && !w.Expires.After(m.now)
-	if w.code != nil && !w.code.State.Live() {
-		w.fund, ended = nil, true
-	}
-	switch {
-	case w.last == nil:
-	case m.rows.Receipt(m.req.Tenant, w.void.ID).Exists:
-		w.void = nil
-	case w.last.Voided: // by an operator, whom no import overrules
-		w.void, ended = nil, true
-	case w.fund != nil && bytes.Equal(w.last.Request, w.fund.Canonical()):
-		w.void, w.fund = nil, nil
-	}
-	if ended {
-		w.fund = nil
-	}
-	return ended
+	isEnd := func(field string) bool { return field == "ends" }
+	out.noteKept(slices.DeleteFunc(m.keptOfCode(w.code), isEnd)...)
 }
 
 // checkExtension rejects an update that would take back an extension that was given here.
 func (m *importer) checkExtension(w *balanceImport) error {
-	if w.void == nil || w.Expires.IsZero() || w.code != nil && w.code.State == coupon.Revoked {
+	if w.void == nil || w.Expires.IsZero() || w.Disabled {
 		return nil
 	}
 	bucket, err := m.books.Bucket(ledger.BucketID{Budget: w.Wallet})
@@ -324,7 +323,9 @@ func (m *importer) checkWallet(w *balanceImport, wallet *ledger.Budget) error {
 		}
 	}
 	if other > 0 {
-		return needsUpdate("wallet", name, "already has funds, to which the balance would be added")
+		rej := needsUpdate("wallet", name, "already has funds, to which the balance would be added")
+		rej.Instead = "if it should have both, import the record as an update (--update); otherwise remove the record"
+		return rej
 	}
 	return nil
 }

@@ -14,6 +14,8 @@ import (
 // codeImport is a code's record with the rows that it changes.
 type codeImport struct {
 	coupon.Record
+	// stated is the record as it arrived. The embedded one is normalized, and keepCodeFields adds the kept fields to it.
+	stated    coupon.Record
 	id        string
 	old, next *coupon.Code
 	// total is nil for a new code without uses, batch if the record names none, and claims if it has no claim.
@@ -33,10 +35,19 @@ func (m *importer) planCode(r kv.Reader, record coupon.Record) (importStep, erro
 		if budget == nil {
 			return ledger.BudgetMissing(c.Budget)
 		}
+		if err := m.keepCodeFields(c, c.old); err != nil {
+			return err
+		}
 		if err := m.decideCode(c, budget); err != nil {
 			return err
 		}
 		m.putCode(c, out)
+
+		out.RecordID = c.id
+		if c.old == nil {
+			out.Likeness = likeness(m.secret, m.req.Tenant, canonicalText(c.Text))
+		}
+		out.noteKept(m.keptOfCode(c)...)
 		return nil
 	}, err
 }
@@ -63,12 +74,15 @@ func (m *importer) pastTotal(budget ledger.BudgetID, id string, kind coupon.Kind
 
 // readCodeRecord validates a record, reads its code, and issues the other reads of decideCode.
 func (m *importer) readCodeRecord(r kv.Reader, record coupon.Record) (c *codeImport, err error) {
-	c = &codeImport{Record: record}
+	c = &codeImport{Record: record, stated: record}
 	if rej := c.Normalize(); rej != nil {
 		return nil, rej
 	}
 	if c.id, c.old, err = m.readCode(r, c.Text); err != nil {
 		return nil, err
+	}
+	if c.old != nil && m.keeps("kind") {
+		c.Kind = c.old.Kind
 	}
 	if c.old != nil || c.Used > 0 {
 		c.total = m.pastTotal(c.Budget, c.id, c.Kind)
@@ -89,6 +103,33 @@ func (m *importer) readCodeRecord(r kv.Reader, record coupon.Record) (c *codeImp
 	return c, m.once("code", c.id)
 }
 
+// keepCodeFields completes the record with the fields that it keeps of a code, which may be nil.
+func (m *importer) keepCodeFields(c *codeImport, old *coupon.Code) error {
+	if c.total == nil {
+		return nil
+	}
+	if err := c.total.Wait(); err != nil || old == nil {
+		return err
+	}
+
+	record := c.stated
+	record.Budget, record.Kind = c.Budget, c.Kind
+	c.Record = record.Keeping(m.now, old, c.total.Value.Stated, m.keeps)
+	if rej := c.Normalize(); rej != nil {
+		return rej
+	}
+	return nil
+}
+
+func (m *importer) keptOfCode(c *codeImport) []string {
+	if c.old == nil {
+		return nil
+	}
+
+	// Uses that were imported one by one count until they are withdrawn.
+	return c.stated.Differences(m.now, c.next, max(c.Used, c.total.Value.Listed))
+}
+
 // decideCode sets c.next. It writes nothing.
 func (m *importer) decideCode(c *codeImport, budget *ledger.Budget) error {
 	var rej *ledger.Rejection
@@ -106,11 +147,6 @@ func (m *importer) decideCode(c *codeImport, budget *ledger.Budget) error {
 		}
 		if len(others) > 0 {
 			return ledger.Invalid("claim_key", ledger.Excerpt(c.ClaimKey), "one code per claim", "belongs to another code")
-		}
-	}
-	if c.total != nil {
-		if err := c.total.Wait(); err != nil {
-			return err
 		}
 	}
 	if c.batch == nil {
@@ -143,6 +179,9 @@ func (m *importer) putCode(c *codeImport, out *Imported) {
 		if c.batch.Value.NoClaims {
 			c.next = c.batch.Value.Conform(*c.next)
 		}
+	}
+	if m.format < schema.Format5 {
+		c.next.Origin.Implied, c.next.Origin.Paused = 0, false
 	}
 	schema.Codes.Put(m.s.keys, m.tx, c.old, c.next)
 	if c.total != nil {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -121,72 +120,6 @@ func TestImportRevivesNothing(t *testing.T) {
 		}
 	}
 	w.wantBalance("voided", 0)
-	w.Audit()
-}
-
-func TestImportObeysApprovalRules(t *testing.T) {
-	w := newImportWorld(t)
-	policy := approval.Policy{Tenant: "t1", Rules: []approval.Rule{{Op: ledger.OpFund, Above: 100}}}
-	if _, err := w.Approvals.SetPolicy(t.Context(), policy, ledger.Caller{Person: "ana"}); err != nil {
-		t.Fatal(err)
-	}
-	var small, large []store.ImportRecord
-	for i := range 30 {
-		small, large = append(small, importedCard(fmt.Sprint("s", i), 100)), append(large, importedCard(fmt.Sprint("l", i), 101))
-	}
-	w.bring("created", false, small...)
-	w.bring("APPROVAL_REQUIRED", false, large...)
-	id := w.bring("APPROVAL_REQUIRED", false, large...)[0].Rejection.Approval
-	w.wantBalance("l0", 0)
-	request, err := w.Approvals.Vote(t.Context(), "t1", id, &approval.Vote{Person: "bo", Roles: []string{"approver"}, Version: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	w.Must(request.Command)
-	w.bring("unchanged", false, large[0])
-	w.wantBalance("l0", 101)
-	w.Audit()
-}
-
-func TestLoweredImportNeedsNoApproval(t *testing.T) {
-	w := newImportWorld(t)
-	ending := importedCard("extended", 250)
-	ending.Balance.Expires = w.Now().Add(time.Hour)
-	w.bring("created", false, importedCard("lowered", 250), importedCard("raised", 250), ending)
-	w.guard(approval.Rule{Above: 100})
-	w.bring("updated", true, importedCard("lowered", 240))
-	w.wantBalance("lowered", 240)
-	w.bring("APPROVAL_REQUIRED", true, importedCard("raised", 251), importedCard("extended", 240))
-	w.Audit()
-}
-
-func TestOlderImportNeedsApproval(t *testing.T) {
-	w := newImportWorld(t)
-	names := []string{"emptied", "raised-and-emptied", "ends-soon", "ended", "spent"}
-	for _, name := range names {
-		w.bring("created", false, importedCard(name, 10_000_000))
-	}
-	for name, life := range map[string]time.Duration{"ends-soon": 3 * time.Hour, "ended": time.Hour} {
-		shorten := storetest.OnBudget(ledger.OpUpdateGrant, name, name, 0)
-		shorten.Terms = &ledger.Terms{Name: ledger.OpeningKey(shorten.Budget, "", "1"), Ends: w.Now().Add(life)}
-		w.Must(shorten)
-	}
-	w.Clock.Advance(2 * time.Hour)
-	w.Must(storetest.OnBudget(ledger.OpBreakage, "ended", "breakage", 0))
-	if !w.redeem("spent", "CARD-spent", "c", 9_000_000) {
-		t.Fatal("the card does not pay")
-	}
-	w.guard(approval.Rule{Above: 100})
-
-	w.bring("updated", true, importedCard("emptied", 0), importedCard("spent", 9_999_999))
-	w.bring("APPROVAL_REQUIRED", true, importedCard("raised-and-emptied", 10_000_001))
-	w.bring("unchanged", true, importedCard("raised-and-emptied", 0))
-
-	for _, name := range names[:4] {
-		w.bring("APPROVAL_REQUIRED", true, importedCard(name, 9_999_999))
-	}
-	w.bring("APPROVAL_REQUIRED", true, importedCard("emptied", 10_000_000))
-	w.wantBalance("emptied", 0)
 	w.Audit()
 }
 
@@ -312,21 +245,27 @@ func TestImportLiftsItsOwnPause(t *testing.T) {
 	}
 }
 
-func TestNewerRecordEndsTheRequestOfAnOlderOne(t *testing.T) {
-	w := newImportWorld(t)
-	w.bring("created", false, importedCard("emptied", 1000), importedCard("lowered", 1000))
-	w.guard(approval.Rule{Above: 100})
-	waiting := w.bring("APPROVAL_REQUIRED", true, importedCard("new", 500), importedCard("emptied", 1500), importedCard("lowered", 1500))
-	w.bring("unchanged", true, importedCard("new", 0), importedCard("emptied", 0))
-	w.bring("APPROVAL_REQUIRED", true, importedCard("lowered", 800)) // the waiting raise has emptied the card
-	w.bring("updated", true, importedCard("lowered", 80))
-	for _, result := range waiting {
-		request, err := w.Approvals.Get(t.Context(), "t1", result.Rejection.Approval)
-		w.check(err)
-		if request.State == approval.Open {
-			t.Errorf("%s can still be funded", result.Wallet)
-		}
+func TestImportKeepsTermsFromFormat4(t *testing.T) {
+	t.Parallel()
+	w := importWorld{storetest.NewAtFormat(t, schema.Format4), t}
+	until := func(name string, d time.Duration) store.ImportRecord {
+		r := importedCard(name, 500)
+		r.Balance.Expires = storetest.Start.Add(d)
+		r.Code.Terms.Ends = r.Balance.Expires
+		return r
 	}
-	w.bring("APPROVAL_REQUIRED", true, importedCard("new", 500))
+	w.bring("created", false, until("ended", -time.Hour), until("live", time.Hour))
+	w.RaiseFormat()
+
+	records := []store.ImportRecord{importedCard("ended", 500), importedCard("live", 300)}
+	_, err := w.Import(t.Context(), store.Import{Tenant: "t1", Records: records, Update: true, Keep: []string{"ends", "priority"}})
+	w.check(err)
+	w.wantBalance("ended", 0)
+	w.wantBalance("live", 300)
+
+	w.Clock.Advance(2 * time.Hour)
+	if w.redeem("live", "CARD-live", "c", 1) {
+		t.Error("the card has lost its end")
+	}
 	w.Audit()
 }

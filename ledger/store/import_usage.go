@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"time"
 
@@ -49,6 +50,7 @@ func (u *PastUsage) check(now time.Time) *ledger.Rejection {
 type pastCount struct {
 	row, total *usage.Past
 	value      int64
+	isMoney    bool
 }
 
 func (m *importer) planUsage(r kv.Reader, u *PastUsage) (importStep, error) {
@@ -61,14 +63,21 @@ func (m *importer) planUsage(r kv.Reader, u *PastUsage) (importStep, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	skipped := false
 	if u.Code != "" {
 		count, err := m.codeCount(r, u)
-		if err != nil {
+		skipped = m.req.SkipUnknownCodes && errors.Is(err, &ledger.Rejection{Code: ledger.CodeNotFound})
+		if err != nil && !skipped {
 			return nil, err
 		}
 		counts = append(counts, count)
 	}
-	return func(out *Imported) error { return m.importUsage(u, counts, out) }, nil
+
+	return func(out *Imported) error {
+		out.RecordID, out.UnknownCode = u.ID, skipped
+		return m.importUsage(u, counts, out)
+	}, nil
 }
 
 func (m *importer) codeCount(r kv.Reader, u *PastUsage) (pastCount, error) {
@@ -87,7 +96,8 @@ func (m *importer) codeCount(r kv.Reader, u *PastUsage) (pastCount, error) {
 	customer := []ledger.Attribute{{Name: ledger.CustomerAttribute, Value: name}}
 	use, _ := ledger.CustomerCodeUse(id, customer)
 	use.Fold = code.Fold
-	return pastCount{m.usage.Past(code.Budget, &use, customer, u.ID), m.pastTotal(code.Budget, id, code.Kind), u.Uses}, nil
+	row := m.usage.Past(code.Budget, &use, customer, u.ID)
+	return pastCount{row: row, total: m.pastTotal(code.Budget, id, code.Kind), value: u.Uses}, nil
 }
 
 // limitCount returns a count without a row if the limit exempts the subject.
@@ -104,7 +114,7 @@ func (m *importer) limitCount(r kv.Reader, u *PastUsage, name string) (count pas
 	case l.Currency == "":
 		count.value = u.Uses
 	case l.Currency == u.Currency:
-		count.value = u.Amount
+		count.value, count.isMoney = u.Amount, true
 	default:
 		return count, &ledger.Rejection{
 			Code: ledger.CurrencyMismatch, Field: "limit", Value: name, Message: "counts " + l.Currency,
@@ -133,7 +143,16 @@ func (m *importer) importUsage(u *PastUsage, counts []pastCount, out *Imported) 
 				return err
 			}
 		}
-		if c.row != nil && (c.row.Value.Stated != c.value || c.row.Moves()) {
+		if c.row == nil {
+			continue
+		}
+
+		// A record of no uses withdraws the earlier one, whatever its count.
+		if m.keeps("uses") && !c.isMoney && c.value > 0 && c.row.Value.Stated > c.value {
+			c.value = c.row.Value.Stated
+			out.noteKept("uses")
+		}
+		if c.row.Value.Stated != c.value || c.row.Moves() {
 			changes = append(changes, c)
 			out.Replaced = out.Replaced || c.row.Exists
 		}

@@ -3,6 +3,7 @@ package convert
 import (
 	"cmp"
 	"math"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
@@ -53,6 +54,7 @@ func openingBalanceOf(tenant string, m *cofferv1.BalanceRecord) (*store.OpeningB
 		Wallet: ledger.ParseBudget(tenant, m.GetWallet()), Grant: m.GetGrant(), Amount: m.GetBalanceMinor(),
 		Currency: m.GetCurrency(), Starts: starts, Expires: expires, Frozen: m.GetFrozen(),
 		Priority: uint16(min(m.GetPriority(), math.MaxUint16)), Kinds: sortedNames(m.GetKinds()), Free: m.GetFree(),
+		Disabled: m.GetDisabled(), Expired: m.GetExpired(),
 	}
 	if m.Priority == nil && expires.IsZero() {
 		o.Priority = ledger.MaxPriority
@@ -74,7 +76,10 @@ func pastUsageOf(m *cofferv1.UsageRecord) (*store.PastUsage, *ledger.Rejection) 
 
 // ImportResultMessage converts the result of a record to a message.
 func ImportResultMessage(v *store.Imported) *cofferv1.ImportResult {
-	m := &cofferv1.ImportResult{Wallet: v.Wallet.String(), Ended: v.Ended, DebtMinor: v.Debt}
+	m := &cofferv1.ImportResult{
+		Wallet: v.Wallet.String(), Ended: v.Ended, DebtMinor: v.Debt, RecordId: v.RecordID, Likeness: v.Likeness,
+		Kept: strings.Fields(v.Kept), ChangeMinor: v.Change, RestoredMinor: v.Restored, UnknownCode: v.UnknownCode,
+	}
 	if v.Code != nil {
 		m.CodeState = CodeState(v.Code)
 	}

@@ -38,13 +38,29 @@ func (t *Tx) borrow(w *account, amount int64) Allocation {
 // repay is rule 2: credits that become available repay debts, the oldest first, and become their allocations.
 // Restricted credits repay nothing, because a debt may be for any kind of work.
 func (t *Tx) repay(w *account) {
-	owed := w.Debt()
-	for _, l := range t.next(w, owed, unrestricted) {
-		a := t.allocate(w, l, min(owed, l.Unspent))
-		l.LastRepaid = a.Order
-		t.payOldest(w, a)
-		owed -= a.Amount
+	for _, l := range t.repayFirst {
+		if unrestricted(l.Kinds) && t.owner(l.ID.Wallet) == w {
+			t.repayFrom(w, l)
+		}
 	}
+
+	for _, l := range t.next(w, w.Debt(), unrestricted) {
+		t.repayFrom(w, l)
+	}
+}
+
+// RepayFirst puts some lots before all others in rule 2, for the rest of the transaction.
+func (t *Tx) RepayFirst(first []*Lot) { t.repayFirst = first }
+
+func (t *Tx) repayFrom(w *account, l *Lot) {
+	amount := min(w.Debt(), l.Unspent)
+	if amount == 0 {
+		return
+	}
+
+	a := t.allocate(w, l, amount)
+	l.LastRepaid = a.Order
+	t.payOldest(w, a)
 }
 
 func (t *Tx) payOldest(w *account, a Allocation) {

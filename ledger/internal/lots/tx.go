@@ -67,6 +67,7 @@ type Tx struct {
 
 	incomplete bool
 	damage     error
+	repayFirst []*Lot // see RepayFirst
 }
 
 type storedLot struct {

@@ -35,6 +35,7 @@ const (
 	codeExceptions
 	codeChanges
 	codeSuccessor
+	codeOriginState // Origin.Implied and Origin.Paused (format 5)
 )
 
 func (e *enc) codeChanges(c *coupon.Code) {
@@ -56,6 +57,10 @@ func (e *enc) codeChanges(c *coupon.Code) {
 		e.uvarint(c.FirstTerms)
 	})
 	e.tagged(codeSuccessor, c.Successor != "", func() { e.str(c.Successor) })
+	e.tagged(codeOriginState, c.Origin.Implied != 0 || c.Origin.Paused, func() {
+		e.svarint(c.Origin.Implied)
+		e.flag(c.Origin.Paused)
+	})
 }
 
 func (d *dec) codeChanges(c *coupon.Code) {
@@ -70,6 +75,7 @@ func (d *dec) codeChanges(c *coupon.Code) {
 	})
 	d.tagged(codeChanges, func() { c.Changes, c.FirstTerms = d.uvarint(), d.uvarint() })
 	d.tagged(codeSuccessor, func() { c.Successor = d.str() })
+	d.tagged(codeOriginState, func() { c.Origin.Implied, c.Origin.Paused = d.svarint(), d.flag() })
 }
 
 // EncodeCode encodes a coupon code.

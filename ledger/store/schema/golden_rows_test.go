@@ -120,6 +120,7 @@ var rowTypes = map[string]rowType{
 	"EncodeMilestones":       milestonesRow(),
 	"EncodeOrderRefund":      row(EncodeOrderRefund, func(v []byte) (*revision.Refund, error) { return ref(DecodeOrderRefund("t", v)) }),
 	"EncodePast":             row(EncodePast, DecodePast),
+	"EncodeOpening":          row(EncodeOpening, DecodeOpening),
 	"EncodePastUse":          row(EncodePastUse, DecodePastUse),
 	"EncodePause":            row(EncodePause, DecodePause),
 	"EncodePayment":          row(EncodePayment, func(v []byte) (*payment.Payment, error) { return ref(DecodePayment("t", "o", "p", v)) }),

@@ -68,7 +68,7 @@ var _ = map[string]struct{}{
 	TableExpiry: {}, TableOutbox: {}, TableReceipt: {}, tableSignal: {}, TableCase: {},
 	TableAllocation: {}, tableLeader: {}, tableMember: {}, tableSession: {}, TableVerified: {}, TableRewind: {},
 	TableDue: {}, TableJob: {}, TableDead: {}, TableInbox: {}, TableFact: {}, tableAPIKey: {}, TableErasure: {},
-	TableCode: {}, TableCodeBatch: {}, TableGuess: {}, TableActivity: {}, TablePastUse: {}, TableLot: {}, tableCatalog: {},
+	TableCode: {}, TableCodeBatch: {}, TableGuess: {}, TableActivity: {}, TablePastUse: {}, TableLot: {}, tableCatalog: {}, tableOpening: {},
 	TableSink: {}, TableCursor: {}, tableRelay: {}, tableParked: {}, TableIndex: {},
 	TableLimit: {}, TableCount: {}, TableShare: {}, TableCalls: {}, TableSaga: {}, TablePayment: {}, tableCaseList: {}, tableReconcile: {}, TableApproval: {}, TableArchive: {}, TableRegion: {}, TableOrder: {}, TableHistory: {},
 }

@@ -57,6 +57,7 @@ var operations = []operation{
 	{call, "GetFact", `"source":"shop","event_id":"e-0"`},
 	{call, "ListFacts", `"state":"FACT_STATE_PENDING"`},
 	{call, "ListKeys", ``},
+	{call, "ListImportTargets", `"page_size":10`},
 	{call, "ListEntries", `"budget":"summer","page_size":10`},
 	{call, "ExplainOrder", `"order_id":"cart-7"`},
 	{call, "ListRefusals", `"customer":"c-7","budget":"summer"`},

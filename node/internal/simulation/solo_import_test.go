@@ -6,8 +6,8 @@ import (
 )
 
 // bringIn imports a record, and waits for any approval.
-func (s *solo) bringIn(record *cofferv1.ImportRecord, update bool) {
-	request := &cofferv1.ImportRecordsRequest{Records: []*cofferv1.ImportRecord{record}, Update: update}
+func (s *solo) bringIn(record *cofferv1.ImportRecord, update bool, keep ...string) {
+	request := &cofferv1.ImportRecordsRequest{Records: []*cofferv1.ImportRecord{record}, Update: update, Keep: keep}
 	s.until("an import", func() bool {
 		result := must(s.operator, (*api).ImportRecords, request).GetResults()[0]
 		if result.GetOutcome() == cofferv1.ImportOutcome_IMPORT_OUTCOME_UNSPECIFIED {
@@ -32,6 +32,16 @@ func moveIn(s *solo) {
 	s.expectFunds(wallet, 380, 0)
 	s.bringIn(balance(300), true)
 	s.expectFunds(wallet, 180, 0)
+
+	// A record that only states a balance does not switch the card on again.
+	off := balance(300)
+	off.GetBalance().Disabled = true
+	s.bringIn(off, true)
+	s.bringIn(balance(400), true, "state")
+	s.expectFunds(wallet, -120, 0)
+	s.bringIn(balance(400), true)
+	s.bringIn(balance(900), true)
+	s.expectFunds(wallet, 780, 0)
 
 	campaign := s.ownBudget("campaign", plenty, &cofferv1.CreateBudgetRequest{Buckets: 2})
 	regular, newcomer, late := s.another("regular"), s.another("newcomer"), s.another("late")

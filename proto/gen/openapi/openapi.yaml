@@ -470,15 +470,20 @@ components:
           description: The code of a gift card. A card that is revoked or has expired gets no funds.
         currency:
           type: string
+        disabled:
+          description: The other system has switched the balance off, or marked it as expired. It gets no funds until an update says otherwise.
+          type: boolean
         expire_time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
+        expired:
+          type: boolean
         free:
           description: See GrantRequest.free.
           type: boolean
         frozen:
-          description: Freezes the wallet.
+          description: Freezes the wallet. An update without it lifts that freeze, unless the balance has a grant name.
           type: boolean
         grant:
           description: Distinguishes several balances of one wallet.
@@ -4010,6 +4015,11 @@ components:
         dry_run:
           description: If true, the results are computed but nothing is written.
           type: boolean
+        keep:
+          description: 'The fields that the records do not state, and that keep their stored values: state, expired, kind, used, customer, max_uses, per_customer, starts, ends, valid_for_ms, notice_ms, claims_per_customer, events, fold, no_claims, payload, priority, kinds, free and uses.'
+          items:
+            type: string
+          type: array
         reason:
           description: Recorded in the activity log.
           maxLength: 512
@@ -4019,6 +4029,9 @@ components:
           items:
             $ref: '#/components/schemas/ImportRecord'
           type: array
+        skip_unknown_codes:
+          description: Accepts usage of a code that does not exist. It then counts only in its limits.
+          type: boolean
         update:
           description: Lets a record replace the one imported before, and add a balance to a wallet that has other funds. Uses and spending here still count, and a revoked code stays revoked.
           type: boolean
@@ -4035,6 +4048,11 @@ components:
       type: object
     ImportResult:
       properties:
+        change_minor:
+          description: By how much the record changes the balance of its wallet.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         code_state:
           description: The state of the record's code, by the uses that the record states.
           enum:
@@ -4058,6 +4076,14 @@ components:
           allOf:
             - $ref: '#/components/schemas/ErrorDetail'
           description: Why the record was rejected or is pending.
+        kept:
+          description: The fields, named as in ImportRecordsRequest.keep, that have other values than the record alone would give them.
+          items:
+            type: string
+          type: array
+        likeness:
+          description: Set for a new code or wallet; see ImportTarget.lookalikes.
+          type: string
         outcome:
           enum:
             - IMPORT_OUTCOME_UNSPECIFIED
@@ -4066,9 +4092,52 @@ components:
             - IMPORT_OUTCOME_UPDATED
             - IMPORT_OUTCOME_PENDING
           type: string
+        record_id:
+          description: Identifies the record in ImportTarget.record_ids.
+          type: string
+        restored_minor:
+          description: What the record gives back of credits that had expired here or were voided in part.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        unknown_code:
+          description: True for usage whose code was skipped.
+          type: boolean
         wallet:
           description: The wallet of a balance.
           type: string
+      type: object
+    ImportTarget:
+      description: ImportTarget is a wallet, a coupon code, or an imported use.
+      properties:
+        balance_minor:
+          description: What a wallet holds, including open holds.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        currency:
+          type: string
+        id:
+          description: The name of the wallet, or the ID of the code or use.
+          type: string
+        label:
+          description: Describes it to a person, without revealing a code.
+          type: string
+        lookalikes:
+          description: A new record has one of these as its likeness if its ID differs only in case or leading zeros.
+          items:
+            type: string
+          type: array
+        record_ids:
+          description: The imported records that still have an effect on it.
+          items:
+            type: string
+          type: array
+        rounded:
+          description: The same for an ID that a spreadsheet has cut to 15 digits.
+          items:
+            type: string
+          type: array
       type: object
     IssueCodesRequest:
       properties:
@@ -4702,6 +4771,34 @@ components:
         next_page_token:
           description: Empty on the last page.
           type: string
+      type: object
+    ListImportTargetsRequest:
+      properties:
+        budget:
+          description: Restricts codes to those of one budget.
+          maxLength: 1024
+          type: string
+        kind:
+          enum:
+            - IMPORT_KIND_UNSPECIFIED
+            - IMPORT_KIND_WALLETS
+            - IMPORT_KIND_CODES
+            - IMPORT_KIND_USAGE
+          type: string
+        page_size:
+          type: integer
+        page_token:
+          maxLength: 2048
+          type: string
+      type: object
+    ListImportTargetsResponse:
+      properties:
+        next_page_token:
+          type: string
+        targets:
+          items:
+            $ref: '#/components/schemas/ImportTarget'
+          type: array
       type: object
     ListJobsRequest:
       properties:
@@ -10975,6 +11072,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: ImportRecords
+      tags:
+        - ImportService
+  /coffer.v1.ImportService/ListImportTargets:
+    post:
+      description: ListImportTargets lists what imports can change, so that a caller can find what an export leaves out or misspells.
+      operationId: ImportListImportTargets
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListImportTargetsRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListImportTargetsResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ListImportTargets
       tags:
         - ImportService
   /coffer.v1.KeyService/CreateKey:

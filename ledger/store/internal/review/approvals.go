@@ -3,6 +3,7 @@ package review
 import (
 	"bytes"
 	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -28,6 +29,15 @@ func (s *Desk) loadPolicy(tenant string) (*approval.Policy, error) {
 		return p, schema.CorruptIf("approval policy of tenant "+tenant, err)
 	})
 	return row.Value, err
+}
+
+// HasRule reports whether a tenant has an approval rule for an operation.
+func (s *Desk) HasRule(tenant string, op ledger.Op) (bool, error) {
+	p, err := s.loadPolicy(tenant)
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(p.Rules, func(r approval.Rule) bool { return r.Op == op }), nil
 }
 
 func (s *Desk) request(k requestID) *cell.Cell[*approval.Request] {

@@ -29,7 +29,7 @@ type Desk struct {
 	Missing int
 	// Applying is set while a request is being written. A panic during that time must abort the attempt.
 	Applying bool
-	// Exempt is a FUND that needs no approval, because it replaces credits that were just removed.
+	// Exempt is the half of a replacement that needs no approval, because the other half makes up for it.
 	Exempt *ledger.Command
 
 	tx           kv.Tx

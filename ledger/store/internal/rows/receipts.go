@@ -27,6 +27,9 @@ func (s *Rows) prefetchReceipts(c *ledger.Command) {
 	if grant := c.NamedGrant(); grant != "" {
 		s.prefetchReceipt(c.Budget.Tenant, grant, "")
 	}
+	if void := c.Replacement(); void != nil {
+		s.prefetchReceipts(void)
+	}
 }
 
 func (s *Rows) prefetchReceipt(tenant, id, callerKey string) {

@@ -80,6 +80,59 @@ func (ImportOutcome) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_import_proto_rawDescGZIP(), []int{0}
 }
 
+type ImportKind int32
+
+const (
+	// The same as WALLETS.
+	ImportKind_IMPORT_KIND_UNSPECIFIED ImportKind = 0
+	ImportKind_IMPORT_KIND_WALLETS     ImportKind = 1
+	ImportKind_IMPORT_KIND_CODES       ImportKind = 2
+	ImportKind_IMPORT_KIND_USAGE       ImportKind = 3
+)
+
+// Enum value maps for ImportKind.
+var (
+	ImportKind_name = map[int32]string{
+		0: "IMPORT_KIND_UNSPECIFIED",
+		1: "IMPORT_KIND_WALLETS",
+		2: "IMPORT_KIND_CODES",
+		3: "IMPORT_KIND_USAGE",
+	}
+	ImportKind_value = map[string]int32{
+		"IMPORT_KIND_UNSPECIFIED": 0,
+		"IMPORT_KIND_WALLETS":     1,
+		"IMPORT_KIND_CODES":       2,
+		"IMPORT_KIND_USAGE":       3,
+	}
+)
+
+func (x ImportKind) Enum() *ImportKind {
+	p := new(ImportKind)
+	*p = x
+	return p
+}
+
+func (x ImportKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ImportKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_import_proto_enumTypes[1].Descriptor()
+}
+
+func (ImportKind) Type() protoreflect.EnumType {
+	return &file_coffer_v1_import_proto_enumTypes[1]
+}
+
+func (x ImportKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ImportKind.Descriptor instead.
+func (ImportKind) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_import_proto_rawDescGZIP(), []int{1}
+}
+
 // CodeRecord is a code with its state in another system. Its text identifies it.
 type CodeRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -211,12 +264,15 @@ type BalanceRecord struct {
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	Priority   *uint32                `protobuf:"varint,7,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
 	Kinds      []string               `protobuf:"bytes,8,rep,name=kinds,proto3" json:"kinds,omitempty"`
-	// Freezes the wallet.
+	// Freezes the wallet. An update without it lifts that freeze, unless the balance has a grant name.
 	Frozen bool `protobuf:"varint,9,opt,name=frozen,proto3" json:"frozen,omitempty"`
 	// The code of a gift card. A card that is revoked or has expired gets no funds.
 	Code *CodeRecord `protobuf:"bytes,10,opt,name=code,proto3" json:"code,omitempty"`
 	// See GrantRequest.free.
-	Free          bool `protobuf:"varint,11,opt,name=free,proto3" json:"free,omitempty"`
+	Free bool `protobuf:"varint,11,opt,name=free,proto3" json:"free,omitempty"`
+	// The other system has switched the balance off, or marked it as expired. It gets no funds until an update says otherwise.
+	Disabled      bool `protobuf:"varint,12,opt,name=disabled,proto3" json:"disabled,omitempty"`
+	Expired       bool `protobuf:"varint,13,opt,name=expired,proto3" json:"expired,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -324,6 +380,20 @@ func (x *BalanceRecord) GetCode() *CodeRecord {
 func (x *BalanceRecord) GetFree() bool {
 	if x != nil {
 		return x.Free
+	}
+	return false
+}
+
+func (x *BalanceRecord) GetDisabled() bool {
+	if x != nil {
+		return x.Disabled
+	}
+	return false
+}
+
+func (x *BalanceRecord) GetExpired() bool {
+	if x != nil {
+		return x.Expired
 	}
 	return false
 }
@@ -542,9 +612,15 @@ type ImportRecordsRequest struct {
 	// If true, the results are computed but nothing is written.
 	DryRun bool `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// Recorded in the activity log.
-	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The fields that the records do not state, and that keep their stored values: state, expired, kind, used, customer,
+	// max_uses, per_customer, starts, ends, valid_for_ms, notice_ms, claims_per_customer, events, fold, no_claims, payload,
+	// priority, kinds, free and uses.
+	Keep []string `protobuf:"bytes,5,rep,name=keep,proto3" json:"keep,omitempty"`
+	// Accepts usage of a code that does not exist. It then counts only in its limits.
+	SkipUnknownCodes bool `protobuf:"varint,6,opt,name=skip_unknown_codes,json=skipUnknownCodes,proto3" json:"skip_unknown_codes,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ImportRecordsRequest) Reset() {
@@ -605,6 +681,20 @@ func (x *ImportRecordsRequest) GetReason() string {
 	return ""
 }
 
+func (x *ImportRecordsRequest) GetKeep() []string {
+	if x != nil {
+		return x.Keep
+	}
+	return nil
+}
+
+func (x *ImportRecordsRequest) GetSkipUnknownCodes() bool {
+	if x != nil {
+		return x.SkipUnknownCodes
+	}
+	return false
+}
+
 type ImportResult struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Outcome ImportOutcome          `protobuf:"varint,1,opt,name=outcome,proto3,enum=coffer.v1.ImportOutcome" json:"outcome,omitempty"`
@@ -617,7 +707,19 @@ type ImportResult struct {
 	// What the wallet owes after an update to less than it has held or spent here.
 	DebtMinor int64 `protobuf:"varint,5,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
 	// The state of the record's code, by the uses that the record states.
-	CodeState     CodeState `protobuf:"varint,6,opt,name=code_state,json=codeState,proto3,enum=coffer.v1.CodeState" json:"code_state,omitempty"`
+	CodeState CodeState `protobuf:"varint,6,opt,name=code_state,json=codeState,proto3,enum=coffer.v1.CodeState" json:"code_state,omitempty"`
+	// Identifies the record in ImportTarget.record_ids.
+	RecordId string `protobuf:"bytes,7,opt,name=record_id,json=recordId,proto3" json:"record_id,omitempty"`
+	// Set for a new code or wallet; see ImportTarget.lookalikes.
+	Likeness string `protobuf:"bytes,8,opt,name=likeness,proto3" json:"likeness,omitempty"`
+	// The fields, named as in ImportRecordsRequest.keep, that have other values than the record alone would give them.
+	Kept []string `protobuf:"bytes,9,rep,name=kept,proto3" json:"kept,omitempty"`
+	// By how much the record changes the balance of its wallet.
+	ChangeMinor int64 `protobuf:"varint,10,opt,name=change_minor,json=changeMinor,proto3" json:"change_minor,omitempty"`
+	// What the record gives back of credits that had expired here or were voided in part.
+	RestoredMinor int64 `protobuf:"varint,11,opt,name=restored_minor,json=restoredMinor,proto3" json:"restored_minor,omitempty"`
+	// True for usage whose code was skipped.
+	UnknownCode   bool `protobuf:"varint,12,opt,name=unknown_code,json=unknownCode,proto3" json:"unknown_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -694,6 +796,48 @@ func (x *ImportResult) GetCodeState() CodeState {
 	return CodeState_CODE_STATE_UNSPECIFIED
 }
 
+func (x *ImportResult) GetRecordId() string {
+	if x != nil {
+		return x.RecordId
+	}
+	return ""
+}
+
+func (x *ImportResult) GetLikeness() string {
+	if x != nil {
+		return x.Likeness
+	}
+	return ""
+}
+
+func (x *ImportResult) GetKept() []string {
+	if x != nil {
+		return x.Kept
+	}
+	return nil
+}
+
+func (x *ImportResult) GetChangeMinor() int64 {
+	if x != nil {
+		return x.ChangeMinor
+	}
+	return 0
+}
+
+func (x *ImportResult) GetRestoredMinor() int64 {
+	if x != nil {
+		return x.RestoredMinor
+	}
+	return 0
+}
+
+func (x *ImportResult) GetUnknownCode() bool {
+	if x != nil {
+		return x.UnknownCode
+	}
+	return false
+}
+
 type ImportRecordsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One result for each record, in order.
@@ -739,6 +883,226 @@ func (x *ImportRecordsResponse) GetResults() []*ImportResult {
 	return nil
 }
 
+type ListImportTargetsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  ImportKind             `protobuf:"varint,1,opt,name=kind,proto3,enum=coffer.v1.ImportKind" json:"kind,omitempty"`
+	// Restricts codes to those of one budget.
+	Budget        string `protobuf:"bytes,2,opt,name=budget,proto3" json:"budget,omitempty"`
+	PageSize      uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListImportTargetsRequest) Reset() {
+	*x = ListImportTargetsRequest{}
+	mi := &file_coffer_v1_import_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListImportTargetsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListImportTargetsRequest) ProtoMessage() {}
+
+func (x *ListImportTargetsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_import_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListImportTargetsRequest.ProtoReflect.Descriptor instead.
+func (*ListImportTargetsRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_import_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ListImportTargetsRequest) GetKind() ImportKind {
+	if x != nil {
+		return x.Kind
+	}
+	return ImportKind_IMPORT_KIND_UNSPECIFIED
+}
+
+func (x *ListImportTargetsRequest) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *ListImportTargetsRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListImportTargetsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// ImportTarget is a wallet, a coupon code, or an imported use.
+type ImportTarget struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the wallet, or the ID of the code or use.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Describes it to a person, without revealing a code.
+	Label string `protobuf:"bytes,2,opt,name=label,proto3" json:"label,omitempty"`
+	// The imported records that still have an effect on it.
+	RecordIds []string `protobuf:"bytes,3,rep,name=record_ids,json=recordIds,proto3" json:"record_ids,omitempty"`
+	// What a wallet holds, including open holds.
+	BalanceMinor int64  `protobuf:"varint,4,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
+	Currency     string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	// A new record has one of these as its likeness if its ID differs only in case or leading zeros.
+	Lookalikes []string `protobuf:"bytes,6,rep,name=lookalikes,proto3" json:"lookalikes,omitempty"`
+	// The same for an ID that a spreadsheet has cut to 15 digits.
+	Rounded       []string `protobuf:"bytes,7,rep,name=rounded,proto3" json:"rounded,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportTarget) Reset() {
+	*x = ImportTarget{}
+	mi := &file_coffer_v1_import_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportTarget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportTarget) ProtoMessage() {}
+
+func (x *ImportTarget) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_import_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportTarget.ProtoReflect.Descriptor instead.
+func (*ImportTarget) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_import_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ImportTarget) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ImportTarget) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *ImportTarget) GetRecordIds() []string {
+	if x != nil {
+		return x.RecordIds
+	}
+	return nil
+}
+
+func (x *ImportTarget) GetBalanceMinor() int64 {
+	if x != nil {
+		return x.BalanceMinor
+	}
+	return 0
+}
+
+func (x *ImportTarget) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *ImportTarget) GetLookalikes() []string {
+	if x != nil {
+		return x.Lookalikes
+	}
+	return nil
+}
+
+func (x *ImportTarget) GetRounded() []string {
+	if x != nil {
+		return x.Rounded
+	}
+	return nil
+}
+
+type ListImportTargetsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Targets       []*ImportTarget        `protobuf:"bytes,1,rep,name=targets,proto3" json:"targets,omitempty"`
+	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListImportTargetsResponse) Reset() {
+	*x = ListImportTargetsResponse{}
+	mi := &file_coffer_v1_import_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListImportTargetsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListImportTargetsResponse) ProtoMessage() {}
+
+func (x *ListImportTargetsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_import_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListImportTargetsResponse.ProtoReflect.Descriptor instead.
+func (*ListImportTargetsResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_import_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ListImportTargetsResponse) GetTargets() []*ImportTarget {
+	if x != nil {
+		return x.Targets
+	}
+	return nil
+}
+
+func (x *ListImportTargetsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
 var File_coffer_v1_import_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_import_proto_rawDesc = "" +
@@ -754,7 +1118,7 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\x04used\x18\x06 \x01(\x03R\x04used\x12\x1a\n" +
 	"\bcustomer\x18\a \x01(\tR\bcustomer\x12\x1b\n" +
 	"\tclaim_key\x18\b \x01(\tR\bclaimKey\x12\x19\n" +
-	"\bbatch_id\x18\t \x01(\tR\abatchId\"\x91\x03\n" +
+	"\bbatch_id\x18\t \x01(\tR\abatchId\"\xc7\x03\n" +
 	"\rBalanceRecord\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05grant\x18\x02 \x01(\tR\x05grant\x12#\n" +
@@ -769,7 +1133,9 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\x06frozen\x18\t \x01(\bR\x06frozen\x12)\n" +
 	"\x04code\x18\n" +
 	" \x01(\v2\x15.coffer.v1.CodeRecordR\x04code\x12\x12\n" +
-	"\x04free\x18\v \x01(\bR\x04freeB\v\n" +
+	"\x04free\x18\v \x01(\bR\x04free\x12\x1a\n" +
+	"\bdisabled\x18\f \x01(\bR\bdisabled\x12\x18\n" +
+	"\aexpired\x18\r \x01(\bR\aexpiredB\v\n" +
 	"\t_priority\"\xf3\x02\n" +
 	"\vUsageRecord\x12\x19\n" +
 	"\busage_id\x18\x01 \x01(\tR\ausageId\x12\x12\n" +
@@ -790,13 +1156,15 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\v2\x15.coffer.v1.CodeRecordH\x00R\x04code\x124\n" +
 	"\abalance\x18\x02 \x01(\v2\x18.coffer.v1.BalanceRecordH\x00R\abalance\x12.\n" +
 	"\x05usage\x18\x03 \x01(\v2\x16.coffer.v1.UsageRecordH\x00R\x05usageB\b\n" +
-	"\x06record\"\xae\x01\n" +
+	"\x06record\"\xfa\x01\n" +
 	"\x14ImportRecordsRequest\x12C\n" +
 	"\arecords\x18\x01 \x03(\v2\x17.coffer.v1.ImportRecordB\x10\xbaH\r\x92\x01\n" +
 	"\b\x01\x10\xfa\x01\"\x03\xd8\x01\x03R\arecords\x12\x16\n" +
 	"\x06update\x18\x02 \x01(\bR\x06update\x12\x17\n" +
 	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12 \n" +
-	"\x06reason\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x04R\x06reason\"\xf2\x01\n" +
+	"\x06reason\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x04R\x06reason\x12\x1c\n" +
+	"\x04keep\x18\x05 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10 R\x04keep\x12,\n" +
+	"\x12skip_unknown_codes\x18\x06 \x01(\bR\x10skipUnknownCodes\"\xac\x03\n" +
 	"\fImportResult\x122\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x18.coffer.v1.ImportOutcomeR\aoutcome\x12,\n" +
 	"\x05error\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\x05error\x12\x16\n" +
@@ -805,17 +1173,51 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\n" +
 	"debt_minor\x18\x05 \x01(\x03R\tdebtMinor\x123\n" +
 	"\n" +
-	"code_state\x18\x06 \x01(\x0e2\x14.coffer.v1.CodeStateR\tcodeState\"J\n" +
+	"code_state\x18\x06 \x01(\x0e2\x14.coffer.v1.CodeStateR\tcodeState\x12\x1b\n" +
+	"\trecord_id\x18\a \x01(\tR\brecordId\x12\x1a\n" +
+	"\blikeness\x18\b \x01(\tR\blikeness\x12\x12\n" +
+	"\x04kept\x18\t \x03(\tR\x04kept\x12!\n" +
+	"\fchange_minor\x18\n" +
+	" \x01(\x03R\vchangeMinor\x12%\n" +
+	"\x0erestored_minor\x18\v \x01(\x03R\rrestoredMinor\x12!\n" +
+	"\funknown_code\x18\f \x01(\bR\vunknownCode\"J\n" +
 	"\x15ImportRecordsResponse\x121\n" +
-	"\aresults\x18\x01 \x03(\v2\x17.coffer.v1.ImportResultR\aresults*\xa1\x01\n" +
+	"\aresults\x18\x01 \x03(\v2\x17.coffer.v1.ImportResultR\aresults\"\xc1\x01\n" +
+	"\x18ListImportTargetsRequest\x123\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x15.coffer.v1.ImportKindB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04kind\x12 \n" +
+	"\x06budget\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x06budget\x12%\n" +
+	"\tpage_size\x18\x03 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\xce\x01\n" +
+	"\fImportTarget\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
+	"\x05label\x18\x02 \x01(\tR\x05label\x12\x1d\n" +
+	"\n" +
+	"record_ids\x18\x03 \x03(\tR\trecordIds\x12#\n" +
+	"\rbalance_minor\x18\x04 \x01(\x03R\fbalanceMinor\x12\x1a\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x1e\n" +
+	"\n" +
+	"lookalikes\x18\x06 \x03(\tR\n" +
+	"lookalikes\x12\x18\n" +
+	"\arounded\x18\a \x03(\tR\arounded\"v\n" +
+	"\x19ListImportTargetsResponse\x121\n" +
+	"\atargets\x18\x01 \x03(\v2\x17.coffer.v1.ImportTargetR\atargets\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken*\xa1\x01\n" +
 	"\rImportOutcome\x12\x1e\n" +
 	"\x1aIMPORT_OUTCOME_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18IMPORT_OUTCOME_UNCHANGED\x10\x01\x12\x1a\n" +
 	"\x16IMPORT_OUTCOME_CREATED\x10\x02\x12\x1a\n" +
 	"\x16IMPORT_OUTCOME_UPDATED\x10\x03\x12\x1a\n" +
-	"\x16IMPORT_OUTCOME_PENDING\x10\x042h\n" +
+	"\x16IMPORT_OUTCOME_PENDING\x10\x04*p\n" +
+	"\n" +
+	"ImportKind\x12\x1b\n" +
+	"\x17IMPORT_KIND_UNSPECIFIED\x10\x00\x12\x17\n" +
+	"\x13IMPORT_KIND_WALLETS\x10\x01\x12\x15\n" +
+	"\x11IMPORT_KIND_CODES\x10\x02\x12\x15\n" +
+	"\x11IMPORT_KIND_USAGE\x10\x032\xcd\x01\n" +
 	"\rImportService\x12W\n" +
-	"\rImportRecords\x12\x1f.coffer.v1.ImportRecordsRequest\x1a .coffer.v1.ImportRecordsResponse\"\x03\x90\x02\x02B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
+	"\rImportRecords\x12\x1f.coffer.v1.ImportRecordsRequest\x1a .coffer.v1.ImportRecordsResponse\"\x03\x90\x02\x02\x12c\n" +
+	"\x11ListImportTargets\x12#.coffer.v1.ListImportTargetsRequest\x1a$.coffer.v1.ListImportTargetsResponse\"\x03\x90\x02\x01B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
 	file_coffer_v1_import_proto_rawDescOnce sync.Once
@@ -829,48 +1231,56 @@ func file_coffer_v1_import_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_import_proto_rawDescData
 }
 
-var file_coffer_v1_import_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_coffer_v1_import_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_coffer_v1_import_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_coffer_v1_import_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_coffer_v1_import_proto_goTypes = []any{
-	(ImportOutcome)(0),            // 0: coffer.v1.ImportOutcome
-	(*CodeRecord)(nil),            // 1: coffer.v1.CodeRecord
-	(*BalanceRecord)(nil),         // 2: coffer.v1.BalanceRecord
-	(*UsageRecord)(nil),           // 3: coffer.v1.UsageRecord
-	(*ImportRecord)(nil),          // 4: coffer.v1.ImportRecord
-	(*ImportRecordsRequest)(nil),  // 5: coffer.v1.ImportRecordsRequest
-	(*ImportResult)(nil),          // 6: coffer.v1.ImportResult
-	(*ImportRecordsResponse)(nil), // 7: coffer.v1.ImportRecordsResponse
-	nil,                           // 8: coffer.v1.UsageRecord.AttributesEntry
-	(CodeKind)(0),                 // 9: coffer.v1.CodeKind
-	(CodeState)(0),                // 10: coffer.v1.CodeState
-	(*CodeTerms)(nil),             // 11: coffer.v1.CodeTerms
-	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
-	(*ErrorDetail)(nil),           // 13: coffer.v1.ErrorDetail
+	(ImportOutcome)(0),                // 0: coffer.v1.ImportOutcome
+	(ImportKind)(0),                   // 1: coffer.v1.ImportKind
+	(*CodeRecord)(nil),                // 2: coffer.v1.CodeRecord
+	(*BalanceRecord)(nil),             // 3: coffer.v1.BalanceRecord
+	(*UsageRecord)(nil),               // 4: coffer.v1.UsageRecord
+	(*ImportRecord)(nil),              // 5: coffer.v1.ImportRecord
+	(*ImportRecordsRequest)(nil),      // 6: coffer.v1.ImportRecordsRequest
+	(*ImportResult)(nil),              // 7: coffer.v1.ImportResult
+	(*ImportRecordsResponse)(nil),     // 8: coffer.v1.ImportRecordsResponse
+	(*ListImportTargetsRequest)(nil),  // 9: coffer.v1.ListImportTargetsRequest
+	(*ImportTarget)(nil),              // 10: coffer.v1.ImportTarget
+	(*ListImportTargetsResponse)(nil), // 11: coffer.v1.ListImportTargetsResponse
+	nil,                               // 12: coffer.v1.UsageRecord.AttributesEntry
+	(CodeKind)(0),                     // 13: coffer.v1.CodeKind
+	(CodeState)(0),                    // 14: coffer.v1.CodeState
+	(*CodeTerms)(nil),                 // 15: coffer.v1.CodeTerms
+	(*timestamppb.Timestamp)(nil),     // 16: google.protobuf.Timestamp
+	(*ErrorDetail)(nil),               // 17: coffer.v1.ErrorDetail
 }
 var file_coffer_v1_import_proto_depIdxs = []int32{
-	9,  // 0: coffer.v1.CodeRecord.kind:type_name -> coffer.v1.CodeKind
-	10, // 1: coffer.v1.CodeRecord.state:type_name -> coffer.v1.CodeState
-	11, // 2: coffer.v1.CodeRecord.terms:type_name -> coffer.v1.CodeTerms
-	12, // 3: coffer.v1.BalanceRecord.start_time:type_name -> google.protobuf.Timestamp
-	12, // 4: coffer.v1.BalanceRecord.expire_time:type_name -> google.protobuf.Timestamp
-	1,  // 5: coffer.v1.BalanceRecord.code:type_name -> coffer.v1.CodeRecord
-	8,  // 6: coffer.v1.UsageRecord.attributes:type_name -> coffer.v1.UsageRecord.AttributesEntry
-	12, // 7: coffer.v1.UsageRecord.use_time:type_name -> google.protobuf.Timestamp
-	1,  // 8: coffer.v1.ImportRecord.code:type_name -> coffer.v1.CodeRecord
-	2,  // 9: coffer.v1.ImportRecord.balance:type_name -> coffer.v1.BalanceRecord
-	3,  // 10: coffer.v1.ImportRecord.usage:type_name -> coffer.v1.UsageRecord
-	4,  // 11: coffer.v1.ImportRecordsRequest.records:type_name -> coffer.v1.ImportRecord
+	13, // 0: coffer.v1.CodeRecord.kind:type_name -> coffer.v1.CodeKind
+	14, // 1: coffer.v1.CodeRecord.state:type_name -> coffer.v1.CodeState
+	15, // 2: coffer.v1.CodeRecord.terms:type_name -> coffer.v1.CodeTerms
+	16, // 3: coffer.v1.BalanceRecord.start_time:type_name -> google.protobuf.Timestamp
+	16, // 4: coffer.v1.BalanceRecord.expire_time:type_name -> google.protobuf.Timestamp
+	2,  // 5: coffer.v1.BalanceRecord.code:type_name -> coffer.v1.CodeRecord
+	12, // 6: coffer.v1.UsageRecord.attributes:type_name -> coffer.v1.UsageRecord.AttributesEntry
+	16, // 7: coffer.v1.UsageRecord.use_time:type_name -> google.protobuf.Timestamp
+	2,  // 8: coffer.v1.ImportRecord.code:type_name -> coffer.v1.CodeRecord
+	3,  // 9: coffer.v1.ImportRecord.balance:type_name -> coffer.v1.BalanceRecord
+	4,  // 10: coffer.v1.ImportRecord.usage:type_name -> coffer.v1.UsageRecord
+	5,  // 11: coffer.v1.ImportRecordsRequest.records:type_name -> coffer.v1.ImportRecord
 	0,  // 12: coffer.v1.ImportResult.outcome:type_name -> coffer.v1.ImportOutcome
-	13, // 13: coffer.v1.ImportResult.error:type_name -> coffer.v1.ErrorDetail
-	10, // 14: coffer.v1.ImportResult.code_state:type_name -> coffer.v1.CodeState
-	6,  // 15: coffer.v1.ImportRecordsResponse.results:type_name -> coffer.v1.ImportResult
-	5,  // 16: coffer.v1.ImportService.ImportRecords:input_type -> coffer.v1.ImportRecordsRequest
-	7,  // 17: coffer.v1.ImportService.ImportRecords:output_type -> coffer.v1.ImportRecordsResponse
-	17, // [17:18] is the sub-list for method output_type
-	16, // [16:17] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	17, // 13: coffer.v1.ImportResult.error:type_name -> coffer.v1.ErrorDetail
+	14, // 14: coffer.v1.ImportResult.code_state:type_name -> coffer.v1.CodeState
+	7,  // 15: coffer.v1.ImportRecordsResponse.results:type_name -> coffer.v1.ImportResult
+	1,  // 16: coffer.v1.ListImportTargetsRequest.kind:type_name -> coffer.v1.ImportKind
+	10, // 17: coffer.v1.ListImportTargetsResponse.targets:type_name -> coffer.v1.ImportTarget
+	6,  // 18: coffer.v1.ImportService.ImportRecords:input_type -> coffer.v1.ImportRecordsRequest
+	9,  // 19: coffer.v1.ImportService.ListImportTargets:input_type -> coffer.v1.ListImportTargetsRequest
+	8,  // 20: coffer.v1.ImportService.ImportRecords:output_type -> coffer.v1.ImportRecordsResponse
+	11, // 21: coffer.v1.ImportService.ListImportTargets:output_type -> coffer.v1.ListImportTargetsResponse
+	20, // [20:22] is the sub-list for method output_type
+	18, // [18:20] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_import_proto_init() }
@@ -892,8 +1302,8 @@ func file_coffer_v1_import_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_import_proto_rawDesc), len(file_coffer_v1_import_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   8,
+			NumEnums:      2,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -3679,12 +3679,16 @@ class BalanceRecord(TypedDict, total=False):
     expire_time: Timestamp
     priority: int
     kinds: List[str]
-    #: Freezes the wallet.
+    #: Freezes the wallet. An update without it lifts that freeze, unless the balance has a grant name.
     frozen: bool
     #: The code of a gift card. A card that is revoked or has expired gets no funds.
     code: CodeRecord
     #: See GrantRequest.free.
     free: bool
+    #: The other system has switched the balance off, or marked it as expired. It gets no funds until an update says
+    #: otherwise.
+    disabled: bool
+    expired: bool
 
 
 class UsageRecord(TypedDict, total=False):
@@ -3735,11 +3739,56 @@ class ImportResult(TypedDict):
     debt_minor: int
     #: The state of the record's code, by the uses that the record states.
     code_state: CodeState
+    #: Identifies the record in ImportTarget.record_ids.
+    record_id: str
+    #: Set for a new code or wallet; see ImportTarget.lookalikes.
+    likeness: str
+    #: The fields, named as in ImportRecordsRequest.keep, that have other values than the record alone would give
+    #: them.
+    kept: List[str]
+    #: By how much the record changes the balance of its wallet.
+    change_minor: int
+    #: What the record gives back of credits that had expired here or were voided in part.
+    restored_minor: int
+    #: True for usage whose code was skipped.
+    unknown_code: bool
 
 
 class ImportRecordsResponse(TypedDict):
     #: One result for each record, in order.
     results: List[ImportResult]
+
+
+ImportKind = Literal[
+    # The same as WALLETS.
+    "IMPORT_KIND_UNSPECIFIED",
+    "IMPORT_KIND_WALLETS",
+    "IMPORT_KIND_CODES",
+    "IMPORT_KIND_USAGE",
+]
+
+
+class ImportTarget(TypedDict):
+    """ImportTarget is a wallet, a coupon code, or an imported use.
+    """
+    #: The name of the wallet, or the ID of the code or use.
+    id: str
+    #: Describes it to a person, without revealing a code.
+    label: str
+    #: The imported records that still have an effect on it.
+    record_ids: List[str]
+    #: What a wallet holds, including open holds.
+    balance_minor: int
+    currency: str
+    #: A new record has one of these as its likeness if its ID differs only in case or leading zeros.
+    lookalikes: List[str]
+    #: The same for an ID that a spreadsheet has cut to 15 digits.
+    rounded: List[str]
+
+
+class ListImportTargetsResponse(TypedDict):
+    targets: List[ImportTarget]
+    next_page_token: str
 
 
 #: ApiKeyState says whether a key is accepted.

@@ -62,6 +62,7 @@ READ_ONLY: frozenset[str] = frozenset({
     "LedgerService/ListCases",
     "CustomerService/ExportCustomer",
     "CustomerService/GetErasure",
+    "ImportService/ListImportTargets",
     "KeyService/ListKeys",
     "OperatorService/GetStatus",
     "OperatorService/GetCluster",
@@ -3453,6 +3454,8 @@ class ImportService(Service):
         update: bool | None = None,
         dry_run: bool | None = None,
         reason: str | None = None,
+        keep: List[str] | None = None,
+        skip_unknown_codes: bool | None = None,
     ) -> messages.ImportRecordsResponse:
         """ImportRecords stores records in one transaction. Each succeeds or is rejected on its own. A record states
         what the other system knows, so sending it again changes nothing, even after its code or wallet has been
@@ -3466,12 +3469,40 @@ class ImportService(Service):
         dry_run: If true, the results are computed but nothing is written.
 
         reason: Recorded in the activity log.
+
+        keep: The fields that the records do not state, and that keep their stored values: state, expired, kind,
+        used, customer, max_uses, per_customer, starts, ends, valid_for_ms, notice_ms, claims_per_customer, events,
+        fold, no_claims, payload, priority, kinds, free and uses.
+
+        skip_unknown_codes: Accepts usage of a code that does not exist. It then counts only in its limits.
         """
         return self._unary("ImportService/ImportRecords", messages.ImportRecordsResponse, {
             "records": records,
             "update": update,
             "dry_run": dry_run,
             "reason": reason,
+            "keep": keep,
+            "skip_unknown_codes": skip_unknown_codes,
+        })
+
+    def list_import_targets(
+        self,
+        *,
+        kind: messages.ImportKind | None = None,
+        budget: str | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListImportTargetsResponse:
+        """ListImportTargets lists what imports can change, so that a caller can find what an export leaves out or
+        misspells.
+
+        budget: Restricts codes to those of one budget.
+        """
+        return self._unary("ImportService/ListImportTargets", messages.ListImportTargetsResponse, {
+            "kind": kind,
+            "budget": budget,
+            "page_size": page_size,
+            "page_token": page_token,
         })
 
 

@@ -27,6 +27,9 @@ const (
 	// ImportServiceImportRecordsProcedure is the procedure name of the ImportService's ImportRecords
 	// RPC.
 	ImportServiceImportRecordsProcedure = "/coffer.v1.ImportService/ImportRecords"
+	// ImportServiceListImportTargetsProcedure is the procedure name of the ImportService's
+	// ListImportTargets RPC.
+	ImportServiceListImportTargetsProcedure = "/coffer.v1.ImportService/ListImportTargets"
 )
 
 var (
@@ -38,6 +41,14 @@ var (
 			IdempotencyLevel: connect.IdempotencyIdempotent,
 		}
 	})
+	importServiceListImportTargetsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_import_proto.Services().ByName("ImportService").Methods().ByName("ListImportTargets"),
+			Procedure:        ImportServiceListImportTargetsProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
 )
 
 // ImportServiceClient is a client for the coffer.v1.ImportService service.
@@ -45,6 +56,8 @@ type ImportServiceClient interface {
 	// ImportRecords stores records in one transaction. Each succeeds or is rejected on its own. A record states what the
 	// other system knows, so sending it again changes nothing, even after its code or wallet has been used here.
 	ImportRecords(context.Context, *v1.ImportRecordsRequest) (*v1.ImportRecordsResponse, error)
+	// ListImportTargets lists what imports can change, so that a caller can find what an export leaves out or misspells.
+	ListImportTargets(context.Context, *v1.ListImportTargetsRequest) (*v1.ListImportTargetsResponse, error)
 }
 
 // NewImportServiceClient constructs a client for the coffer.v1.ImportService service. Multiple
@@ -58,6 +71,8 @@ type ImportServiceHandler interface {
 	// ImportRecords stores records in one transaction. Each succeeds or is rejected on its own. A record states what the
 	// other system knows, so sending it again changes nothing, even after its code or wallet has been used here.
 	ImportRecords(context.Context, *v1.ImportRecordsRequest) (*v1.ImportRecordsResponse, error)
+	// ListImportTargets lists what imports can change, so that a caller can find what an export leaves out or misspells.
+	ListImportTargets(context.Context, *v1.ListImportTargetsRequest) (*v1.ListImportTargetsResponse, error)
 }
 
 // RegisterImportServiceHandler registers svc as the coffer.v1.ImportService implementation on
@@ -66,6 +81,7 @@ func RegisterImportServiceHandler(server *connect.Server, svc ImportServiceHandl
 	adapter := importServiceHandler{svc: svc}
 	server.Register(
 		connect.Method{Spec: importServiceImportRecordsSpec(), Handler: adapter.importRecords},
+		connect.Method{Spec: importServiceListImportTargetsSpec(), Handler: adapter.listImportTargets},
 	)
 }
 
@@ -74,6 +90,10 @@ type UnimplementedImportServiceHandler struct{}
 
 func (UnimplementedImportServiceHandler) ImportRecords(context.Context, *v1.ImportRecordsRequest) (*v1.ImportRecordsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ImportService.ImportRecords is not implemented")
+}
+
+func (UnimplementedImportServiceHandler) ListImportTargets(context.Context, *v1.ListImportTargetsRequest) (*v1.ListImportTargetsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ImportService.ListImportTargets is not implemented")
 }
 
 type importServiceClient struct {
@@ -88,6 +108,14 @@ func (c *importServiceClient) ImportRecords(ctx context.Context, req *v1.ImportR
 	return &res, nil
 }
 
+func (c *importServiceClient) ListImportTargets(ctx context.Context, req *v1.ListImportTargetsRequest) (*v1.ListImportTargetsResponse, error) {
+	var res v1.ListImportTargetsResponse
+	if err := c.client.CallUnary(ctx, importServiceListImportTargetsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
 type importServiceHandler struct{ svc ImportServiceHandler }
 
 func (h importServiceHandler) importRecords(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
@@ -96,6 +124,18 @@ func (h importServiceHandler) importRecords(ctx context.Context, _ connect.Spec,
 		return err
 	}
 	res, err := h.svc.ImportRecords(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h importServiceHandler) listImportTargets(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListImportTargetsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListImportTargets(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/import.proto.
  */
 export const file_coffer_v1_import: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvaW1wb3J0LnByb3RvEgljb2ZmZXIudjEi3AEKCkNvZGVSZWNvcmQSDAoEY29kZRgBIAEoCRIOCgZidWRnZXQYAiABKAkSIQoEa2luZBgDIAEoDjITLmNvZmZlci52MS5Db2RlS2luZBIjCgVzdGF0ZRgEIAEoDjIULmNvZmZlci52MS5Db2RlU3RhdGUSIwoFdGVybXMYBSABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEgwKBHVzZWQYBiABKAMSEAoIY3VzdG9tZXIYByABKAkSEQoJY2xhaW1fa2V5GAggASgJEhAKCGJhdGNoX2lkGAkgASgJIq4CCg1CYWxhbmNlUmVjb3JkEg4KBndhbGxldBgBIAEoCRINCgVncmFudBgCIAEoCRIVCg1iYWxhbmNlX21pbm9yGAMgASgDEhAKCGN1cnJlbmN5GAQgASgJEi4KCnN0YXJ0X3RpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEi8KC2V4cGlyZV90aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIVCghwcmlvcml0eRgHIAEoDUgAiAEBEg0KBWtpbmRzGAggAygJEg4KBmZyb3plbhgJIAEoCBIjCgRjb2RlGAogASgLMhUuY29mZmVyLnYxLkNvZGVSZWNvcmQSDAoEZnJlZRgLIAEoCEILCglfcHJpb3JpdHkingIKC1VzYWdlUmVjb3JkEhAKCHVzYWdlX2lkGAEgASgJEgwKBGNvZGUYAiABKAkSDgoGbGltaXRzGAMgAygJEjoKCmF0dHJpYnV0ZXMYBCADKAsyJi5jb2ZmZXIudjEuVXNhZ2VSZWNvcmQuQXR0cmlidXRlc0VudHJ5EiwKCHVzZV90aW1lGAUgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgR1c2VzGAYgASgDSACIAQESFAoMYW1vdW50X21pbm9yGAcgASgDEhAKCGN1cnJlbmN5GAggASgJGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBQgcKBV91c2VzIpUBCgxJbXBvcnRSZWNvcmQSJQoEY29kZRgBIAEoCzIVLmNvZmZlci52MS5Db2RlUmVjb3JkSAASKwoHYmFsYW5jZRgCIAEoCzIYLmNvZmZlci52MS5CYWxhbmNlUmVjb3JkSAASJwoFdXNhZ2UYAyABKAsyFi5jb2ZmZXIudjEuVXNhZ2VSZWNvcmRIAEIICgZyZWNvcmQicQoUSW1wb3J0UmVjb3Jkc1JlcXVlc3QSKAoHcmVjb3JkcxgBIAMoCzIXLmNvZmZlci52MS5JbXBvcnRSZWNvcmQSDgoGdXBkYXRlGAIgASgIEg8KB2RyeV9ydW4YAyABKAgSDgoGcmVhc29uGAQgASgJIr0BCgxJbXBvcnRSZXN1bHQSKQoHb3V0Y29tZRgBIAEoDjIYLmNvZmZlci52MS5JbXBvcnRPdXRjb21lEiUKBWVycm9yGAIgASgLMhYuY29mZmVyLnYxLkVycm9yRGV0YWlsEg4KBndhbGxldBgDIAEoCRINCgVlbmRlZBgEIAEoCBISCgpkZWJ0X21pbm9yGAUgASgDEigKCmNvZGVfc3RhdGUYBiABKA4yFC5jb2ZmZXIudjEuQ29kZVN0YXRlIkEKFUltcG9ydFJlY29yZHNSZXNwb25zZRIoCgdyZXN1bHRzGAEgAygLMhcuY29mZmVyLnYxLkltcG9ydFJlc3VsdCqhAQoNSW1wb3J0T3V0Y29tZRIeChpJTVBPUlRfT1VUQ09NRV9VTlNQRUNJRklFRBAAEhwKGElNUE9SVF9PVVRDT01FX1VOQ0hBTkdFRBABEhoKFklNUE9SVF9PVVRDT01FX0NSRUFURUQQAhIaChZJTVBPUlRfT1VUQ09NRV9VUERBVEVEEAMSGgoWSU1QT1JUX09VVENPTUVfUEVORElORxAEMmgKDUltcG9ydFNlcnZpY2USVwoNSW1wb3J0UmVjb3JkcxIfLmNvZmZlci52MS5JbXBvcnRSZWNvcmRzUmVxdWVzdBogLmNvZmZlci52MS5JbXBvcnRSZWNvcmRzUmVzcG9uc2UiA5ACAkI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_coupon, file_coffer_v1_types, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvaW1wb3J0LnByb3RvEgljb2ZmZXIudjEi3AEKCkNvZGVSZWNvcmQSDAoEY29kZRgBIAEoCRIOCgZidWRnZXQYAiABKAkSIQoEa2luZBgDIAEoDjITLmNvZmZlci52MS5Db2RlS2luZBIjCgVzdGF0ZRgEIAEoDjIULmNvZmZlci52MS5Db2RlU3RhdGUSIwoFdGVybXMYBSABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEgwKBHVzZWQYBiABKAMSEAoIY3VzdG9tZXIYByABKAkSEQoJY2xhaW1fa2V5GAggASgJEhAKCGJhdGNoX2lkGAkgASgJItECCg1CYWxhbmNlUmVjb3JkEg4KBndhbGxldBgBIAEoCRINCgVncmFudBgCIAEoCRIVCg1iYWxhbmNlX21pbm9yGAMgASgDEhAKCGN1cnJlbmN5GAQgASgJEi4KCnN0YXJ0X3RpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEi8KC2V4cGlyZV90aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIVCghwcmlvcml0eRgHIAEoDUgAiAEBEg0KBWtpbmRzGAggAygJEg4KBmZyb3plbhgJIAEoCBIjCgRjb2RlGAogASgLMhUuY29mZmVyLnYxLkNvZGVSZWNvcmQSDAoEZnJlZRgLIAEoCBIQCghkaXNhYmxlZBgMIAEoCBIPCgdleHBpcmVkGA0gASgIQgsKCV9wcmlvcml0eSKeAgoLVXNhZ2VSZWNvcmQSEAoIdXNhZ2VfaWQYASABKAkSDAoEY29kZRgCIAEoCRIOCgZsaW1pdHMYAyADKAkSOgoKYXR0cmlidXRlcxgEIAMoCzImLmNvZmZlci52MS5Vc2FnZVJlY29yZC5BdHRyaWJ1dGVzRW50cnkSLAoIdXNlX3RpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKBHVzZXMYBiABKANIAIgBARIUCgxhbW91bnRfbWlub3IYByABKAMSEAoIY3VycmVuY3kYCCABKAkaMQoPQXR0cmlidXRlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAFCBwoFX3VzZXMilQEKDEltcG9ydFJlY29yZBIlCgRjb2RlGAEgASgLMhUuY29mZmVyLnYxLkNvZGVSZWNvcmRIABIrCgdiYWxhbmNlGAIgASgLMhguY29mZmVyLnYxLkJhbGFuY2VSZWNvcmRIABInCgV1c2FnZRgDIAEoCzIWLmNvZmZlci52MS5Vc2FnZVJlY29yZEgAQggKBnJlY29yZCKbAQoUSW1wb3J0UmVjb3Jkc1JlcXVlc3QSKAoHcmVjb3JkcxgBIAMoCzIXLmNvZmZlci52MS5JbXBvcnRSZWNvcmQSDgoGdXBkYXRlGAIgASgIEg8KB2RyeV9ydW4YAyABKAgSDgoGcmVhc29uGAQgASgJEgwKBGtlZXAYBSADKAkSGgoSc2tpcF91bmtub3duX2NvZGVzGAYgASgIIrQCCgxJbXBvcnRSZXN1bHQSKQoHb3V0Y29tZRgBIAEoDjIYLmNvZmZlci52MS5JbXBvcnRPdXRjb21lEiUKBWVycm9yGAIgASgLMhYuY29mZmVyLnYxLkVycm9yRGV0YWlsEg4KBndhbGxldBgDIAEoCRINCgVlbmRlZBgEIAEoCBISCgpkZWJ0X21pbm9yGAUgASgDEigKCmNvZGVfc3RhdGUYBiABKA4yFC5jb2ZmZXIudjEuQ29kZVN0YXRlEhEKCXJlY29yZF9pZBgHIAEoCRIQCghsaWtlbmVzcxgIIAEoCRIMCgRrZXB0GAkgAygJEhQKDGNoYW5nZV9taW5vchgKIAEoAxIWCg5yZXN0b3JlZF9taW5vchgLIAEoAxIUCgx1bmtub3duX2NvZGUYDCABKAgiQQoVSW1wb3J0UmVjb3Jkc1Jlc3BvbnNlEigKB3Jlc3VsdHMYASADKAsyFy5jb2ZmZXIudjEuSW1wb3J0UmVzdWx0InYKGExpc3RJbXBvcnRUYXJnZXRzUmVxdWVzdBIjCgRraW5kGAEgASgOMhUuY29mZmVyLnYxLkltcG9ydEtpbmQSDgoGYnVkZ2V0GAIgASgJEhEKCXBhZ2Vfc2l6ZRgDIAEoDRISCgpwYWdlX3Rva2VuGAQgASgJIosBCgxJbXBvcnRUYXJnZXQSCgoCaWQYASABKAkSDQoFbGFiZWwYAiABKAkSEgoKcmVjb3JkX2lkcxgDIAMoCRIVCg1iYWxhbmNlX21pbm9yGAQgASgDEhAKCGN1cnJlbmN5GAUgASgJEhIKCmxvb2thbGlrZXMYBiADKAkSDwoHcm91bmRlZBgHIAMoCSJeChlMaXN0SW1wb3J0VGFyZ2V0c1Jlc3BvbnNlEigKB3RhcmdldHMYASADKAsyFy5jb2ZmZXIudjEuSW1wb3J0VGFyZ2V0EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSqhAQoNSW1wb3J0T3V0Y29tZRIeChpJTVBPUlRfT1VUQ09NRV9VTlNQRUNJRklFRBAAEhwKGElNUE9SVF9PVVRDT01FX1VOQ0hBTkdFRBABEhoKFklNUE9SVF9PVVRDT01FX0NSRUFURUQQAhIaChZJTVBPUlRfT1VUQ09NRV9VUERBVEVEEAMSGgoWSU1QT1JUX09VVENPTUVfUEVORElORxAEKnAKCkltcG9ydEtpbmQSGwoXSU1QT1JUX0tJTkRfVU5TUEVDSUZJRUQQABIXChNJTVBPUlRfS0lORF9XQUxMRVRTEAESFQoRSU1QT1JUX0tJTkRfQ09ERVMQAhIVChFJTVBPUlRfS0lORF9VU0FHRRADMs0BCg1JbXBvcnRTZXJ2aWNlElcKDUltcG9ydFJlY29yZHMSHy5jb2ZmZXIudjEuSW1wb3J0UmVjb3Jkc1JlcXVlc3QaIC5jb2ZmZXIudjEuSW1wb3J0UmVjb3Jkc1Jlc3BvbnNlIgOQAgISYwoRTGlzdEltcG9ydFRhcmdldHMSIy5jb2ZmZXIudjEuTGlzdEltcG9ydFRhcmdldHNSZXF1ZXN0GiQuY29mZmVyLnYxLkxpc3RJbXBvcnRUYXJnZXRzUmVzcG9uc2UiA5ACAUI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_coupon, file_coffer_v1_types, file_google_protobuf_timestamp]);
 
 /**
  * CodeRecord is a code with its state in another system. Its text identifies it.
@@ -145,7 +145,7 @@ export type BalanceRecord = Message<"coffer.v1.BalanceRecord"> & {
   kinds: string[];
 
   /**
-   * Freezes the wallet.
+   * Freezes the wallet. An update without it lifts that freeze, unless the balance has a grant name.
    *
    * @generated from field: bool frozen = 9;
    */
@@ -164,6 +164,18 @@ export type BalanceRecord = Message<"coffer.v1.BalanceRecord"> & {
    * @generated from field: bool free = 11;
    */
   free: boolean;
+
+  /**
+   * The other system has switched the balance off, or marked it as expired. It gets no funds until an update says otherwise.
+   *
+   * @generated from field: bool disabled = 12;
+   */
+  disabled: boolean;
+
+  /**
+   * @generated from field: bool expired = 13;
+   */
+  expired: boolean;
 };
 
 /**
@@ -304,6 +316,22 @@ export type ImportRecordsRequest = Message<"coffer.v1.ImportRecordsRequest"> & {
    * @generated from field: string reason = 4;
    */
   reason: string;
+
+  /**
+   * The fields that the records do not state, and that keep their stored values: state, expired, kind, used, customer,
+   * max_uses, per_customer, starts, ends, valid_for_ms, notice_ms, claims_per_customer, events, fold, no_claims, payload,
+   * priority, kinds, free and uses.
+   *
+   * @generated from field: repeated string keep = 5;
+   */
+  keep: string[];
+
+  /**
+   * Accepts usage of a code that does not exist. It then counts only in its limits.
+   *
+   * @generated from field: bool skip_unknown_codes = 6;
+   */
+  skipUnknownCodes: boolean;
 };
 
 /**
@@ -356,6 +384,48 @@ export type ImportResult = Message<"coffer.v1.ImportResult"> & {
    * @generated from field: coffer.v1.CodeState code_state = 6;
    */
   codeState: CodeState;
+
+  /**
+   * Identifies the record in ImportTarget.record_ids.
+   *
+   * @generated from field: string record_id = 7;
+   */
+  recordId: string;
+
+  /**
+   * Set for a new code or wallet; see ImportTarget.lookalikes.
+   *
+   * @generated from field: string likeness = 8;
+   */
+  likeness: string;
+
+  /**
+   * The fields, named as in ImportRecordsRequest.keep, that have other values than the record alone would give them.
+   *
+   * @generated from field: repeated string kept = 9;
+   */
+  kept: string[];
+
+  /**
+   * By how much the record changes the balance of its wallet.
+   *
+   * @generated from field: int64 change_minor = 10;
+   */
+  changeMinor: bigint;
+
+  /**
+   * What the record gives back of credits that had expired here or were voided in part.
+   *
+   * @generated from field: int64 restored_minor = 11;
+   */
+  restoredMinor: bigint;
+
+  /**
+   * True for usage whose code was skipped.
+   *
+   * @generated from field: bool unknown_code = 12;
+   */
+  unknownCode: boolean;
 };
 
 /**
@@ -383,6 +453,123 @@ export type ImportRecordsResponse = Message<"coffer.v1.ImportRecordsResponse"> &
  */
 export const ImportRecordsResponseSchema: GenMessage<ImportRecordsResponse> = /*@__PURE__*/
   messageDesc(file_coffer_v1_import, 6);
+
+/**
+ * @generated from message coffer.v1.ListImportTargetsRequest
+ */
+export type ListImportTargetsRequest = Message<"coffer.v1.ListImportTargetsRequest"> & {
+  /**
+   * @generated from field: coffer.v1.ImportKind kind = 1;
+   */
+  kind: ImportKind;
+
+  /**
+   * Restricts codes to those of one budget.
+   *
+   * @generated from field: string budget = 2;
+   */
+  budget: string;
+
+  /**
+   * @generated from field: uint32 page_size = 3;
+   */
+  pageSize: number;
+
+  /**
+   * @generated from field: string page_token = 4;
+   */
+  pageToken: string;
+};
+
+/**
+ * Describes the message coffer.v1.ListImportTargetsRequest.
+ * Use `create(ListImportTargetsRequestSchema)` to create a new message.
+ */
+export const ListImportTargetsRequestSchema: GenMessage<ListImportTargetsRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_import, 7);
+
+/**
+ * ImportTarget is a wallet, a coupon code, or an imported use.
+ *
+ * @generated from message coffer.v1.ImportTarget
+ */
+export type ImportTarget = Message<"coffer.v1.ImportTarget"> & {
+  /**
+   * The name of the wallet, or the ID of the code or use.
+   *
+   * @generated from field: string id = 1;
+   */
+  id: string;
+
+  /**
+   * Describes it to a person, without revealing a code.
+   *
+   * @generated from field: string label = 2;
+   */
+  label: string;
+
+  /**
+   * The imported records that still have an effect on it.
+   *
+   * @generated from field: repeated string record_ids = 3;
+   */
+  recordIds: string[];
+
+  /**
+   * What a wallet holds, including open holds.
+   *
+   * @generated from field: int64 balance_minor = 4;
+   */
+  balanceMinor: bigint;
+
+  /**
+   * @generated from field: string currency = 5;
+   */
+  currency: string;
+
+  /**
+   * A new record has one of these as its likeness if its ID differs only in case or leading zeros.
+   *
+   * @generated from field: repeated string lookalikes = 6;
+   */
+  lookalikes: string[];
+
+  /**
+   * The same for an ID that a spreadsheet has cut to 15 digits.
+   *
+   * @generated from field: repeated string rounded = 7;
+   */
+  rounded: string[];
+};
+
+/**
+ * Describes the message coffer.v1.ImportTarget.
+ * Use `create(ImportTargetSchema)` to create a new message.
+ */
+export const ImportTargetSchema: GenMessage<ImportTarget> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_import, 8);
+
+/**
+ * @generated from message coffer.v1.ListImportTargetsResponse
+ */
+export type ListImportTargetsResponse = Message<"coffer.v1.ListImportTargetsResponse"> & {
+  /**
+   * @generated from field: repeated coffer.v1.ImportTarget targets = 1;
+   */
+  targets: ImportTarget[];
+
+  /**
+   * @generated from field: string next_page_token = 2;
+   */
+  nextPageToken: string;
+};
+
+/**
+ * Describes the message coffer.v1.ListImportTargetsResponse.
+ * Use `create(ListImportTargetsResponseSchema)` to create a new message.
+ */
+export const ListImportTargetsResponseSchema: GenMessage<ListImportTargetsResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_import, 9);
 
 /**
  * @generated from enum coffer.v1.ImportOutcome
@@ -425,6 +612,39 @@ export const ImportOutcomeSchema: GenEnum<ImportOutcome> = /*@__PURE__*/
   enumDesc(file_coffer_v1_import, 0);
 
 /**
+ * @generated from enum coffer.v1.ImportKind
+ */
+export enum ImportKind {
+  /**
+   * The same as WALLETS.
+   *
+   * @generated from enum value: IMPORT_KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * @generated from enum value: IMPORT_KIND_WALLETS = 1;
+   */
+  WALLETS = 1,
+
+  /**
+   * @generated from enum value: IMPORT_KIND_CODES = 2;
+   */
+  CODES = 2,
+
+  /**
+   * @generated from enum value: IMPORT_KIND_USAGE = 3;
+   */
+  USAGE = 3,
+}
+
+/**
+ * Describes the enum coffer.v1.ImportKind.
+ */
+export const ImportKindSchema: GenEnum<ImportKind> = /*@__PURE__*/
+  enumDesc(file_coffer_v1_import, 1);
+
+/**
  * ImportService takes over codes, balances and past usage from another system.
  *
  * @generated from service coffer.v1.ImportService
@@ -440,6 +660,16 @@ export const ImportService: GenService<{
     methodKind: "unary";
     input: typeof ImportRecordsRequestSchema;
     output: typeof ImportRecordsResponseSchema;
+  },
+  /**
+   * ListImportTargets lists what imports can change, so that a caller can find what an export leaves out or misspells.
+   *
+   * @generated from rpc coffer.v1.ImportService.ListImportTargets
+   */
+  listImportTargets: {
+    methodKind: "unary";
+    input: typeof ListImportTargetsRequestSchema;
+    output: typeof ListImportTargetsResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_coffer_v1_import, 0);
