@@ -68,9 +68,13 @@ statement import <payment_metadata[payment_id],source_id,gross,currency,created,
 
 func TestMovingIn(t *testing.T) {
 	t.Parallel()
+	runStories(t, movingStories)
+}
+
+func runStories(t *testing.T, stories map[string]string) {
 	s := serve(t, t.TempDir())
 	cells := strings.NewReplacer("<", "", "|", "\n", ">", "\n", "TODAY", time.Now().UTC().Format(time.DateOnly))
-	for name, story := range movingStories {
+	for name, story := range stories {
 		t.Run(name, func(t *testing.T) {
 			write := func(file string) string { return csvFile(t, cells.Replace(file)) }
 			s.script(t, strings.ReplaceAll(name, " ", "-"), regexp.MustCompile(`<\S+>`).ReplaceAllStringFunc(story, write))

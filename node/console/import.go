@@ -27,6 +27,7 @@ const (
 
 	errImportTooLarge = formError("The file is larger than 2 MiB. Split it, or import it with the command line.")
 	replaceChoice     = "Replace them"
+	noClaimsChoice    = "Are already handed out"
 )
 
 // importData is the template data of the import page.
@@ -67,17 +68,20 @@ func (v *visit) importPage() {
 }
 
 func importFields(codes bool) []field {
-	first := field{Name: "currency", Label: "Currency", Hint: "If the file has no currency column (--currency)."}
+	first := []field{{Name: "currency", Label: "Currency", Hint: "If the file has no currency column (--currency)."}}
 	if codes {
-		first = field{Name: "uses", Label: "Uses of each code", Hint: "For rows without a maximum: a number, or unlimited (--uses)."}
+		first = []field{
+			{Name: "uses", Label: "Uses of each code", Hint: "For rows without a maximum: a number, or unlimited (--uses)."},
+			{Name: "payload", Label: "Columns for the payload", Hint: "Headings, separated by commas (--payload-column)."},
+			{Name: "claims", Label: "Unused codes without a customer (--no-claims)", Options: []string{"Can be claimed", noClaimsChoice}},
+		}
 	}
-	return []field{
-		first,
+	return append(first, []field{
 		{Name: "columns", Label: "Columns", Hint: "For other headings, such as code=Voucher, ends=Last day (--column)."},
 		{Name: "ignore", Label: "Columns to leave out", Hint: "Headings, separated by commas (--ignore-column)."},
 		{Name: "dates", Label: "Order of day and month", Hint: "dmy or mdy, if the file does not show it (--date-order)."},
 		{Name: "update", Label: "Changed rows (--update)", Options: []string{"Stop the import", replaceChoice}},
-	}
+	}...)
 }
 
 // runImport previews the uploaded file, and imports it if the form confirms that and the file has no problem.
@@ -107,7 +111,14 @@ func (v *visit) runImport(d *importData) error {
 		req.Reason = reason
 		return v.imports.ImportRecords(v.person.For(ctx, v.Tenant), req)
 	}
+	list := func(ctx context.Context, req *cofferv1.ListImportTargetsRequest) (*cofferv1.ListImportTargetsResponse, error) {
+		return v.imports.ListImportTargets(v.person.For(ctx, v.Tenant), req)
+	}
+
 	d.Report, err = file.Check(v.r.Context(), send)
+	if err == nil {
+		err = file.Compare(v.r.Context(), list, d.Report)
+	}
 	if err == nil && reason != "" && d.Report.ProblemCount == 0 { // only the preview's form has a reason
 		d.Report, err = file.Import(v.r.Context(), send)
 	}
@@ -144,11 +155,13 @@ func (v *visit) importOptions(budget string) (importer.Options, error) {
 	opt := importer.Options{
 		Kind: importer.Wallets, Budget: budget, Zone: v.zone, Currency: v.arg("currency"), DateOrder: v.arg("dates"),
 		Update: v.arg("update") == replaceChoice, Ignore: strings.Split(v.arg("ignore"), ","), Columns: map[string]string{},
+		Terms: &cofferv1.CodeTerms{NoClaims: v.arg("claims") == noClaimsChoice},
 	}
+	isComma := func(r rune) bool { return r == ',' }
 	if budget != "" {
-		opt.Kind = importer.Codes
+		opt.Kind, opt.Payload = importer.Codes, strings.FieldsFunc(v.arg("payload"), isComma)
 	}
-	for pair := range strings.FieldsFuncSeq(v.arg("columns"), func(r rune) bool { return r == ',' }) {
+	for pair := range strings.FieldsFuncSeq(v.arg("columns"), isComma) {
 		key, heading, ok := strings.Cut(pair, "=")
 		if !ok {
 			return opt, formError("Write each column as FIELD=HEADING.")
@@ -160,7 +173,7 @@ func (v *visit) importOptions(budget string) (importer.Options, error) {
 		if err != nil {
 			return opt, formError("Enter the uses as a whole number, or as unlimited.")
 		}
-		opt.Terms = &cofferv1.CodeTerms{Uses: &uses}
+		opt.Terms.Uses = &uses
 	}
 	return opt, nil
 }

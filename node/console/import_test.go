@@ -42,6 +42,12 @@ func TestImport(t *testing.T) {
 	if got := w.Totals(storetest.Budget("w-1")).Available; got != 2500 {
 		t.Errorf("the card has %d", got)
 	}
+
+	second := b.upload("import", "code,balance,currency\nCARD-0002,5.00,BRL\n")
+	second = b.send("import", "form", second.field("form"), "content", second.field("content"), "update", "Replace them")
+	second.has(t, "1 updated", "wallet w-1 with 25.00 BRL", "30.00 BRL")
+	b.fill(second, "reason", "cut over").has(t, "The file was imported", "wallet w-1 with 25.00 BRL", "30.00 BRL")
+
 	b.upload("import", strings.Repeat(cards, 30_000)).has(t, "larger than 2 MiB")
 
 	w.Must(storetest.Create("B", 1, ledger.Policy{}))

@@ -28,6 +28,8 @@ type row struct {
 	// skipped is why the row holds nothing to import. capitals is set if its customer is an address with capitals.
 	skipped  string
 	capitals bool
+	// withdrawn is set if the row was skipped for the state that it gives.
+	withdrawn bool
 }
 
 func (r *row) failf(format string, args ...any) {
@@ -81,7 +83,7 @@ func (r *row) id(field string) string {
 		return s[1:]
 	}
 	if convertedID.MatchString(s) {
-		r.failf("%s %q was converted by a spreadsheet; export the column as text, or pass --keep-ids", field, s)
+		r.failf("%s %q was converted by a spreadsheet; export the column as text, or pass --keep-ids if this is the ID", field, s)
 	} else if err := table.CheckID(field, s, false); err != nil && utf8.ValidString(s) {
 		r.failf("%w", err)
 	}
@@ -94,7 +96,7 @@ func (r *row) code(optional bool) (text, canonical string) {
 		return "", ""
 	}
 	if !r.opt.KeepIDs && maskedCode.MatchString(text) {
-		r.failf("code %q is masked; export the whole codes, or pass --keep-ids", text)
+		r.failf("code %q is masked; export the whole codes, or pass --keep-ids if customers type exactly this", text)
 	}
 	if strings.ContainsAny(strings.TrimSpace(text), "\r\n\v\f\u0085\u2028\u2029") {
 		r.failf("code %s contains a line break; put each code in its own row", coupon.Mask(text))
@@ -108,7 +110,7 @@ func (r *row) code(optional bool) (text, canonical string) {
 func (r *row) person(s string) string {
 	if !r.opt.KeepIDs {
 		if severalIDs.MatchString(s) {
-			r.failf("customer %.60q is a list of several; keep one, or pass --keep-ids if this is one ID", s)
+			r.failf("customer %.60q is a list of several, and a code has one holder; give each their own code, or pass --keep-ids if this is one ID", s)
 			return s
 		}
 		if strings.Contains(s, "*") && strings.Contains(s, "@") {

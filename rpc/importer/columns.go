@@ -53,7 +53,7 @@ func (f *File) chooseColumns() (err error) {
 		return err
 	}
 	main := required[f.opt.Kind]
-	chosen := &layout{Columns: map[string][]string{}, Ignored: f.opt.Ignore}
+	chosen := &layout{Columns: map[string][]string{}, Ignored: f.opt.Ignore, Payload: f.opt.Payload}
 	if f.opt.NoHeader && (f.opt.Kind == Codes || f.opt.Kind == Customers) {
 		chosen.Columns[main] = []string{"1"}
 	}
@@ -119,6 +119,18 @@ func (f *File) mapColumns(t *table.Reader) error {
 			f.suspect(i)
 		}
 	}
+	return f.checkFields()
+}
+
+// checkFields rejects a file that lacks a column which its kind or the options require.
+func (f *File) checkFields() error {
+	for _, name := range f.opt.Payload {
+		isNamed := func(i int) bool { return table.Fold(f.Mapping[i].Name) == table.Fold(name) }
+		if !slices.ContainsFunc(f.payload, isNamed) {
+			return fmt.Errorf("--payload-column %.60q needs that column, and no column payload beside it", name)
+		}
+	}
+
 	switch {
 	case f.opt.Kind == Wallets && !f.has("code") && !f.has("wallet") && !f.has("customer"):
 		return errors.New("it has no column of whole codes or of wallets; specify it with --column code=NAME or --column wallet=NAME")
@@ -147,11 +159,18 @@ func (f *File) suspect(i int) {
 			return
 		}
 	}
-	words := strings.ToLower(wordBreak.ReplaceAllString(name, "$1 $2"))
+	words := wordsOfHeading(name)
 	changesValue := f.opt.NoHeader || valueWords.MatchString(words) && !harmlessWords.MatchString(words)
 	if table.NamesCodes(name) || changesValue && f.opt.Kind != Customers {
 		f.suspects = append(f.suspects, suspect{index: i, label: f.isLabelColumn(words)})
+	} else if f.opt.Kind != Customers {
+		f.unread = append(f.unread, unreadColumn{index: i, words: words})
 	}
+}
+
+// wordsOfHeading returns a heading in separate lower-case words.
+func wordsOfHeading(name string) string {
+	return strings.ToLower(wordBreak.ReplaceAllString(name, "$1 $2"))
 }
 
 // columnProblems describes the suspects that matter.
@@ -164,13 +183,20 @@ func (f *File) columnProblems() (problems []string) {
 				f.Mapping[f.fields[s.rival]].Name, name, s.rival))
 		case f.opt.Kind == Codes && strings.Contains(table.Fold(name), "balance"):
 			problems = append(problems, fmt.Sprintf("column %q suggests gift cards, and a coupon has no balance; "+
-				"use coffer wallet import, or pass --ignore-column %[1]q", name))
+				"use coffer wallet import", name))
 		default:
 			problems = append(problems, fmt.Sprintf("column %q may change what a row is worth, and would be dropped; "+
-				"map it with --column FIELD=NAME, or pass --ignore-column %[1]q", name))
+				"map it with %s, or pass --ignore-column %[1]q if it does not", name, f.mappingFlags()))
 		}
 	}
-	return problems
+	return append(problems, f.judgeUnread(decisive)...)
+}
+
+func (f *File) mappingFlags() string {
+	if f.opt.Kind == Codes {
+		return "--column FIELD=NAME or, if it is for your pricing engine, --payload-column NAME"
+	}
+	return "--column FIELD=NAME"
 }
 
 // isData reports whether a row names a code, a wallet or a customer, as opposed to a total.

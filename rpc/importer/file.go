@@ -41,6 +41,8 @@ type Options struct {
 	Columns  map[string]string
 	Ignore   []string
 	NoHeader bool
+	// Payload lists further headings whose cells make up a code's payload.
+	Payload []string
 
 	Encoding, Currency, DateOrder string
 	Numbers                       table.Numbers
@@ -73,6 +75,11 @@ type File struct {
 	fields           map[string]int
 	payload, filters []int
 	suspects         []suspect
+	unread           []unreadColumn
+	// sent is what the last Check has learned from the server. Compare finds the comparison, and warns of its doubts.
+	sent       sentRecords
+	doubts     []string
+	comparison Comparison
 	// minor says for each column whether it is in minor units.
 	minor []bool
 	// repeats counts, by hash, the identities that occur more than once.
@@ -162,6 +169,10 @@ func (f *File) countRows(ctx context.Context) error {
 // survey finds the repeated identities and the suspects that matter. It reports whether a value was ambiguous.
 func (f *File) survey(ctx context.Context) (ambiguous bool, err error) {
 	hashes := make([]uint64, 0, f.Rows)
+	for i, c := range f.unread {
+		f.unread[i] = unreadColumn{index: c.index, words: c.words}
+	}
+
 	err = f.eachRow(ctx, map[string]int{}, func(in *table.Row) error {
 		r := f.parse(in)
 		ambiguous = ambiguous || errors.Is(errors.Join(r.problems...), table.ErrAmbiguous)
@@ -173,6 +184,7 @@ func (f *File) survey(ctx context.Context) (ambiguous bool, err error) {
 			cell := in.Cells[s.index]
 			s.matters = s.matters || !table.IsNull(cell) && cell != in.Get(s.rival)
 		}
+		r.surveyUnread()
 		return nil
 	})
 	slices.Sort(hashes)
@@ -196,6 +208,20 @@ type item struct {
 	merged int
 	// ended is a balance that the row's state has made void.
 	ended int64
+	// withdrawn is set for usage that only takes back an earlier record, if there was one.
+	withdrawn bool
+	// problemIfNew says why the record can change a code, but cannot create one.
+	problemIfNew string
+}
+
+func (it *item) adviceOnRepeat() string {
+	switch {
+	case it.GetBalance().GetWallet() != "":
+		return "if both are owed, add a column grant that names each balance, with the same names in every export"
+	case it.GetBalance() != nil:
+		return "give the card one row, with all that is left on it"
+	}
+	return "keep one"
 }
 
 // eachItem calls visit for each valid record, and notes all else in the report.
@@ -223,10 +249,12 @@ func (f *File) eachItem(ctx context.Context, report *Report, visit func(*item) e
 					continue
 				}
 				delete(first, it.identity)
+			case it.withdrawn: // another row speaks for the order
+				continue
 			case earlier == nil:
 				first[it.identity] = &item{line: it.line}
 			default:
-				report.problem(it.line, fmt.Sprintf("%s on line %d repeats line %d; keep one", it.label, it.line, earlier.line))
+				report.problem(it.line, fmt.Sprintf("%s on line %d repeats line %d; %s", it.label, it.line, earlier.line, it.adviceOnRepeat()))
 				continue
 			}
 			if len(r.problems) > 0 || it.ImportRecord == nil {

@@ -24,7 +24,7 @@ func outcome(t *testing.T, opt Options, text string) string {
 	}
 	var out strings.Builder
 	report, err := f.Check(t.Context(), func(_ context.Context, req *cofferv1.ImportRecordsRequest) (*cofferv1.ImportRecordsResponse, error) {
-		raw, err := protojson.Marshal(req)
+		raw, err := protojson.Marshal(&cofferv1.ImportRecordsRequest{Records: req.GetRecords()})
 		out.WriteString(strings.NewReplacer(`"`, "", `\`, "", " ", "").Replace(string(raw)))
 		return nil, err
 	})
@@ -96,7 +96,7 @@ func TestFiles(t *testing.T) {
 		},
 		{codes, shopify + "VIP,-5,percentage,prerequisite,0,,1,Active,", "problem: Customer Selection"},
 		{wallets, "Last Characters,Current Balance,Customer ID¶abcd,5,7", "problem: it has no column of whole codes"},
-		{wallets, "Code,Last Characters,Initial Balance,Current Balance,Enabled?¶A1,A1,9,5,false", "balanceMinor:500 & STATE_REVOKED"},
+		{wallets, "Code,Last Characters,Initial Balance,Current Balance,Enabled?¶A1,A1,9,5,false", "!balanceMinor & STATE_PAUSED & disabled:true"},
 		{usage, "Name,Email,Financial Status,Discount Code¶#1,a@b.c,paid,TEN¶#1,a@b.c,,¶#2,d@b.c,voided,TEN", "customer:a@b.c & !d@b.c"},
 		{codes, woo + `ten,publish,percent,10,3,0,1893456000,"7,8,7"`, "uses:-1 & used:3 & endTime:2030-01-01T00:00:00Z"},
 		{codes, woo + "soon,draft,percent,10,0,0,--,", "STATE_PAUSED & !endTime"},
@@ -105,7 +105,7 @@ func TestFiles(t *testing.T) {
 		{usage, woo + `ten,publish,percent,10,3,0,,"7,8,7"`, "{customer:7},uses:2 & {customer:8},uses:1"},
 		{codes, "rule_id,code,usage_limit,usage_per_customer,times_used¶1,A1,NULL,2,5", "uses:-1,usesPerCustomer:2 & used:5"},
 		{wallets, "ID,Code,Website,End,Active,Status,Balance¶1,A1,Main,,Yes,Expired,€5.00", "balanceMinor:500 & STATE_EXPIRED"},
-		{codes, voucher, "D1 & STATE_REVOKED & !G1"},
+		{codes, voucher, "D1 & STATE_PAUSED & !G1"},
 		{wallets, voucher, "balanceMinor:1000, & G1 & !D1"},
 		{usage, "id,voucher_code,tracking_id,result¶r1,D1,a,SUCCESS¶r2,D1,b,FAILURE", "customer:a & !customer:b"},
 	} {

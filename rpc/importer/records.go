@@ -2,10 +2,8 @@ package importer
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,31 +15,6 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/table"
 )
-
-const (
-	active  = cofferv1.CodeState_CODE_STATE_ACTIVE
-	used    = cofferv1.CodeState_CODE_STATE_USED
-	expired = cofferv1.CodeState_CODE_STATE_EXPIRED
-	revoked = cofferv1.CodeState_CODE_STATE_REVOKED
-	paused  = cofferv1.CodeState_CODE_STATE_PAUSED
-)
-
-// stateWords lists the folded words for each state.
-var stateWords = map[cofferv1.CodeState][]string{
-	cofferv1.CodeState_CODE_STATE_IN_STOCK: {"instock", "unassigned", "available", "unused", "new"},
-
-	active: {
-		"active", "enabled", "valid", "open", "publish", "published", "scheduled", "issued", "assigned", "sent",
-		"unredeemed", "partiallyused", "partiallyredeemed",
-	},
-	used:    {"used", "usedup", "redeemed", "fullyredeemed", "spent", "consumed", "depleted", "exhausted"},
-	paused:  {"paused", "draft"},
-	expired: {"expired", "ended"},
-	revoked: {
-		"revoked", "disabled", "deactivated", "inactive", "invalid", "cancelled", "canceled", "void", "voided", "blocked",
-		"deleted", "archived", "trash", "frozen", "closed",
-	},
-}
 
 var kindWords = map[string]cofferv1.CodeKind{
 	"":         cofferv1.CodeKind_CODE_KIND_UNSPECIFIED,
@@ -55,13 +28,13 @@ func (f *File) parse(in *table.Row) *row {
 	switch {
 	case in.Err != nil:
 		r.failf("%w", in.Err)
+	case f.opt.Kind == Usage:
+		r.parseOrder()
 	case !r.passesFilters():
 	case f.opt.Kind == Codes:
 		r.parseCode()
 	case f.opt.Kind == Wallets:
 		r.parseBalance()
-	case f.opt.Kind == Usage:
-		r.parseUsage()
 	default:
 		r.parseCustomer()
 	}
@@ -81,43 +54,14 @@ func (r *row) passesFilters() bool {
 		heading, cell := r.Mapping[i].Name, r.in.Cells[i]
 		if values := r.layout.Only[table.Fold(heading)]; values != nil && !table.Among(cell, values) {
 			r.skipped = heading + " is not " + values[0]
+			r.withdrawn = cell != "" // further lines of an order leave its state empty
 			return false
 		}
 		if values := r.layout.Require[table.Fold(heading)]; values != nil && !table.Among(cell, values) {
-			r.failf("%s %.40q cannot be carried over; remove the row, or pass --ignore-column %[1]q", heading, cell)
+			r.failf("%s %.40q cannot be carried over; remove the row, and create what it describes separately", heading, cell)
 		}
 	}
 	return true
-}
-
-// state combines the columns that give a state. The most final one wins.
-func (r *row) state() (state cofferv1.CodeState) {
-	word := table.Fold(r.text("state"))
-	for s, words := range stateWords {
-		if slices.Contains(words, word) {
-			state = s
-		}
-	}
-	switch {
-	case word == "":
-	case state != 0:
-		r.hasStates = true
-	case r.isStateLabel(word):
-		r.noteStateLabel(r.text("state"))
-	default:
-		r.failf("%s %.40q is not a state (allowed: active, in_stock, used, expired, revoked); "+
-			"map a column of yes and no with --column active=NAME", r.heading("state"), r.text("state"))
-	}
-	if r.has("active") && r.text("active") == "" {
-		r.failf("%s is empty (allowed: yes or no)", r.heading("active"))
-	}
-	switch {
-	case r.flag("disabled"), r.has("active") && !r.flag("active"):
-		return revoked
-	case r.flag("expired") && state != revoked:
-		return expired
-	}
-	return state
 }
 
 func (r *row) parseCustomer() {
@@ -143,21 +87,29 @@ func (r *row) parseCode() {
 	budget := r.id("budget")
 	r.firstBudget = cmp.Or(r.firstBudget, budget)
 	if r.opt.Budget != "" && budget != "" && budget != r.firstBudget {
-		r.failf("budget %.60q is not that of the first row; name no budget, or pass --ignore-column budget", budget)
+		r.failf("budget %.60q is not that of the first row; name no budget, so that each code goes to its own", budget)
 	}
 	kind, ok := kindWords[table.Fold(r.text("kind"))]
 	if !ok {
 		r.failf("kind %.40q is unknown (allowed: shared, unique, gift_card)", r.text("kind"))
 	}
 	c := &cofferv1.CodeRecord{
-		Code: text, Budget: cmp.Or(r.opt.Budget, budget), Kind: kind, State: r.state(), Terms: r.terms(),
+		Code: text, Budget: cmp.Or(r.opt.Budget, budget), Kind: kind, State: codeState(r.state()), Terms: r.terms(),
 		Used: r.count("used", 0), Customer: r.person(r.id("customer")), ClaimKey: r.raw("claim_key"), BatchId: r.opt.Batch,
 	}
 	if r.flag("redeemed") {
 		c.Used = max(c.Used, 1)
 	}
 	r.setMaximum(c)
-	r.add(canonical, "code "+coupon.Mask(text), &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Code{Code: c}})
+	it := r.add(canonical, "code "+coupon.Mask(text), &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Code{Code: c}})
+
+	mayBeShared := c.Terms.Uses == nil && c.Kind == cofferv1.CodeKind_CODE_KIND_UNSPECIFIED && c.Used > 1
+	if mayBeShared && isRedeemable(c.State) && !r.has("max_uses") {
+		it.problemIfNew = fmt.Sprintf("the code was used %d times, and has no maximum; add a column max_uses, or pass --uses or --unlimited", c.Used)
+	}
+	if it.problemIfNew != "" && !r.opt.Update {
+		r.failf("%s", it.problemIfNew)
+	}
 }
 
 // terms reads the terms other than the maximum of uses.
@@ -205,9 +157,6 @@ func (r *row) setMaximum(c *cofferv1.CodeRecord) {
 	}
 	switch {
 	case !r.has("max_uses"):
-		if c.Terms.Uses == nil && noKind && c.Used > 1 && (c.State < used || c.State == paused) {
-			r.failf("the code was used %d times, and has no maximum; add a column max_uses, or pass --uses or --unlimited", c.Used)
-		}
 		return
 	case r.isUnlimited(cell):
 		c.Terms.Uses = new(int64(coupon.Unlimited))
@@ -254,20 +203,24 @@ func (r *row) parseBalance() {
 		r.failf("wallet must not be empty")
 	}
 	it := r.add(identity, label, &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Balance{Balance: b}})
-	switch {
-	case state == used && b.BalanceMinor > 0:
+	if state == used && b.BalanceMinor > 0 {
 		r.failf("%s is %s but has a balance; correct one of the two", label, r.text("state"))
-	case text != "":
-		b.Code = &cofferv1.CodeRecord{
-			Code: text, Customer: r.person(r.id("holder")), Terms: &cofferv1.CodeTerms{StartTime: starts, EndTime: b.ExpireTime},
+	}
+
+	if text == "" {
+		b.StartTime, b.Expired = starts, state == expired
+		b.Frozen = state == revoked || codeState(state) == paused
+	} else {
+		terms := &cofferv1.CodeTerms{StartTime: starts, EndTime: b.ExpireTime}
+		b.Code = &cofferv1.CodeRecord{Code: text, Customer: r.person(r.id("holder")), Terms: terms}
+		b.Disabled = state == disabled
+		if !isRedeemable(state) && state != used { // an empty card stays valid, so that it can be topped up
+			b.Code.State = codeState(state)
 		}
-		if state > used { // an empty card stays valid, so that it can be topped up
-			b.Code.State = state
-		}
-	case state == expired:
+	}
+
+	if b.Disabled || b.Expired { // a server of release 0.4.0 knows neither field
 		it.ended, b.BalanceMinor = b.BalanceMinor, 0
-	default:
-		b.StartTime, b.Frozen = starts, state == revoked || state == paused
 	}
 }
 
@@ -278,62 +231,4 @@ func splitList(s string) (values []string) {
 		}
 	}
 	return values
-}
-
-func (r *row) parseUsage() {
-	text, canonical := r.code(true)
-	limits := slices.Concat(r.opt.Limits, splitList(r.text("limit")))
-	customers := splitList(r.text("customers"))
-	if !r.has("customers") {
-		customers = []string{r.id("customer")}
-	}
-	if len(customers) == 0 || text == "" && r.text("limit") == "" && (r.has("code") || len(limits) == 0) {
-		r.skipped = "nothing used"
-		return
-	}
-	attributes, order, at := r.attributes(), r.id("order"), r.time("time", noon)
-	for _, customer := range customers {
-		u := &cofferv1.UsageRecord{
-			Code: text, Limits: limits, Attributes: maps.Clone(attributes), UseTime: at, Uses: new(r.count("uses", 1)),
-		}
-		if customer != "" {
-			u.Attributes[ledger.CustomerAttribute] = r.person(customer)
-		}
-		if r.hasNumber("amount") && r.currency() != "" {
-			u.Currency = r.currency()
-			n := r.amount("amount", u.Currency)
-			u.AmountMinor = max(n, -n) // some systems write discounts as negative
-		}
-		// The ID is stored, and must not depend on the row's place in the file.
-		occasion := order
-		if order == "" {
-			occasion = fmt.Sprintf("%d %q", at.GetSeconds(), u.Attributes)
-		}
-		u.UsageId = fmt.Sprintf("%.8x", sha256.Sum256([]byte(canonical+"\x00"+occasion)))
-		record := &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Usage{Usage: u}}
-		r.add(u.UsageId+u.Currency+r.text("limit"), "order "+order, record).adds = order == ""
-	}
-}
-
-func (r *row) attributes() map[string]string {
-	attributes := map[string]string{}
-	if s := r.text("attributes"); s != "" && json.Unmarshal([]byte(s), &attributes) != nil {
-		r.failf("attributes %.60q is not a JSON object of strings", s)
-	}
-	for _, h := range r.Mapping {
-		if name, ok := strings.CutPrefix(h.Key, attributePrefix); ok && r.text(h.Key) != "" {
-			attributes[name] = r.id(h.Key)
-		}
-	}
-	return attributes
-}
-
-// merge adds the usage of the earlier rows with the same identity. earlier may be nil.
-func (it *item) merge(earlier *item) {
-	it.merged = 1
-	if earlier != nil {
-		it.merged += earlier.merged
-		*it.GetUsage().Uses += earlier.GetUsage().GetUses()
-		it.GetUsage().AmountMinor += earlier.GetUsage().GetAmountMinor()
-	}
 }

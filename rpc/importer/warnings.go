@@ -27,7 +27,8 @@ func (f *File) isLabelColumn(words string) bool {
 
 // isStateLabel reports whether a status that names no state may be left out.
 func (f *File) isStateLabel(status string) bool {
-	return f.opt.Kind == Codes && !flagWord.MatchString(table.Fold(status))
+	isChosen := f.opt.Columns["state"] != ""
+	return f.opt.Kind == Codes && !isChosen && !flagWord.MatchString(table.Fold(status))
 }
 
 func (f *File) noteStateLabel(status string) {
@@ -54,5 +55,5 @@ func (f *File) warnings() (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("%s %.40q is not a state, so it does not keep its codes from being redeemed",
 			f.Mapping[f.fields["state"]].Name, status))
 	}
-	return warnings
+	return append(warnings, f.judgeUnread(suspicious)...)
 }

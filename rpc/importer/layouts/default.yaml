@@ -51,6 +51,7 @@ usage:
   columns:
     code: *code
     limit: [limit]
+    state: [status, order status]
     customer: [customer, customer id, user id, attribute.customer, customer email, email]
     customers: [used by]
     attributes: [attributes]

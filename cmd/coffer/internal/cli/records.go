@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -10,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"connectrpc.com/connect/v2"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -33,7 +36,7 @@ type RecordFlags struct {
 	Layout    string `help:"Headings of an export: magento, shopify, voucherify, woocommerce, default, or the path of a layout file (default: recognized by the header)." placeholder:"LAYOUT"`
 	TimeZone  string `help:"Time zone of dates and times that have none." default:"UTC"`
 	DateOrder string `help:"Field order in dates such as 03/04/2026: dmy, mdy or ymd (default: detected from the file)." placeholder:"ORDER"`
-	Update    bool   `help:"Let rows replace those of an earlier import."`
+	Update    bool   `help:"Compare the file with earlier imports, and apply its changes."`
 }
 
 // NumberFlags holds the flags that describe the amounts of a file.
@@ -120,6 +123,9 @@ func (f *ListFlags) ImportRecords(c *Context, file *importer.File) error {
 		})
 	}
 	report, err := pass("check", file.Check)
+	if err == nil {
+		err = c.compare(file, report)
+	}
 	if err != nil {
 		return fmt.Errorf("%w; nothing was imported", err)
 	}
@@ -130,6 +136,31 @@ func (f *ListFlags) ImportRecords(c *Context, file *importer.File) error {
 		}
 	}
 	return c.ShowImport(report)
+}
+
+// compare completes the report of a check with what the server has beyond the file.
+func (c *Context) compare(file *importer.File, report *importer.Report) error {
+	s, err := c.Dial()
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	bar := c.CountBar(-1, "compare")
+	defer bar.Finish() //nolint:errcheck // only clears the line
+
+	list := func(_ context.Context, req *cofferv1.ListImportTargetsRequest) (*cofferv1.ListImportTargetsResponse, error) {
+		res, err := Call(c, s, s.ListImportTargets, req)
+		_ = bar.Add(len(res.GetTargets()))
+		return res, err
+	}
+
+	err = file.Compare(c.Ctx, list, report)
+	var failure *client.Error
+	if errors.As(err, &failure) && failure.Code == connect.CodeUnimplemented {
+		c.Notef("warning: a server older than 0.5.0 compares nothing, and resets what the file has no column for\n")
+		return nil
+	}
+	return err
 }
 
 // ShowImport prints the report of an import. It fails if there are problems, or if balances wait for approval.
@@ -159,17 +190,42 @@ func (c *Context) printImport(r *importer.Report) {
 		t.Print()
 		c.Printf("\n")
 	}
-	names := []string{"rows", "new", "updated", "unchanged", "need approval", "problems", "used", "expired", "revoked", "total", "ended"}
+	names := []string{"rows", "new", "updated", "unchanged", "missing", "need approval", "problems", "used", "expired", "revoked", "paused", "total", "ended"}
 	t := c.Table(names, names...)
-	t.Row(r.Rows, r.Created, r.Updated, r.Unchanged, BlankIfZero(r.Pending), BlankIfZero(r.ProblemCount),
-		BlankIfZero(r.Used), BlankIfZero(r.Expired), BlankIfZero(r.Revoked), r.Totals.String(), r.Ended.String())
+	t.Row(r.Rows, r.Created, r.Updated, r.Unchanged, BlankIfZero(r.Missing), BlankIfZero(r.Pending), BlankIfZero(r.ProblemCount),
+		BlankIfZero(r.Used), BlankIfZero(r.Expired), BlankIfZero(r.Revoked), BlankIfZero(r.Paused), r.Totals.String(), r.Ended.String())
 	t.Print()
+	c.printComparison(r)
 	c.NoteRows(r)
 	if r.Layout != "" {
 		c.Printf("read with the layout %s\n", r.Layout)
 	}
 	if r.DryRun && r.ProblemCount == 0 {
 		c.Printf("dry run, with dates in %s: nothing was done\n", r.TimeZone)
+	}
+}
+
+func (c *Context) printComparison(r *importer.Report) {
+	const shown = 20
+	if len(r.Owed) > 0 && r.ProblemCount == 0 {
+		c.Printf("all wallets hold %s after the import\n", r.Owed.String())
+	}
+	for _, field := range slices.Sorted(maps.Keys(r.Kept)) {
+		c.Printf("kept from before: %s (%s)\n", field, r.Kept[field].String())
+	}
+	if r.Missing == 0 {
+		return
+	}
+
+	c.Notef("warning: imported earlier, missing from this file and still in effect:\n")
+	for _, item := range r.MissingItems[:min(r.Missing, shown)] {
+		c.Notef("  %s\n", item)
+	}
+	if r.Missing > shown {
+		c.Notef("  and %d more (--json lists a thousand)\n", r.Missing-shown)
+	}
+	if len(r.MissingTotals) > 0 {
+		c.Notef("they hold %s; to empty one, import a row for it with the balance 0\n", r.MissingTotals.String())
 	}
 }
 

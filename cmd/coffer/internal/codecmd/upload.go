@@ -32,6 +32,7 @@ type codeImport struct {
 	uploadFlags     `embed:""`
 	stockFlag       `embed:""`
 	cli.RecordFlags `embed:""`
+	PayloadColumn   []string `help:"Put this column into each code's JSON payload; repeatable." placeholder:"NAME" sep:"none"`
 }
 
 // Help returns the extended help text.
@@ -60,6 +61,7 @@ func (l *codeImport) Run(c *cli.Context) error {
 		return err
 	}
 	opt.Budget, opt.Batch, opt.Terms = l.Budget, l.ID, l.batchTerms(l.stockFlag)
+	opt.Payload = l.PayloadColumn
 	send := func(s *cli.Server, chunk uploadChunk) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.ImportCodes, &cofferv1.ImportCodesRequest{
 			Budget: l.Budget, BatchId: chunk.batch, Count: chunk.count, Offset: chunk.offset, Rows: chunk.rows, Terms: opt.Terms,

@@ -24,7 +24,7 @@ type usageImport struct {
 // Help returns the extended help text.
 func (usageImport) Help() string {
 	return `Each row says who has used a code or a limit. Fields: code, limit, customer, attribute.NAME,
-order, time, uses, and amount and currency for a limit on money. A use counts in the period of
+order, state, time, uses, and amount and currency for a limit on money. A use counts in the period of
 its own time, and moves no money. In a file of codes, a row without one is skipped.
 
 Nothing is imported if any row has a problem. Repeating the command changes nothing: a use is

@@ -1,0 +1,187 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/money"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+const targetsPerCall = 500
+
+// List calls ImportService.ListImportTargets.
+type List func(context.Context, *cofferv1.ListImportTargetsRequest) (*cofferv1.ListImportTargetsResponse, error)
+
+// Comparison is what the store has beyond an update's file.
+type Comparison struct {
+	// Missing counts the wallets, codes or uses with an imported record that is still in effect and that the file lacks.
+	// MissingItems describes the first thousand, and MissingTotals sums the balances of such wallets.
+	Missing       int      `json:"missing"`
+	MissingItems  []string `json:"missing_items,omitempty"`
+	MissingTotals Totals   `json:"missing_minor,omitempty"`
+	// Owed is what all of the tenant's wallets hold after the import.
+	Owed Totals `json:"owed_minor,omitempty"`
+}
+
+// sentRecords remembers a file's records by the hashes of their IDs.
+type sentRecords struct {
+	seed maphash.Seed
+	// known has the records that the server knew, and their wallets.
+	known map[uint64]struct{}
+	// fresh has the line of each new code or wallet, by its likeness.
+	fresh map[uint64]int32
+	// raised has a record that adds to each wallet that exists.
+	raised map[string]raise
+	// fragile is set if a new record has an ID that a spreadsheet or a new column may have changed.
+	fragile bool
+}
+
+type raise struct {
+	line   int
+	record string
+}
+
+func newSentRecords() sentRecords {
+	return sentRecords{seed: maphash.MakeSeed(), known: map[uint64]struct{}{}, fresh: map[uint64]int32{}, raised: map[string]raise{}}
+}
+
+func (s *sentRecords) hash(id string) uint64 { return maphash.String(s.seed, id) }
+
+func (s *sentRecords) has(id string) bool {
+	_, ok := s.known[s.hash(id)]
+	return ok
+}
+
+func (s *sentRecords) add(it *item, result *cofferv1.ImportResult) {
+	if result.GetLikeness() != "" {
+		code := cmp.Or(it.GetCode(), it.GetBalance().GetCode()).GetCode()
+		s.fresh[s.hash(result.GetLikeness())] = int32(it.line)
+		s.fragile = s.fragile || !strings.ContainsFunc(code, unicode.IsLetter)
+		return
+	}
+
+	s.known[s.hash(result.GetRecordId())] = struct{}{}
+	if it.GetBalance() == nil {
+		return
+	}
+
+	s.known[s.hash(result.GetWallet())] = struct{}{}
+	if result.GetChangeMinor() > 0 {
+		s.raised[result.GetWallet()] = raise{it.line, result.GetRecordId()}
+		s.fragile = true
+	}
+}
+
+// Compare adds to the report of Check what the store has and the file lacks, and the rows that would import something a
+// second time under another ID. It reads all of the tenant's wallets, codes or usage, unless a first import has no such risk.
+func (f *File) Compare(ctx context.Context, list List, report *Report) error {
+	if report.ProblemCount > 0 || !f.opt.Update && !f.sent.fragile {
+		return nil
+	}
+
+	kinds := map[Kind]cofferv1.ImportKind{Codes: cofferv1.ImportKind_IMPORT_KIND_CODES, Usage: cofferv1.ImportKind_IMPORT_KIND_USAGE}
+	req := &cofferv1.ListImportTargetsRequest{Kind: kinds[f.opt.Kind], Budget: f.opt.Budget, PageSize: targetsPerCall}
+	found := Comparison{MissingTotals: Totals{}, Owed: Totals{}}
+	for more := true; more; more = req.PageToken != "" {
+		page, err := list(ctx, req)
+		if err != nil {
+			return err
+		}
+
+		for _, target := range page.GetTargets() {
+			f.findLookalikes(target, report)
+			f.findRenamedBalance(target, report)
+			found.add(target, f.lacks(target))
+		}
+		req.PageToken = page.GetNextPageToken()
+	}
+
+	if f.opt.Update {
+		f.comparison = found
+		report.setComparison(found)
+	}
+	return nil
+}
+
+// lacks reports whether the file lacks one of a target's records.
+func (f *File) lacks(target *cofferv1.ImportTarget) bool {
+	// An erasure, or a caller of the API, stores uses that no file can name.
+	if f.opt.Kind == Usage && len(target.GetId()) != 2*usageIDBytes {
+		return false
+	}
+	return slices.ContainsFunc(target.GetRecordIds(), func(id string) bool { return !f.sent.has(id) })
+}
+
+func (c *Comparison) add(target *cofferv1.ImportTarget, isMissing bool) {
+	label, currency := target.GetLabel(), target.GetCurrency()
+	if currency != "" {
+		c.Owed[currency] += target.GetBalanceMinor()
+	}
+	if !isMissing {
+		return
+	}
+
+	c.Missing++
+	if currency != "" {
+		c.MissingTotals[currency] += target.GetBalanceMinor()
+		label += " with " + money.Text(target.GetBalanceMinor(), currency)
+	}
+	if len(c.MissingItems) < maxProblems {
+		c.MissingItems = append(c.MissingItems, label)
+	}
+}
+
+// findLookalikes rejects a new ID that is a damaged form of one that the file lacks.
+func (f *File) findLookalikes(target *cofferv1.ImportTarget, report *Report) {
+	if f.opt.KeepIDs || f.sent.has(target.GetId()) {
+		return
+	}
+
+	reject := func(likenesses []string, difference string) {
+		for _, likeness := range likenesses {
+			if line, ok := f.sent.fresh[f.sent.hash(likeness)]; ok {
+				report.problem(int(line), fmt.Sprintf("it is new, but differs from %s only in %s, so that would exist twice; "+
+					"export the column as text, or list both in the file if they are really two", target.GetLabel(), difference))
+				return
+			}
+		}
+	}
+
+	reject(target.GetLookalikes(), "leading zeros or case")
+	if f.opt.Update { // the parts of a first import may have consecutive numbers
+		reject(target.GetRounded(), "digits that a spreadsheet has turned into zeros")
+	}
+}
+
+// findRenamedBalance finds a wallet whose balances are named in only one of two files, and so would be added up.
+func (f *File) findRenamedBalance(target *cofferv1.ImportTarget, report *Report) {
+	added, ok := f.sent.raised[target.GetId()]
+	isAdded := ok && !slices.Contains(target.GetRecordIds(), added.record)
+	if !isAdded || !f.lacks(target) {
+		return
+	}
+
+	unnamed := ledger.OpeningKey(ledger.ParseBudget("", target.GetId()), "", "")
+	lacksUnnamed := slices.Contains(target.GetRecordIds(), unnamed) && !f.sent.has(unnamed)
+	if added.record != unnamed && !lacksUnnamed {
+		return
+	}
+
+	text := target.GetLabel() + " gets this on top of a balance that was imported under another grant name"
+	if f.opt.Update {
+		report.problem(added.line, text+"; add a row with the earlier name, which may be empty, and with the balance 0 if this one replaces it")
+		return
+	}
+
+	if len(f.doubts) < maxWarnings {
+		f.doubts = append(f.doubts, fmt.Sprintf("line %d: %s", added.line, text))
+		report.warn(added.line, text)
+	}
+}

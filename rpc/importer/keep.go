@@ -1,0 +1,58 @@
+package importer
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// unstated returns the fields for which the file has no column and the options no value. They keep their stored values.
+func (f *File) unstated() (fields []string) {
+	if f.opt.Kind == Usage {
+		// Without orders, the number of rows states the uses.
+		if f.has("order") && !f.has("uses") {
+			return []string{"uses"}
+		}
+		return nil
+	}
+
+	holder := "customer"
+	if f.opt.Kind == Wallets {
+		holder = "holder"
+	}
+
+	t := cmp.Or(f.opt.Terms, &cofferv1.CodeTerms{})
+	hasStates := f.has("state") && f.Mapping[f.fields["state"]].Key != ""
+	stated := map[string]bool{
+		"state":    hasStates || f.has("active") || f.has("disabled"),
+		"expired":  hasStates || f.has("expired"),
+		"used":     f.has("used") || f.has("redeemed"),
+		"customer": f.has(holder),
+		"kind":     f.has("kind") || f.opt.Kind == Wallets,
+	}
+
+	// These have a column of their own name, or else an option.
+	for field, hasOption := range map[string]bool{
+		"max_uses":            t.Uses != nil,
+		"per_customer":        t.GetUsesPerCustomer() != 0,
+		"starts":              t.GetStartTime() != nil,
+		"ends":                t.GetEndTime() != nil,
+		"valid_for_ms":        t.GetValidFor().AsDuration() != 0,
+		"notice_ms":           t.GetNotice().AsDuration() != 0,
+		"claims_per_customer": t.GetClaimsPerCustomer() > 1, // the default is 1
+		"events":              t.GetEvents(),
+		"fold":                t.GetFold(),
+		"no_claims":           t.GetNoClaims(),
+		"payload":             t.GetPayload() != "" || len(f.payload) > 0,
+		"priority":            false,
+		"kinds":               false,
+		"free":                false,
+	} {
+		stated[field] = hasOption || f.has(field)
+	}
+
+	maps.DeleteFunc(stated, func(_ string, isStated bool) bool { return isStated })
+	return slices.Sorted(maps.Keys(stated))
+}

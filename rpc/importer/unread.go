@@ -1,0 +1,157 @@
+package importer
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+	"time"
+
+	"golang.org/x/text/currency"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/table"
+)
+
+// unreadColumn counts what the cells of a column with an unknown heading look like. It covers only the rows that could be
+// spent, because dropping a cell changes nothing for the others.
+type unreadColumn struct {
+	index int
+	words string // of the heading
+	// first is the first filled cell, and varies is set if another differs from it.
+	first  string
+	varies bool
+
+	rows, filled int
+	// claimable counts the filled cells whose code would go into the stock.
+	addresses, claimable int
+	// Each second count is a part of the first.
+	dates, futureDates          int
+	states, endingStates        int
+	flags, yeses                int
+	currencies, otherCurrencies int
+	numbers, amounts            int
+}
+
+var (
+	addressCell = regexp.MustCompile(`[^\s@]@[^\s@]+\.\pL{2}`)
+	numberCell  = regexp.MustCompile(`^-?\d{1,9}$`)
+	amountCell  = regexp.MustCompile(`^-?(\d[\d.,]* ?(%|\p{Sc})|\pL{0,2}\p{Sc} ?\d[\d.,]*|\d[\d.,]* [A-Z]{3}|\d+([.,]\d{3})*[.,]\d\d)( \pL+)?$`)
+	// bareNumber matches what is more often an ID than a compact date or a Unix time.
+	bareNumber = regexp.MustCompile(`^\d+$`)
+)
+
+// surveyUnread counts the row's cells in the unread columns.
+func (r *row) surveyUnread() {
+	if len(r.unread) == 0 || r.skipped != "" || len(r.items) == 0 {
+		return
+	}
+
+	record := r.items[len(r.items)-1].ImportRecord
+	if !canBeSpent(record) {
+		return
+	}
+	for i := range r.unread {
+		r.surveyCell(&r.unread[i], record)
+	}
+}
+
+func canBeSpent(record *cofferv1.ImportRecord) bool {
+	b := record.GetBalance()
+	if b != nil && (b.GetBalanceMinor() == 0 || b.GetFrozen()) {
+		return false
+	}
+
+	code := cmp.Or(record.GetCode(), b.GetCode())
+	end := cmp.Or(code.GetTerms().GetEndTime(), b.GetExpireTime())
+	hasEnded := end != nil && end.AsTime().Before(time.Now())
+	isUsedUp := code.GetUsed() > 0 && code.GetUsed() == cmp.Or(code.GetTerms().GetUses(), 1)
+	return isRedeemable(code.GetState()) && !hasEnded && !isUsedUp
+}
+
+func (r *row) surveyCell(c *unreadColumn, record *cofferv1.ImportRecord) {
+	cell := r.in.Cells[c.index]
+	c.rows++
+	if table.IsNull(cell) {
+		return
+	}
+
+	c.filled++
+	c.first = cmp.Or(c.first, strings.Clone(cell))
+	c.varies = c.varies || cell != c.first
+
+	tally := func(all, part *int, is, isPart bool) {
+		if is {
+			*all++
+		}
+		if is && isPart {
+			*part++
+		}
+	}
+
+	date, isDate := c.anyDate(cell)
+	tally(&c.dates, &c.futureDates, isDate, date.After(time.Now().AddDate(0, 0, 1)))
+
+	isState, isEnding := r.anyState(cell)
+	tally(&c.states, &c.endingStates, isState, isEnding)
+
+	yes, isFlag := boolean(cell)
+	tally(&c.flags, &c.yeses, isFlag, yes)
+
+	isAmount := amountCell.MatchString(cell)
+	tally(&c.numbers, &c.amounts, isAmount || numberCell.MatchString(cell), isAmount)
+
+	tally(&c.currencies, &c.otherCurrencies, isCurrency(cell), cell != r.currency())
+
+	if addressCell.MatchString(cell) {
+		c.addresses++
+	}
+	if goesIntoStock(record.GetCode()) {
+		c.claimable++
+	}
+}
+
+// anyDate reads a date in any order of day and month, and returns its earliest reading.
+func (c *unreadColumn) anyDate(cell string) (earliest time.Time, ok bool) {
+	mayBeID := bareNumber.MatchString(cell) && !endHeading.MatchString(c.words)
+	if mayBeID || never.MatchString(cell) || !strings.ContainsAny(cell, "0123456789") {
+		return earliest, false
+	}
+
+	for _, order := range []string{"dmy", "mdy"} {
+		dates, _ := table.NewDates(order)
+		t, _, err := dates.Time(cell, time.UTC)
+		if err == nil && (!ok || t.Before(earliest)) {
+			earliest, ok = t, true
+		}
+	}
+	return earliest, ok
+}
+
+// anyState reports whether a cell names a state, and whether that would keep its row from counting.
+func (r *row) anyState(cell string) (isState, isEnding bool) {
+	word := table.Fold(cell)
+	if r.opt.Kind == Usage {
+		counts, known := orderWords[word]
+		return known, !counts
+	}
+
+	state, known := stateWords[word]
+	return known, !isRedeemable(state)
+}
+
+func isCurrency(cell string) bool {
+	if cell != strings.ToUpper(cell) {
+		return false
+	}
+	_, err := currency.ParseISO(cell)
+	return err == nil
+}
+
+// goesIntoStock reports whether anybody could claim a code, which may be nil.
+func goesIntoStock(c *cofferv1.CodeRecord) bool {
+	isFree := c != nil && c.GetCustomer() == "" && c.GetKind() != cofferv1.CodeKind_CODE_KIND_SHARED
+	return isFree && c.GetState() != active && !c.GetTerms().GetNoClaims()
+}
+
+// mostly reports whether n is at least half of the filled cells.
+func (c *unreadColumn) mostly(n int) bool { return n > 0 && 2*n >= c.filled }

@@ -1,0 +1,167 @@
+package importer
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// weight says what it would mean to drop a column.
+type weight int
+
+const (
+	harmless   weight = iota
+	suspicious        // it may matter, so the import warns
+	decisive          // it changes what can be spent or by whom, so the import stops
+)
+
+// Headings, in separate lower-case words, settle what cells leave open.
+var (
+	historyHeading = regexp.MustCompile(`creat|issue|updat|modif|purchas|bought|sold|sent|send|deliver|print|generat|export|birth|last |` +
+		`author|admin|staff|^date$|^datum$|^data$|^fecha$|erstell|kauf|ausge|cria|emiss|emisi|compra|crea|cré|achat|aangemaakt|创建`)
+	endHeading = regexp.MustCompile(`venc|valid|caduc|scad|verfall|verval|geldig|échéance|ważn|giltig|\b(bis|fim|fin|hasta|thru|through|due)\b|` +
+		`até|last day|best before|到期|过期|期限`)
+	offHeading      = regexp.MustCompile(`sperr|storn|bloq|blocc|blokk|ann?ul|inativ|desativ|utiliz|utilis|resgat|canje|gebruikt|stolen|lost|fraud|suspend|frozen|refunded`)
+	onHeading       = regexp.MustCompile(`\b(ativ|attiv|actif|actief|aktyw|habilit|live\b)`)
+	usesHeading     = regexp.MustCompile(`\busos\b|utiliza|utilis|utilizz|nutzung|einlösung|resgates|canjes|次数`)
+	discountHeading = regexp.MustCompile(`discount|percent|pct|%|\boff\b|minimum|rabat|prozent|desconto|descuento|remise|réduction|sconto|korting|折扣|面额`)
+	secretHeading   = regexp.MustCompile(`\b(pin|cv[vc]|password|passwort|kennwort|geheimzahl|secret|senha|contraseña|clave|scratch)\b|密码|卡密`)
+	holderHeading   = regexp.MustCompile(`assigned to|restricted to|inhaber|titular|kunde|cliente?\b|member (id|number)`)
+	remarkHeading   = regexp.MustCompile(`note|comment|remark|message|description|name|title|campaign|newsletter|marketing|\bid\b`)
+)
+
+// finding is what a column seems to hold, and what to do about that.
+type finding struct {
+	weight
+	holds, advice string
+}
+
+// judgeUnread describes the unread columns of one weight.
+func (f *File) judgeUnread(w weight) (texts []string) {
+	for i := range f.unread {
+		c := &f.unread[i]
+		found := f.judge(c)
+		if found.weight != w {
+			continue
+		}
+
+		name := strconv.Quote(f.Mapping[c.index].Name)
+		advice := strings.ReplaceAll(found.advice, "NAME", name)
+		if w == decisive {
+			advice += "; pass --ignore-column " + name + " only if it has no effect in the old system"
+		}
+		texts = append(texts, fmt.Sprintf("column %s is not read, and seems to hold %s; %s", name, found.holds, advice))
+	}
+	return texts
+}
+
+// judge returns the weightiest finding on a column.
+func (f *File) judge(c *unreadColumn) (worst finding) {
+	rules := map[Kind][]func(*unreadColumn) finding{
+		Codes:   {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgeFlags, f.judgeHolders, f.judgeDiscounts, f.judgeUses},
+		Wallets: {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgeFlags, f.judgeCurrencies, f.judgeAmounts},
+		Usage:   {f.judgeStates},
+	}
+
+	for _, rule := range rules[f.opt.Kind] {
+		found := rule(c)
+		if c.filled > 0 && found.weight > worst.weight {
+			worst = found
+		}
+	}
+	return worst
+}
+
+func weigh(isDecisive, isSuspicious bool) weight {
+	switch {
+	case isDecisive:
+		return decisive
+	case isSuspicious:
+		return suspicious
+	}
+	return harmless
+}
+
+func (f *File) judgeStates(c *unreadColumn) finding {
+	advice := "map it with --column state=NAME"
+	if f.has("state") {
+		advice = "bring them into the file's column of states"
+	}
+
+	isRemark := remarkHeading.MatchString(c.words)
+	return finding{weigh(c.endingStates > 0 && !isRemark, c.endingStates > 0), "states that end some rows", advice}
+}
+
+func (*File) judgeSecrets(c *unreadColumn) finding {
+	const advice = "append each to its code, and have the checkout do the same, because a code is redeemed by its text alone"
+	return finding{weigh(secretHeading.MatchString(c.words), false), "secrets", advice}
+}
+
+// judgeDates stops at a future date, which can hardly be history. Past dates alone are more often history than ends.
+func (f *File) judgeDates(c *unreadColumn) finding {
+	namesEnd := endHeading.MatchString(c.words)
+	isHistory := historyHeading.MatchString(c.words) && !namesEnd
+
+	switch {
+	case !c.mostly(c.dates) || isHistory:
+		return finding{}
+	case offHeading.MatchString(c.words):
+		return finding{decisive, "when rows were used or blocked", "map it with --column disabled=NAME"}
+	case f.has("ends"):
+		return finding{weigh(c.futureDates > 0 && !f.has("starts"), false), "starts", "if so, map it with --column starts=NAME"}
+	}
+
+	hasEnd := f.opt.Terms.GetEndTime() != nil
+	mayEnd := c.futureDates > 0 || namesEnd
+	return finding{weigh(mayEnd && !hasEnd, true), "dates", "if rows end then, map it with --column ends=NAME, and if they start, with --column starts=NAME"}
+}
+
+func (*File) judgeFlags(c *unreadColumn) finding {
+	if c.flags < c.filled || remarkHeading.MatchString(c.words) || historyHeading.MatchString(c.words) {
+		return finding{}
+	}
+
+	endsSome := offHeading.MatchString(c.words) && c.yeses > 0 || onHeading.MatchString(c.words) && c.yeses < c.flags
+	const advice = "if yes means valid, map it with --column active=NAME, and if it means the opposite, with --column disabled=NAME"
+	return finding{weigh(endsSome, c.varies), "yes or no", advice}
+}
+
+// judgeHolders stops if a code that is in a customer's hands could be claimed by another.
+func (f *File) judgeHolders(c *unreadColumn) finding {
+	isAuthor := strings.HasSuffix(c.words, " by") || c.filled > 1 && c.filled == c.rows && !c.varies
+	if f.has("customer") || isAuthor {
+		return finding{}
+	}
+
+	namesPeople := c.mostly(c.addresses) || holderHeading.MatchString(c.words)
+	const advice = "map it with --column customer=NAME if the checkout names customers so; otherwise pass --no-claims, and whoever has a code can redeem it"
+	return finding{weigh(namesPeople && c.claimable > 0, namesPeople), "the customers who have the codes", advice}
+}
+
+func (f *File) judgeDiscounts(c *unreadColumn) finding {
+	if f.has("payload") || remarkHeading.MatchString(c.words) {
+		return finding{}
+	}
+
+	isNamed := c.mostly(c.numbers) && discountHeading.MatchString(c.words)
+	differ := c.mostly(c.amounts) && c.varies
+	hasPayload := len(f.payload) > 0 || f.opt.Terms.GetPayload() != ""
+	const advice = "put it into the payload with --payload-column NAME"
+	return finding{weigh((isNamed || differ) && !hasPayload, isNamed || c.mostly(c.amounts)), "what the codes are worth", advice}
+}
+
+func (*File) judgeUses(c *unreadColumn) finding {
+	areZeros := c.first == "0" && !c.varies
+	const advice = "map the uses so far with --column used=NAME, or their maximum with --column max_uses=NAME"
+	return finding{weigh(c.mostly(c.numbers) && usesHeading.MatchString(c.words) && !areZeros, false), "numbers of uses", advice}
+}
+
+func (f *File) judgeCurrencies(c *unreadColumn) finding {
+	differ := c.currencies == c.filled && c.otherCurrencies > 0
+	return finding{weigh(differ && !f.has("currency"), differ), "other currencies", "map it with --column currency=NAME"}
+}
+
+func (*File) judgeAmounts(c *unreadColumn) finding {
+	return finding{weigh(false, c.mostly(c.amounts)), "amounts", "if they are what is left to spend, map it with --column balance=NAME"}
+}

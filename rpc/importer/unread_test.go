@@ -1,0 +1,50 @@
+package importer
+
+import (
+	"strings"
+	"testing"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+func TestUnreadColumnsAreJudgedByTheirCells(t *testing.T) {
+	codes, wallets, usage := Options{Kind: Codes}, Options{Kind: Wallets}, Options{Kind: Usage}
+	handedOut := Options{Kind: Codes, Terms: &cofferv1.CodeTerms{NoClaims: true}}
+
+	for _, c := range []struct {
+		opt  Options
+		file string
+		want weight
+	}{
+		{wallets, "code,balance,Prazo¶A,1,03/04/2093", decisive},
+		{wallets, "code,balance,Vencimento¶A,1,31/12/2020", decisive},
+		{wallets, "code,balance,Tag¶A,1,31/12/2020", suspicious},
+		{wallets, "code,balance,Criado em¶A,1,31/12/2020", harmless},
+		{wallets, "code,balance,delivery¶A,1,2093-01-01", harmless},
+		{wallets, "code,balance,ref¶A,1,20930101", harmless},
+		{wallets, "code,balance,Lage¶A,1,aktiv¶B,1,gesperrt", decisive},
+		{wallets, "code,balance,Lage¶A,1,aktiv¶B,0,gesperrt", harmless},
+		{wallets, "code,balance,note¶A,1,cancelled", suspicious},
+		{wallets, "code,balance,Gesperrt¶A,1,nein¶B,1,ja", decisive},
+		{wallets, "code,balance,Gesperrt¶A,1,nein", harmless},
+		{wallets, "code,balance,PIN¶A,1,4711", decisive},
+		{wallets, "code,balance,Moeda¶A,1,BRL", decisive},
+		{wallets, "code,balance,Moeda¶A,1,EUR", harmless},
+		{wallets, "code,balance,email¶A,1,a@example.com", harmless},
+		{codes, "code,email¶A,a@example.com", decisive},
+		{codes, "code,created by¶A,a@example.com", harmless},
+		{handedOut, "code,email¶A,a@example.com", suspicious},
+		{codes, "code,discount_percent¶A,15", decisive},
+		{codes, "code,Nachlass¶A,15 %¶B,€5", decisive},
+		{codes, "code,Usos¶A,0¶B,1", decisive},
+		{codes, "code,nr,city¶A,1,Oslo¶B,2,Rome", harmless},
+		{usage, "code,customer,Situação¶A,a,pago¶A,b,estornado", decisive},
+		{usage, "code,customer,Situação¶A,a,pago", harmless},
+	} {
+		out := outcome(t, c.opt, c.file)
+		got := weigh(strings.Contains(out, "problem: "), strings.Contains(out, "warning: "))
+		if got != c.want {
+			t.Errorf("%s has weight %d, want %d: %s", c.file, got, c.want, out)
+		}
+	}
+}
