@@ -134,7 +134,7 @@ func (s *approvalService) visible(ctx context.Context, r *approval.Request) (boo
 	case r.Budget.IsZero():
 		return true, nil
 	}
-	wallet, err := isWallet(ctx, s.reads, r.Budget)
+	wallet, err := hasKind(ctx, s.reads, r.Budget, ledger.KindWallet)
 	return !wallet, err
 }
 
@@ -243,6 +243,14 @@ func explainRejection(err error) error {
 }
 
 func (s *approvalService) Reject(ctx context.Context, m *cofferv1.RejectRequest) (*cofferv1.RejectResponse, error) {
+	// Anyone can repeat a rejection, and would get the request in the response.
+	if seesOnlyCampaigns(callerFrom(ctx).roles) {
+		_, err := s.GetApproval(ctx, &cofferv1.GetApprovalRequest{ApprovalId: m.GetApprovalId()})
+		if err != nil {
+			return nil, err
+		}
+	}
+
 	r, err := s.vote(ctx, m.GetApprovalId(), approval.Vote{Version: m.GetVersion(), Reason: m.GetReason(), Rejects: true})
 	if err != nil {
 		return nil, err

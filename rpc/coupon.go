@@ -111,7 +111,8 @@ func (s *couponService) RevokeCode(ctx context.Context, m *cofferv1.RevokeCodeRe
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.RevokeCodeResponse{Coupon: convert.CouponMessage(v, true), Replayed: replayed, Regions: regions}, nil
+	revoked := convert.CouponMessage(v, hasRoleOrIsOperator(ctx, codeReaders))
+	return &cofferv1.RevokeCodeResponse{Coupon: revoked, Replayed: replayed, Regions: regions}, nil
 }
 
 func (s *couponService) ListCodes(ctx context.Context, m *cofferv1.ListCodesRequest) (*cofferv1.ListCodesResponse, error) {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
@@ -194,7 +195,7 @@ type codeRow struct {
 }
 
 func (s *reportService) codeRows(ctx context.Context, q reports.Query, write func(*codeRow) error) error {
-	reveal := exportsWholeCodes(ctx)
+	reveal, revealCards := exportsWholeCodes(ctx), hasRoleOrIsOperator(ctx, operatorOnly)
 	return s.reports.Codes(ctx, q, func(c *coupons.View) error {
 		row := codeRow{
 			CreateTime: c.Created.UnixMilli(), CodeID: c.ID, Code: c.Masked(), Budget: c.Budget.String(), Kind: c.Kind.String(), State: c.State.String(),
@@ -208,7 +209,7 @@ func (s *reportService) codeRows(ctx context.Context, q reports.Query, write fun
 		} else if c.State.Live() && c.Suspended() {
 			row.State = "PAUSED"
 		}
-		if reveal {
+		if reveal && (revealCards || c.Kind != coupon.GiftCard) {
 			row.Code = c.Text
 		}
 		return write(&row)

@@ -30,7 +30,7 @@ func changeWallet[M any](ctx context.Context, s *creditService, m M, commandOf f
 
 // checkIsWallet returns the error of [Reader.Wallet], without reading all grants of a wallet.
 func (s *creditService) checkIsWallet(ctx context.Context, id ledger.BudgetID) error {
-	wallet, err := isWallet(ctx, s.reads, id)
+	wallet, err := hasKind(ctx, s.reads, id, ledger.KindWallet)
 	if err == nil && !wallet {
 		_, err = s.reads.Wallet(ctx, id)
 	}

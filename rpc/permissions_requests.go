@@ -42,12 +42,19 @@ func (g *requestGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 				return g.narrowRoles(ctx, p, request)
 			}}
 		}
+
+		// A role such as checkout or region reads no customers in general, but gets the whole result of its own calls.
+		campaignsOnly := seesOnlyCampaigns(by.roles) && by.roles&permissions[spec.Procedure].roles == marketingRole
+		r := redactor{reads: g.reads, key: by.key, campaignsOnly: campaignsOnly}
+		if r.campaignsOnly || r.key.Restricted() {
+			return r.serve(ctx, spec, stream, next)
+		}
 		return next(ctx, spec, stream)
 	}
 }
 
-// narrowRoles takes away, for this call, the roles that do not cover its request. Two roles together therefore permit
-// no more than one of them does.
+// narrowRoles takes away, for this call, the roles that do not cover its request. A set of roles therefore permits
+// exactly the requests that one of them does.
 func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request any) (err error) {
 	by := callerFrom(ctx)
 	roles := by.roles &^ (jobRoles &^ p.roles)
@@ -59,7 +66,7 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 		case isPreview && rolesForChoice(m)&role == 0:
 			objection = "may preview only the commands that it may send"
 		case role == supportRole:
-			objection = supportObjection(request)
+			objection, err = g.supportObjection(ctx, request)
 		default:
 			objection, err = g.marketingObjection(ctx, request, roles&p.roles == role)
 		}
@@ -78,23 +85,34 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 }
 
 // supportObjection says why support may not make a request, or returns "".
-func supportObjection(request any) string {
+func (g *requestGuard) supportObjection(ctx context.Context, request any) (string, error) {
+	const stopsOnlyWallets = "may stop only gift cards and wallets"
+
 	switch m := request.(type) {
 	case *cofferv1.UpdateLimitRequest:
 		if !proto.Equal(m, &cofferv1.UpdateLimitRequest{Limit: m.GetLimit(), Exceptions: m.GetExceptions()}) {
-			return "may change only the exceptions of a limit"
+			return "may change only the exceptions of a limit", nil
 		}
+	case *cofferv1.PreviewRequest:
+		if m.GetFreeze() != nil {
+			return g.supportObjection(ctx, m.GetFreeze())
+		}
+	case *cofferv1.FreezeBudgetRequest, *cofferv1.RevokeCodeRequest:
+		return g.objectToKind(ctx, request, ledger.KindPromotion, stopsOnlyWallets)
 	case *cofferv1.UpdateCodeRequest:
+		if proto.Equal(m, &cofferv1.UpdateCodeRequest{CodeId: m.GetCodeId(), Code: m.GetCode(), Paused: new(true)}) {
+			return g.objectToKind(ctx, request, ledger.KindPromotion, stopsOnlyWallets)
+		}
 		if !proto.Equal(m, &cofferv1.UpdateCodeRequest{CodeId: m.GetCodeId(), Code: m.GetCode(), Exceptions: m.GetExceptions()}) {
-			return "may change only the exceptions of a code"
+			return "may only pause a gift card, or change the exceptions of a code", nil
 		}
 	case *cofferv1.CreateWalletRequest:
 		spelledOut := &cofferv1.WalletPolicy{LateSettle: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}
 		if proto.Size(m.GetPolicy()) > 0 && !proto.Equal(m.GetPolicy(), spelledOut) {
-			return "may create only wallets with the default policy"
+			return "may create only wallets with the default policy", nil
 		}
 	}
-	return ""
+	return "", nil
 }
 
 // marketingObjection says why marketing may not make a request, or returns "". If no other role permits the call, it
@@ -110,33 +128,41 @@ func (g *requestGuard) marketingObjection(ctx context.Context, request any, only
 		if onlyRole && m.GetScope().GetKind() == cofferv1.BudgetKind_BUDGET_KIND_UNSPECIFIED {
 			proto.Merge(m, &cofferv1.ExportRequest{Scope: &cofferv1.ReportScope{Kind: campaigns}})
 		}
-		ofCampaigns := m.GetScope().GetKind() == campaigns || m.GetScope().GetBudget() != ""
+		// An export of all kinds is another role's, to which marketing adds the campaigns' whole codes; see codeRows.
+		ofCampaigns := m.GetScope().GetKind() != cofferv1.BudgetKind_BUDGET_KIND_WALLET || m.GetScope().GetBudget() != ""
 		if m.GetDataset() != cofferv1.ExportDataset_EXPORT_DATASET_CODES || !ofCampaigns {
 			return "may export only the codes of campaigns", nil
 		}
 	}
+	return g.objectToKind(ctx, request, ledger.KindWallet, "may not use wallets or gift cards")
+}
+
+// objectToKind returns objection if a request concerns a budget of the given kind, and otherwise "".
+func (g *requestGuard) objectToKind(ctx context.Context, request any, kind ledger.BudgetKind, objection string) (string, error) {
 	budgets, err := g.budgetsOf(ctx, request)
 	if err != nil {
 		return "", err
 	}
+
 	for _, id := range budgets {
-		wallet, err := isWallet(ctx, g.reads, id)
+		found, err := hasKind(ctx, g.reads, id, kind)
 		if err != nil {
 			return "", err
 		}
-		if wallet {
-			return "may not use wallets or gift cards", nil
+		if found {
+			return objection, nil
 		}
 	}
 	return "", nil
 }
 
-func isWallet(ctx context.Context, reads Reader, id ledger.BudgetID) (bool, error) {
+// hasKind reports whether a budget exists and is of the given kind.
+func hasKind(ctx context.Context, reads Reader, id ledger.BudgetID, kind ledger.BudgetKind) (bool, error) {
 	b, err := reads.Budget(ctx, id)
 	if isFailure(err) {
 		return false, err
 	}
-	return err == nil && b.Kind == ledger.KindWallet, nil
+	return err == nil && b.Kind == kind, nil
 }
 
 // isFailure reports whether a lookup failed, as opposed to finding its item or finding that there is none.

@@ -185,7 +185,10 @@ support LedgerService ListRefusals ExplainOrder
 support ReservationService GetOrder GetReservation ListReservations FindReservations RefundOrder Refund
 support ReservationService Reverse Preview Execute
 support CreditService GetWallet ListWallets Statement GetJob CreateWallet Grant
-support CreditService Refund
+support CreditService Refund ReleaseHold
+support ReservationService Release ReleaseOrder
+support BudgetService FreezeBudget
+support CouponService RevokeCode
 support PaymentService GetPayment ListPayments
 support FactService GetFact
 finance BudgetService GetBudget ListBudgets GetSpending GetShares ListBudgetChanges GetBuckets

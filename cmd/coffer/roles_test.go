@@ -41,6 +41,24 @@ func TestSupportCreatesAPlainWallet(t *testing.T) {
 	contains(t, as("support", "wallet create c-17 --currency BRL"), "c-17")
 }
 
+func TestStaffRolesOnTheCommandLine(t *testing.T) {
+	t.Parallel()
+	const card = "GIFT-3C5V-8W2Z-K7PA"
+	_, as := serveRoles(t, t.TempDir(), "operator", "support", "marketing")
+	as("operator", "wallet create stolen --currency BRL")
+	as("operator", "code create stolen "+card)
+
+	for _, line := range []string{"code pause " + card, "code revoke " + card + " --reason stolen", "budget freeze stolen"} {
+		if out := as("support", line); strings.Contains(out, card) {
+			t.Errorf("%s prints the code: %s", line, out)
+		}
+	}
+
+	as("marketing", "limit create once --by email --uses 1")
+	as("marketing", "limit update once --uses 7 --for email=ana@example.com")
+	contains(t, as("marketing", "limit get once"), "***")
+}
+
 func TestLogMasksACodeInAnyField(t *testing.T) {
 	t.Parallel()
 	const code = "GIFT-3C5V-8W2Z-K7PA"

@@ -98,7 +98,7 @@ func TestJobRolesStayInTheirJob(t *testing.T) {
 	w.must(nil, err)
 
 	all := w.key(at, &cofferv1.CreateKeyRequest{Name: "all", Roles: []string{"marketing", "support", "finance"}})
-	for role, want := range map[string][2]bool{"operator": {true, true}, "marketing": {true, false}, "finance": {}, "all": {}} {
+	for role, want := range map[string][2]bool{"operator": {true, true}, "marketing": {true, false}, "finance": {}, "all": {true, false}} {
 		file := w.export(w.client(at, role), cofferv1.ExportDataset_EXPORT_DATASET_CODES)
 		if got := [2]bool{strings.Contains(file, coupon.GetCoupon().GetCode()), strings.Contains(file, card.GetCoupon().GetCode())}; got != want {
 			t.Errorf("%s exports the coupon and the gift card: %v, want %v", role, got, want)

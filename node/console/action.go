@@ -48,16 +48,18 @@ var actions = map[string]action{
 	"issue-code":  {cofferv1connect.CouponServiceGenerateCodesProcedure, (*visit).confirmIssueCode, (*visit).issueCode, "The code was issued. It is listed under Coupons."},
 	"revoke-code": {cofferv1connect.CouponServiceRevokeCodeProcedure, (*visit).confirmRevokeCode, (*visit).revokeCode, "The code was revoked."},
 
-	// Support may call UpdateCode for exceptions only, so the other forms require the permission for UpdateCodeBatch.
+	// Support may call UpdateCode only for exceptions and pauses, so the other forms require the permission for
+	// UpdateCodeBatch.
 	"change-code":  {cofferv1connect.CouponServiceUpdateCodeBatchProcedure, (*visit).confirmChangeCode, (*visit).changeCode, "The code was changed."},
-	"pause-code":   {cofferv1connect.CouponServiceUpdateCodeBatchProcedure, (*visit).confirmPauseCode, (*visit).pauseCode, "The code is paused."},
+	"pause-code":   {cofferv1connect.CouponServiceUpdateCodeProcedure, (*visit).confirmPauseCode, (*visit).pauseCode, "The code is paused."},
 	"resume-code":  {cofferv1connect.CouponServiceUpdateCodeBatchProcedure, (*visit).confirmPauseCode, (*visit).pauseCode, "The code was resumed."},
 	"change-batch": {cofferv1connect.CouponServiceUpdateCodeBatchProcedure, (*visit).confirmChangeBatch, (*visit).changeBatch, "The batch is being changed."},
 
+	// Support may call FreezeBudget only for wallets, so freeze requires the permission for CreateBudget.
 	"close":    {cofferv1connect.BudgetServiceCloseBudgetProcedure, (*visit).confirmClose, (*visit).closeBudget, "The campaign is closed."},
 	"defund":   {cofferv1connect.BudgetServiceDefundBudgetProcedure, (*visit).confirmDefund, (*visit).defund, "The funds were withdrawn."},
 	"fund":     {cofferv1connect.BudgetServiceFundBudgetProcedure, (*visit).confirmFund, (*visit).fund, "The funds were added."},
-	"freeze":   {cofferv1connect.BudgetServiceFreezeBudgetProcedure, (*visit).confirmFreeze, (*visit).freeze, "The campaign is frozen."},
+	"freeze":   {cofferv1connect.BudgetServiceCreateBudgetProcedure, (*visit).confirmFreeze, (*visit).freeze, "The campaign is frozen."},
 	"unfreeze": {cofferv1connect.BudgetServiceUnfreezeBudgetProcedure, (*visit).confirmUnfreeze, (*visit).unfreeze, "The campaign is open again."},
 	"update":   {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmUpdate, (*visit).update, "The changes were saved."},
 	"reshard":  {cofferv1connect.BudgetServiceReshardBudgetProcedure, (*visit).confirmReshard, (*visit).reshard, "The budget was resharded."},

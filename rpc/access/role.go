@@ -29,7 +29,8 @@ const (
 	Checkout
 	// Marketing manages campaigns with their codes and limits, and sees no orders or wallets.
 	Marketing
-	// Support finds customers and orders, refunds, and grants goodwill credit. It sees no whole codes.
+	// Support finds customers and orders, refunds, releases holds, stops gift cards and grants goodwill credit. It sees
+	// no whole codes.
 	Support
 	// Finance reads reports and exports, and handles statements and cases. It sees no whole codes.
 	Finance

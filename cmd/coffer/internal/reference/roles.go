@@ -20,15 +20,17 @@ var rolePurposes = map[string]string{
 	"region":   "The nodes of another region, which deliver transfers of shared budgets.",
 
 	"checkout": "A shop's checkout: whole orders, payments, facts and claims. It cannot create value, list or export.",
-	"marketing": "Manages campaigns, their codes and limits. It sees no orders, wallets or gift cards, " +
+	"marketing": "Manages campaigns, their codes and limits. It sees no orders, wallets, gift cards or subjects of exceptions, " +
 		"and exports only codes.",
-	"support": "Finds customers and orders, refunds, grants credit and sets exceptions to limits. It sees no whole codes.",
+	"support": "Finds customers and orders, refunds, releases holds, grants credit and sets exceptions to limits. " +
+		"It pauses, revokes and freezes only gift cards and wallets, and sees no whole codes.",
 	"finance": "Reads reports and exports, and handles statements and cases. It sees no whole codes.",
 }
 
 func writeRoles(p *page) {
 	p.paragraph("# Roles")
-	p.paragraph("If a server has a tokens file, each call requires a token with one of the call's roles. `coffer token new` creates a token.")
+	p.paragraph("If a server has a tokens file, each call requires a token with one of the call's roles. `coffer token new` creates a token. " +
+		"Several roles together permit what each of them does.")
 	p.paragraph("The last column says which API keys may make a call; a restricted key must name its own budgets. " +
 		"In `Execute` and `Preview`, checkout, marketing and support may send only the commands that they may send alone.")
 	p.table("Role", "Purpose")
