@@ -132,11 +132,12 @@ rpc/inbox/inboxtest:
 rpc/internal/shedding: ledger
 rpc/internal/apikeys: ledger ledger/kv ledger/store/db ledger/store/schema rpc/access
 rpc/internal/spreadsheet:
+rpc/internal/workbook:
 rpc/internal/fastjson:
 rpc/participant: ledger/saga rpc/receiver
 rpc/participant/participanttest: ledger/saga rpc/receiver
 rpc/receiver: ledger ledger/event ledger/payment rpc/inbox
-rpc/table: rpc/internal/spreadsheet ledger ledger/money
+rpc/table: rpc/internal/spreadsheet rpc/internal/workbook ledger ledger/money
 rpc/tabular: rpc/internal/spreadsheet
 shard: ledger ledger/kv ledger/store/... shard/admission
 shard/admission: ledger

@@ -22,6 +22,8 @@ const (
 	// maxImportBytes bounds an uploaded file, after unpacking. The preview carries it in its forms, so that any node can
 	// serve the next step and none keeps the codes.
 	maxImportBytes = 2 << 20
+	// maxWorkbookBytes leaves room for the markup around such a table.
+	maxWorkbookBytes = 8 * maxImportBytes
 	// maxImportFormBytes leaves room for the previewed file in base 64, and for another one that replaces it.
 	maxImportFormBytes = 3 * maxImportBytes
 
@@ -137,7 +139,7 @@ func (v *visit) uploadedFile() ([]byte, error) {
 	case !errors.Is(err, http.ErrMissingFile) && !errors.Is(err, http.ErrNotMultipart):
 		return nil, unreadable(err)
 	}
-	unpacked, err := table.Format{}.Unpack(in)
+	unpacked, err := table.Format{WorkbookBytes: maxWorkbookBytes}.Unpack(in)
 	if err != nil {
 		return nil, unreadable(err)
 	}

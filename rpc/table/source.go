@@ -4,13 +4,15 @@ import (
 	"archive/zip"
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path"
 	"strings"
+
+	"github.com/coffer-ledger/coffer/rpc/internal/workbook"
 )
 
 // Size limits for input files.
@@ -20,6 +22,8 @@ const (
 
 	maxSpoolBytes = 4 << 30  // limits the temporary copy of a pipe
 	maxZipBytes   = 64 << 20 // limits a zip archive, which is held in memory
+	// maxWorkbookBytes limits an unpacked workbook.
+	maxWorkbookBytes = 512 << 20
 	// Once decompressed content exceeds ratioExemptBytes, it may be at most maxRatio times its compressed size. Real
 	// exports have ratios below 50.
 	ratioExemptBytes = 16 << 20
@@ -37,46 +41,13 @@ type Format struct {
 	DefaultEncoding string
 	// ZipSkip excludes zip archive members whose names contain this string.
 	ZipSkip string
-}
-
-// Spool returns the path of a regular file that holds the named input, so that the input can be read more than once.
-// If the name is a pipe, or "-" for standard input, Spool copies the input to a temporary file. The returned function
-// deletes that copy.
-func Spool(name string) (regularPath string, remove func(), err error) {
-	in := os.Stdin
-	if name != "-" {
-		switch info, err := os.Stat(name); {
-		case err != nil:
-			return "", nil, err
-		case info.IsDir():
-			return "", nil, errors.New("it is a directory; specify a file")
-		case info.Mode().IsRegular():
-			return name, func() {}, nil
-		}
-		if in, err = os.Open(name); err != nil {
-			return "", nil, err
-		}
-		defer in.Close() //nolint:errcheck // read only
-	}
-	out, err := os.CreateTemp("", "coffer-input-")
-	if err != nil {
-		return "", nil, fmt.Errorf("copy piped input to a temporary file: %w; set TMPDIR, or specify a regular file", err)
-	}
-	remove = func() { _ = os.Remove(out.Name()) }
-	n, err := io.Copy(out, io.LimitReader(in, maxSpoolBytes+1))
-	if err = errors.Join(err, out.Close()); err == nil && n > maxSpoolBytes {
-		err = fmt.Errorf("piped input exceeds %d GiB; split the input", maxSpoolBytes>>30)
-	}
-	if err != nil {
-		remove()
-		return "", nil, err
-	}
-	return out.Name(), remove, nil
+	// WorkbookBytes, unless it is 0, replaces the limit on the size of an unpacked workbook.
+	WorkbookBytes int64
 }
 
 // unsupported lists the signatures of binary formats that are recognized but not read.
 var unsupported = []struct{ magic, advice string }{
-	{"\xd0\xcf\x11\xe0", "it is an Excel workbook (xls, or an encrypted xlsx); save the sheet as CSV"},
+	{"\xd0\xcf\x11\xe0", "it is an Excel workbook (xls, or an encrypted xlsx); save it as xlsx without a password, or as CSV"},
 	{"%PDF-", "it is a PDF document; download the report as CSV"},
 	{"BZh91AY", "it is compressed with bzip2; unpack it first"},
 	{"\xfd7zXZ", "it is compressed with xz; unpack it first"},
@@ -84,11 +55,12 @@ var unsupported = []struct{ magic, advice string }{
 	{"7z\xbc\xaf", "it is a 7z archive; unpack it first"},
 	{"Rar!\x1a", "it is a rar archive; unpack it first"},
 	{"PAR1\x15", "it is a Parquet file; export it as CSV"},
-	{"PK\x03\x04", "it contains a zip archive or an Excel workbook (xlsx); unpack it, and save a workbook as CSV"},
+	{"PK\x03\x04", "it contains a zip archive or an Excel workbook (xlsx); unpack it first"},
 	{"\x1f\x8b", "it is compressed twice; unpack it first"},
 }
 
-// Unpack returns the content of a plain file, a gzip file, or a zip archive with one file.
+// Unpack returns the content of a plain file, a gzip file, or a zip archive with one file. It returns an Excel workbook
+// (xlsx) as CSV.
 func (f Format) Unpack(r io.Reader) (io.Reader, error) {
 	compressed := &countingReader{r: r}
 	in := bufio.NewReaderSize(compressed, sniffBytes)
@@ -142,21 +114,23 @@ func (f Format) unzip(in io.Reader) (io.Reader, error) {
 		return nil, err
 	}
 	if len(raw) > maxZipBytes {
-		return nil, fmt.Errorf("the zip archive is larger than %d MiB; unpack it first", maxZipBytes>>20)
+		return nil, fmt.Errorf("the zip archive is larger than %d MiB; unpack it first, or save a workbook as CSV", maxZipBytes>>20)
 	}
 	archive, err := zip.NewReader(bytes.NewReader(raw), int64(len(raw)))
 	if err != nil {
 		return nil, fmt.Errorf("it is not a complete zip archive: %w", err)
 	}
+	if workbook.Is(archive) {
+		return f.convertWorkbook(raw)
+	}
+
 	var names []string
 	var dataFile *zip.File
 	for _, m := range archive.File {
 		name, _ := Format{DefaultEncoding: f.DefaultEncoding}.Text([]byte(m.Name))
 		switch {
-		case strings.HasPrefix(name, "xl/"):
-			return nil, errors.New("it is an Excel workbook (xlsx); save the sheet as CSV, with the id columns formatted as text")
 		case name == "content.xml":
-			return nil, errors.New("it is an OpenDocument file (ods); save the sheet as CSV")
+			return nil, errors.New("it is an OpenDocument file (ods); save it as xlsx or CSV")
 		case m.FileInfo().IsDir(), strings.HasPrefix(path.Base(name), "."), f.ZipSkip != "" && strings.Contains(name, f.ZipSkip):
 		default:
 			names, dataFile = append(names, name), m
@@ -169,6 +143,19 @@ func (f Format) unzip(in io.Reader) (io.Reader, error) {
 		return nil, errors.New("the zip archive is encrypted; unpack it first")
 	}
 	return dataFile.Open()
+}
+
+// convertWorkbook returns a workbook as CSV. Compressed, that takes about as much memory as the workbook, and the caller
+// has no temporary files to close.
+func (f Format) convertWorkbook(raw []byte) (io.Reader, error) {
+	var packed bytes.Buffer
+	out := gzip.NewWriter(&packed)
+
+	err := workbook.WriteCSV(out, raw, cmp.Or(f.WorkbookBytes, maxWorkbookBytes))
+	if err := cmp.Or(err, out.Close()); err != nil {
+		return nil, err
+	}
+	return gzip.NewReader(&packed)
 }
 
 // countingReader counts the bytes read from r.

@@ -7,7 +7,7 @@ import (
 )
 
 type walletImport struct {
-	File            string `arg:"" help:"CSV file, optionally gzip- or zip-compressed, or - for standard input."`
+	File            string `arg:"" help:"CSV or xlsx file, optionally gzip- or zip-compressed, or - for standard input."`
 	cli.ListFlags   `embed:""`
 	cli.RecordFlags `embed:""`
 	cli.NumberFlags `embed:""`

@@ -28,7 +28,7 @@ type uploadFlags struct {
 
 type codeImport struct {
 	Budget          string `arg:"" help:"Budget that pays for redemptions. Leave it out if the file has a column budget."`
-	File            string `arg:"" optional:"" help:"CSV file, or - for standard input. It may be compressed with gzip or zip."`
+	File            string `arg:"" optional:"" help:"CSV or xlsx file, or - for standard input. It may be compressed with gzip or zip."`
 	uploadFlags     `embed:""`
 	stockFlag       `embed:""`
 	cli.RecordFlags `embed:""`
@@ -78,7 +78,7 @@ func (l *codeImport) Run(c *cli.Context) error {
 
 type codeIssue struct {
 	Budget      string `arg:"" help:"Budget that pays for redemptions."`
-	File        string `arg:"" help:"CSV file, or - for standard input. It may be compressed with gzip or zip."`
+	File        string `arg:"" help:"CSV or xlsx file, or - for standard input. It may be compressed with gzip or zip."`
 	uploadFlags `embed:""`
 	Pattern     string `help:"Pattern with a # for each random character (default: ####-####-####)." placeholder:"PATTERN"`
 }

@@ -25,7 +25,7 @@ import (
 type Import struct {
 	cli.ServerFlags `embed:""`
 
-	File         string        `arg:"" help:"CSV file, optionally gzip- or zip-compressed, or - for standard input."`
+	File         string        `arg:"" help:"CSV or xlsx file, optionally gzip- or zip-compressed, or - for standard input."`
 	Budget       string        `help:"Budget to reserve from." required:"" placeholder:"BUDGET"`
 	Commit       bool          `help:"Commit every row once it is reserved."`
 	Attempt      uint32        `help:"Attempt number of the benefits, 1 to 16." default:"1" range:"1 to 16"`

@@ -14,7 +14,7 @@ type Usage struct {
 }
 
 type usageImport struct {
-	File            string   `arg:"" help:"CSV file, optionally gzip- or zip-compressed, or - for standard input."`
+	File            string   `arg:"" help:"CSV or xlsx file, optionally gzip- or zip-compressed, or - for standard input."`
 	Limit           []string `help:"Limit in which every use counts; repeatable." placeholder:"NAME"`
 	cli.ListFlags   `embed:""`
 	cli.RecordFlags `embed:""`
