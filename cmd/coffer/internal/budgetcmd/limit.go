@@ -143,6 +143,15 @@ Examples:
   coffer limit update monthly --amount 500.00 --for customer=c-17`
 }
 
+// Check rejects a flag that would apply to everyone although the command names one subject.
+func (l *limitUpdate) Check(given map[string]bool) error {
+	if given["for"] && (given["starts"] || given["ends"]) {
+		return errors.New("an exception has no start or end of its own; change it again when it should end, " +
+			"or leave out --for to schedule the limit for everyone")
+	}
+	return nil
+}
+
 // Run updates the limit. If the maximum was lowered, it explains the effect on existing usage.
 func (l *limitUpdate) Run(c *cli.Context) error {
 	lowered := false

@@ -3,6 +3,7 @@ package codecmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
@@ -48,6 +49,9 @@ func (l *codeUpdate) Run(c *cli.Context) error {
 	if l.Unlimited {
 		req.Uses = new(int64(coupon.Unlimited))
 	}
+	if l.Customer != "" && req.Uses != nil {
+		c.Notef("warning: the maximum of uses is that of all customers together\n")
+	}
 	if l.Customer != "" {
 		subject := map[string]string{ledger.CustomerAttribute: l.Customer}
 		req.UsesPerCustomer, req.Exceptions = nil, []*cofferv1.LimitException{{Attributes: subject, Max: *l.PerCustomer}}
@@ -59,6 +63,11 @@ func (l *codeUpdate) Run(c *cli.Context) error {
 func (l *codeUpdate) Check(given map[string]bool) error {
 	if given["customer"] && (l.Customer == "" || l.PerCustomer == nil) {
 		return errors.New("--customer needs an ID, and that customer's maximum as --per-customer")
+	}
+	for _, flag := range []string{"starts", "ends", "forever", "payload"} {
+		if given["customer"] && given[flag] {
+			return fmt.Errorf("--%s cannot apply to one customer; leave out --customer to change the code for everyone", flag)
+		}
 	}
 	if *l == (codeUpdate{codeArg: l.codeArg}) {
 		return errors.New("nothing to change; pass --uses, --ends or --payload, for example")
