@@ -106,6 +106,17 @@ wallet grants w => "777" & "1500"`,
 wallet import <Nr;Rest;Prazo;Situação|V-1;25,00;30/06/2093;ativo|V-2;30,00;30/06/2093;cancelado|V-3;40,00;31/12/2020;ativo>` +
 		` --currency BRL --column code=Nr --column balance=Rest --column ends=Prazo --column state=Situação
 report => "outstanding_minor":"2500"`,
+	"hundredths of yen": `payment start p-1 --order o-1 --amount 4800 --currency JPY --channel psp
+payment report p-1 --result unknown
+statement import <Transaction_ID,Invoice_ID,Transaction_Event_Code,Transaction_Completion_Date,Transaction_Debit_or_Credit,` +
+		`Gross_Transaction_Amount,Gross_Transaction_Currency|t,p-1,T0006,TODAY,CR,480000,JPY> --channel psp => "settled":1, & {"JPY":4800}
+wallet import <code,voucher_type,gift_balance|YEN-1,GIFT_VOUCHER,480000> --currency JPY => "totals_minor":{"JPY":4800}
+wallet import <code,voucher_type,gift_balance|DINAR-1,GIFT_VOUCHER,150> --currency KWD => "totals_minor":{"KWD":1500}`,
+	"an exception has no end": secondOnce + `limit create cap --by member --uses 1
+limit update cap --uses 2 --for member=a --ends 2099-01-01T00:00:00Z => no start or end of its own
+limit get cap => !2099-
+code update HI --per-customer 2 --customer a --ends 2099-01-01T00:00:00Z => cannot apply to one customer
+code get HI => !2099-`,
 	"discounts": inputBudget + `code import B <code,discount_percent,max_uses|A,15,5|B,40,5> => --payload-column & nothing was imported
 code import B <code,discount_percent,max_uses|A,15,5|B,40,5> --payload-column discount_percent
 code check B => \"discount_percent\":\"40\"`,

@@ -195,7 +195,12 @@ func (r *row) currency() string { return strings.ToUpper(cmp.Or(r.text("currency
 func (r *row) amount(field, currency string) int64 {
 	s, heading := r.raw(field), r.heading(field)
 	if r.opt.MinorUnits || r.minor[r.fields[field]] {
-		n, err := r.opt.Numbers.Minor(s, currency)
+		parse := r.opt.Numbers.Minor
+		if !r.opt.MinorUnits && table.Among(heading, r.layout.Hundredths) {
+			parse = r.opt.Numbers.Hundredths
+		}
+
+		n, err := parse(s, currency)
 		if err != nil {
 			r.failf("%s %.40q %w", heading, s, err)
 		}

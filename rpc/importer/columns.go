@@ -100,7 +100,7 @@ func (f *File) mapColumns(t *table.Reader) error {
 	for i := range f.Mapping {
 		h := &f.Mapping[i]
 		folded, lower := table.Fold(h.Name), strings.ToLower(h.Name)
-		f.minor = append(f.minor, table.Among(h.Name, l.Minor) || table.NamesMinorUnits(h.Name))
+		f.minor = append(f.minor, table.Among(h.Name, slices.Concat(l.Minor, l.Hundredths)) || table.NamesMinorUnits(h.Name))
 		filters := l.Only[folded] != nil || l.Require[folded] != nil
 		if filters {
 			f.filters = append(f.filters, i)

@@ -31,6 +31,12 @@ type layout struct {
 	Only, Require map[string][]string
 	// Unlimited lists the values of max_uses that mean no maximum.
 	Unlimited []string
+	// Hundredths lists the headings whose amounts are multiplied by 100 in every currency.
+	Hundredths []string
+	// Paused lists the product's own states in which a code cannot be redeemed.
+	Paused []string
+	// Titles is set if the column of codes also has the titles of automatic discounts.
+	Titles bool
 }
 
 func parseLayout(text []byte, kind Kind) (*layout, error) {
@@ -103,6 +109,9 @@ func (l *layout) extend(over *layout, settled bool) error {
 	l.Ignored = append(l.Ignored, over.Ignored...)
 	l.Minor = append(l.Minor, over.Minor...)
 	l.Unlimited = append(l.Unlimited, over.Unlimited...)
+	l.Hundredths = append(l.Hundredths, over.Hundredths...)
+	l.Paused = append(l.Paused, over.Paused...)
+	l.Titles = l.Titles || over.Titles
 	merge := func(old, added map[string][]string) map[string][]string {
 		merged := map[string][]string{}
 		maps.Copy(merged, old)

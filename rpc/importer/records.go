@@ -83,6 +83,11 @@ func (r *row) parseCode() {
 		r.skipped = "a later code has the same text"
 		return
 	}
+	if r.isTitle() {
+		r.skipped = "looks like the title of an automatic discount; pass --keep-ids if it is a code"
+		return
+	}
+
 	text, canonical := r.code(false)
 	budget := r.id("budget")
 	r.firstBudget = cmp.Or(r.firstBudget, budget)

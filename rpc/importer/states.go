@@ -85,6 +85,10 @@ func (r *row) headingSays(field string, words ...string) bool {
 func (r *row) namedState() cofferv1.CodeState {
 	text := r.text("state")
 	state, known := stateWords[table.Fold(text)]
+	if table.Among(text, r.layout.Paused) {
+		state, known = paused, true
+	}
+
 	switch {
 	case text == "":
 	case known:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/rpc/table"
 )
@@ -55,5 +56,21 @@ func (f *File) warnings() (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("%s %.40q is not a state, so it does not keep its codes from being redeemed",
 			f.Mapping[f.fields["state"]].Name, status))
 	}
+	if f.mayHaveTitles() {
+		warnings = append(warnings, "this export does not mark automatic discounts; remove any whose title looks like a code, or it becomes one")
+	}
 	return append(warnings, f.judgeUnread(suspicious)...)
+}
+
+// mayHaveTitles reports whether the file may list automatic discounts that no column filters out.
+func (f *File) mayHaveTitles() bool {
+	isFilter := func(i int) bool { return f.layout.Only[table.Fold(f.Mapping[i].Name)] != nil }
+	return f.layout.Titles && !slices.ContainsFunc(f.filters, isFilter)
+}
+
+// isTitle reports whether a row's code reads like a phrase, and lacks the maximum that only codes have.
+func (r *row) isTitle() bool {
+	name := r.text("code")
+	isPhrase := strings.Contains(name, " ") && (name != strings.ToUpper(name) || strings.Contains(name, "%"))
+	return isPhrase && r.text("max_uses") == "" && !r.opt.KeepIDs && r.mayHaveTitles()
 }

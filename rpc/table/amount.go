@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -88,6 +89,24 @@ func (n *Numbers) Minor(s, currency string) (int64, error) {
 		return 0, errors.New("is out of range")
 	}
 	return minor, nil
+}
+
+// Hundredths is like [Numbers.Minor] for a source that multiplies every amount by 100, whatever its currency's decimals.
+func (n *Numbers) Hundredths(s, currency string) (minor int64, err error) {
+	hundredths, err := n.Minor(s, currency)
+	if err != nil {
+		return 0, err
+	}
+
+	perMajor := int64(math.Pow10(ledger.Digits(currency)))
+	scaled := hundredths * perMajor
+	switch {
+	case scaled/perMajor != hundredths:
+		return 0, errors.New("is out of range")
+	case scaled%100 != 0:
+		return 0, fmt.Errorf("is in hundredths, and is not a whole number of %s", currency)
+	}
+	return scaled / 100, nil
 }
 
 // splitDecimal returns the digits before and after the decimal mark.

@@ -34,11 +34,13 @@ type camtParser struct {
 	// net is the sum of the current statement's booked entries. balances holds its stated balances by code.
 	net                 int64
 	balances            map[string]int64
-	declaredPeriod      period     // the period that the statements declare
-	openingPeriod       period     // starts the day after the earliest PRCD (previous closing) balance; has no end
-	closingPeriod       period     // spans the dates of the closing balances (CLBD)
-	hasUndeclaredPeriod bool       // some statement declares no period
-	messagePages, pages pagination // page numbers of messages and of statements
+	currency            string                      // of the balances
+	unfinished          map[camtAccount]*camtTotals // the statements that continue on a later page
+	declaredPeriod      period                      // the period that the statements declare
+	openingPeriod       period                      // starts the day after the earliest PRCD (previous closing) balance; has no end
+	closingPeriod       period                      // spans the dates of the closing balances (CLBD)
+	hasUndeclaredPeriod bool                        // some statement declares no period
+	messagePages, pages pagination                  // page numbers of messages and of statements
 }
 
 // limitReader fails once its remaining byte allowance is used up.
@@ -117,7 +119,7 @@ type camtDate struct{ Dt, DtTm string }
 // The argument unclear must be nil on the first pass over a file, and the first pass's result on later passes.
 func readCAMT(text io.Reader, unclear map[int]bool, sum *StatementSum, emit func(booking) error) (map[int]bool, error) {
 	c := &camtParser{in: &limitReader{r: text}, sum: sum, emit: emit, firstPass: unclear == nil, unclear: unclear}
-	c.d = xml.NewDecoder(c.in)
+	c.d, c.unfinished = xml.NewDecoder(c.in), map[camtAccount]*camtTotals{}
 	c.d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // the input is already UTF-8
 	if c.firstPass {
 		c.unclear = map[int]bool{}
@@ -164,6 +166,9 @@ func (c *camtParser) parseDocument() error {
 		case e.Name.Local == "Document" && e.Name.Space != "" && !strings.Contains(e.Name.Space, "camt.053"):
 			err = fmt.Errorf("its message type is %.80q (allowed: camt.053, such as urn:iso:std:iso:20022:tech:xsd:camt.053.001.08)", e.Name.Space)
 		case e.Name.Local == "MsgPgntn":
+			if c.messagePages.last == 0 && c.pages.last == 0 {
+				clear(c.unfinished) // those ended before the last page of their message
+			}
 			err = c.messagePages.read(c.d, &e)
 		case e.Name.Local == "Stmt":
 			found, err = true, c.parseStatement()
@@ -205,10 +210,13 @@ func (c *camtParser) children(visit func(e xml.StartElement) error) error {
 func (c *camtParser) parseStatement() error {
 	c.net, c.balances, c.pages.split = 0, map[string]int64{}, false
 	hasPeriod := false
+	var account camtAccount
 	err := c.children(func(e xml.StartElement) error {
 		switch e.Name.Local {
 		case "StmtPgntn":
 			return c.pages.read(c.d, &e)
+		case "Acct":
+			return c.d.DecodeElement(&account, &e)
 		case "FrToDt":
 			hasPeriod = true
 			return c.parsePeriod(&e)
@@ -220,19 +228,10 @@ func (c *camtParser) parseStatement() error {
 		return c.d.Skip()
 	})
 	c.hasUndeclaredPeriod = c.hasUndeclaredPeriod || !hasPeriod
-	// Skip the balance check for a statement with several pages: one page may state the balances of all of them.
-	if err != nil || c.pages.split || c.messagePages.split {
+	if err != nil {
 		return err
 	}
-	opening, hasOpening := c.balances["OPBD"]
-	if !hasOpening {
-		opening, hasOpening = c.balances["PRCD"]
-	}
-	if closing, hasClosing := c.balances["CLBD"]; hasOpening && hasClosing && opening+c.net != closing {
-		return fmt.Errorf("a statement that ends at line %d opens with %d and closes with %d minor units, and its entries add up to %d: some are missing",
-			c.line(), opening, closing, c.net)
-	}
-	return nil
+	return c.checkBalances(account)
 }
 
 func (c *camtParser) line() int {
@@ -293,7 +292,8 @@ func (c *camtParser) parseBalance(e *xml.StartElement) error {
 	if strings.TrimSpace(b.Side) == "DBIT" {
 		minor = -minor
 	}
-	if c.balances[code] = minor; code == "OPBD" || b.Day == (camtDate{}) {
+	c.balances[code], c.currency = minor, b.Amount.Currency
+	if code == "OPBD" || b.Day == (camtDate{}) {
 		return nil
 	}
 	day, err := c.day(b.Day.Dt + b.Day.DtTm)

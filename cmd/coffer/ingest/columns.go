@@ -271,7 +271,13 @@ func (r *bookingRows) parseAmount(s, currency string) (minor int64, negative boo
 	if !r.MinorUnits {
 		return r.numbers.Amount("amount", s, currency)
 	}
-	if minor, err = r.numbers.Minor(s, currency); err != nil {
+
+	parse := r.numbers.Minor
+	if r.hundredths {
+		parse = r.numbers.Hundredths
+	}
+	minor, err = parse(s, currency)
+	if err != nil {
 		return 0, false, fmt.Errorf("amount %.40q %w", s, err)
 	}
 	return max(minor, -minor), minor < 0, nil

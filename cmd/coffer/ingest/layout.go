@@ -59,9 +59,11 @@ type Layout struct {
 	MinorUnits bool
 	Dialect
 
-	skipRows []string
-	headings headings
-	statuses statuses
+	// hundredths declares that every currency has 100 minor units in the file.
+	hundredths bool
+	skipRows   []string
+	headings   headings
+	statuses   statuses
 }
 
 // statuses classifies the values of the status column. A status can exclude a row even if its type would be booked.
@@ -105,7 +107,8 @@ type layoutFile struct {
 	DateOrder  string `yaml:"date_order"`
 	ZipSkip    string `yaml:"zip_skip"`
 	MinorUnits bool   `yaml:"minor_units"`
-	SkipRows   list   `yaml:"skip_rows"`
+	Hundredths bool
+	SkipRows   list `yaml:"skip_rows"`
 	Types      struct{ Paid, Returned, Reversed, Review, Ignored list }
 	Statuses   statuses
 	States     struct{ Paid, Refunded, Cancelled, Open list }
@@ -219,7 +222,8 @@ func LoadLayout(name string) (Layout, error) {
 	return Layout{
 		Columns: f.firstHeadings(), Paid: f.Types.Paid, Returned: f.Types.Returned, Reversed: f.Types.Reversed, Ignored: f.Types.Ignored, Review: f.Types.Review,
 		DecimalComma: f.Decimal == "comma", Currency: f.Currency, DateOrder: f.DateOrder, Dialect: f.dialect(),
-		headings: headings{f.Columns, f.Optional}, statuses: f.Statuses, MinorUnits: f.MinorUnits, skipRows: f.SkipRows,
+		headings: headings{f.Columns, f.Optional}, statuses: f.Statuses, skipRows: f.SkipRows,
+		MinorUnits: f.MinorUnits || f.Hundredths, hundredths: f.Hundredths,
 	}, nil
 }
 

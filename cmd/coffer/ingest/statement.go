@@ -157,7 +157,7 @@ func (f *Statement) AdoptUnits() {
 	}
 	known := Layouts[f.Recognize()]
 	if known.MinorUnits && table.Fold(known.Columns["amount"]) == table.Fold(f.Layout.Columns["amount"]) {
-		f.Layout.MinorUnits, f.Layout.skipRows = true, known.skipRows
+		f.Layout.MinorUnits, f.Layout.hundredths, f.Layout.skipRows = true, known.hundredths, known.skipRows
 	}
 }
 

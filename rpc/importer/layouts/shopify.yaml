@@ -7,6 +7,9 @@ codes:
     max_uses: [Usage Limit Per Code, Usage Limit]
     per_customer: [Applies Once Per Customer]
   unlimited: [""]
+  titles: true
+  only:
+    Method: [Code, Discount code]
   require: # the export does not say which customers a discount is for
     Customer Selection: [all, ""]
     Context: [all, ""]

@@ -14,7 +14,7 @@ wallets:
   recognize: *vouchers
   columns:
     balance: [gift_balance]
-  minor: [gift_balance]
+  hundredths: [gift_balance]
   only:
     voucher_type: [GIFT_VOUCHER]
   ignored: [value, is_referral_code, loyalty_balance, redemption_count]

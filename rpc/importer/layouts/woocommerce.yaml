@@ -7,7 +7,12 @@ codes:
     customer: [customer_email, email_restrictions]
   unlimited: ["", "0"]
   require: # store credit from an extension has a balance, and is no coupon
-    discount_type: [percent, fixed_cart, fixed_product, percent_product, recurring_fee, recurring_percent, sign_up_fee, sign_up_fee_percent]
+    discount_type: [
+      percent, fixed_cart, fixed_product, percent_product, recurring_fee, recurring_percent, sign_up_fee, sign_up_fee_percent,
+      Percentage discount, Fixed cart discount, Fixed basket discount, Fixed product discount,
+      Cart Discount, Cart % Discount, Product Discount, Product % Discount,
+      Recurring Product Discount, Recurring Product % Discount, Sign Up Fee Discount, Sign Up Fee % Discount]
+  paused: [pending, Pending Review, private, future, scheduled, auto-draft] # only a published coupon is valid
   payload: [
     discount_type, coupon_amount, amount, free_shipping, individual_use, minimum_amount, maximum_amount,
     limit_usage_to_x_items, exclude_sale_items, product_ids, exclude_product_ids, excluded_product_ids,

@@ -11,7 +11,7 @@ columns:
   type: Transaction Event Code
   status: Transactional Status
 optional: [status]
-minor_units: true
+hundredths: true
 skip_rows: [RH, FH, SH, SF, SC, RF, RC, FF]
 types:
   paid: [T0000, T0002, T0003, T0004, T0005, T0006, T0007, T0009, T0010, T0011, T0012, T0013, T0018]
