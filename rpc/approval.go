@@ -83,11 +83,12 @@ func (s *approvalService) checkEnoughApprovers(by *caller, p approval.Policy) *l
 			}
 		}
 	}
-	person, _, _ := strings.Cut(by.Person, "/") // an API key counts as its person
+	person := approval.FoldPerson(by.Person)
 	others := map[string]bool{}
 	for _, e := range s.auth.tokens().Entries() {
-		if e.Holder() != person && mayApprove(e.Tenant, e.Roles) && !e.Expired(time.Now()) {
-			others[e.Holder()] = true
+		holder := approval.FoldPerson(e.Holder())
+		if holder != person && mayApprove(e.Tenant, e.Roles) && !e.Expired(time.Now()) {
+			others[holder] = true
 		}
 	}
 	if len(others) >= rule.People {

@@ -148,6 +148,8 @@ type Vote struct {
 	Version uint64
 	Rejects bool
 	Reason  string
+	// Aliases covers the voter, and the request's proposers and approvers. The store sets it.
+	Aliases Aliases
 }
 
 // Vote returns the request with the vote applied. It returns no request and no rejection if nothing changes, because
@@ -155,7 +157,13 @@ type Vote struct {
 func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger.Rejection) {
 	// An API key proposes as PERSON/KEY.
 	isVoter := func(proposer string) bool { return proposer == v.Person || strings.HasPrefix(proposer, v.Person+"/") }
-	isProposer, status := slices.ContainsFunc(r.Proposers, isVoter), r.Status(now)
+
+	// People can choose some of their aliases, so an alias bars an approval but gives no right to withdraw a request.
+	withdraws := v.Rejects && slices.ContainsFunc(r.Proposers, isVoter)
+	isProposer := v.Aliases.among(v.Person, r.Proposers)
+	countedTwice := v.Aliases.countedTwice(r)
+	status := r.Status(now)
+
 	switch {
 	case v.Person == "":
 		return nil, AnonymousCaller()
@@ -174,9 +182,15 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger
 		rej := denied(v, "a person other than "+strings.Join(r.Proposers, ", "), "submitted or changed this request and cannot approve it")
 		rej.Instead = "ask someone else to approve it"
 		return nil, rej
-	case !isProposer && !r.Rule.May(v.Roles):
+	case !withdraws && !r.Rule.May(v.Roles):
 		return nil, denied(v, "a token with role "+strings.Join(r.Rule.Approvers(), " or "), "has none of the roles that the policy requires")
-	case !v.Rejects && (status == Approved || slices.Contains(r.Approvers(), v.Person)):
+	case !v.Rejects && countedTwice != "":
+		return nil, &ledger.Rejection{
+			Code: ledger.ApprovalIllegalState, State: status.String(), Approval: r.ID,
+			Message: fmt.Sprintf("request %s counts %s as two people", r.ID, countedTwice),
+			Instead: "have its proposer reject it and submit it again",
+		}
+	case !v.Rejects && (status == Approved || v.Aliases.among(v.Person, r.Approvers())):
 		return nil, nil
 	}
 	voted := *r
@@ -184,7 +198,7 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger
 	if v.Rejects {
 		act, voted.State = ActRejected, Rejected
 	}
-	if isProposer {
+	if withdraws {
 		voted.Expires = now // expire a request that its proposer withdraws, so that it can be resubmitted immediately
 	}
 	voted.appendHistory(now, act, v.Person, v.Reason)

@@ -28,6 +28,8 @@
 //     and with a shortened one, an attacker could try amounts until two requests had the same digest.
 //   - A user who created or changed a request cannot approve it. If the command has no known sender, as when a
 //     payment channel reports a refund, one more approval is required, so that two people are always involved.
+//   - Names are stored as they were given, and compared at each vote, with their [Aliases]. A pending request is therefore
+//     safe from a change of its proposer's name, or of the claim that names people.
 //   - Rules apply to cumulative amounts, so splitting an amount does not evade them. A refund is added to the
 //     benefit's earlier refunds. A fund or defund is added to the user's other ones within the rule's validity period.
 //   - Rules on FUND apply to every command that creates value, as [ledger.CreatedValue] computes it.

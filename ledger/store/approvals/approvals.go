@@ -161,7 +161,14 @@ func (s *Approvals) Vote(ctx context.Context, tenant, id string, v *approval.Vot
 		if err != nil {
 			return err
 		}
-		next, rejection := cur.Vote(now, v)
+
+		vote := *v
+		vote.Aliases, err = s.aliasesOf(tx, cur, v.Person)
+		if err != nil {
+			return err
+		}
+
+		next, rejection := cur.Vote(now, &vote)
 		if rejection != nil {
 			return rejection
 		}

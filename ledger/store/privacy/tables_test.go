@@ -58,6 +58,7 @@ p  - sessions of staff
 q  - terms of batches, whose holders are in their codes
 r  - IDs and amounts of orders
 s  - shares of global limits
+t  - names of staff
 u  guesses
 w  - lots and debts, under keys that are also in the ledger
 v* approvals

@@ -139,6 +139,7 @@ var rowTypes = map[string]rowType{
 	"EncodeRelayMember": row(EncodeRelayMember, func(v []byte) (*RelayMember, error) { return ref(DecodeRelayMember("r", v)) }),
 	"EncodeSaga":        row(EncodeSaga, func(v []byte) (*saga.Saga, error) { return DecodeSaga(saga.Key{}, v) }, withDefinition),
 	"EncodeSeen":        row(EncodeSeen, DecodeSeen),
+	"EncodeAliases":     row(EncodeAliases, DecodeAliases),
 	"EncodeSession":     row(EncodeSession, func(v []byte) (*Session, error) { return ref(DecodeSession(v)) }),
 	"EncodeSettings":    row(EncodeSettings, func(v []byte) (region.Settings, error) { return AwaitSettings(present(v), "l") }),
 	"EncodeShare":       row(EncodeShare, func(v []byte) (*Share, error) { return ref(DecodeShare(v)) }),

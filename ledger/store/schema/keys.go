@@ -66,7 +66,7 @@ const (
 var _ = map[string]struct{}{
 	tableMeta: {}, TableBudget: {}, TableBucket: {}, TableReservation: {}, TableBlock: {},
 	TableExpiry: {}, TableOutbox: {}, TableReceipt: {}, tableSignal: {}, TableCase: {},
-	TableAllocation: {}, tableLeader: {}, tableMember: {}, tableSession: {}, TableVerified: {}, TableRewind: {},
+	TableAllocation: {}, tableLeader: {}, tableMember: {}, tableSession: {}, TableVerified: {}, TableRewind: {}, tableAliases: {},
 	TableDue: {}, TableJob: {}, TableDead: {}, TableInbox: {}, TableFact: {}, tableAPIKey: {}, TableErasure: {},
 	TableCode: {}, TableCodeBatch: {}, TableGuess: {}, TableActivity: {}, TablePastUse: {}, TableLot: {}, tableCatalog: {}, tableOpening: {},
 	TableSink: {}, TableCursor: {}, tableRelay: {}, tableParked: {}, TableIndex: {},

@@ -2,7 +2,6 @@ package review
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -25,7 +24,7 @@ type sums struct {
 
 // recent returns the row of the sender's amounts in a budget. API keys, named PERSON/KEY, count as their person.
 func (s *Desk) recent(op ledger.Op, budget ledger.BudgetID, c *ledger.Command) *cell.Cell[approval.Recent] {
-	person, _, _ := strings.Cut(c.By.Person, "/")
+	person := approval.FoldPerson(c.By.Person)
 	key := s.db.Keys.Recent(op, budget, person)
 	return s.movements.Get(string(key), func() *cell.Cell[approval.Recent] { return &cell.Cell[approval.Recent]{Key: key} })
 }
