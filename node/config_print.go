@@ -31,10 +31,11 @@ var settingDocs = map[string]string{
 	"oidc.client_secret_file": "File with the client secret, read at startup. Empty: a public client.",
 	"oidc.console_url":        "URL of the console in browsers. Register URL/callback as the redirect URI.",
 	"oidc.audience":           "Audience of the provider's JWTs that the API accepts. Empty: the API accepts none.",
-	"oidc.scopes":             "Scopes requested at login; some providers also need groups (space-separated names).",
+	"oidc.scopes":             "Scopes requested at login; some providers also need groups. With offline_access, coffer login is refreshed (space-separated names).",
 	"oidc.person_claim":       "Claim that names the person in approvals, entries and the activity log. Users must not be able to change it; email must be verified.",
-	"oidc.groups_claim":       "Claim of the ID token or JWT that lists the groups, or a path such as realm_access.roles.",
-	"oidc.groups":             "Roles of each group: GROUP=TENANT:ROLE+ROLE,… such as care=shop:support,sre=*:operator. People in none of them have no access.",
+	"oidc.groups_claim":       "Claims that list the groups, separated by commas. Each may be a path such as realm_access.roles. With email, a verified address counts as a group.",
+	"oidc.groups":             "Roles of each group: GROUP=TENANT:ROLE+ROLE,… such as care=shop:support,sre=*:operator. Put double quotes around a GROUP with a comma or an equals sign. People in none of them have no access.",
+	"oidc.clients":            "IDs of the clients whose JWTs the API accepts (azp, client_id, cid or appid), separated by commas. Empty: every client that gets a token for the audience.",
 
 	"executor.batch_limit":    "Maximum commands per transaction (commands).",
 	"executor.queue_limit":    "Maximum commands queued for one bucket, or by one tenant for another node; more are rejected with OVERLOADED. As many commits, releases and refunds may wait in addition (commands).",
@@ -153,7 +154,7 @@ var settingDocs = map[string]string{
 	"api.max_scans":          "Maximum concurrent calls that read whole ledgers: replays, verifications, audits, snapshots, expiry index rebuilds (calls).",
 	"api.max_message_memory": "Maximum memory for the messages of all calls; a tenant may use half of what other tenants are not using; 0: a quarter of the Go memory limit, see GOMEMLIMIT (bytes).",
 	"api.max_event_memory":   "Maximum memory for events that streams are sending, shared among tenants in the same way; 0: an eighth of the Go memory limit (bytes).",
-	"api.session_lifetime":   "How long a login to the console lasts, and with it the groups that the person had (duration).",
+	"api.session_lifetime":   "How long a session of the console or of coffer login lasts, and with it the groups that the person had (duration).",
 	"api.reflection":         "Serve gRPC reflection, which describes the API to tools.",
 
 	"tracing.endpoint": "URL of an OTLP/HTTP trace collector, such as http://127.0.0.1:4318. Empty: tracing is off.",

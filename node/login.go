@@ -21,11 +21,13 @@ type OIDC struct {
 	Audience string `yaml:"audience"`
 	// Scopes are requested at login, separated by spaces.
 	Scopes string `yaml:"scopes"`
-	// PersonClaim and GroupsClaim name the claims with the person and their groups.
+	// PersonClaim and GroupsClaim name the claims with the person and their groups. GroupsClaim may list several.
 	PersonClaim string `yaml:"person_claim"`
 	GroupsClaim string `yaml:"groups_claim"`
 	// Groups gives roles to groups: GROUP=TENANT:ROLE+ROLE,…
 	Groups string `yaml:"groups"`
+	// Clients lists the clients whose JWTs the API accepts, separated by commas. If it is empty, the audience suffices.
+	Clients string `yaml:"clients"`
 }
 
 func (c Config) validateOIDC(problems *configErrors) {

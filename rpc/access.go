@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,6 +36,7 @@ type gate struct {
 func newGate(cfg Config, deps *Deps) *gate {
 	g := &gate{defaultTenant: cfg.DefaultTenant, onAuth: deps.Called, log: deps.Log}
 	g.tokens, g.provider = deps.Tokens, deps.Provider
+	g.sessions, g.aliases.approvals = deps.Sessions, deps.Approvals
 	if deps.Keys != nil {
 		g.keys = apikeys.New(deps.Keys)
 	}
@@ -113,6 +115,9 @@ func mayCall(c credential, tenant, procedure string) *ledger.Rejection {
 	p, ok := permissions[procedure]
 	if !ok {
 		return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "procedure", Value: procedure, Message: "may not be called by any role"}
+	}
+	if c.isService && slices.Contains(personalProcedures, procedure) {
+		return &ledger.Rejection{Code: ledger.PermissionDenied, Message: c.ID + " may not call " + procedure + ", which requires a person"}
 	}
 	if r := p.check(c, tenant, procedure); r != nil || c.key == nil {
 		return r

@@ -31,6 +31,10 @@ type credential struct {
 	// tenants is set for a subject of the provider, who may have other roles in each tenant. Entry then has the roles
 	// for all tenants or, if there are none, for the first tenant.
 	tenants map[string]access.Roles
+	// isService is set for a subject of the provider who is no person.
+	isService bool
+	// session is set for the token of "coffer login".
+	session *callSession
 }
 
 // rolesIn returns the caller's roles in a tenant, which may be access.EveryTenant.
@@ -46,6 +50,8 @@ type authenticator struct {
 	tokens   Tokens
 	keys     *apikeys.Ring
 	provider access.Provider
+	sessions Sessions
+	aliases  aliasRecorder
 }
 
 // authenticate verifies the values of the Authorization header. Rejections never echo the header.
@@ -58,8 +64,15 @@ func (a *authenticator) authenticate(ctx context.Context, values []string) (cred
 	}
 	token := bearerToken(values[0])
 	if a.provider != nil && access.IsJWT(token) {
-		return a.fromProvider(a.provider.Verify(ctx, token))
+		id, err := a.provider.Verify(ctx, token)
+		return a.fromProvider(ctx, id, err)
 	}
+
+	secret, isLogin := sessionSecret(token)
+	if isLogin && a.provider != nil && a.sessions != nil {
+		return a.fromSession(ctx, &callSession{secret: secret})
+	}
+
 	id, sum := access.Hash(token)
 	return a.lookUp(ctx, id, sum)
 }
@@ -81,6 +94,9 @@ func (a *authenticator) lookUp(ctx context.Context, id string, sum access.Sum) (
 
 // current returns c as it is now, or a rejection if it has ended since it was verified.
 func (a *authenticator) current(ctx context.Context, c credential) (credential, *ledger.Rejection) {
+	if c.session != nil && c.session.isStale() {
+		return a.fromSession(ctx, c.session)
+	}
 	if c.tenants != nil {
 		return c.unlessExpired()
 	}
@@ -94,8 +110,8 @@ func (c credential) unlessExpired() (credential, *ledger.Rejection) {
 	return c, nil
 }
 
-// fromProvider converts the provider's answer, and gives the subject the roles of their groups.
-func (a *authenticator) fromProvider(id access.Identity, err error) (credential, *ledger.Rejection) {
+// fromProvider converts the provider's answer, and records the aliases of a subject who has a role.
+func (a *authenticator) fromProvider(ctx context.Context, id access.Identity, err error) (credential, *ledger.Rejection) {
 	if errors.Is(err, access.ErrProviderUnavailable) {
 		return credential{}, &ledger.Rejection{
 			Code: ledger.Unavailable, Message: access.ErrProviderUnavailable.Error(), RetryAfter: time.Second, Cause: err,
@@ -104,7 +120,21 @@ func (a *authenticator) fromProvider(id access.Identity, err error) (credential,
 	if err != nil {
 		return credential{}, &ledger.Rejection{Code: ledger.Unauthenticated, Message: err.Error(), Instead: "log in again"}
 	}
-	c := credential{Entry: &access.Entry{ID: id.Person, NotAfter: id.Expires}, tenants: map[string]access.Roles{}}
+
+	c, r := a.withRoles(id)
+	if r != nil {
+		return c, r
+	}
+
+	if err := a.aliases.record(ctx, id); err != nil {
+		return credential{}, &ledger.Rejection{Code: ledger.Unavailable, Message: "the caller's names cannot be stored", Cause: err}
+	}
+	return c, nil
+}
+
+// withRoles gives a subject of the provider the roles of their groups.
+func (a *authenticator) withRoles(id access.Identity) (credential, *ledger.Rejection) {
+	c := credential{Entry: &access.Entry{ID: id.Person, NotAfter: id.Expires}, tenants: map[string]access.Roles{}, isService: id.Service}
 	for _, g := range a.provider.Groups() {
 		if !slices.Contains(id.Groups, g.Name) {
 			continue

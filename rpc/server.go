@@ -28,7 +28,6 @@ type Server struct {
 	ready      func() bool
 	gate       *gate
 	carts      *cartGates
-	sessions   Sessions
 	rpc        *connect.Server
 	mountPeers func(connecthttp.ServeMux) // mounts the node-to-node service; nil if forwarding is disabled
 	mux        *http.ServeMux
@@ -52,7 +51,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 		return nil, fmt.Errorf("rpc server: %w", err)
 	}
 	m := newMetrics(deps.Registerer)
-	s := &Server{cfg: cfg, ready: deps.Ready, gate: newGate(cfg, &deps), sessions: deps.Sessions, mux: http.NewServeMux(), draining: deps.Leaving}
+	s := &Server{cfg: cfg, ready: deps.Ready, gate: newGate(cfg, &deps), mux: http.NewServeMux(), draining: deps.Leaving}
 	s.rpc = connect.NewServer(newInterceptors(cfg, &deps, s.gate, m, rules)...)
 	s.carts = newCartGates(deps.Registerer)
 	s.registerApprovalsAndWrapExecutor(&deps)
@@ -192,6 +191,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.mux.Serve
 
 // Mount adds the API, health and reflection handlers to mux.
 func (s *Server) Mount(mux connecthttp.ServeMux) {
+	s.mountTerminalLogins(mux)
+
 	mux = codec.MediaMux{ServeMux: mux}
 	opts := []connecthttp.Option{
 		connecthttp.WithReadMaxBytes(s.cfg.MaxMessageBytes),

@@ -72,11 +72,15 @@ func (s *Server) Provider() access.Provider { return s.gate.provider }
 // like that of Login. The session keeps the groups that the person has now.
 func (s *Server) LoginByProvider(ctx context.Context, loginSecret string, callback url.Values) (string, error) {
 	id, err := s.gate.provider.Exchange(ctx, loginSecret, callback)
-	c, r := s.gate.fromProvider(id, err)
+	return s.loginAs(ctx, id, err)
+}
+
+// loginAs opens a session for the provider's answer, or records its refusal.
+func (s *Server) loginAs(ctx context.Context, id access.Identity, refusal error) (string, error) {
+	c, r := s.gate.fromProvider(ctx, id, refusal)
 	switch {
 	case r == nil:
-		session := schema.Session{Person: id.Person, Groups: strings.Join(id.Groups, ",")}
-		return s.openSession(ctx, c, session, subject{"groups": session.Groups})
+		return s.openSession(ctx, c, sessionOf(id), subject{"groups": strings.Join(id.Groups, ",")})
 	case r.Code == ledger.Unauthenticated:
 		s.gate.countRejected(actionLogin, "")
 	case r.Code == ledger.PermissionDenied:
@@ -87,11 +91,20 @@ func (s *Server) LoginByProvider(ctx context.Context, loginSecret string, callba
 
 func (s *Server) openSession(ctx context.Context, c credential, session schema.Session, how subject) (string, error) {
 	secret := rand.Text()
-	session.Ends = time.Now().Add(cmp.Or(s.cfg.SessionLifetime, sessionLifetime))
-	if err := s.sessions.OpenSession(ctx, sha256.Sum256([]byte(secret)), session); err != nil {
+	if err := s.storeSession(ctx, secret, session); err != nil {
 		return "", err
 	}
 	return secret, s.recordSession(ctx, c, actionLogin, how)
+}
+
+func (s *Server) storeSession(ctx context.Context, secret string, session schema.Session) error {
+	session.Ends = s.sessionEnd()
+	return s.gate.sessions.OpenSession(ctx, sha256.Sum256([]byte(secret)), session)
+}
+
+// sessionEnd returns when a session that begins now expires.
+func (s *Server) sessionEnd() time.Time {
+	return time.Now().Add(cmp.Or(s.cfg.SessionLifetime, sessionLifetime))
 }
 
 // recordSession records a login or logout in each of the user's tenants.
@@ -112,7 +125,7 @@ func (s *Server) Logout(ctx context.Context, secret string) error {
 	if p, known, _ := s.Person(ctx, secret); known && p.credential != nil {
 		_ = s.recordSession(ctx, *p.credential, actionLogout, nil) // the session must end even so
 	}
-	return s.sessions.CloseSession(ctx, sha256.Sum256([]byte(secret)))
+	return s.gate.sessions.CloseSession(ctx, sha256.Sum256([]byte(secret)))
 }
 
 // AsksForTokens reports whether users must log in.
@@ -124,14 +137,14 @@ func (s *Server) Person(ctx context.Context, secret string) (p *Person, known bo
 	if !s.AsksForTokens() {
 		return &Person{}, true, nil
 	}
-	session, known, err := s.sessions.Session(ctx, sha256.Sum256([]byte(secret)))
+	session, known, err := s.gate.sessions.Session(ctx, sha256.Sum256([]byte(secret)))
 	if err != nil || !known {
 		return nil, false, err
 	}
 	var c credential
 	var r *ledger.Rejection
 	if session.Person != "" && s.gate.provider != nil {
-		c, r = s.gate.fromProvider(access.Identity{Person: session.Person, Groups: strings.Split(session.Groups, ",")}, nil)
+		c, r = s.gate.withRoles(identityOf(session))
 	} else {
 		c, r = s.gate.lookUp(ctx, session.Token, session.Sum)
 	}

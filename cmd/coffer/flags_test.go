@@ -71,7 +71,7 @@ func TestUnknownCommands(t *testing.T) {
 		"queue status":                 "status is not a command of coffer queue; did you mean coffer queue stats?\ntry: coffer queue stats\n",
 		"budget --colour":              "unknown flag --colour",
 		"foo":                          "foo is not a command of coffer",
-		"nothing list":                 "(allowed: dev, demo, clock, budget, code, limit, wallet, card, order, job, queue, events, import, usage, payment, fact, saga, report, export, case, approval, customer, reconcile, statement, ledger, audit, serve, health, token, key, cluster, region, store, archive, expiry, bench, version, completion)",
+		"nothing list":                 "(allowed: dev, demo, clock, budget, code, limit, wallet, card, order, job, queue, events, import, usage, payment, fact, saga, report, export, case, approval, customer, reconcile, statement, ledger, audit, serve, health, token, key, cluster, region, store, archive, expiry, login, logout, bench, version, completion)",
 		"budget get":                   "coffer: missing arguments: <budget>\ntry: coffer budget get --help",
 		"order list":                   "specify a budget or wallet, or pass --attribute",
 		"order reclaim":                "missing arguments: <order> <benefit>",

@@ -106,7 +106,7 @@ ledger/store/views: ledger ledger/report ledger/approval ledger/archive ledger/c
 ledger/work: ledger
 node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/executors shard/intake shard/orders shard/payments shard/record
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
-node/console: ledger rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
+node/console: ledger rpc/access rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/convert
 node/files: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views
 node/internal/assign: ledger/kv ledger/store ledger/store/db ledger/store/schema

@@ -69,7 +69,7 @@ func TestBrowserLogin(t *testing.T) {
 		var err error
 		w.provider, err = oidc.New(oidc.Config{
 			Issuer: issuer, ClientID: "coffer", ClientSecretFile: secret, ConsoleURL: at, PersonClaim: "sub", GroupsClaim: "groups",
-			Groups: "promotions=t1:marketing, managers=t1:approver",
+			Scopes: "groups", Groups: "promotions=t1:marketing, managers=t1:approver",
 		}, &http.Transport{DisableKeepAlives: true})
 		w.must(nil, err)
 		nodes[i] = w.node(t)

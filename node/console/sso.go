@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
 const (
@@ -38,6 +39,12 @@ func (c *Console) beginLogin(w http.ResponseWriter, r *http.Request) {
 
 // finishLogin opens a session when the identity provider sends the browser back.
 func (c *Console) finishLogin(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Referrer-Policy", "no-referrer") // the URL holds the code
+	if terminal := c.terminalOf(r); terminal != "" {
+		seeOther(w, terminal)
+		return
+	}
+
 	var secret, to string
 	if cookie, err := r.Cookie(loginCookie); err == nil {
 		secret, to, _ = strings.Cut(cookie.Value, ".")
@@ -45,7 +52,6 @@ func (c *Console) finishLogin(w http.ResponseWriter, r *http.Request) {
 	}
 	to = safeRedirect(to)
 	setLoginCookie(w, r, "", -1)
-	w.Header().Set("Referrer-Policy", "no-referrer") // the URL holds the code
 	session, err := c.server.LoginByProvider(r.Context(), secret, r.URL.Query())
 	if err != nil {
 		c.renderLoginFailure(w, to, err)
@@ -54,6 +60,15 @@ func (c *Console) finishLogin(w http.ResponseWriter, r *http.Request) {
 	c.setCookie(w, r, session)
 	// An HTTP redirect would still count as cross-site, and arrive without the session's cookie.
 	c.write(w, http.StatusOK, "redirect", to)
+}
+
+// terminalOf returns the address of the "coffer login" that waits for the provider's redirect, or "".
+func (c *Console) terminalOf(r *http.Request) string {
+	provider, ok := c.server.Provider().(access.TerminalProvider)
+	if !ok {
+		return ""
+	}
+	return provider.TerminalRedirect(r.URL.Query())
 }
 
 func (c *Console) renderLoginFailure(w http.ResponseWriter, to string, err error) {

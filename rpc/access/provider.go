@@ -23,6 +23,20 @@ type Provider interface {
 	Groups() []Group
 }
 
+// TerminalProvider is a Provider that also logs people in at the command line.
+type TerminalProvider interface {
+	Provider
+	// TerminalURL is like LoginURL for a command that keeps secret and listens on a loopback port. It also returns the
+	// URL of the console through which the browser comes back.
+	TerminalURL(ctx context.Context, secret string, port uint16) (page, console string, err error)
+	// TerminalRedirect returns where the console passes the provider's redirect on to, or "" if the login is its own.
+	TerminalRedirect(callback url.Values) string
+	// Refresh returns the current identity of a refresh token's person.
+	Refresh(ctx context.Context, refreshToken string) (Identity, error)
+	// Revoke ends a refresh token, if there is one and the provider supports that.
+	Revoke(ctx context.Context, refreshToken string) error
+}
+
 // Identity is a subject that a Provider has verified.
 type Identity struct {
 	// Person names the subject in approvals and the activity log. It contains no slash.
@@ -31,6 +45,12 @@ type Identity struct {
 	Groups []string
 	// Expires is when the credential ends, or zero if a session decides that.
 	Expires time.Time
+	// Aliases are all the names that the provider gives for the person. Approvals count them as one.
+	Aliases []string
+	// Service is set if the subject is a client without a person. Like an API key, it can neither approve nor change keys.
+	Service bool
+	// RefreshToken is the secret that continues a login, or empty.
+	RefreshToken string
 }
 
 // Group gives the members of a provider's group roles in a tenant, which may be EveryTenant.

@@ -126,20 +126,23 @@ func (s *Set) Holder(id string, sum Sum) *Entry {
 
 const (
 	idRule     = "1 to 64 lowercase letters, digits and hyphens"
-	personRule = "1 to 64 lowercase letters, digits and -._@+, such as ana@shop.example"
+	personRule = "1 to 128 bytes, such as ana@shop.example, with %2F for a slash and no space at either end"
 )
 
-func validID(id string) bool { return validName(id, "-") }
+// validPerson accepts every name that an identity provider can give. A slash is reserved for API keys, and a token must
+// not end up in the ledger.
+func validPerson(person string) bool {
+	isTrimmed := person == strings.TrimSpace(person)
+	isToken := IDOf(person) != ""
+	return ledger.CheckID("person", person) == nil && isTrimmed && !isToken && !strings.Contains(person, "/")
+}
 
-// validPerson rejects uppercase letters and spaces, so that one person cannot count as two.
-func validPerson(person string) bool { return validName(person, "-._@+") }
-
-func validName(name, punctuation string) bool {
+func validID(name string) bool {
 	if name == "" || len(name) > MaxIDBytes {
 		return false
 	}
 	for i := range len(name) {
-		if c := name[i]; (c < 'a' || c > 'z') && (c < '0' || c > '9') && strings.IndexByte(punctuation, c) < 0 {
+		if c := name[i]; (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-' {
 			return false
 		}
 	}

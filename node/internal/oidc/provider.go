@@ -3,20 +3,18 @@
 //   - A node starts and serves other credentials without the provider. It keeps the last signing keys that it fetched.
 //   - Keys are fetched periodically, so that a withdrawn key ends, and when a token names an unknown one.
 //   - A login's state, nonce and PKCE verifier derive from one secret in the browser, so any node can complete it.
+//   - "coffer login" keeps that secret itself, and the console passes the code on to its loopback port. The provider
+//     therefore needs no second client, under which a person might have another subject.
 package oidc
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"os"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -32,9 +30,9 @@ import (
 )
 
 const (
-	// callTimeout bounds a request to the provider, and maxKeyBytes its key set.
-	callTimeout = 10 * time.Second
-	maxKeyBytes = 1 << 20
+	// callTimeout bounds a request to the provider, and maxBodyBytes its response.
+	callTimeout  = 10 * time.Second
+	maxBodyBytes = 1 << 20
 	// refreshInterval is the usual time between fetches. minFetchInterval is the least, whatever tokens callers send.
 	refreshInterval  = 5 * time.Minute
 	minFetchInterval = time.Second
@@ -54,6 +52,12 @@ type Provider struct {
 
 // metadata is what the provider publishes.
 type metadata struct {
+	KeySet     string   `json:"jwks_uri"`
+	Userinfo   string   `json:"userinfo_endpoint"`
+	Revocation string   `json:"revocation_endpoint"`
+	Scopes     []string `json:"scopes_supported"`
+	EntraCloud string   `json:"cloud_instance_name"` // only Entra ID has it
+
 	endpoint oauth2.Endpoint
 	keys     jose.JSONWebKeySet
 }
@@ -88,6 +92,14 @@ func (p *Provider) Run(ctx context.Context, log zerolog.Logger) {
 // Groups implements access.Provider.
 func (p *Provider) Groups() []access.Group { return p.groups }
 
+// metadata returns the last metadata, and fetches it if there is none.
+func (p *Provider) metadata(ctx context.Context) (*metadata, error) {
+	if m := p.current.Load(); m != nil {
+		return m, nil
+	}
+	return p.refresh(ctx)
+}
+
 // refresh fetches the metadata. Concurrent callers share a fetch, which continues if they leave.
 func (p *Provider) refresh(ctx context.Context) (*metadata, error) {
 	done := p.fetching.DoChan("", func() (any, error) {
@@ -113,18 +125,17 @@ func (p *Provider) fetch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var links struct {
-		Keys string `json:"jwks_uri"`
-	}
-	if err := discovered.Claims(&links); err != nil {
+	m := &metadata{endpoint: discovered.Endpoint()}
+	if err := discovered.Claims(m); err != nil {
 		return err
 	}
-	m := &metadata{endpoint: discovered.Endpoint()}
-	if !isSecure(links.Keys) || !isSecure(m.endpoint.AuthURL) || !isSecure(m.endpoint.TokenURL) {
+	if !isSecure(m.KeySet) || !isSecure(m.endpoint.AuthURL) || !isSecure(m.endpoint.TokenURL) {
 		return errors.New("its endpoints must use https")
 	}
-	if m.keys.Keys, err = p.fetchKeys(ctx, links.Keys); err != nil {
-		return fmt.Errorf("get %s: %w", links.Keys, err)
+
+	m.keys.Keys, err = p.fetchKeys(ctx, m.KeySet)
+	if err != nil {
+		return fmt.Errorf("get %s: %w", m.KeySet, err)
 	}
 	p.current.Store(m)
 	return nil
@@ -132,20 +143,8 @@ func (p *Provider) fetch(ctx context.Context) error {
 
 // fetchKeys returns the public signing keys of a key set, and skips keys of other kinds.
 func (p *Provider) fetchKeys(ctx context.Context, from string) (keys []jose.JSONWebKey, err error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, from, nil)
-	if err != nil {
-		return nil, err
-	}
-	res, err := p.client.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	defer res.Body.Close() //nolint:errcheck // only read
-	if res.StatusCode != http.StatusOK {
-		return nil, errors.New(res.Status)
-	}
 	var set struct{ Keys []json.RawMessage }
-	if err := json.NewDecoder(io.LimitReader(res.Body, maxKeyBytes)).Decode(&set); err != nil {
+	if err := p.getJSON(ctx, from, "", &set); err != nil {
 		return nil, err
 	}
 	for _, raw := range set.Keys {
@@ -157,71 +156,33 @@ func (p *Provider) fetchKeys(ctx context.Context, from string) (keys []jose.JSON
 	return keys, nil
 }
 
-// flow returns the settings of the authorization code flow.
-func (p *Provider) flow(ctx context.Context) (_ *oauth2.Config, err error) {
-	m := p.current.Load()
-	if m == nil {
-		if m, err = p.refresh(ctx); err != nil {
-			return nil, err
-		}
+// getJSON decodes one of the provider's documents. The access token may be empty.
+func (p *Provider) getJSON(ctx context.Context, from, accessToken string, into any) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, from, nil)
+	if err != nil {
+		return err
 	}
-	flow := &oauth2.Config{
-		ClientID: p.cfg.ClientID, ClientSecret: p.secret, Endpoint: m.endpoint,
-		RedirectURL: strings.TrimSuffix(p.cfg.ConsoleURL, "/") + "/callback",
-		Scopes:      strings.Fields(strings.ReplaceAll(p.cfg.Scopes, ",", " ")),
+	if accessToken != "" {
+		req.Header.Set("Authorization", "Bearer "+accessToken)
 	}
-	if !slices.Contains(flow.Scopes, gooidc.ScopeOpenID) {
-		flow.Scopes = append(flow.Scopes, gooidc.ScopeOpenID)
+
+	body, err := p.send(req)
+	if err != nil {
+		return err
 	}
-	if p.secret == "" {
-		flow.Endpoint.AuthStyle = oauth2.AuthStyleInParams
-	}
-	return flow, nil
+	return json.Unmarshal(body, into)
 }
 
-// derive returns a value for one purpose that reveals neither the secret nor the other values.
-func derive(purpose, secret string) string {
-	sum := sha256.Sum256([]byte(purpose + " " + secret))
-	return base64.RawURLEncoding.EncodeToString(sum[:])
-}
+// send returns the body of a successful response.
+func (p *Provider) send(req *http.Request) ([]byte, error) {
+	res, err := p.client.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close() //nolint:errcheck // only read
 
-// LoginURL implements access.Provider.
-func (p *Provider) LoginURL(ctx context.Context, secret string) (string, error) {
-	flow, err := p.flow(ctx)
-	if err != nil {
-		return "", err
+	if res.StatusCode != http.StatusOK {
+		return nil, errors.New(res.Status)
 	}
-	challenge := oauth2.S256ChallengeOption(derive("verifier", secret))
-	return flow.AuthCodeURL(derive("state", secret), gooidc.Nonce(derive("nonce", secret)), challenge), nil
-}
-
-// Exchange implements access.Provider.
-func (p *Provider) Exchange(ctx context.Context, secret string, callback url.Values) (none access.Identity, _ error) {
-	switch {
-	case secret == "" || callback.Get("state") != derive("state", secret):
-		return none, errors.New("the login has ended, or began in another browser")
-	case callback.Has("error"):
-		return none, fmt.Errorf("the provider refused the login with %.64q", callback.Get("error"))
-	}
-	flow, err := p.flow(ctx)
-	if err != nil {
-		return none, err
-	}
-	verifier := oauth2.VerifierOption(derive("verifier", secret))
-	tokens, err := flow.Exchange(gooidc.ClientContext(ctx, p.client), callback.Get("code"), verifier)
-	if e, ok := errors.AsType[*oauth2.RetrieveError](err); ok && e.Response.StatusCode < http.StatusInternalServerError {
-		return none, fmt.Errorf("the provider refused the code with %.64q", e.ErrorCode)
-	}
-	if err != nil {
-		return none, fmt.Errorf("%w: %w", access.ErrProviderUnavailable, err)
-	}
-	raw, _ := tokens.Extra("id_token").(string)
-	token, err := p.verify(ctx, raw, p.cfg.ClientID)
-	if err != nil {
-		return none, err
-	}
-	if token.Nonce != derive("nonce", secret) {
-		return none, errors.New("the token belongs to another login")
-	}
-	return p.identity(token)
+	return io.ReadAll(io.LimitReader(res.Body, maxBodyBytes))
 }

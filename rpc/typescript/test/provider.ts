@@ -1,5 +1,5 @@
 /**
- * An OpenID provider on loopback, for the console's browser test. Its argument is the redirect URI. It prints its issuer,
+ * An OpenID provider on loopback, for the tests of logins. Its argument is the redirect URI. It prints its issuer,
  * and runs until its input is closed.
  */
 import { once } from "node:events";
@@ -15,11 +15,14 @@ await once(server.listen(0, "127.0.0.1"), "listening");
 // To a browser, localhost is another site than the console's 127.0.0.1.
 const issuer = `http://localhost:${(server.address() as AddressInfo).port}`;
 const provider = new Provider(issuer, {
-  clients: [{ client_id: "coffer", client_secret: "secret", redirect_uris: [process.argv[2]!] }],
-  claims: { openid: ["sub", "groups"] },
+  clients: [
+    { client_id: "coffer", client_secret: "secret", redirect_uris: [process.argv[2]!], grant_types: ["authorization_code", "refresh_token"] },
+  ],
+  // By default, the claims of these scopes are only in userinfo.
+  claims: { email: ["email", "email_verified"], groups: ["groups"] },
   pkce: { required: () => true },
-  features: { devInteractions: { enabled: false } },
-  findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, groups: groups[sub] }) }),
+  features: { devInteractions: { enabled: false }, revocation: { enabled: true } },
+  findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, email: `${sub}@shop.example`, email_verified: true, groups: groups[sub] }) }),
 });
 
 /** Asks for a name, and logs that person in. */
@@ -30,7 +33,7 @@ async function logIn(request: IncomingMessage, response: ServerResponse): Promis
     return;
   }
   const grant = new provider.Grant({ accountId, clientId: "coffer" });
-  grant.addOIDCScope("openid");
+  grant.addOIDCScope("openid email groups offline_access");
   await provider.interactionFinished(request, response, { login: { accountId }, consent: { grantId: await grant.save() } });
 }
 

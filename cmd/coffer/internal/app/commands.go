@@ -67,6 +67,8 @@ func commands() []command {
 		{"archive", "Run a server", new(auditcmd.Archive), "Inspect and verify archived orders."},
 		{"expiry", "Run a server", new(auditcmd.Expiry), "Repair the expiry index."},
 
+		{"login", "Tools", new(nodecmd.Login), "Log in to a server through its identity provider."},
+		{"logout", "Tools", new(nodecmd.Logout), "End the login to a server."},
 		{"bench", "Tools", new(benchcmd.Bench), "Run benchmarks, with an audit after each run."},
 		{"version", "Tools", new(versionCmd), "Print the version."},
 		{"completion", "Tools", new(completionCmd), "Print a shell completion script."},

@@ -61,11 +61,12 @@ func ReadText(path string, limit int64) ([]byte, error) {
 	return []byte(text), nil
 }
 
-// MaxTokenFile is the maximum size in bytes of a file that holds one token or secret.
-const MaxTokenFile = 4 << 10
+// MaxTokenFile is the maximum size in bytes of a file that holds one token or secret. A JWT with many groups can
+// take most of the 64 KiB that a node allows for headers.
+const MaxTokenFile = 60 << 10
 
-// AccessToken returns the access token from the token file or the environment, or "" if there is none. No flag takes the
-// token itself, because command lines are visible to other users of the machine.
+// AccessToken returns the access token from the token file, the environment or the stored login, or "" if there is none.
+// No flag takes the token itself, because command lines are visible to other users of the machine.
 func (c *Context) AccessToken() (string, error) {
 	source, file := "COFFER_TOKEN", c.TokenFile
 	if file == "" {
@@ -80,7 +81,7 @@ func (c *Context) AccessToken() (string, error) {
 		}
 		token = string(raw)
 	} else if token == "" {
-		return "", nil
+		return c.loginToken()
 	}
 	token = strings.TrimSpace(token)
 	if access.IDOf(token) == "" && !access.IsJWT(token) {

@@ -1,6 +1,6 @@
 //go:build darwin || dragonfly || freebsd || linux || netbsd || openbsd
 
-package nodecmd
+package cli
 
 import (
 	"errors"
@@ -9,10 +9,10 @@ import (
 	"syscall"
 )
 
-// lockFile blocks until it holds an exclusive lock on the named file. The lock is released by calling unlock or when
-// the process exits. unlock also removes the file, so after acquiring the lock, lockFile checks that the path still
+// LockFile blocks until it holds an exclusive lock on the named file. The lock is released by calling unlock or when
+// the process exits. unlock also removes the file, so after acquiring the lock, LockFile checks that the path still
 // refers to the file that it locked.
-func lockFile(name string) (unlock func(), err error) {
+func LockFile(name string) (unlock func(), err error) {
 	for {
 		f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
 		if err != nil {

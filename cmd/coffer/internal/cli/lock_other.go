@@ -1,6 +1,6 @@
 //go:build !(darwin || dragonfly || freebsd || linux || netbsd || openbsd)
 
-package nodecmd
+package cli
 
 import (
 	"errors"
@@ -9,9 +9,9 @@ import (
 	"os"
 )
 
-// lockFile creates the named lock file, and unlock removes it. It fails if the file exists, because without flock it
+// LockFile creates the named lock file, and unlock removes it. It fails if the file exists, because without flock it
 // cannot tell whether the holder is still running.
-func lockFile(name string) (unlock func(), err error) {
+func LockFile(name string) (unlock func(), err error) {
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("%s exists: another command is running; try again, or remove that file if there is none", name)

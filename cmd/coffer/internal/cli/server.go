@@ -46,9 +46,8 @@ func (c *Context) TenantName() string {
 
 // Dial returns a client for the server. It does not connect yet.
 func (c *Context) Dial(opts ...client.Option) (*Server, error) {
-	u, err := url.Parse(c.Server)
-	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
-		return nil, Usagef("--server is %.80q (allowed: a URL such as http://%s)", c.Server, node.DefaultListen)
+	if err := c.checkServerURL(); err != nil {
+		return nil, err
 	}
 	token, err := c.AccessToken()
 	if err != nil {
@@ -57,9 +56,10 @@ func (c *Context) Dial(opts ...client.Option) (*Server, error) {
 	switch {
 	case token == "" && c.Insecure:
 		return nil, UnusedFlagError("insecure", "with a token")
-	case token != "" && !c.Insecure && client.PlainToken(c.Server):
-		return nil, Usagef("--server is %.80q and the token would be sent in plain text (allowed: https://, this machine, or --insecure if the connection is otherwise encrypted)", c.Server)
 	case token != "":
+		if err := c.checkEncrypted(); err != nil {
+			return nil, err
+		}
 		opts = append(opts, client.WithToken(token), client.WithPlainToken())
 	case c.Tenant == "":
 		c.Tenant = defaultTenant
@@ -70,6 +70,22 @@ func (c *Context) Dial(opts ...client.Option) (*Server, error) {
 	}
 	opts = append([]client.Option{client.WithTenant(c.Tenant), client.WithTLS(tlsConfig)}, opts...)
 	return &Server{Client: client.New(c.Server, opts...), url: c.Server, ca: c.CA, currencies: map[string]string{}, KeepMinor: c.JSON, timeout: c.Timeout, withFlagHint: c.WithFlagHint}, nil
+}
+
+func (c *Context) checkServerURL() error {
+	u, err := url.Parse(c.Server)
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
+		return Usagef("--server is %.80q (allowed: a URL such as http://%s)", c.Server, node.DefaultListen)
+	}
+	return nil
+}
+
+// checkEncrypted returns an error unless a token may be sent to the server.
+func (c *Context) checkEncrypted() error {
+	if !c.Insecure && client.PlainToken(c.Server) {
+		return Usagef("--server is %.80q and the token would be sent in plain text (allowed: https://, this machine, or --insecure if the connection is otherwise encrypted)", c.Server)
+	}
+	return nil
 }
 
 // ExplainError adds advice to connection errors and converts the amounts in server errors to major units.
