@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
 // Options configures a Store. Dir is required, and other zero fields take their defaults. fsync cannot be disabled:
@@ -28,6 +30,9 @@ type Options struct {
 	MaxWatches int
 	// OnBackgroundWork, if set, is called when a flush or compaction begins and when it ends. It must not use the store.
 	OnBackgroundWork func(began bool)
+	// ErasureTraces holds key ranges. A row in one of them means that the store has erased data, so [Store.Snapshot]
+	// must leave out overwritten and deleted rows.
+	ErasureTraces []kv.Range
 	// Faults injects faults, in tests only. It must not be shared by stores
 	// that are open at the same time.
 	Faults *Faults

@@ -21,6 +21,8 @@ var ErrSnapshotRuns = errors.New("another snapshot is being taken; wait for it")
 // Commits continue meanwhile. Tables are hard-linked if dir is on the same file system, and copied otherwise. All
 // files are then read once to compute checksums. progress, if not nil, receives the bytes read and the total.
 //
+// Tables keep overwritten and deleted rows, so a store with [Options.ErasureTraces] writes its current rows to new ones.
+//
 // The copy keeps all data in tables, and its WAL files are empty. Pebble recycles WAL files, so a WAL file copied while
 // it is in use could have a gap that looks like corruption.
 func (s *Store) Snapshot(ctx context.Context, dir string, progress func(done, total int64)) (path string, size int64, err error) {
@@ -31,11 +33,16 @@ func (s *Store) Snapshot(ctx context.Context, dir string, progress func(done, to
 	if dir == "" {
 		dir = strings.TrimRight(s.opt.Dir, `/\`) + "-snapshots"
 	}
+	erased, err := s.hasErased(ctx)
+	if err != nil {
+		return "", 0, err
+	}
+
 	snap, err := folder.BeginSnapshot(s.opt.FS, dir, s.clock())
 	if err != nil {
 		return "", 0, err
 	}
-	if err = s.checkpoint(ctx, snap.Data()); err == nil {
+	if err = s.checkpoint(ctx, snap.Data(), erased); err == nil {
 		err = snap.Finish(ctx, progress)
 	}
 	if err != nil {
@@ -44,8 +51,8 @@ func (s *Store) Snapshot(ctx context.Context, dir string, progress func(done, to
 	return snap.Path, snap.Bytes, nil
 }
 
-// checkpoint flushes all committed data and copies Pebble's files to a directory.
-func (s *Store) checkpoint(ctx context.Context, to string) error {
+// checkpoint flushes all committed data and copies Pebble's files, or only the current rows, to a directory.
+func (s *Store) checkpoint(ctx context.Context, to string, onlyCurrent bool) error {
 	s.closing.RLock()
 	defer s.closing.RUnlock()
 	if s.closed {
@@ -66,6 +73,10 @@ func (s *Store) checkpoint(ctx context.Context, to string) error {
 			return s.Failure()
 		case <-ctx.Done():
 			return ctx.Err()
+		}
+
+		if onlyCurrent {
+			return s.copyRows(ctx, to)
 		}
 		return s.db.Checkpoint(to)
 	})

@@ -49,9 +49,17 @@ func numberAt(t *testing.T, s *Store, key string) (n uint64) {
 }
 
 // A snapshot under load contains all earlier commits and no partial transactions, even with WAL recycling.
-func TestSnapshotUnderLoad(t *testing.T) {
+func TestSnapshotUnderLoad(t *testing.T) { withAndWithoutErasure(t, snapshotUnderLoad) }
+
+// withAndWithoutErasure runs a test with both ways to take a snapshot.
+func withAndWithoutErasure(t *testing.T, test func(*testing.T, []kv.Range)) {
+	t.Run("files", func(t *testing.T) { test(t, nil) })
+	t.Run("rows", func(t *testing.T) { test(t, []kv.Range{{End: []byte("z")}}) })
+}
+
+func snapshotUnderLoad(t *testing.T, traces []kv.Range) {
 	top := t.TempDir()
-	s := mustOpen(t, Options{Dir: filepath.Join(top, "s"), CacheBytes: testCache, MemTableBytes: testMemTable})
+	s := mustOpen(t, Options{Dir: filepath.Join(top, "s"), ErasureTraces: traces, CacheBytes: testCache, MemTableBytes: testMemTable})
 	const writers = 4
 	var done [writers]atomic.Uint64
 	ctx, stop := context.WithCancel(t.Context())
@@ -179,13 +187,17 @@ func TestSnapshotThatIsNotWhole(t *testing.T) {
 }
 
 // A full or broken destination disk neither harms the store nor leaves a partial snapshot.
-func TestSnapshotOnABadDisk(t *testing.T) {
+func TestSnapshotOnABadDisk(t *testing.T) { withAndWithoutErasure(t, snapshotOnABadDisk) }
+
+func snapshotOnABadDisk(t *testing.T, traces []kv.Range) {
 	mem := vfs.NewMem()
 	var left atomic.Int64
 	left.Store(1 << 40)
-	s := mustOpen(t, memOptions(failing(mem, syscall.ENOSPC, func(op errorfs.Op) bool {
+	opt := memOptions(failing(mem, syscall.ENOSPC, func(op errorfs.Op) bool {
 		return op.Kind.ReadOrWrite() == errorfs.OpIsWrite && op.Kind != errorfs.OpRemoveAll && strings.HasPrefix(op.Path, "/snaps/") && left.Add(-1) < 0
-	})))
+	}))
+	opt.ErasureTraces = traces
+	s := mustOpen(t, opt)
 	for n := int64(0); ; n++ {
 		left.Store(n)
 		_, _, err := s.Snapshot(t.Context(), "/snaps", nil)
