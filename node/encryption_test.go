@@ -294,3 +294,34 @@ func TestEncryptionAddsNoRoundTrip(t *testing.T) {
 		t.Errorf("the calls take %v round trips, and %v with a key", plain, encrypted)
 	}
 }
+
+func TestSnapshotAfterAnErasureHasNoMarker(t *testing.T) {
+	testengine.OnlyEmbedded(t, "it searches that engine's files")
+	t.Parallel()
+	keys := schema.Keys{Prefix: []byte(schema.DefaultPrefix)}
+	engine, err := embedded.Open(embedded.Options{Dir: t.TempDir(), MemTableBytes: 4 << 20, ErasureTraces: keys.ErasureTraces()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = engine.Close() })
+
+	base := storetest.New(t)
+	w := shopOfAna{release: release{newWorld(t, base.OpenPeer(engine, store.Options{}))}}
+	expectInSnapshot := func(want ...string) {
+		t.Helper()
+		dir, _, err := engine.Snapshot(t.Context(), t.TempDir(), nil)
+		w.must(nil, err)
+		if found := w.secretsIn(dir, []string{marker, "order-1"}); !slices.Equal(found, want) {
+			t.Errorf("the snapshot has %q, want %q", found, want)
+		}
+	}
+
+	w.budget("SPRING", 1, 1000, nil)
+	w.spend(anasReserve("order-1", 1))
+	w.followIndex()
+	expectInSnapshot(marker, "order-1")
+
+	w.eraseAna(false)
+	w.runErasure()
+	expectInSnapshot("order-1")
+}

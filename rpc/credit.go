@@ -2,11 +2,13 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
@@ -18,6 +20,7 @@ type creditService struct {
 	reads   Reader
 	charges reservationService // runs the commands on charges
 	cards   *store.Store       // nil if the server sells no gift cards
+	privacy *privacy.Store     // may be nil
 }
 
 // jobStatements is implemented by a [Reader] that can group a statement's rows by charge.
@@ -66,6 +69,9 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 		return nil, r
 	}
 	v, err := s.reads.Wallet(ctx, id)
+	if errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
+		v, err = s.goodwillWallet(ctx, m.GetWallet(), err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/convert"
@@ -96,3 +98,20 @@ func erasureMessage(task *schema.Erasure) *cofferv1.Erasure {
 	}
 	return m
 }
+
+// goodwillWallet reads the wallet that the console has created for a customer, or returns notFound.
+func (s *creditService) goodwillWallet(ctx context.Context, customer string, notFound error) (*views.Budget, error) {
+	// A key's restriction was checked against the name in the request.
+	if s.privacy == nil || callerFrom(ctx).key.Restricted() {
+		return nil, notFound
+	}
+
+	name, err := s.privacy.AssignedWallet(ctx, tenantOf(ctx), customer)
+	if err != nil || name == "" {
+		return nil, cmp.Or(err, notFound)
+	}
+	return s.reads.Wallet(ctx, ledger.ParseBudget(tenantOf(ctx), name))
+}
+
+// Privacy returns [Deps.Privacy], in which the console keeps what must stay out of the ledger. It checks no permissions.
+func (s *Server) Privacy() *privacy.Store { return s.privacy }

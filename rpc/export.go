@@ -11,6 +11,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -34,7 +35,7 @@ func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, s
 	}
 
 	ctx = kv.WithPriority(ctx, kv.PriorityBatch)
-	f := &exportFile{stream: stream, query: q, format: exportFormats[m.GetFormat()]}
+	f := &exportFile{stream: stream, privacy: s.privacy, query: q, format: exportFormats[m.GetFormat()]}
 	switch m.GetDataset() {
 	case cofferv1.ExportDataset_EXPORT_DATASET_ORDERS:
 		return export(ctx, f, "orders", s.orderRows)
@@ -67,10 +68,14 @@ func export[T any](ctx context.Context, f *exportFile, dataset string, forEachRo
 	f.name = exportName(dataset, &f.query) + f.format.Extension()
 	buffer := bufio.NewWriterSize(f, exportChunkBytes)
 	w, finalResponse := tabular.NewWriter[T](buffer, f.format, f.query.Zone), f.response(nil)
+	rows := revealingWriter[T]{store: f.privacy, next: w.Write}
 	err := forEachRow(ctx, f.query, func(row *T) error {
 		finalResponse.Rows++
-		return w.Write(row)
+		return rows.write(ctx, row)
 	})
+	if err == nil {
+		err = rows.flush(ctx)
+	}
 	if err == nil {
 		err = w.Close()
 	}
@@ -104,10 +109,11 @@ func exportName(dataset string, q *reports.Query) string {
 
 // exportFile is an io.Writer that sends a file to the caller.
 type exportFile struct {
-	stream cofferv1connect.ReportServiceExportServerStream
-	query  reports.Query
-	format tabular.Format
-	name   string
+	stream  cofferv1connect.ReportServiceExportServerStream
+	privacy *privacy.Store // may be nil
+	query   reports.Query
+	format  tabular.Format
+	name    string
 }
 
 func (f *exportFile) response(data []byte) *cofferv1.ExportResponse {

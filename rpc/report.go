@@ -6,6 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
@@ -13,7 +14,8 @@ import (
 
 type reportService struct {
 	reports  *reports.Reports
-	activity *activityLog // nil if authentication is off
+	activity *activityLog   // nil if authentication is off
+	privacy  *privacy.Store // may be nil
 }
 
 // query validates a report's scope and returns it as a query. If the cutoff is too recent to be final, it first waits

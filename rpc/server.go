@@ -17,6 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
+	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/codec"
 )
@@ -34,8 +35,9 @@ type Server struct {
 
 	draining <-chan struct{}
 
-	clock TestClock      // nil in production
-	codes *coupons.Store // may be nil
+	clock   TestClock      // nil in production
+	codes   *coupons.Store // may be nil
+	privacy *privacy.Store // may be nil
 }
 
 // NewServer validates cfg and deps and returns a Server. It starts no goroutines.
@@ -58,11 +60,11 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, refreshShare: deps.Hear, sharing: sharing{deps.Sharing}})
 	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: gatedExecutor{deps.Executor, s.carts}, reads: deps.Reader, lists: deps.Lists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, &creditService{
-		exec: deps.Executor, reads: deps.Reader, cards: deps.Imports,
+		exec: deps.Executor, reads: deps.Reader, cards: deps.Imports, privacy: deps.Privacy,
 		charges: reservationService{exec: deps.Executor, reads: deps.Reader, metrics: m},
 	})
 	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{reads: deps.Reader, orders: deps.Orders, cases: deps.Cases, refusals: deps.Refusals, flushCalls: deps.FlushCalls})
-	s.clock, s.codes = deps.TestClock, deps.Coupons
+	s.clock, s.codes, s.privacy = deps.TestClock, deps.Coupons, deps.Privacy
 	cofferv1connect.RegisterOperatorServiceHandler(s.rpc, &operatorService{maintain: deps.Maintainer, status: deps.Status, cluster: deps.Cluster, snapshot: deps.Snapshot, archive: deps.Archive, regions: deps.Regions, clock: s.clock})
 	if deps.Limits != nil {
 		cofferv1connect.RegisterLimitServiceHandler(s.rpc, &limitService{deps.Limits, sharing{deps.Sharing}})
@@ -117,6 +119,9 @@ func newInterceptors(cfg Config, deps *Deps, g *gate, m *metrics, rules rules) [
 	if g.activity != nil {
 		interceptors = append(interceptors, g.activity.interceptor())
 	}
+	if deps.Privacy != nil {
+		interceptors = append(interceptors, reasonInterceptor(deps.Privacy))
+	}
 	if deps.Tracer != nil {
 		interceptors = slices.Insert(interceptors, 0, traceInterceptor(deps.Tracer, isTrusted))
 	}
@@ -138,7 +143,7 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics, rules rules) {
 		cofferv1connect.RegisterPaymentServiceHandler(s.rpc, &paymentService{deps.Payments, deps.PaymentStore})
 	}
 	if deps.Reports != nil {
-		cofferv1connect.RegisterReportServiceHandler(s.rpc, &reportService{deps.Reports, s.gate.activity})
+		cofferv1connect.RegisterReportServiceHandler(s.rpc, &reportService{deps.Reports, s.gate.activity, deps.Privacy})
 	}
 	if deps.Keys != nil {
 		cofferv1connect.RegisterKeyServiceHandler(s.rpc, &keyService{s.gate.keys})

@@ -80,6 +80,7 @@ ledger/store/facts: ledger ledger/casefile ledger/fact ledger/kv ledger/payment 
 ledger/store/internal/books: ledger ledger/internal/lots ledger/event ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema
 ledger/store/internal/catalog: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/internal/cell: ledger/kv
+ledger/store/internal/reasons: ledger/kv ledger/store/db ledger/store/schema
 ledger/store/internal/hints: ledger ledger/kv ledger/store/db ledger/store/schema ledger/archive ledger/event ledger/report ledger/store/outbox
 ledger/store/internal/history: ledger ledger/internal/revision ledger/kv ledger/order ledger/store/schema
 ledger/store/internal/redeem: ledger ledger/coupon ledger/kv ledger/store/internal/cell ledger/store/internal/usage ledger/store/schema
@@ -92,9 +93,9 @@ ledger/store/internal/vault: ledger/kv ledger/store/db ledger/store/schema
 ledger/store/jobs: ledger ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/payments ledger/store/queues ledger/store/sagas ledger/store/schema ledger/work
 ledger/store/limits: ledger ledger/approval ledger/kv ledger/store/approvals ledger/store/db ledger/store/schema ledger/store/internal/catalog
 ledger/store/lists: ledger ledger/event ledger/kv ledger/store/calls ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views ledger/store/internal/tally ledger/store/internal/catalog ledger/store/internal/sums
-ledger/store/outbox: ledger ledger/casefile ledger/event ledger/internal/revision ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/coupon
+ledger/store/outbox: ledger ledger/store/internal/reasons ledger/casefile ledger/event ledger/internal/revision ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/coupon
 ledger/store/payments: ledger ledger/approval ledger/casefile ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/internal/history ledger/store/queues ledger/store/schema ledger/work
-ledger/store/privacy: ledger ledger/approval ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/db ledger/store/lists ledger/store/schema ledger/store/views ledger/work ledger/store/internal/hints
+ledger/store/privacy: ledger ledger/store/internal/reasons ledger/approval ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/db ledger/store/lists ledger/store/schema ledger/store/views ledger/work ledger/store/internal/hints
 ledger/store/queues: ledger ledger/casefile ledger/fact ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/facts ledger/store/schema ledger/work
 ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
 ledger/store/regions: ledger ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/cases ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog
@@ -106,7 +107,7 @@ ledger/store/views: ledger ledger/report ledger/approval ledger/archive ledger/c
 ledger/work: ledger
 node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/executors shard/intake shard/orders shard/payments shard/record
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
-node/console: ledger rpc/access rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
+node/console: ledger ledger/store/schema rpc/access rpc/convert rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/convert
 node/files: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views
 node/internal/assign: ledger/kv ledger/store ledger/store/db ledger/store/schema

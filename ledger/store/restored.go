@@ -18,7 +18,7 @@ import (
 // evidence has no effect, nor has a call for an engine without a ledger.
 func MarkRestored(ctx context.Context, engine kv.Store, prefix []byte, evidence string) error {
 	if prefix == nil {
-		prefix = []byte("coffer")
+		prefix = []byte(schema.DefaultPrefix)
 	}
 	database := &db.DB{KV: engine, Keys: schema.Keys{Prefix: prefix}, Clock: db.NewClock().Now}
 	tenants, err := database.Tenants(ctx, database.Keys.Table(schema.TableBudget))

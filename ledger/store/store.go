@@ -106,7 +106,7 @@ func (s *Store) Retries() uint64 { return s.retries.Load() }
 // closing engine.
 func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	if opt.Prefix == nil {
-		opt.Prefix = []byte("coffer")
+		opt.Prefix = []byte(schema.DefaultPrefix)
 	}
 	if opt.Now == nil {
 		opt.Now = db.NewClock().Now

@@ -1,14 +1,11 @@
 package console
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
@@ -207,7 +204,9 @@ func (v *visit) submit(a action) {
 		if reason := v.arg("reason"); reason != "" { // it may be kept for good
 			v.r.Form.Set("reason", v.masked(reason))
 		}
+		v.submitting = true
 		to, err := a.submit(v)
+		v.submitting = false
 		if d := detailOf(err); d.GetReason() == approvalRequired { // show the new approval request, so that the form is not resubmitted
 			to, err = v.To("approval", "id", d.GetApprovalId()), nil
 		}
@@ -221,7 +220,7 @@ func (v *visit) submit(a action) {
 	}
 	// Use a new idempotency key for the next attempt, unless this attempt may have taken effect.
 	if !problem.outcomeUnknown {
-		v.key = newKey()
+		v.key = v.newKey()
 	}
 	form, err := a.confirm(v)
 	if err != nil { // the action's target no longer exists
@@ -295,31 +294,6 @@ func (v *visit) successURL(err error, page string, pairs ...string) (string, err
 
 // maxIDBytes is the maximum length of an API id, in bytes.
 const maxIDBytes = 128
-
-// reasonField returns the form field for the reason of a change.
-func reasonField(v *visit, hint string) field {
-	return field{Name: "reason", Label: "Reason", Hint: hint, Value: v.arg("reason"), Max: 80}
-}
-
-// attributedReason returns the form's reason, followed by the user's name and the form key. Budget commands use the
-// result as their idempotency key.
-func (v *visit) attributedReason() (string, error) {
-	reason := v.arg("reason")
-	suffix := fmt.Sprintf(" (%s, %s)", cmp.Or(v.person.Name, "console"), v.key)
-	switch maxBytes := maxIDBytes - len(suffix); {
-	case reason == "":
-		return "", formError("Enter a reason; it is recorded with the ledger entry.")
-	case len(reason) > maxBytes || !utf8.ValidString(reason):
-		return "", formError(fmt.Sprintf("The reason has %d bytes (allowed: up to %d).", len(reason), maxBytes))
-	}
-	return reason + suffix, nil
-}
-
-// formKeySuffix matches the form key at the end of an attributed reason.
-var formKeySuffix = regexp.MustCompile(`, [A-Z2-7]{13}\)$`)
-
-// displayReason removes the form key from a reason that attributedReason returned. Other strings are unchanged.
-func displayReason(reason string) string { return formKeySuffix.ReplaceAllString(reason, ")") }
 
 // formError is a form validation error.
 type formError string

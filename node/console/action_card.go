@@ -114,7 +114,7 @@ func (v *visit) replaceCard() (string, error) {
 		return "", err
 	}
 	res, err := v.credits.ReplaceGiftCard(v.ctx, &cofferv1.ReplaceGiftCardRequest{
-		Wallet: v.arg("id"), IdempotencyKey: key, Code: v.takeCode(), Reason: displayReason(key),
+		Wallet: v.arg("id"), IdempotencyKey: key, Code: v.takeCode(), Reason: displayReason(v.reason().String()),
 	})
 	return v.successURL(err, "code", "id", res.GetCodeId())
 }

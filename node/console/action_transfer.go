@@ -26,7 +26,7 @@ func (v *visit) confirmTransferCredits() (*confirmation, error) {
 func (v *visit) transferCreditsRequest() (*cofferv1.TransferCreditsRequest, error) {
 	m, err := v.fundRequest()
 	return &cofferv1.TransferCreditsRequest{
-		Wallet: m.GetBudget(), Into: v.arg("into"), AmountMinor: m.GetAmountMinor(), Currency: m.GetCurrency(), IdempotencyKey: m.GetIdempotencyKey(),
+		Wallet: m.GetBudget(), Into: v.otherWallet(), AmountMinor: m.GetAmountMinor(), Currency: m.GetCurrency(), IdempotencyKey: m.GetIdempotencyKey(),
 	}, err
 }
 

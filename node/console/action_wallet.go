@@ -23,59 +23,10 @@ func (v *visit) walletForm(title, button, command string) (*cofferv1.Wallet, *co
 	}, err
 }
 
-// customerWallet is like namedWallet, but returns nil if the customer has none yet.
-func (v *visit) customerWallet() (*cofferv1.Wallet, error) {
-	w, err := v.namedWallet()
-	if detailOf(err).GetReason() == "BUDGET_NOT_FOUND" {
-		return nil, nil
-	}
-	return w, err
-}
-
-func (v *visit) confirmGoodwill() (*confirmation, error) {
-	w, err := v.customerWallet()
-	if err != nil {
-		return nil, err
-	}
-	id, fields := v.arg("id"), append(creditFields(v), reasonField(v, "Shown in the wallet's statement"))
-	form := &confirmation{
-		Title: "Give goodwill credit to " + id, Area: "Customers", Button: "Give credit", Back: v.To("customer", "id", id),
-		Text: "The credit counts as free, and goes to the wallet " + id + ".", Fields: fields,
-		CLI: "coffer wallet grant " + shellQuote(id) + " --amount AMOUNT --free",
-	}
-	if w == nil {
-		form.Text += " That wallet will be created."
-	} else {
-		fields[1].Options, fields[1].Hint = []string{w.GetCurrency()}, ""
-	}
-	return v.withTwoSteps(form, func() error {
-		g, err := v.goodwillRequest()
-		if err != nil || w == nil {
-			return err
-		}
-		return v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Grant{Grant: g}})
-	}), nil
-}
-
-func (v *visit) goodwillRequest() (*cofferv1.GrantRequest, error) {
-	g, err := v.newCredits()
-	g.Wallet, g.Free = v.arg("id"), true
-	return g, err
-}
-
-func (v *visit) goodwill() (string, error) {
-	g, err := v.goodwillRequest()
-	if err != nil {
-		return "", err
-	}
-	w, err := v.customerWallet()
-	if err == nil && w == nil {
-		_, err = v.credits.CreateWallet(v.ctx, &cofferv1.CreateWalletRequest{Wallet: g.GetWallet(), Currency: g.GetCurrency()})
-	}
-	if err == nil {
-		_, err = v.credits.Grant(v.ctx, g)
-	}
-	return v.successURL(err, "customer", "id", v.arg("id"))
+// otherWallet returns the name of the wallet in the parameter into, for which a customer's ID may stand.
+func (v *visit) otherWallet() string {
+	res, _ := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: v.arg("into")}) // the command reports a wrong name
+	return cmp.Or(res.GetWallet().GetWallet(), v.arg("into"))
 }
 
 func (v *visit) confirmTakeBack() (*confirmation, error) {
@@ -122,7 +73,7 @@ func (v *visit) confirmMerge() (*confirmation, error) {
 
 func (v *visit) mergeRequest() (*cofferv1.MergeWalletsRequest, error) {
 	key, err := v.attributedReason()
-	return &cofferv1.MergeWalletsRequest{Wallet: v.arg("id"), Into: v.arg("into"), IdempotencyKey: key}, err
+	return &cofferv1.MergeWalletsRequest{Wallet: v.arg("id"), Into: v.otherWallet(), IdempotencyKey: key}, err
 }
 
 func (v *visit) merge() (string, error) {
@@ -130,7 +81,7 @@ func (v *visit) merge() (string, error) {
 	if err == nil {
 		_, err = v.credits.MergeWallets(v.ctx, m)
 	}
-	return v.successURL(err, "wallet", "id", v.arg("into"))
+	return v.successURL(err, "wallet", "id", m.GetInto())
 }
 
 func (v *visit) confirmAlert() (*confirmation, error) {

@@ -216,15 +216,21 @@ func (v *visit) loadAllowances(d *customerData) error {
 	return err
 }
 
-// loadWallets reads the customer's wallets: the one with the same ID as the customer, the customer's gift cards, and
-// any that the customer's orders charged.
+// loadWallets reads the customer's wallets: the one with the same ID as the customer, the one for goodwill, the
+// customer's gift cards, and any that the customer's orders charged.
 func (v *visit) loadWallets(d *customerData) error {
+	goodwill, err := v.assignedWallet(d.ID)
+	if err != nil {
+		return err
+	}
+
 	ids := []string{d.ID}
 	add := func(id string) {
-		if len(ids) < maxCustomerWallets && !slices.Contains(ids, id) {
+		if id != "" && len(ids) < maxCustomerWallets && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}
+	add(goodwill)
 	for _, id := range d.charged {
 		add(id)
 	}
@@ -234,20 +240,20 @@ func (v *visit) loadWallets(d *customerData) error {
 		}
 	}
 	for _, o := range d.Orders { // an order's budget may be a wallet
-		if o.GetBudget() != "" {
-			add(o.GetBudget())
-		}
+		add(o.GetBudget())
 	}
 	wallets := make([]*cofferv1.Wallet, len(ids))
 	var g errgroup.Group
 	for i, id := range ids {
 		g.Go(func() error {
 			res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id})
-			wallets[i] = res.GetWallet()
+			if res.GetWallet().GetWallet() == id { // the customer's ID also finds the goodwill wallet
+				wallets[i] = res.GetWallet()
+			}
 			return ignoreFailedLookup(err)
 		})
 	}
-	err := g.Wait()
+	err = g.Wait()
 	d.Wallets = slices.DeleteFunc(wallets, func(w *cofferv1.Wallet) bool { return w == nil })
 	return err
 }

@@ -17,6 +17,8 @@
 //     command that will be sent. An action needs the same permission as its RPC.
 //   - A form carries its idempotency key and an HMAC of that key under the cookie's secret. Nodes keep no form state,
 //     so any node accepts any form, even after a restart. Submitting twice takes effect once.
+//   - A reason, and the customer of a new goodwill wallet, may be personal data. They go straight to package privacy,
+//     and the command carries only a reference.
 //   - Cookies are SameSite=Strict, so a cross-site link arrives without one. The response is a page that redirects to
 //     /login. The browser's request for /login is same-site, so it carries the cookie.
 //   - Live sections are polled every few seconds while the tab is visible. They are not streamed, because one stream

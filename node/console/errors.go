@@ -12,6 +12,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
 // userError is an error formatted for display.
@@ -96,6 +97,14 @@ func userErrorOf(err error) userError {
 		problem.Text, problem.Next = "This requires one of these roles: "+d.GetLimit()+".", askOperator
 	}
 	return problem
+}
+
+// storeError converts an error of the store, or nil, as the API would.
+func (v *visit) storeError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return convert.WireError(v.ctx, err)
 }
 
 // codeOf returns the RPC code of a call's error or of a rejected command.

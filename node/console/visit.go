@@ -32,6 +32,8 @@ type visit struct {
 	zone *time.Location
 	// key is the idempotency key of the page's form.
 	key string
+	// submitting is set while an action is performed, as opposed to previewed.
+	submitting bool
 	// Tenant is the tenant whose data is shown.
 	Tenant string
 }
@@ -39,7 +41,7 @@ type visit struct {
 func (c *Console) visit(w http.ResponseWriter, r *http.Request, person *rpc.Person, secret string) *visit {
 	tenant := cmp.Or(r.FormValue("tenant"), person.Home(), c.tenant)
 	return &visit{
-		Console: c, ctx: person.For(r.Context(), tenant), w: w, r: r, person: person, secret: secret, now: c.server.Now().UTC(), zone: zoneOf(r), key: newKey(), Tenant: tenant,
+		Console: c, ctx: person.For(r.Context(), tenant), w: w, r: r, person: person, secret: secret, now: c.server.Now().UTC(), zone: zoneOf(r), key: c.newKey(), Tenant: tenant,
 	}
 }
 
@@ -96,7 +98,13 @@ func (v *visit) UserName() string { return v.person.Name }
 func (v *visit) AnyTenant() bool { return v.person.Tenant == "" }
 
 // newKey returns a random idempotency key.
-func newKey() string { return rand.Text()[:13] }
+func (c *Console) newKey() string {
+	key := rand.Text()
+	if store := c.server.Privacy(); store != nil && store.KeepsApart() {
+		key = erasableMark + key
+	}
+	return key[:keyLength]
+}
 
 // FormToken returns the CSRF token of the page's form.
 func (v *visit) FormToken() string { return formToken(v.secret, v.key) }

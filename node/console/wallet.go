@@ -37,6 +37,8 @@ func (v *visit) wallet() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	id = res.GetWallet().GetWallet() // a customer's ID may stand for it
 	codes, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: id, PageSize: topCodes})
 	if err != nil {
 		return nil, err

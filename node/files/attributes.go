@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"iter"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -153,21 +154,51 @@ func differsOnlyInAttributes(original, verified *archive.Order) bool {
 	if !bytes.Equal(original.Key, verified.Key) {
 		return false
 	}
-	x, _ := schema.Anonymized(original, nil) // nil if the row is corrupt
-	if x == nil || bytes.Equal(x.Value, verified.Value) {
-		return x != nil
-	}
-	y, _ := schema.Anonymized(verified, nil) // without the attributes that the archive file has kept
-	return y != nil && bytes.Equal(x.Value, y.Value)
+	x := withoutAttributes(original)
+	return x != nil && (bytes.Equal(x, verified.Value) || bytes.Equal(x, withoutAttributes(verified)))
 }
 
-// DropAttributes removes the attributes of some orders of a file, and returns their number. It may call drop twice for
-// an order. The archive file itself does not change. Calls for one file must not overlap.
+// withoutAttributes encodes an order without the attributes that were kept or not yet erased, and without the ID of
+// its erasure. It returns nil if the row is corrupt.
+func withoutAttributes(o *archive.Order) []byte {
+	res, err := new(schema.Keys).DecodeReservationRow(kv.KeyValue(o.Row))
+	if err != nil {
+		return nil
+	}
+
+	for i := range res.Attempts {
+		a := &res.Attempts[i]
+		if ledger.AttributeValue(a.Attributes, ledger.ErasedAttribute) != "" {
+			// Anonymize replaces the mark only together with a personal attribute.
+			a.Attributes = append(slices.Clip(a.Attributes), ledger.Attribute{Name: ledger.CustomerAttribute})
+		}
+		a.Anonymize(ledger.ErasedByPolicy, nil)
+	}
+	return schema.AppendReservation(nil, res)
+}
+
+// EditAttributes stores the orders of a file for which edit reports that it has changed their attributes, and returns
+// their number. It may call edit twice for an order. The archive file itself does not change. Calls for one file must
+// not overlap.
+func (f *Files) EditAttributes(ctx context.Context, name string, edit func(*ledger.Reservation) bool) (edited int, err error) {
+	return f.rewriteAttributes(ctx, name, func(res *ledger.Reservation) (changed, kept bool) { return edit(res), true })
+}
+
+// DropAttributes is like [Files.EditAttributes], but leaves the chosen orders as the archive file has them.
 func (f *Files) DropAttributes(
 	ctx context.Context, name string, drop func(*ledger.Reservation) bool,
 ) (dropped int, err error) {
+	return f.rewriteAttributes(ctx, name, func(res *ledger.Reservation) (changed, kept bool) {
+		changed = drop(res)
+		return changed, !changed
+	})
+}
+
+func (f *Files) rewriteAttributes(
+	ctx context.Context, name string, edit func(*ledger.Reservation) (changed, kept bool),
+) (changes int, err error) {
 	filter := func(keep func(archive.Row, *ledger.Reservation) error) error {
-		dropped = 0
+		changes = 0
 		for o, err := range f.originals(ctx, name, nil) {
 			if err != nil {
 				return err
@@ -176,15 +207,23 @@ func (f *Files) DropAttributes(
 			if err != nil {
 				return err
 			}
-			if drop(res) {
-				dropped++
-			} else if err := keep(o.Row, res); err != nil {
+
+			row := o.Row
+			changed, kept := edit(res)
+			if changed {
+				changes++
+				row.Value = schema.AppendReservation(nil, res)
+			}
+			if !kept {
+				continue
+			}
+			if err := keep(row, res); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	if err := filter(func(archive.Row, *ledger.Reservation) error { return nil }); err != nil || dropped == 0 {
+	if err := filter(func(archive.Row, *ledger.Reservation) error { return nil }); err != nil || changes == 0 {
 		return 0, err
 	}
 	err = f.withFile(ctx, name+attributesExtension, func(r *reader) error {
@@ -198,5 +237,5 @@ func (f *Files) DropAttributes(
 		}
 		return f.replace(ctx, name+attributesExtension, w.temp)
 	})
-	return dropped, err
+	return changes, err
 }

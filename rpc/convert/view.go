@@ -2,6 +2,7 @@ package convert
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -163,6 +164,20 @@ func EntryOf(e *views.Entry) *cofferv1.Entry {
 		m.Peer = e.Peer.String()
 	}
 	return m
+}
+
+// EntryDigest computes the digest of a result of [EntryOf] whose texts have changed.
+func EntryDigest(tenant string, m *cofferv1.Entry) string {
+	e := ledger.Entry{
+		Seq: m.GetSeq(), Type: entryTypes.From(m.GetType()), Order: m.GetOrderId(), Benefit: m.GetBenefitKey(),
+		Attempt: m.GetAttempt(), EventSeq: m.GetEventSeq(), Delta: balancesFrom(m.GetDelta()), After: balancesFrom(m.GetAfter()),
+		RefersTo: m.GetRefersTo(), Cause: m.GetCause(), Correlation: m.GetCorrelationId(),
+	}
+	if i := strings.LastIndexByte(m.GetPeer(), '#'); i >= 0 {
+		peer, _ := ledger.ParseBucket(ledger.ParseBudget(tenant, m.GetPeer()[:i]), m.GetPeer())
+		e.Peer = &peer
+	}
+	return e.Digest(ledger.BucketID{Budget: ledger.ParseBudget(tenant, m.GetBudget()), Index: uint16(m.GetBucket())})
 }
 
 // EventOf converts an event to a message.

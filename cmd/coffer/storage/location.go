@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
 	"github.com/coffer-ledger/coffer/ledger/redact"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Location identifies a store by its engine, its directory or cluster file, and the ledger's key prefix.
@@ -144,7 +146,11 @@ func (l Location) Open(ctx context.Context, readOnly bool) (kv.Store, error) {
 	if st, err := os.Stat(l.Path); err == nil && !st.IsDir() {
 		return nil, fmt.Errorf("store %s is a file; specify a store directory", l.Path)
 	}
-	st, err := embedded.Open(embedded.Options{Dir: l.Path, ReadOnly: readOnly, OnBackgroundWork: procs.Track})
+
+	keys := schema.Keys{Prefix: []byte(cmp.Or(l.Prefix, schema.DefaultPrefix))}
+	st, err := embedded.Open(embedded.Options{
+		Dir: l.Path, ReadOnly: readOnly, OnBackgroundWork: procs.Track, ErasureTraces: keys.ErasureTraces(),
+	})
 	if err != nil {
 		return nil, err // not wrapped, because the error already names the directory and the fix
 	}

@@ -88,6 +88,9 @@ func (s *Outbox) ReadEvents(ctx context.Context, after event.Position, f *event.
 		}
 		return s.appendEvents(r, pointers, after, f, &page)
 	})
+	if err == nil {
+		err = s.revealReasons(ctx, page.Events)
+	}
 	if err == nil && f.Attributes {
 		err = s.AddAttributes(ctx, page.Events)
 	}

@@ -88,6 +88,9 @@ func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition u
 		}
 		return err
 	})
+	if err == nil {
+		err = s.revealReasons(ctx, events)
+	}
 	if err == nil && sink != nil && sink.Filter.Attributes {
 		err = s.AddAttributes(ctx, events)
 	}

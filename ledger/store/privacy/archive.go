@@ -4,22 +4,12 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"maps"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
-
-// attributeFiles is an archive that keeps attributes apart. *files.Files implements it.
-type attributeFiles interface {
-	DropAttributes(ctx context.Context, name string, drop func(*ledger.Reservation) bool) (dropped int, err error)
-}
-
-// errKeepsAttributes stops an erasure, which must not count as complete while an archive may keep the data.
-var errKeepsAttributes = errors.New("the archive cannot remove attributes")
 
 // fileRows is the number of rows that opening a file counts as.
 const fileRows = 1000
@@ -61,10 +51,18 @@ func (r *run) visitFile(f hints.File, visit func(hints.File) error) error {
 	return nil
 }
 
-// surveyFile surveys the orders of a file, and reports whether it has any of the subject.
-func (r *run) surveyFile(ctx context.Context, f hints.File) (found bool, err error) {
+// filter chooses among the reservations of a file.
+type filter func(*ledger.Reservation) bool
+
+func everyOrder(*ledger.Reservation) bool { return true }
+
+// surveyFile surveys some orders of a file, and reports whether the run selects any.
+func (r *run) surveyFile(ctx context.Context, f hints.File, among filter) (found bool, err error) {
 	err = hints.EachOrder(ctx, r.views.Archive(), f, func(res *ledger.Reservation) error {
 		r.rowsLeft--
+		if !among(res) {
+			return nil
+		}
 		if selected, _ := r.survey(res); len(selected) == 0 {
 			return nil
 		}
@@ -83,11 +81,14 @@ func (r *run) surveyArchive(ctx context.Context) error {
 		return err
 	}
 
-	return r.eachFile(ctx, files, func(f hints.File) (err error) {
-		if f.Step != schema.ArchivePlanned {
-			_, err = r.surveyFile(ctx, f)
+	return r.eachFile(ctx, files, func(f hints.File) error {
+		if f.Step == schema.ArchivePlanned {
+			return nil
 		}
-		return err
+		if _, err := r.surveyFile(ctx, f, everyOrder); err != nil {
+			return err
+		}
+		return r.followOrders(ctx)
 	})
 }
 
@@ -108,56 +109,11 @@ func (r *run) anonymizeFile(ctx context.Context, f hints.File) error {
 		return nil
 	}
 
-	if _, err := r.surveyFile(ctx, f); err != nil || r.export != nil {
+	if _, err := r.surveyFile(ctx, f, everyOrder); err != nil {
 		return err
 	}
-	if err := r.dropAttributes(ctx, f.ArchiveFile); err != nil || r.sweeps() {
+	if err := r.followOrders(ctx); err != nil || r.export != nil {
 		return err
 	}
-
-	found, err := r.surveyFile(ctx, f)
-	if found {
-		note(&r.task.Remaining, "archive file "+f.Name()+", whose digest covers its attributes")
-	}
-	return err
-}
-
-func (r *run) dropAttributes(ctx context.Context, f *schema.ArchiveFile) error {
-	location, ok := r.views.Archive().(attributeFiles)
-	if !ok {
-		return errKeepsAttributes
-	}
-
-	gone := hints.Set{}
-	dropped, err := location.DropAttributes(ctx, f.Name(), func(res *ledger.Reservation) bool {
-		selected, _ := r.survey(res)
-		drop := len(selected) > 0 || r.erases() && r.names(res)
-		if drop {
-			gone.AddAttributes(f.Number, res)
-		}
-		return drop
-	})
-	if err != nil || dropped == 0 {
-		return err
-	}
-
-	if err := r.unhintFile(ctx, f, gone); err != nil || r.sweeps() {
-		return err
-	}
-	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error { return r.save(tx, *r.task, uint64(dropped)) })
-}
-
-// unhintFile deletes the hints of dropped attributes, except those that the file's orders still need.
-func (r *run) unhintFile(ctx context.Context, f *schema.ArchiveFile, gone hints.Set) error {
-	needed, whole := hints.Set{}, hints.File{ArchiveFile: f, Prefixes: [][]byte{nil}}
-	err := hints.EachOrder(ctx, r.views.Archive(), whole, func(res *ledger.Reservation) error {
-		needed.AddAttributes(f.Number, res)
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-
-	maps.DeleteFunc(gone, func(key string, _ bool) bool { return needed[key] })
-	return hints.Delete(ctx, r.db, gone)
+	return r.editFile(ctx, f, everyOrder)
 }

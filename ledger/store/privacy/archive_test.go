@@ -6,7 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	"github.com/coffer-ledger/coffer/node/files"
 )
@@ -18,7 +18,7 @@ var _ attributeFiles = (*files.Files)(nil)
 func TestErasureStopsAtAWrappedArchive(t *testing.T) {
 	r := run{Store: &Store{views: views.New(&db.DB{}, nil, nil, nil, struct{ archive.Files }{})}}
 
-	if err := r.dropAttributes(t.Context(), &schema.ArchiveFile{}); !errors.Is(err, errKeepsAttributes) {
+	if err := r.editFile(t.Context(), hints.File{}, everyOrder); !errors.Is(err, errKeepsAttributes) {
 		t.Errorf("got %v, want %v", err, errKeepsAttributes)
 	}
 }

@@ -12,6 +12,11 @@
 // from those orders. Elsewhere it removes only the values that no other order has, so erasing a customer neither
 // resets the limit of a store nor lifts the block on a shared device.
 //
+// # Reasons and goodwill wallets
+//
+// The hash chain cannot change, so it holds neither the reason that staff type into the console nor the customer who
+// gets a new goodwill wallet. It has a reference and a random name, and erasable rows say what they stand for.
+//
 // # Counters
 //
 // An anonymized attempt leaves its usage of per-subject counters behind as past usage, so no counter changes and the

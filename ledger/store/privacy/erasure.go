@@ -1,6 +1,7 @@
 package privacy
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -186,6 +187,10 @@ func (s *Store) save(tx kv.Tx, task schema.Erasure, changed uint64) error {
 		return err
 	}
 	task.Changed, task.IgnoreBalances = old.Changed+changed, old.IgnoreBalances
+	if bytes.Equal(schema.EncodeErasure(old), schema.EncodeErasure(&task)) {
+		return nil // a repeated step commits nothing
+	}
+
 	schema.Erasures.Put(s.keys, tx, old, &task)
 	if task.Ended.IsZero() {
 		return nil

@@ -102,7 +102,7 @@ func (r *run) findTexts(ctx context.Context, ranges []kv.Range, visit visitor) e
 	return r.scanHinted(ctx, ranges, []schema.Term{schema.TextTerm(r.task.Tenant)}, nil, visit)
 }
 
-// findCodes finds the codes that the subject holds, and those with exceptions.
+// findCodes finds the codes that the subject holds, and those with exceptions or a reason.
 func (r *run) findCodes(ctx context.Context, ranges []kv.Range, visit visitor) error {
 	held := hints.Set{}
 	err := r.eachHeldCode(ctx, func(c *coupon.Code) { held[string(schema.Codes.Key(&schema.Keys{}, c))] = true })
@@ -114,12 +114,8 @@ func (r *run) findCodes(ctx context.Context, ranges []kv.Range, visit visitor) e
 
 // eachHeldCode calls visit with the key fields of each code that the subject holds.
 func (r *run) eachHeldCode(ctx context.Context, visit func(*coupon.Code)) error {
-	for v := range r.own(false) {
-		if v.Name != ledger.CustomerAttribute {
-			continue
-		}
-
-		held := schema.CodesByHolder.Prefix(r.keys, r.task.Tenant, v.Value).All()
+	for _, id := range r.customers() {
+		held := schema.CodesByHolder.Prefix(r.keys, r.task.Tenant, id).All()
 		err := r.db.Scan(ctx, held, func(entries []kv.KeyValue) error {
 			for _, entry := range entries {
 				if c, err := schema.CodesByHolder.Parse(r.keys, entry.Key); err == nil {

@@ -22,16 +22,8 @@ func (r *run) anonymizeOrder(row kv.KeyValue) (*change, error) {
 	}
 	selected, busy := r.survey(res)
 	terms := schema.ReservationTerms(res)
-	before, changed := slices.Clone(res.Attempts), false
-	for i := range res.Attempts {
-		switch a := &res.Attempts[i]; {
-		case slices.Contains(selected, a):
-			changed = a.Anonymize(r.task.ID, r.keep) || changed
-		case r.erases() && slices.Contains(a.FormerAttributes(), r.subject()): // the cart passed to somebody else
-			a.ForgetFormerAttributes()
-			changed = true
-		}
-	}
+	before := slices.Clone(res.Attempts)
+	changed := r.anonymizeAttempts(res, selected)
 	if !changed {
 		return nil, nil
 	}
@@ -48,6 +40,20 @@ func (r *run) anonymizeOrder(row kv.KeyValue) (*change, error) {
 		}
 	}
 	return c, nil
+}
+
+// anonymizeAttempts changes a reservation after its survey, and reports whether there was anything to change.
+func (r *run) anonymizeAttempts(res *ledger.Reservation, selected []*ledger.Attempt) (changed bool) {
+	for i := range res.Attempts {
+		switch a := &res.Attempts[i]; {
+		case slices.Contains(selected, a):
+			changed = a.Anonymize(r.task.ID, r.keep) || changed
+		case r.erases() && slices.Contains(a.FormerAttributes(), r.subject()): // the cart passed to somebody else
+			a.ForgetFormerAttributes()
+			changed = true
+		}
+	}
+	return changed
 }
 
 func without(all, some []schema.Term) []schema.Term {

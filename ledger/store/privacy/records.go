@@ -1,6 +1,7 @@
 package privacy
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"slices"
@@ -32,9 +33,16 @@ func (r *run) anonymizeCode(c *coupon.Code) finding {
 		}
 	}
 	if c.Holder == "" || !r.isCustomer(c.Holder) {
+		if reason := r.scrub(&c.Reason); reason != "" {
+			f.kind, f.text = cmp.Or(f.kind, "reason"), strings.TrimSpace(f.text+"\n"+reason)
+		}
 		return f
 	}
-	r.scrub(&c.Reason, &c.Payload)
+
+	r.scrub(&c.Payload)
+	if c.Reason != "" {
+		c.Reason = ledger.ErasedAttribute
+	}
 	c.Holder, c.Claim.Inputs = ledger.ErasedAttribute+"-"+rand.Text(), ""
 	if c.Kind == coupon.GiftCard {
 		c.Holder, c.Claim.Key = "", ""
@@ -42,6 +50,39 @@ func (r *run) anonymizeCode(c *coupon.Code) finding {
 		c.Claim.Key = ledger.ErasedAttribute
 	}
 	return finding{kind: KindCode}
+}
+
+func (r *run) anonymizeBatch(b *coupon.Batch) finding { return finding{text: r.scrub(&b.Reason)} }
+
+// anonymizeSink changes why a sink was paused.
+func (r *run) anonymizeSink(row kv.KeyValue) (*change, error) {
+	id, err := r.keys.ReadSink(row.Key)
+	if err != nil {
+		return nil, err
+	}
+	sink, err := schema.DecodeSink(id, row.Value)
+	if err != nil {
+		return nil, err
+	}
+
+	found := r.scrub(&sink.Reason)
+	if found == "" {
+		return nil, nil
+	}
+	return rewrite(Record{"sink", id.Name, found}, row, schema.EncodeSink(sink)), nil
+}
+
+func (r *run) anonymizeStatement(row kv.KeyValue) (*change, error) {
+	statement, err := r.keys.DecodeStatement(row)
+	if err != nil {
+		return nil, err
+	}
+
+	found := r.scrub(&statement.Resolution)
+	if found == "" {
+		return nil, nil
+	}
+	return rewrite(Record{"statement", statement.ID, found}, row, schema.EncodeStatement(&statement)), nil
 }
 
 // anonymizeParked changes why an event was parked, which quotes the receiver's response, or why it was skipped.
@@ -73,6 +114,23 @@ func (r *run) anonymizePayment(p *payment.Payment) finding {
 		texts = append(texts, &p.Reports[i].Text)
 	}
 	return finding{text: r.scrub(texts...)}
+}
+
+// anonymizeBacklog changes the reports that wait for their payment.
+func (r *run) anonymizeBacklog(row kv.KeyValue) (*change, error) {
+	backlog, err := r.keys.DecodeBacklogRow(row)
+	if err != nil {
+		return nil, err
+	}
+
+	var texts []*string
+	for _, notice := range backlog.Notices {
+		if notice.Report != nil {
+			texts = append(texts, &notice.Report.Text)
+		}
+	}
+	found := r.scrub(texts...)
+	return rewrite(Record{"payment", backlog.Payment, found}, row, schema.EncodeBacklog(&backlog)), nil
 }
 
 // anonymizeActivity changes only the reason, so that no erasure can hide who changed what.

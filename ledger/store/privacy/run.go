@@ -14,6 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
 const (
@@ -39,6 +40,12 @@ type run struct {
 	counters hints.Set
 	// compared marks the archive files that findShared has read whole.
 	compared map[uint64]bool
+	// met holds the benefits, by order, that followOrders has yet to follow. orders holds the subject's orders, each
+	// with the last stage that has followed it.
+	met    map[string][]string
+	orders map[string]string
+	// loadWallets sets wallets, in which other budgets are nil.
+	wallets map[string]*views.Budget
 
 	// rowsLeft is the number of rows that the current step may still read.
 	rowsLeft int
@@ -125,10 +132,11 @@ func (r *run) runStage(ctx context.Context, s stage) error {
 		if err := r.keepCounters(ctx); err != nil {
 			return err
 		}
-		for chunk := range slices.Chunk(keys, db.BatchSize(ctx, changesPerTx)) {
-			if err := r.apply(ctx, s, chunk); err != nil {
-				return err
-			}
+		if err := r.followOrders(ctx); err != nil {
+			return err
+		}
+		if err := r.apply(ctx, s, keys); err != nil {
+			return err
 		}
 		return r.passed(rows[len(rows)-1].Key, len(rows))
 	})
@@ -163,8 +171,17 @@ func (r *run) visit(s stage, row kv.KeyValue) *change {
 	return c
 }
 
-// apply reads the rows again, and changes them in one transaction.
+// apply reads the rows again, and changes them.
 func (r *run) apply(ctx context.Context, s stage, keys [][]byte) error {
+	for chunk := range slices.Chunk(keys, db.BatchSize(ctx, changesPerTx)) {
+		if err := r.applyAtOnce(ctx, s, chunk); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *run) applyAtOnce(ctx context.Context, s stage, keys [][]byte) error {
 	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		var changed uint64
 		err := db.Interleave(tx, len(keys), func(rd kv.Reader, i int) error {
@@ -226,7 +243,10 @@ func (r *run) unreached() []string {
 	}
 	return append(all,
 		"IDs and keys that callers chose, such as those of orders and wallets",
+		"names and settings, such as those of campaigns, limits and sinks",
+		"payloads of batches, and of codes that the customer does not hold",
 		"ledger entries from before release 0.4.0 that name a customer",
+		"reasons that were typed into the console before store format 5",
 		"backups, logs, earlier exports, delivered events and other regions",
 		"overwritten rows in the store's files (coffer store compact)")
 }

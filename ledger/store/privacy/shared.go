@@ -106,7 +106,7 @@ func (r *run) markOthersInFile(ctx context.Context, f hints.File) error {
 
 // markOthers records the attributes of the attempts that are not the subject's.
 func (r *run) markOthers(res *ledger.Reservation) {
-	named := r.names(res)
+	named := r.names(res) || r.isGuest(res)
 	for i := range res.Attempts {
 		if a := &res.Attempts[i]; !named || r.namesAnother(a.Attributes) {
 			r.markShared(a.Attributes)

@@ -7,10 +7,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
+// Names of the stages that change orders.
+const ordersStageName, archiveStageName = "orders", "archive"
+
 // Stages that both erasures and sweeps have.
 var (
-	ordersStage   = stage{name: "orders", ranges: slotted(schema.TableReservation), visit: (*run).anonymizeOrder, find: (*run).findOrders}
-	archiveStage  = stage{name: "archive", begin: (*run).anonymizeArchive}
+	ordersStage   = stage{name: ordersStageName, ranges: slotted(schema.TableReservation), visit: (*run).anonymizeOrder, find: (*run).findOrders}
+	archiveStage  = stage{name: archiveStageName, begin: (*run).anonymizeArchive}
 	cartsStage    = stage{name: "carts", ranges: slotted(schema.TableOrder), visit: (*run).anonymizeCart, find: (*run).findTexts}
 	pastUseStage  = stage{"past usage", (*run).loadLimits, ofTenant(schema.TablePastUse), (*run).deletePastUse, (*run).findPastUse}
 	countersStage = stage{"counters", (*run).loadLimits, slotted(schema.TableCount), (*run).deleteCounter, (*run).findCounters}
@@ -42,19 +45,25 @@ var erasureStages = []stage{
 	cartsStage,
 	pastUseStage,
 	countersStage,
+	tableStage("batches", schema.CodeBatches, (*run).anonymizeBatch, nil), // first, since codes copy their batch's reason
 	tableStage("codes", schema.Codes, (*run).anonymizeCode, (*run).findCodes),
 	{name: "limits", ranges: ofTenant(schema.TableLimit), visit: (*run).deleteExceptions},
 	{name: "shared limits", ranges: (*schema.Keys).TenantLimitSettings, visit: (*run).withdrawExceptions},
 	{name: "guesses", begin: (*run).deleteGuesses},
 	callsStage,
 	{name: "parked events", ranges: (*schema.Keys).TenantParked, visit: (*run).anonymizeParked},
+	{name: "sinks", ranges: sinksOf, visit: (*run).anonymizeSink},
+	{name: "statements", ranges: (*schema.Keys).TenantStatements, visit: (*run).anonymizeStatement},
+	reasonsStage(),
 	tableStage("facts", schema.Facts, (*run).anonymizeFact, (*run).findTexts),
+	{name: "early reports", ranges: (*schema.Keys).TenantBacklogs, visit: (*run).anonymizeBacklog}, // which move to payments
 	tableStage("payments", schema.Payments, (*run).anonymizePayment, (*run).findTexts),
 	tableStage("activity", schema.Activities, (*run).anonymizeActivity, (*run).findTexts),
 	tableStage("approvals", schema.Approvals, (*run).anonymizeApproval, nil),
 	tableStage("sagas", schema.Sagas, (*run).anonymizeSaga, nil),
 	tableStage("tasks", schema.Jobs, (*run).anonymizeTask, nil),
 	tableStage("cases", schema.Cases, (*run).anonymizeCase, nil),
+	{name: "goodwill wallets", begin: (*run).unassignWallets},
 }
 
 // slotted selects a tenant's rows of a table whose keys begin with a one-byte hash.
@@ -72,6 +81,8 @@ func slotted(table string) func(*schema.Keys, string) []kv.Range {
 func ofTenant(table string) func(*schema.Keys, string) []kv.Range {
 	return func(k *schema.Keys, tenant string) []kv.Range { return []kv.Range{k.Table(table).Str(tenant).All()} }
 }
+
+func sinksOf(k *schema.Keys, tenant string) []kv.Range { return []kv.Range{k.SinksOf(tenant).All()} }
 
 func allEvents(k *schema.Keys, _ string) []kv.Range {
 	return []kv.Range{k.Table(schema.TableOutbox).All()}

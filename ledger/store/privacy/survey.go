@@ -6,12 +6,8 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/money"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
 // Bounds of the search for open business.
@@ -50,45 +46,6 @@ func (r *run) findOpenBusiness(ctx context.Context) error {
 	return r.checkWallets(ctx)
 }
 
-// checkWallets looks for money in the subject's wallets: the one with the customer's ID, the gift cards that the
-// customer holds, and those that paid for an order.
-func (r *run) checkWallets(ctx context.Context) error {
-	for v := range r.own(false) {
-		if v.Name == ledger.CustomerAttribute {
-			r.learnWallet(v.Value)
-		}
-	}
-	if err := r.eachHeldCode(ctx, func(c *coupon.Code) { r.learnWallet(c.Budget.String()) }); err != nil {
-		return err
-	}
-
-	wallets, err := db.ReadEach(ctx, r.db, r.task.Wallets, walletsPerTx, r.readWallet)
-	for _, w := range wallets {
-		if w == nil || err != nil {
-			continue
-		}
-		if balance := w.Total.Available + w.Total.Reserved; balance != 0 && !r.task.IgnoreBalances {
-			r.wait("wallet %s has %s", w.ID, money.Text(balance, w.Currency))
-		}
-		err = r.show(Record{Kind: KindWallet, ID: w.ID.String()})
-	}
-	return err
-}
-
-// readWallet returns nil unless the name is a wallet's.
-func (r *run) readWallet(rd kv.Reader, name string) (*views.Budget, error) {
-	id := ledger.ParseBudget(r.task.Tenant, name)
-	raw, ok, err := rd.Get(r.keys.Budget(id)).Wait()
-	if err != nil || !ok {
-		return nil, err
-	}
-	b, err := schema.DecodeBudget(id, raw)
-	if err != nil || b.Kind != ledger.KindWallet {
-		return nil, schema.CorruptIf("budget "+name, err)
-	}
-	return r.views.View(b, rd.Range(r.keys.BucketsOf(id), kv.RangeOptions{}))
-}
-
 func (r *run) surveyRow(row kv.KeyValue) (*change, error) {
 	if !bytes.Contains(row.Value, []byte(r.subject().Value)) {
 		return nil, nil
@@ -101,9 +58,9 @@ func (r *run) surveyRow(row kv.KeyValue) (*change, error) {
 }
 
 // survey learns from a reservation, and returns the attempts to anonymize. For an erasure, those include a guest's
-// attempts in a reservation that names the subject. busy is set if one of them is in progress.
+// attempts in an order that names the subject. busy is set if one of them is in progress.
 func (r *run) survey(res *ledger.Reservation) (selected []*ledger.Attempt, busy bool) {
-	named := !r.sweeps() && r.names(res)
+	named := !r.sweeps() && (r.names(res) || r.isGuest(res))
 	for i := range res.Attempts {
 		a := &res.Attempts[i]
 		switch {
@@ -111,7 +68,6 @@ func (r *run) survey(res *ledger.Reservation) (selected []*ledger.Attempt, busy 
 		case named && !r.namesAnother(a.Attributes):
 			r.learnFrom(a)
 		default:
-			r.markShared(a.Attributes)
 			continue
 		}
 		selected = append(selected, a)
@@ -120,6 +76,9 @@ func (r *run) survey(res *ledger.Reservation) (selected []*ledger.Attempt, busy 
 
 	if named || len(selected) > 0 {
 		r.learnCounters(res)
+	}
+	if named && len(selected) > 0 {
+		r.meet(res.Key)
 	}
 	if busy {
 		for _, a := range selected {

@@ -40,7 +40,7 @@ U  - positions of blocks
 V  - checkpoints
 W  - IDs of due work
 X  - IDs of holds
-Y* - sinks
+Y* sinks
 Z  parked events
 a  - IDs of cases
 b  - names of budgets and limits
@@ -50,12 +50,13 @@ f  archive
 g* sagas
 h  - IDs and amounts of revisions, payments and refunds
 i  past usage
+j  - terms of imported balances, under keys that are also in the ledger
 k* codes
 l  limits
 m* payments
 o  carts
 p  - sessions of staff
-q  - terms of batches, whose holders are in their codes
+q  batches
 r  - IDs and amounts of orders
 s  - shares of global limits
 t  - names of staff
@@ -64,7 +65,7 @@ w  - lots and debts, under keys that are also in the ledger
 v* approvals
 x  activity
 y  - API keys, as hashes
-z* - erasures, which drop their subject when they end
+z* reasons
 `
 
 func TestEveryTableIsClassified(t *testing.T) {
@@ -108,6 +109,8 @@ func TestReplaceValue(t *testing.T) {
 		{"42", "customer 420, customer 42-1, customer 42.5", ""},
 		{"ana@x.com", "to ana@x.com. Or <ana@x.com>", "to erased. Or <erased>"},
 		{"ana@x.com", "diana@x.com, j.ana@x.com, ana@x.com.br", ""},
+		{"ana@x.com", "É ANA@X.com", "É erased"},
+		{"cus_aBcDeF", "cus_abcdef", ""},
 		{"erased", "customer erased", ""},
 	} {
 		got, want := replaceValue(c[1], ledger.Attribute{Name: "customer", Value: c[0]}), cmp.Or(c[2], c[1])

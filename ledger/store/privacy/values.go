@@ -81,10 +81,17 @@ func (r *run) own(folded bool) iter.Seq[ledger.Attribute] {
 	}
 }
 
-// isCustomer reports whether a customer ID is the subject's.
-func (r *run) isCustomer(id string) bool {
-	return slices.Contains(slices.Collect(r.own(false)), ledger.Attribute{Name: ledger.CustomerAttribute, Value: id})
+// customers returns the subject's customer IDs.
+func (r *run) customers() (ids []string) {
+	for v := range r.own(false) {
+		if v.Name == ledger.CustomerAttribute {
+			ids = append(ids, v.Value)
+		}
+	}
+	return ids
 }
+
+func (r *run) isCustomer(id string) bool { return slices.Contains(r.customers(), id) }
 
 // owns reports whether the subject of a limit has one of the own values. An empty name matches every name.
 func (r *run) owns(subject []ledger.Attribute) bool {
@@ -116,7 +123,7 @@ func (r *run) scrub(texts ...*string) (found string) {
 // after the attribute's name.
 func replaceValue(text string, a ledger.Attribute) string {
 	for from := 0; ; {
-		i := strings.Index(text[from:], a.Value)
+		i := indexValue(text[from:], a.Value)
 		if i < 0 {
 			return text
 		}
@@ -130,6 +137,20 @@ func replaceValue(text string, a ledger.Attribute) string {
 			text, from = before+ledger.ErasedAttribute+after, len(before)+len(ledger.ErasedAttribute)
 		}
 	}
+}
+
+// indexValue is like strings.Index, but ignores the case of an e-mail address, as people who type one do.
+func indexValue(text, value string) int {
+	if !strings.Contains(value, "@") || !strings.Contains(text, "@") {
+		return strings.Index(text, value)
+	}
+
+	for i := range len(text) - len(value) + 1 {
+		if strings.EqualFold(text[i:i+len(value)], value) {
+			return i
+		}
+	}
+	return -1
 }
 
 func inWord(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) || c == '-' || c == '_' }

@@ -16,6 +16,11 @@ func (s *Keys) PaymentBacklogOf(tenant, id string) kv.Range {
 	return kv.Range{Begin: k, End: kv.After(k)}
 }
 
+// TenantBacklogs returns the ranges of a tenant's backlogs.
+func (s *Keys) TenantBacklogs(tenant string) []kv.Range {
+	return []kv.Range{s.payments(tenant, PaymentBacklogs).All()}
+}
+
 // EncodeBacklog encodes a backlog.
 func EncodeBacklog(backlog *payment.Backlog) []byte {
 	var e enc

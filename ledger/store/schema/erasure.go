@@ -9,7 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// TableErasure holds the table [Erasures] (format 4).
+// TableErasure holds the table [Erasures] (format 4), and what the ledger only refers to so that it can be erased:
+// [Reasons] and [Keys.GoodwillWallet] (format 5).
 const TableErasure = "z"
 
 // Sub-tables of TableErasure.
@@ -17,6 +18,9 @@ const (
 	erasureRows = iota
 	erasuresDue
 	erasuresOpen
+	reasonRows
+	reasonsByOrder
+	goodwillWallets
 )
 
 // MaxErasureItems bounds each list of an Erasure.
@@ -129,4 +133,14 @@ func Anonymized(o *archive.Order, keep []string) (*archive.Order, error) {
 	}
 	row := archive.Row{Key: o.Key, Value: AppendReservation(nil, res)}
 	return &archive.Order{Row: row, More: o.More, Reservation: res}, nil
+}
+
+// GoodwillWallet returns the key of the row that holds the random name of a customer's wallet.
+func (s *Keys) GoodwillWallet(tenant, customer string) Key {
+	return s.Table(TableErasure).Uint(goodwillWallets).Str(tenant).Str(customer)
+}
+
+// ErasureTraces returns ranges of which one has a row if the store has erased a customer or swept old attributes.
+func (s *Keys) ErasureTraces() []kv.Range {
+	return []kv.Range{Erasures.Prefix(s).All(), s.sweeps().All()}
 }

@@ -96,6 +96,7 @@ var rowTypes = map[string]rowType{
 	"EncodeExpiry":     row(EncodeExpiry, DecodeExpiry),
 	"EncodeEncryption": row(EncodeEncryption, func(v []byte) (Encryption, error) { return AwaitEncryption(present(v)) }),
 	"EncodeErasure":    row(EncodeErasure, func(v []byte) (*Erasure, error) { return decodeErasure("t", "e", v) }),
+	"EncodeReason":     row(EncodeReason, func(v []byte) (*Reason, error) { return decodeReason("t", "r", v) }),
 	"EncodeGuesses":    row(EncodeGuesses, DecodeGuesses),
 	"EncodeFact":       row(EncodeFact, func(v []byte) (*fact.Row, error) { return ref(DecodeFact("o", fact.ID{Tenant: "t"}, v)) }),
 	"EncodeFormat": row(func(m *meta) []byte { return EncodeFormat(m.Format) }, func(v []byte) (*meta, error) {

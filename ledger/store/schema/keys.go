@@ -87,6 +87,9 @@ var ErrKey = errors.New("malformed key")
 // Key is a tuple-encoded key or key prefix.
 type Key []byte
 
+// DefaultPrefix is the prefix of a ledger that has none configured.
+const DefaultPrefix = "coffer"
+
 // Keys builds and parses the keys of one ledger, all of which start with Prefix.
 type Keys struct{ Prefix []byte }
 

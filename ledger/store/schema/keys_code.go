@@ -34,7 +34,7 @@ var Codes = &Table[coupon.Code]{
 	Name: "code", Layout: layout[coupon.Code](TableCode, codeTenant, codeRows, codeID),
 	Identify: func(c *coupon.Code) (string, string) { return c.Budget.Tenant, c.ID },
 	Encode:   EncodeCode,
-	hasText:  func(c *coupon.Code) bool { return c.Exceptions != nil },
+	hasText:  func(c *coupon.Code) bool { return c.Exceptions != nil || c.Reason != "" },
 	decode: func(_ *Keys, c *coupon.Code, row kv.KeyValue) (*coupon.Code, error) {
 		return DecodeCode(c.Budget.Tenant, c.ID, row.Value)
 	},

@@ -19,6 +19,7 @@ import (
 //	G, 10, 1                  the number up to which archive files have their hints
 //	G, 10, 2, tenant, kept    the time before which orders have only the kept attributes
 //	G, 10, 3                  present once a sweep needs orders to be filed by day
+//	G, 10, 4                  the count of changes to attribute files
 const (
 	indexHints     = 8
 	indexFileHints = 9
@@ -83,9 +84,12 @@ func (s *Keys) HintedFiles() Key { return s.Table(TableIndex).Uint(indexHintStat
 func (s *Keys) HintsByDay() Key { return s.Table(TableIndex).Uint(indexHintState).Uint(3) }
 
 // Swept returns the key prefix of how far a tenant's old attributes are dropped, as a count of Unix milliseconds.
-func (s *Keys) Swept(tenant string) Key {
-	return s.Table(TableIndex).Uint(indexHintState).Uint(2).Str(tenant)
-}
+func (s *Keys) Swept(tenant string) Key { return s.sweeps().Str(tenant) }
+
+func (s *Keys) sweeps() Key { return s.Table(TableIndex).Uint(indexHintState).Uint(2) }
+
+// FileEdits returns the key of the count that rises whenever archived orders have lost attributes.
+func (s *Keys) FileEdits() Key { return s.Table(TableIndex).Uint(indexHintState).Uint(4) }
 
 // Rehint files a row under the terms next, and removes it from the other terms in old.
 func (s *Keys) Rehint(tx kv.Tx, row []byte, old, next []Term) {

@@ -189,6 +189,11 @@ func (s *Keys) ReadPaymentVia(k []byte) (tenant, order, id string, err error) {
 	return p.Tenant, p.Order, p.ID, err
 }
 
+// TenantStatements returns the ranges of the statements of all of a tenant's channels.
+func (s *Keys) TenantStatements(tenant string) []kv.Range {
+	return []kv.Range{s.payments(tenant, StatementRows).All()}
+}
+
 // StatementsOf returns the key prefix of a channel's statements, sorted by first day.
 func (s *Keys) StatementsOf(tenant, channel string) Key {
 	return s.payments(tenant, StatementRows).Str(channel)

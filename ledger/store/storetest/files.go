@@ -109,9 +109,9 @@ func (s *Files) Sum(_ context.Context, name string) (archive.Sealed, error) {
 	return f.sealed, nil
 }
 
-// DropAttributes drops nothing: this archive keeps attributes inside its files, as those of format 3 do, and an erasure
+// EditAttributes edits nothing: this archive keeps attributes inside its files, as those of format 3 do, and an erasure
 // reports them as remaining.
-func (s *Files) DropAttributes(_ context.Context, name string, _ func(*ledger.Reservation) bool) (dropped int, err error) {
+func (s *Files) EditAttributes(_ context.Context, name string, _ func(*ledger.Reservation) bool) (edited int, err error) {
 	_, err = s.find(name)
 	return 0, err
 }

@@ -10,6 +10,13 @@ func withdrawConsent(s *solo) {
 	hold := s.reserveRequest(budget, 400)
 	hold.Attributes["email"] = "leaving@example.com"
 	must(s.agent, (*api).Reserve, hold)
+
+	// A benefit from before the login does not name the customer.
+	guest := s.reserveRequest(s.ownBudget("guests", plenty, &cofferv1.CreateBudgetRequest{}), 50)
+	guest.BenefitKey, guest.Attributes = "welcome", map[string]string{"email": "leaving@example.com"}
+	must(s.agent, (*api).Reserve, guest)
+	must(s.agent, (*api).Release, &cofferv1.ReleaseRequest{OrderId: s.id, BenefitKey: "welcome"})
+
 	must(s.operator, (*api).EraseCustomer, &cofferv1.EraseCustomerRequest{ErasureId: "ticket", Customer: s.id})
 	await := func(state cofferv1.ErasureState) {
 		s.until(state.String(), func() bool { return read(s.operator, (*api).GetErasure, "ticket").GetState() == state })

@@ -57,6 +57,9 @@ space only as the store changes. Copy it to another machine, because a disk fail
 destroy both. Delete snapshots that you no longer need. With the setting backup.files, the
 server does both on a schedule.
 
+Once a store has erased personal data, each snapshot is a full copy of the current rows
+instead, because the store's files may still hold the erased ones.
+
 To back up a FoundationDB store, use fdbbackup.
 
 Examples:

@@ -28,7 +28,7 @@ const txTimeout = 30 * time.Second
 // NewSide returns the ledger under a key prefix; nil selects the default. The name appears in messages.
 func NewSide(name string, engine kv.Store, prefix []byte) *Side {
 	if prefix == nil {
-		prefix = []byte("coffer")
+		prefix = []byte(schema.DefaultPrefix)
 	}
 	d := &db.DB{KV: engine, Keys: schema.Keys{Prefix: prefix}, Tx: kv.Options{Timeout: txTimeout}, Clock: time.Now}
 	d.ReadOnly = true // keeps cluster.Prepare from creating a ledger

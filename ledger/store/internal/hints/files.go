@@ -144,9 +144,13 @@ func EachOrder(ctx context.Context, location archive.Files, f File, visit func(*
 	return nil
 }
 
-func indexedFiles(ctx context.Context, d *db.DB) (n uint64, err error) {
+func indexedFiles(ctx context.Context, d *db.DB) (uint64, error) {
+	return readCount(ctx, d, d.Keys.HintedFiles())
+}
+
+func readCount(ctx context.Context, d *db.DB, key []byte) (n uint64, err error) {
 	err = d.Read(ctx, func(r kv.Reader) error {
-		raw, _, err := r.Get(d.Keys.HintedFiles()).Wait()
+		raw, _, err := r.Get(key).Wait()
 		n = uint64(schema.DecodeCount(raw))
 		return err
 	})
@@ -171,15 +175,20 @@ func IndexFiles(ctx context.Context, d *db.DB, location archive.Files, limit uin
 			return errStop
 		}
 
+		edits, err := readCount(ctx, d, d.Keys.FileEdits())
+		if err != nil {
+			return err
+		}
+
 		places := Set{}
-		err := EachOrder(ctx, location, f, func(res *ledger.Reservation) error {
+		err = EachOrder(ctx, location, f, func(res *ledger.Reservation) error {
 			places.addOrder(f.ArchiveFile, res)
 			return nil
 		})
 		if err != nil {
 			return err
 		}
-		return writePlaces(ctx, d, f.Number, places)
+		return writePlaces(ctx, d, f.Number, edits, places)
 	})
 	if errors.Is(err, errStop) || errors.Is(err, fs.ErrNotExist) { // the audit reports a missing file
 		return nil
@@ -187,15 +196,22 @@ func IndexFiles(ctx context.Context, d *db.DB, location archive.Files, limit uin
 	return err
 }
 
-// writePlaces stores a file's hints, and then counts the file, unless the index was dropped meanwhile.
-func writePlaces(ctx context.Context, d *db.DB, number uint64, places Set) error {
+// writePlaces stores a file's hints, and then counts the file, unless the index was dropped meanwhile or the
+// count of edits has changed.
+func writePlaces(ctx context.Context, d *db.DB, number, edits uint64, places Set) error {
 	counter := d.Keys.HintedFiles()
 	pages := slices.Collect(slices.Chunk(places.Sorted(), db.BatchSize(ctx, writesPerTx)))
 	for i, page := range append(pages, nil) {
 		err := d.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+			editsRead := tx.Get(d.Keys.FileEdits())
 			raw, exists, err := tx.Get(counter).Wait()
 			indexed := schema.DecodeCount(raw)
 			if err != nil || uint64(indexed)+1 != number || i > 0 && !exists {
+				return cmp.Or(err, errStop)
+			}
+
+			raw, _, err = editsRead.Wait()
+			if err != nil || uint64(schema.DecodeCount(raw)) != edits {
 				return cmp.Or(err, errStop)
 			}
 
@@ -258,14 +274,30 @@ func (s Set) AddAttributes(number uint64, res *ledger.Reservation) (found bool) 
 	return found
 }
 
-// Delete deletes rows.
+// InFile returns the hints that lead from a term to a file.
+func InFile(ctx context.Context, d *db.DB, t schema.Term, number uint64) (Set, error) {
+	found := Set{}
+	err := d.Scan(ctx, d.Keys.FileHints(t).Uint(number).All(), func(rows []kv.KeyValue) error {
+		for _, row := range rows {
+			found[string(d.Keys.Relative(row.Key))] = true
+		}
+		return nil
+	})
+	return found, err
+}
+
+// Delete deletes rows. It commits nothing if they are gone.
 func Delete(ctx context.Context, d *db.DB, keys Set) error {
 	for page := range slices.Chunk(keys.Sorted(), db.BatchSize(ctx, writesPerTx)) {
 		err := d.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-			for _, key := range page {
-				tx.Clear(d.Keys.Absolute([]byte(key)))
-			}
-			return nil
+			return db.Interleave(tx, len(page), func(r kv.Reader, i int) error {
+				key := d.Keys.Absolute([]byte(page[i]))
+				_, exists, err := r.Get(key).Wait()
+				if exists {
+					tx.Clear(key)
+				}
+				return err
+			})
 		})
 		if err != nil {
 			return err

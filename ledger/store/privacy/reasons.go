@@ -1,0 +1,58 @@
+package privacy
+
+import (
+	"context"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/reasons"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// KeepsApart reports whether this node knows that the store's format allows KeepReason and AssignWallet.
+func (s *Store) KeepsApart() bool { return s.db.KnownFormat() >= schema.Format5 }
+
+// KeepReason stores a reason before a command refers to it. A retry does not bring back one that was erased.
+func (s *Store) KeepReason(ctx context.Context, reason *schema.Reason) error {
+	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		if err := s.db.Require(tx, schema.Format5, "an erasable reason"); err != nil {
+			return err
+		}
+
+		_, exists, err := tx.Get(schema.Reasons.Key(s.keys, reason)).Wait()
+		if err == nil && !exists {
+			schema.Reasons.Put(s.keys, tx, nil, reason)
+		}
+		return err
+	})
+}
+
+// RevealReasons replaces the references in the texts with their reasons. It reads nothing if there are none.
+func (s *Store) RevealReasons(ctx context.Context, tenant string, texts ...*string) error {
+	return reasons.Reveal(ctx, s.db, tenant, texts)
+}
+
+// ConcealReasons is the inverse of RevealReasons.
+func (s *Store) ConcealReasons(ctx context.Context, tenant string, texts ...*string) error {
+	return reasons.Conceal(ctx, s.db, tenant, texts)
+}
+
+func reasonsStage() stage {
+	s := tableStage("reasons", schema.Reasons, (*run).anonymizeReason, nil)
+	s.begin = (*run).loadWallets
+	return s
+}
+
+// anonymizeReason drops the whole text, which may have a name or an address that no attribute has.
+func (r *run) anonymizeReason(reason *schema.Reason) finding {
+	ownWallet := func(name string) bool { return r.isCustomer(name) || r.wallets[name] != nil }
+	concerns := r.orders[reason.Order] != "" || slices.ContainsFunc(reason.Budgets, ownWallet)
+	if !concerns && r.scrub(new(reason.Text)) == "" {
+		return finding{}
+	}
+
+	f := finding{text: reason.Text}
+	reason.Text, reason.Order, reason.Budgets = ledger.ErasedAttribute, "", nil
+	return f
+}

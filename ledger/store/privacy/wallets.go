@@ -1,0 +1,129 @@
+package privacy
+
+import (
+	"context"
+	"crypto/rand"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/money"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+)
+
+// AssignWallet returns the random name of a customer's goodwill wallet, which it chooses on the first call. It does not
+// create the wallet.
+func (s *Store) AssignWallet(ctx context.Context, tenant, customer string) (name string, err error) {
+	if r := ledger.CheckID("customer", customer); r != nil {
+		return "", r
+	}
+
+	key := s.keys.GoodwillWallet(tenant, customer)
+	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		if err := s.db.Require(tx, schema.Format5, "a wallet with a random name"); err != nil {
+			return err
+		}
+
+		stored, exists, err := tx.Get(key).Wait()
+		name = string(stored)
+		if err == nil && !exists {
+			name = "goodwill-" + strings.ToLower(rand.Text()[:16])
+			tx.Set(key, []byte(name))
+		}
+		return err
+	})
+	return name, err
+}
+
+// AssignedWallet returns the name that AssignWallet has chosen, or "".
+func (s *Store) AssignedWallet(ctx context.Context, tenant, customer string) (name string, err error) {
+	err = s.db.Read(ctx, func(r kv.Reader) error {
+		stored, _, err := r.Get(s.keys.GoodwillWallet(tenant, customer)).Wait()
+		name = string(stored)
+		return err
+	})
+	return name, err
+}
+
+// unassignWallets deletes what ties goodwill wallets to the subject.
+func (r *run) unassignWallets(ctx context.Context) error {
+	if !r.erases() {
+		return nil
+	}
+
+	var keys [][]byte
+	for _, id := range r.customers() {
+		keys = append(keys, r.keys.GoodwillWallet(r.task.Tenant, id))
+	}
+	return r.apply(ctx, stage{visit: func(_ *run, row kv.KeyValue) (*change, error) {
+		return &change{write: func(tx kv.Tx) { tx.Clear(row.Key) }}, nil
+	}}, keys)
+}
+
+// checkWallets looks for money in the subject's wallets: the one with the customer's ID, the one for goodwill, the gift
+// cards that the customer holds, and those that paid for an order.
+func (r *run) checkWallets(ctx context.Context) error {
+	for _, id := range r.customers() {
+		goodwill, err := r.AssignedWallet(ctx, r.task.Tenant, id)
+		if err != nil {
+			return err
+		}
+		r.learnWallet(id)
+		r.learnWallet(goodwill)
+	}
+	if err := r.eachHeldCode(ctx, func(c *coupon.Code) { r.learnWallet(c.Budget.String()) }); err != nil {
+		return err
+	}
+	if err := r.loadWallets(ctx); err != nil {
+		return err
+	}
+
+	for _, name := range r.task.Wallets {
+		w := r.wallets[name]
+		if w == nil {
+			continue
+		}
+
+		if balance := w.Total.Available + w.Total.Reserved; balance != 0 && !r.task.IgnoreBalances {
+			r.wait("wallet %s has %s", w.ID, money.Text(balance, w.Currency))
+		}
+		if r.erases() && r.isCustomer(name) {
+			note(&r.task.Remaining, "the name of a wallet, which is the customer's ID")
+		}
+		if err := r.show(Record{Kind: KindWallet, ID: w.ID.String()}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// loadWallets reads the wallets among the task's budgets.
+func (r *run) loadWallets(ctx context.Context) error {
+	wallets, err := db.ReadEach(ctx, r.db, r.task.Wallets, walletsPerTx, r.readWallet)
+	if err != nil {
+		return err
+	}
+
+	r.wallets = map[string]*views.Budget{}
+	for i, w := range wallets {
+		r.wallets[r.task.Wallets[i]] = w
+	}
+	return nil
+}
+
+// readWallet returns nil unless the name is a wallet's.
+func (r *run) readWallet(rd kv.Reader, name string) (*views.Budget, error) {
+	id := ledger.ParseBudget(r.task.Tenant, name)
+	raw, ok, err := rd.Get(r.keys.Budget(id)).Wait()
+	if err != nil || !ok {
+		return nil, err
+	}
+	b, err := schema.DecodeBudget(id, raw)
+	if err != nil || b.Kind != ledger.KindWallet {
+		return nil, schema.CorruptIf("budget "+name, err)
+	}
+	return r.views.View(b, rd.Range(r.keys.BucketsOf(id), kv.RangeOptions{}))
+}

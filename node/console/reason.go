@@ -1,0 +1,81 @@
+package console
+
+import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base32"
+	"fmt"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+const (
+	// keyLength is the length of a form's key, and of a reason's ID.
+	keyLength = 13
+	// erasableMark, which is no digit of base 32, begins the key of a form that keeps personal data out of the ledger.
+	// The form decides, so that submitting it again sends the same command even if the store's format has risen since.
+	erasableMark = "8"
+	// maxBudgetBytes is the maximum length of "funder/key".
+	maxBudgetBytes = 2*maxIDBytes + 1
+)
+
+func (v *visit) erasable() bool {
+	return strings.HasPrefix(v.key, erasableMark) && v.server.Privacy() != nil
+}
+
+// reasonField returns the form field for the reason of a change.
+func reasonField(v *visit, hint string) field {
+	return field{Name: "reason", Label: "Reason", Hint: hint, Value: v.arg("reason"), Max: 80}
+}
+
+// reason returns the form's reason, with its author and what it concerns.
+func (v *visit) reason() *schema.Reason {
+	r := &schema.Reason{Tenant: v.Tenant, ID: v.key, Text: v.arg("reason"), Author: cmp.Or(v.person.Name, "console")}
+
+	id := ledger.Truncate(v.arg("id"), maxBudgetBytes)
+	if v.arg("benefit") != "" {
+		r.Order = id
+	} else {
+		r.Budgets = []string{id, ledger.Truncate(v.arg("into"), maxBudgetBytes)}
+	}
+
+	// Another text is another reason. The session's secret keeps the ID from confirming a guess of an erased text.
+	if v.erasable() {
+		mac := hmac.New(sha256.New, []byte(v.secret))
+		_, _ = mac.Write([]byte(v.key + " " + r.Text))
+		r.ID = base32.StdEncoding.EncodeToString(mac.Sum(nil))[:keyLength]
+	}
+	return r
+}
+
+// attributedReason returns what stands for the form's reason in a command, and stores the reason if the command is about
+// to run. Budget commands use the result as their idempotency key.
+func (v *visit) attributedReason() (string, error) {
+	r := v.reason()
+	maxBytes := maxIDBytes - (len(r.String()) - len(r.Text))
+	switch {
+	case r.Text == "":
+		return "", formError("Enter a reason; it is recorded with the ledger entry.")
+	case len(r.Text) > maxBytes || !utf8.ValidString(r.Text):
+		return "", formError(fmt.Sprintf("The reason has %d bytes (allowed: up to %d).", len(r.Text), maxBytes))
+	case !v.submitting || !v.erasable():
+		return r.String(), nil
+	}
+
+	// Readers get the text in place of an ID, so it must be a valid one.
+	if rejection := ledger.CheckID("reason", r.String()); rejection != nil {
+		return "", v.storeError(rejection)
+	}
+	return r.Reference(), v.storeError(v.server.Privacy().KeepReason(v.ctx, r))
+}
+
+// formKeySuffix matches the ID at the end of an attributed reason.
+var formKeySuffix = regexp.MustCompile(`, [A-Z2-7]{13}\)$`)
+
+// displayReason removes the ID from the text of an attributed reason. Other strings are unchanged.
+func displayReason(reason string) string { return formKeySuffix.ReplaceAllString(reason, ")") }

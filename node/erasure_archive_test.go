@@ -1,0 +1,144 @@
+package node_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/node/files"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+func (w shopOfAna) expectNoHashOf(attributes map[string]string) {
+	w.Helper()
+	for name, value := range attributes {
+		term := schema.AttributeTerm("t1", ledger.Attribute{Name: name, Value: value})
+		for _, prefix := range []schema.Key{w.store.Keys.Hints(term), w.store.Keys.FileHints(term)} {
+			if rows := w.store.Rows(prefix.All()); len(rows) > 0 {
+				w.Errorf("the order index has %d hashes of %s", len(rows), value)
+			}
+		}
+	}
+}
+
+func (w shopOfAna) indexAll() {
+	w.followIndex()
+	w.must(nil, w.store.Archiver().IndexFiles(w.Context()))
+}
+
+// The coupon that a guest swaps after logging in never names the customer, and may be archived apart from the rest.
+func TestErasureReachesTheGuestOfACart(t *testing.T) {
+	t.Parallel()
+	for _, archived := range [][]string{nil, {"GUEST"}, {"SPRING"}, {"GUEST", "SPRING"}, {"SPRING", "GUEST"}} {
+		t.Run(fmt.Sprint(archived), func(t *testing.T) {
+			t.Parallel()
+			w, ctx := newShopOfAna(t), t.Context()
+			w.limited("GUEST", 1, &cofferv1.Limit{Limit: "guests", By: []string{"email"}, Max: 1})
+			guest := cartWithCodes(1, &cofferv1.CartBenefit{BenefitKey: "coupon:A", Budget: "GUEST", AmountMinor: 1})
+			guest.Attributes = map[string]string{"email": "guest." + marker + "@example.com"}
+			w.must(w.client.HoldOrder(ctx, guest))
+			known := cartWithCodes(2, &cofferv1.CartBenefit{BenefitKey: "coupon:B", Budget: "SPRING", AmountMinor: 1})
+			known.Attributes = anasAttributes()
+			w.must(w.client.HoldOrder(ctx, known))
+			w.must(w.client.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o"}))
+			w.must(nil, w.store.Privacy.KeepReason(ctx, &schema.Reason{Tenant: "t1", ID: "r", Text: marker + " road", Order: "o"}))
+
+			w.followIndex()
+			w.store.Clock.Advance(72 * time.Hour)
+			for _, budget := range archived {
+				w.store.ArchiveBudget(budget, time.Hour)
+			}
+			w.indexAll()
+			records, _ := w.exportOfAna()
+			w.expectAll("the export", records, "usage limit guests", "reason r")
+
+			w.eraseAna(false)
+			w.runErasure()
+			if places := w.placesWith(marker); len(places) > 0 {
+				t.Errorf("the marker is still in %q", places)
+			}
+			w.expectAttributes("o", "erased:e-1")
+			w.expectNoHashOf(guest.GetAttributes())
+			w.audit()
+		})
+	}
+}
+
+// hookedFiles calls a function after an attribute file has changed, and another after a file was read.
+type hookedFiles struct {
+	*files.Files
+	edited func() error
+	closed func()
+}
+
+func (h hookedFiles) EditAttributes(ctx context.Context, name string, edit func(*ledger.Reservation) bool) (int, error) {
+	n, err := h.Files.EditAttributes(ctx, name, edit)
+	if n > 0 && err == nil {
+		err = h.edited()
+	}
+	return n, err
+}
+
+func (h hookedFiles) Open(ctx context.Context, name string) (archive.File, error) {
+	f, err := h.Files.Open(ctx, name)
+	return hookedFile{f, h.closed}, err
+}
+
+type hookedFile struct {
+	archive.File
+	closed func()
+}
+
+func (f hookedFile) Close() error {
+	defer f.closed()
+	return f.File.Close()
+}
+
+func TestErasureInterruptedAfterAnEditLeavesNoHash(t *testing.T) {
+	t.Parallel()
+	w := newShopOfAna(t)
+	w.store.ArchiveBudget("SPRING", time.Hour)
+	w.indexAll()
+	w.eraseAna(false)
+	w.store.Clock.Advance(time.Minute)
+
+	dying := w.options
+	dying.Archive = hookedFiles{w.archive, func() error { return errDead }, func() {}}
+	if _, err := w.store.OpenPeer(w.store.Engine, dying).Privacy.Advance(t.Context()); err == nil {
+		t.Fatal("the erasure was not interrupted")
+	}
+
+	w.runErasure()
+	w.expectNoHashOf(map[string]string{"customer": ana, "email": anasMail})
+}
+
+func TestErasureDuringIndexingLeavesNoHash(t *testing.T) {
+	t.Parallel()
+	w := newShopOfAna(t)
+	w.store.ArchiveBudget("SPRING", time.Hour)
+	w.eraseAna(false)
+
+	overtaken := w.options
+	overtaken.Archive = hookedFiles{Files: w.archive, closed: func() { w.runErasure() }}
+	w.must(nil, w.store.OpenPeer(w.store.Engine, overtaken).Archiver().IndexFiles(t.Context()))
+
+	w.indexAll()
+	w.expectNoHashOf(map[string]string{"customer": ana, "email": anasMail})
+}
+
+// An archived order is erased like a stored one, even if it was archived when fewer attributes were kept.
+func TestErasureKeepsArchivedAttributes(t *testing.T) {
+	t.Parallel()
+	w := newShopOfAna(t)
+	w.store.ArchiveBudget("SPRING", time.Hour)
+	w.options.KeepAttributes = []string{"device", "store"}
+
+	w.eraseAna(false)
+	w.runErasure()
+	w.expectAttributes("old", "device:d-1 erased:e-1 store:rio")
+	w.audit()
+}
