@@ -1,6 +1,8 @@
 package console
 
 import (
+	"cmp"
+
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -28,6 +30,20 @@ func (v *visit) assignedWallet(customer string) (string, error) {
 	return name, v.storeError(err)
 }
 
+// naming returns how a new goodwill wallet is named. A shop that began with an earlier release may charge it by the
+// customer's ID, so that stays its default.
+func (v *visit) naming() (string, error) {
+	if !v.erasable() {
+		return namedByCustomer, nil
+	}
+
+	upgraded, err := v.server.Privacy().PredatesAssignedWallets(v.ctx)
+	if upgraded {
+		return cmp.Or(v.arg("naming"), namedByCustomer), nil
+	}
+	return cmp.Or(v.arg("naming"), namedAtRandom), v.storeError(err)
+}
+
 func (v *visit) confirmGoodwill() (*confirmation, error) {
 	w, err := v.customerWallet()
 	if err != nil {
@@ -47,10 +63,15 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 		form.Text += "the wallet " + wallet + "."
 		form.Fields[1].Options, form.Fields[1].Hint = []string{w.GetCurrency()}, ""
 	case v.erasable():
+		naming, err := v.naming()
+		if err != nil {
+			return nil, err
+		}
+
 		wallet = "WALLET"
 		form.Text += "a new wallet."
 		form.Fields = append(form.Fields, field{
-			Name: "naming", Label: "Wallet name", Value: v.arg("naming"), Options: []string{namedAtRandom, namedByCustomer},
+			Name: "naming", Label: "Wallet name", Value: naming, Options: []string{namedAtRandom, namedByCustomer},
 			Hint: "The name can never be erased. Choose the ID only if your checkout charges wallets by customer ID",
 		})
 	default:
@@ -92,8 +113,13 @@ func (v *visit) goodwillWallet(currency string) (string, error) {
 		return w.GetWallet(), err
 	}
 
+	naming, err := v.naming()
+	if err != nil {
+		return "", err
+	}
+
 	name := v.arg("id")
-	if v.erasable() && v.arg("naming") != namedByCustomer {
+	if naming != namedByCustomer {
 		name, err = v.server.Privacy().AssignWallet(v.ctx, v.Tenant, name)
 		if err != nil {
 			return "", v.storeError(err)

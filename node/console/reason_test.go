@@ -165,8 +165,11 @@ func TestGoodwillFindsItsWallet(t *testing.T) {
 	d := newDesk(t, schema.Format4)
 	d.giveGoodwill(ana, "first")
 	d.RaiseFormat()
-	d.giveGoodwill("bob", "first", "naming", "The customer's ID")
-	random := d.giveGoodwill("eve", "first").GetWallet()
+	d.giveGoodwill("bob", "first")
+	random := d.giveGoodwill("eve", "first", "naming", "Random").GetWallet()
+	if random == "eve" {
+		t.Error("the random name is the customer's ID")
+	}
 
 	for customer, name := range map[string]string{ana: ana, "bob": "bob", "eve": random} {
 		d.giveGoodwill(customer, "second")

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -17,6 +18,28 @@ type attributeFiles interface {
 	EditAttributes(ctx context.Context, name string, edit func(*ledger.Reservation) bool) (edited int, err error)
 }
 
+// droppingFiles is what release 0.4.0 required of an archive. A program's wrapper may have only this method.
+type droppingFiles interface {
+	DropAttributes(ctx context.Context, name string, drop func(*ledger.Reservation) bool) (dropped int, err error)
+}
+
+// editByDropping removes the kept attributes too.
+type editByDropping struct{ droppingFiles }
+
+func (f editByDropping) EditAttributes(ctx context.Context, name string, edit func(*ledger.Reservation) bool) (int, error) {
+	return f.DropAttributes(ctx, name, edit)
+}
+
+func editorOf(location archive.Files) (attributeFiles, error) {
+	switch files := location.(type) {
+	case attributeFiles:
+		return files, nil
+	case droppingFiles:
+		return editByDropping{files}, nil
+	}
+	return nil, errKeepsAttributes
+}
+
 // errKeepsAttributes stops an erasure, which must not count as complete while an archive may keep the data.
 var errKeepsAttributes = errors.New("the archive cannot remove attributes")
 
@@ -25,9 +48,9 @@ var errKeepsAttributes = errors.New("the archive cannot remove attributes")
 // The file and the store cannot change together. Once the file has changed, nothing tells which hints it had, so an
 // erasure deletes them first. The subject's own go last, because they lead an interrupted erasure back to the file.
 func (r *run) editFile(ctx context.Context, f hints.File, among filter) error {
-	location, ok := r.views.Archive().(attributeFiles)
-	if !ok {
-		return errKeepsAttributes
+	location, err := editorOf(r.views.Archive())
+	if err != nil {
+		return err
 	}
 
 	// gone collects the hints of the orders that change.

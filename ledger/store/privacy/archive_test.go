@@ -22,3 +22,14 @@ func TestErasureStopsAtAWrappedArchive(t *testing.T) {
 		t.Errorf("got %v, want %v", err, errKeepsAttributes)
 	}
 }
+
+func TestErasureAcceptsAWrapperThatOnlyDrops(t *testing.T) {
+	type wrapper struct {
+		archive.Files
+		droppingFiles
+	}
+
+	if _, err := editorOf(wrapper{droppingFiles: (*files.Files)(nil)}); err != nil {
+		t.Error(err)
+	}
+}

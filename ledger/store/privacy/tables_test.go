@@ -62,7 +62,6 @@ s  - shares of global limits
 t  - names of staff
 u  guesses
 w  - lots and debts, under keys that are also in the ledger
-j  - terms of opening balances, under a hash of the wallet
 v* approvals
 x  activity
 y  - API keys, as hashes

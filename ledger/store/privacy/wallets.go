@@ -48,6 +48,16 @@ func (s *Store) AssignedWallet(ctx context.Context, tenant, customer string) (na
 	return name, err
 }
 
+// PredatesAssignedWallets reports whether the store was raised from a format in which goodwill wallets had their
+// customer's ID as their name.
+func (s *Store) PredatesAssignedWallets(ctx context.Context) (raised bool, err error) {
+	err = s.db.Read(ctx, func(r kv.Reader) error {
+		_, raised, err = r.Get(s.keys.Meta(schema.MetaRaised)).Wait()
+		return err
+	})
+	return raised, err
+}
+
 // unassignWallets deletes what ties goodwill wallets to the subject.
 func (r *run) unassignWallets(ctx context.Context) error {
 	if !r.erases() {
