@@ -118,7 +118,11 @@ func measureOperations(t *testing.T, customers int) map[operation]cost {
 // measureScanners adds the cost of two idle minutes.
 func (a *agent) measureScanners(costs map[operation]cost) {
 	for name, c := range a.meter.during(func() { a.sleep(2 * time.Minute) }) {
-		if name != "" && name != upkeep {
+		switch name {
+		case upkeep:
+		case "":
+			a.t.Errorf("an idle node makes %d reads that would count as those of calls", c.reads)
+		default:
 			wantClass(a.t, name)
 			op := operation{class: scanner, name: name}
 			costs[op] = cost{costs[op].reads + c.reads, costs[op].writes + c.writes}
