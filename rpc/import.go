@@ -15,7 +15,7 @@ type importService struct{ store *store.Store }
 func (s *importService) ImportRecords(ctx context.Context, m *cofferv1.ImportRecordsRequest) (*cofferv1.ImportRecordsResponse, error) {
 	req := store.Import{
 		Tenant: tenantOf(ctx), By: callerFrom(ctx).Caller, Update: m.GetUpdate(), DryRun: m.GetDryRun(),
-		Keep: m.GetKeep(), SkipUnknownCodes: m.GetSkipUnknownCodes(),
+		Keep: m.GetKeep(), PayloadKeys: m.GetPayloadKeys(), SkipUnknownCodes: m.GetSkipUnknownCodes(),
 	}
 	res := &cofferv1.ImportRecordsResponse{Results: make([]*cofferv1.ImportResult, len(m.GetRecords()))}
 	var positions []int

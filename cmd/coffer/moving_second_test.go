@@ -21,6 +21,22 @@ wallet import <wallet,balance|17,5|Ab,5> --currency EUR
 wallet import <wallet,balance|0017,5|AB,5>` + secondCards + ` => "problem_count":2
 code import B <code,used|00123456,1>
 code import B <code,used|123456,0> --update => leading zeros`,
+	"zeros in other columns": secondOnce + `wallet import <wallet,grant,balance|w,001,5> --currency EUR
+wallet import <wallet,grant,balance|w,1,5>` + secondCards + ` => leading zeros
+wallet import <code,holder,balance|CARD-1,0017,5> --currency EUR
+wallet import <code,holder,balance|CARD-1,17,5>` + secondCards + ` => leading zeros
+usage import <order,code,customer|001,HI,0017>
+usage import <order,code,customer|1,HI,0017> --update => leading zeros
+usage import <order,code,customer|001,HI,17> --update => leading zeros
+usage import <order,code,customer|001,HI,17> --update --keep-ids => "updated":1 & "problem_count":0`,
+	"a part of the payload": inputBudget + `code import B <code,discount_type,coupon_amount,minimum_amount,product_ids|HI,percent,10,50,7>
+code import B <code,discount_type,coupon_amount,product_ids|HI,percent,15,> --update => "payload":{"count":1
+code check HI => \"coupon_amount\":\"15\" & \"minimum_amount\":\"50\" & !product_ids`,
+	"a refund stays": secondOnce + `limit create once --by customer --uses 1
+usage import <order,code,customer|1,HI,a> --limit once
+usage import <order,code,customer,status|1,HI,a,refunded> --update => "missing":1 & a use of once
+usage import <order,code,customer|1,HI,a> --update
+code check HI --customer a` + inputValid,
 	"a card is left out": `wallet import <code,balance|LEFT-0001,25|KEPT-0002,10|NONE-0003,0> --currency EUR
 wallet import <code,balance|KEPT-0002,4>` + secondCards + ` --dry-run => "missing":1 & "owed_minor":{"EUR":2900}
 wallet import <code,balance|KEPT-0002,4>` + secondCards + ` => "missing":1 & card …0001 & "missing_minor":{"EUR":2500} & "owed_minor":{"EUR":2900}`,
@@ -57,6 +73,8 @@ card extend w --expires 2095-01-01T00:00:00Z --key e
 card replace w --reason lost
 wallet import <code,balance|CARD-1,10>` + secondCards + ` => "owed_minor":{"EUR":1000}
 wallet grants w => 2095-01-01
+wallet import <code,balance,expires|CARD-1,9,2093-06-30>` + secondCards + ` => was extended here
+wallet import <code,balance,status|CARD-1,10,inactive>` + secondCards + ` => freeze wallet w
 code check CARD-1` + inputRefused,
 	"inactive can be undone": inputBudget + `code import B <code,active,max_uses|ONE,false,9|TWO,false,9|OURS,true,9>
 code check ONE` + inputRefused + `

@@ -2,6 +2,8 @@ package coupon
 
 import (
 	"cmp"
+	"encoding/json"
+	"maps"
 	"time"
 )
 
@@ -24,6 +26,7 @@ func (r *Record) Keeping(now time.Time, old *Code, used int64, keep func(field s
 		}
 	}
 
+	next.Terms.Payload = keepMembers(next.Terms.Payload, old.Payload, keep)
 	if keep("max_uses") {
 		next.Terms.Uses = old.maximumOfRecord()
 	}
@@ -41,6 +44,22 @@ func (r *Record) Keeping(now time.Time, old *Code, used int64, keep func(field s
 		next.keepSwitch(old)
 	}
 	return next
+}
+
+// keepMembers adds to a JSON object those members of another for which keep is true. Their fields are named payload.NAME.
+func keepMembers(payload, old string, keep func(field string) bool) string {
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal([]byte(old), &members) // other payloads have no members
+	maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool { return !keep("payload." + name) })
+	if len(members) == 0 {
+		return payload
+	}
+
+	if err := json.Unmarshal([]byte(cmp.Or(payload, "{}")), &members); err != nil {
+		return payload
+	}
+	merged, _ := json.Marshal(members) // they are valid
+	return string(merged)
 }
 
 // repeats reports whether r, as it stands, was the last record of a code.

@@ -25,6 +25,8 @@ type Import struct {
 	Update, DryRun bool
 	// Keep names the fields that the records do not state. They keep their stored values.
 	Keep []string
+	// PayloadKeys, unless it is empty, names the members of JSON payloads that the records state.
+	PayloadKeys []string
 	// SkipUnknownCodes lets usage of a code that does not exist count in its limits alone.
 	SkipUnknownCodes bool
 }
@@ -35,7 +37,12 @@ var keepable = []string{
 	"claims_per_customer", "events", "fold", "no_claims", "payload", "priority", "kinds", "free", "uses",
 }
 
-func (m *importer) keeps(field string) bool { return slices.Contains(m.req.Keep, field) }
+func (m *importer) keeps(field string) bool {
+	if member, ok := strings.CutPrefix(field, "payload."); ok {
+		return len(m.req.PayloadKeys) > 0 && !slices.Contains(m.req.PayloadKeys, member)
+	}
+	return slices.Contains(m.req.Keep, field)
+}
 
 // ImportRecord is a code, a balance, both for a gift card, or past usage.
 type ImportRecord struct {
@@ -62,10 +69,22 @@ type Imported struct {
 	RecordID, Likeness string
 	// Kept names the fields that have other values than the record alone would give them, separated by spaces.
 	Kept string
-	// Change is the change of the wallet's balance. Restored is what had expired here or was voided, and is back.
-	Change, Restored int64
+	// Change is the change of the wallet's balance.
+	Change int64
+	// Warning describes an effect that the sender may not expect.
+	Warning string
+	// CustomerLostZeros is set if the record replaces its customer with the same ID without its leading zeros.
+	CustomerLostZeros bool
 	// UnknownCode is set for usage whose code was skipped.
 	UnknownCode bool
+}
+
+func (out *Imported) warn(text string) { out.Warning = strings.TrimPrefix(out.Warning+"; "+text, "; ") }
+
+func (out *Imported) noteCustomer(old, next string) {
+	if next != "" && next != old && next == strings.TrimLeft(old, "0") {
+		out.CustomerLostZeros = true
+	}
 }
 
 func (out *Imported) noteKept(fields ...string) {

@@ -44,6 +44,8 @@ type balanceImport struct {
 	voidKey, fundKey string
 	// current is the FUND that would grant the latest version as it now stands, or nil.
 	current *ledger.Command
+	// endChanged is set if that version was given its end here.
+	endChanged bool
 	// previous is the last record, or nil.
 	previous *schema.Opening
 }
@@ -192,6 +194,12 @@ func (m *importer) importBalance(w *balanceImport, out *Imported) error {
 		out.Debt = max(0, -after.Available)
 	}
 
+	// Release 0.4.0 created only the wallet for a balance that had ended.
+	mayHaveEnded := w.create == nil && w.previous == nil && w.code == nil && before == ledger.Balances{}
+	if mayHaveEnded && out.Change > 0 && m.req.Update && m.keeps("ends") {
+		out.warn("no terms are known of this empty wallet; if an import before release 0.5.0 found it expired, state its end or state again")
+	}
+
 	m.putCard(w, out)
 	if err := m.putRecord(w, out); err != nil {
 		return err
@@ -228,7 +236,7 @@ func (m *importer) decideBalance(w *balanceImport, out *Imported) error {
 		}
 	}
 
-	out.Ended = m.dropNeedlessCommands(w, wallet)
+	out.Ended = m.dropNeedlessCommands(w, wallet, out)
 	return m.checkWallet(w, wallet)
 }
 
@@ -267,29 +275,24 @@ func (m *importer) putCard(w *balanceImport, out *Imported) {
 	}
 	m.putCode(w.code, out)
 
+	if w.code.stated.Paused && w.code.next.State == coupon.Revoked && !out.Ended {
+		out.warn("the card's code is revoked, and a code that replaces it is not paused; freeze wallet " + w.Wallet.String())
+	}
+
 	isEnd := func(field string) bool { return field == "ends" }
 	out.noteKept(slices.DeleteFunc(m.keptOfCode(w.code), isEnd)...)
 }
 
 // checkExtension rejects an update that would take back an extension that was given here.
-func (m *importer) checkExtension(w *balanceImport) error {
-	if w.void == nil || w.Expires.IsZero() || w.Disabled {
+func (w *balanceImport) checkExtension() error {
+	if w.void == nil || !w.endChanged || w.Expires.IsZero() || w.Disabled || hasPassed(w.current.Terms.Ends, w.Expires) {
 		return nil
 	}
-	bucket, err := m.books.Bucket(ledger.BucketID{Budget: w.Wallet})
-	if err != nil {
-		return err
+
+	return &ledger.Rejection{
+		Code: ledger.GrantIllegalState, Field: "wallet", Value: w.Wallet.String(),
+		Message: "was extended here, beyond the end in this record", Instead: "give the record the new end",
 	}
-	for _, g := range bucket.Value.Grants {
-		extended := bucket.Value.Extended(&g) && (g.Expires.IsZero() || g.Expires.After(w.Expires))
-		if g.Key == w.void.Terms.Name && extended {
-			return &ledger.Rejection{
-				Code: ledger.GrantIllegalState, Field: "wallet", Value: w.Wallet.String(),
-				Message: "was extended here, beyond the end in this record", Instead: "give the record the new end",
-			}
-		}
-	}
-	return nil
 }
 
 // checkWallet rejects a balance that does not fit its wallet, or that might give the same money twice.
@@ -306,9 +309,12 @@ func (m *importer) checkWallet(w *balanceImport, wallet *ledger.Budget) error {
 	case w.create != nil, w.void == nil && w.fund == nil:
 		return nil
 	case wallet.State == ledger.BudgetClosed:
-		return reject(ledger.BudgetClosedCode, "is closed")
+		return &ledger.Rejection{
+			Code: ledger.BudgetClosedCode, Field: "wallet", Value: name, Message: "is closed",
+			Instead: "remove the record; if the wallet was merged, void or grant the difference in its successor",
+		}
 	case m.req.Update:
-		return m.checkExtension(w)
+		return w.checkExtension()
 	case w.last != nil:
 		return needsUpdate("wallet", name, importedBefore)
 	}

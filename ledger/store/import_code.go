@@ -173,6 +173,7 @@ func (m *importer) putCode(c *codeImport, out *Imported) {
 		m.newCodes++
 	} else {
 		out.Replaced = true
+		out.noteCustomer(c.old.Holder, c.next.Holder)
 	}
 	if c.batch != nil && c.batch.Exists {
 		c.next.BatchPaused = c.batch.Value.Paused

@@ -68,11 +68,10 @@ func (m *importer) keepTerms(w *balanceImport, out *Imported) error {
 	}
 
 	p := *w.previous
-	endChanged, err := m.loadCurrent(w)
-	if err != nil {
+	if err := m.loadCurrent(w); err != nil {
 		return err
 	}
-	if endChanged {
+	if w.endChanged {
 		p.Expires = w.current.Terms.Ends
 	}
 
@@ -113,24 +112,27 @@ func (m *importer) keepTerms(w *balanceImport, out *Imported) error {
 	return nil
 }
 
-// loadCurrent sets w.current, and reports whether the grant was given another end here.
-func (m *importer) loadCurrent(w *balanceImport) (endChanged bool, _ error) {
+// loadCurrent sets w.current and w.endChanged.
+func (m *importer) loadCurrent(w *balanceImport) error {
 	if w.last == nil {
-		return false, nil
+		return nil
 	}
-	w.current = new(w.last.Opening())
+
+	w.current, w.endChanged = new(w.last.Opening()), w.previous.EndChanged
+	if w.endChanged {
+		w.current.Terms.Ends = w.previous.Expires
+	}
 
 	bucket, err := m.books.Bucket(ledger.BucketID{Budget: w.Wallet})
 	if err != nil {
-		return false, err
+		return err
 	}
 	for _, g := range bucket.Value.Grants {
 		if g.Key == w.void.Terms.Name && bucket.Value.Extended(&g) {
-			w.current.Terms.Ends = g.Expires
-			return true, nil
+			w.current.Terms.Ends, w.endChanged = g.Expires, true
 		}
 	}
-	return false, nil
+	return nil
 }
 
 // storedCard returns the code of w as a record would state it, or nil if it is new. The stored code leaves its end to the grant.
@@ -178,13 +180,16 @@ func (m *importer) putRecord(w *balanceImport, out *Imported) error {
 	if isFrozen != w.Frozen {
 		out.noteKept("state")
 	}
+	if w.endChanged && w.void == nil && !w.Expires.Equal(w.current.Terms.Ends) {
+		out.noteKept("ends")
+	}
 	if m.format < schema.Format5 {
 		return nil
 	}
 
 	next := &schema.Opening{
 		Starts: w.Starts, Expires: w.Expires, Priority: w.Priority, Kinds: w.Kinds, Free: w.Free,
-		Disabled: w.Disabled, Expired: w.Expired, Frozen: w.Frozen,
+		Disabled: w.Disabled, Expired: w.Expired, Frozen: w.Frozen, EndChanged: w.endChanged && m.keeps("ends"),
 	}
 	if w.previous != nil {
 		next.Thaws = w.previous.Thaws

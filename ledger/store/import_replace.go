@@ -3,8 +3,10 @@ package store
 import (
 	"bytes"
 	"cmp"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/money"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -32,8 +34,8 @@ func (m *importer) planReplacement(w *balanceImport, out *Imported) ([]*ledger.C
 	}
 
 	hasStarted := !w.current.Terms.Starts.After(m.now)
-	if hasStarted {
-		out.Restored = min(w.Amount, max(0, w.current.Amount-loss))
+	if hasStarted && loss < w.current.Amount {
+		out.warn("the new balance disregards " + money.Text(w.current.Amount-loss, w.Currency) + " that had expired here or were voided")
 	}
 
 	// No value is created if the wallet gets back, on the same terms, no more than it loses in this transaction. An earlier
@@ -79,7 +81,7 @@ func (w *balanceImport) repeatsLast() bool {
 }
 
 // dropNeedlessCommands clears the commands of w that must not run, and reports whether the balance has ended.
-func (m *importer) dropNeedlessCommands(w *balanceImport, wallet *ledger.Budget) (ended bool) {
+func (m *importer) dropNeedlessCommands(w *balanceImport, wallet *ledger.Budget, out *Imported) (ended bool) {
 	if wallet.State != ledger.BudgetOpen {
 		w.freeze = nil
 	}
@@ -87,7 +89,7 @@ func (m *importer) dropNeedlessCommands(w *balanceImport, wallet *ledger.Budget)
 		w.unfreeze = nil
 	}
 
-	ended = !w.Expires.IsZero() && !w.Expires.After(m.now)
+	ended = hasPassed(w.Expires, m.now)
 	if w.Disabled || w.Expired {
 		w.fund, ended = nil, true
 	}
@@ -97,6 +99,9 @@ func (m *importer) dropNeedlessCommands(w *balanceImport, wallet *ledger.Budget)
 		w.void = nil
 	case w.last.Voided: // by an operator, whom no import overrules
 		w.void, ended = nil, true
+		out.warn("the balance was voided here, so it stays empty")
+	case ended && hasPassed(w.current.Terms.Ends, m.now): // a void would only turn what was spent here into a debt
+		w.void = nil
 	case w.repeatsLast():
 		w.void, w.fund = nil, nil
 	}
@@ -105,6 +110,8 @@ func (m *importer) dropNeedlessCommands(w *balanceImport, wallet *ledger.Budget)
 	}
 	return ended
 }
+
+func hasPassed(end, now time.Time) bool { return !end.IsZero() && !end.After(now) }
 
 // withKey returns a command that identifies the approval request for one of w's keys.
 func (w *balanceImport) withKey(key string) *ledger.Command {

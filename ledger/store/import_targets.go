@@ -159,8 +159,13 @@ func (t targetReader) use(_ kv.Reader, row kv.KeyValue) (target ImportTarget, _ 
 	id := key.Str()
 
 	label := fmt.Sprintf("a use of %s by %q", cmp.Or(use.CodeID(), use.Limit), past.Subject)
+	record := id
+	if use.CodeID() == "" {
+		record += "/" + use.Limit
+	}
+
 	isTotal := id == ""
-	return ImportTarget{ID: id, Label: label, Records: []string{id}}, !isTotal && past.Stated > 0, nil
+	return ImportTarget{ID: id, Label: label, Records: []string{record}}, !isTotal && past.Stated > 0, nil
 }
 
 func (t targetReader) addLookalikes(target *ImportTarget, id string) {

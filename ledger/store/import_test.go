@@ -269,3 +269,18 @@ func TestImportKeepsTermsFromFormat4(t *testing.T) {
 	}
 	w.Audit()
 }
+
+func TestUpdateOfAnExpiredBalanceLeavesNoDebt(t *testing.T) {
+	w := newImportWorld(t)
+	card := importedCard("w", 500)
+	card.Balance.Expires = storetest.Start.Add(time.Hour)
+	w.bring("created", false, card)
+	w.Must(walletJob(ledger.OpCharge, "w", "j", 300))
+	w.Clock.Advance(2 * time.Hour)
+	w.Must(onBudget(ledger.OpBreakage, "w", "", 0))
+
+	card.Balance.Amount = 450
+	w.bring("unchanged", true, card)
+	w.wantBalance("w", 0)
+	w.Audit()
+}

@@ -147,13 +147,10 @@ func (m *importer) importUsage(u *PastUsage, counts []pastCount, out *Imported) 
 			continue
 		}
 
-		// A record of no uses withdraws the earlier one, whatever its count.
-		if m.keeps("uses") && !c.isMoney && c.value > 0 && c.row.Value.Stated > c.value {
-			c.value = c.row.Value.Stated
-			out.noteKept("uses")
-		}
+		c.value = m.keptCount(c, out)
 		if c.row.Value.Stated != c.value || c.row.Moves() {
 			changes = append(changes, c)
+			out.noteCustomer(c.row.Value.Subject, ledger.AttributeValue(u.Attributes, ledger.CustomerAttribute))
 			out.Replaced = out.Replaced || c.row.Exists
 		}
 	}
@@ -170,4 +167,20 @@ func (m *importer) importUsage(u *PastUsage, counts []pastCount, out *Imported) 
 	}
 	out.Changed = len(changes) > 0
 	return nil
+}
+
+// keptCount returns the value of a count, given what the record does not state.
+func (m *importer) keptCount(c pastCount, out *Imported) int64 {
+	stored := c.row.Value.Stated
+	switch {
+	case c.isMoney, !c.row.Exists, c.value == 0: // no uses withdraw the earlier record, whatever its count
+		return c.value
+	case m.keeps("state") && stored == 0:
+		out.noteKept("state")
+	case m.keeps("uses") && stored > c.value:
+		out.noteKept("uses")
+	default:
+		return c.value
+	}
+	return stored
 }

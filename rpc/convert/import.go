@@ -78,7 +78,8 @@ func pastUsageOf(m *cofferv1.UsageRecord) (*store.PastUsage, *ledger.Rejection) 
 func ImportResultMessage(v *store.Imported) *cofferv1.ImportResult {
 	m := &cofferv1.ImportResult{
 		Wallet: v.Wallet.String(), Ended: v.Ended, DebtMinor: v.Debt, RecordId: v.RecordID, Likeness: v.Likeness,
-		Kept: strings.Fields(v.Kept), ChangeMinor: v.Change, RestoredMinor: v.Restored, UnknownCode: v.UnknownCode,
+		Kept: strings.Fields(v.Kept), ChangeMinor: v.Change, Warning: v.Warning,
+		UnknownCode: v.UnknownCode, CustomerLostZeros: v.CustomerLostZeros,
 	}
 	if v.Code != nil {
 		m.CodeState = CodeState(v.Code)

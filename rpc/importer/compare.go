@@ -1,13 +1,9 @@
 package importer
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"hash/maphash"
 	"slices"
-	"strings"
-	"unicode"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
@@ -28,55 +24,6 @@ type Comparison struct {
 	MissingTotals Totals   `json:"missing_minor,omitempty"`
 	// Owed is what all of the tenant's wallets hold after the import.
 	Owed Totals `json:"owed_minor,omitempty"`
-}
-
-// sentRecords remembers a file's records by the hashes of their IDs.
-type sentRecords struct {
-	seed maphash.Seed
-	// known has the records that the server knew, and their wallets.
-	known map[uint64]struct{}
-	// fresh has the line of each new code or wallet, by its likeness.
-	fresh map[uint64]int32
-	// raised has a record that adds to each wallet that exists.
-	raised map[string]raise
-	// fragile is set if a new record has an ID that a spreadsheet or a new column may have changed.
-	fragile bool
-}
-
-type raise struct {
-	line   int
-	record string
-}
-
-func newSentRecords() sentRecords {
-	return sentRecords{seed: maphash.MakeSeed(), known: map[uint64]struct{}{}, fresh: map[uint64]int32{}, raised: map[string]raise{}}
-}
-
-func (s *sentRecords) hash(id string) uint64 { return maphash.String(s.seed, id) }
-
-func (s *sentRecords) has(id string) bool {
-	_, ok := s.known[s.hash(id)]
-	return ok
-}
-
-func (s *sentRecords) add(it *item, result *cofferv1.ImportResult) {
-	if result.GetLikeness() != "" {
-		code := cmp.Or(it.GetCode(), it.GetBalance().GetCode()).GetCode()
-		s.fresh[s.hash(result.GetLikeness())] = int32(it.line)
-		s.fragile = s.fragile || !strings.ContainsFunc(code, unicode.IsLetter)
-		return
-	}
-
-	s.known[s.hash(result.GetRecordId())] = struct{}{}
-	if it.GetBalance() == nil {
-		return
-	}
-
-	s.known[s.hash(result.GetWallet())] = struct{}{}
-	if result.GetChangeMinor() > 0 {
-		s.raised[result.GetWallet()] = raise{it.line, result.GetRecordId()}
-		s.fragile = true
-	}
 }
 
 // Compare adds to the report of Check what the store has and the file lacks, and the rows that would import something a
@@ -140,7 +87,7 @@ func (c *Comparison) add(target *cofferv1.ImportTarget, isMissing bool) {
 
 // findLookalikes rejects a new ID that is a damaged form of one that the file lacks.
 func (f *File) findLookalikes(target *cofferv1.ImportTarget, report *Report) {
-	if f.opt.KeepIDs || f.sent.has(target.GetId()) {
+	if f.opt.KeepIDs {
 		return
 	}
 
@@ -152,6 +99,12 @@ func (f *File) findLookalikes(target *cofferv1.ImportTarget, report *Report) {
 				return
 			}
 		}
+	}
+
+	lacked := slices.DeleteFunc(slices.Concat(target.GetRecordIds(), []string{target.GetId()}), f.sent.has)
+	reject(lacked, "the leading zeros of its grant or order")
+	if f.sent.has(target.GetId()) {
+		return
 	}
 
 	reject(target.GetLookalikes(), "leading zeros or case")
@@ -174,9 +127,9 @@ func (f *File) findRenamedBalance(target *cofferv1.ImportTarget, report *Report)
 		return
 	}
 
-	text := target.GetLabel() + " gets this on top of a balance that was imported under another grant name"
+	text := target.GetLabel() + " gets this on top of a balance that was imported under another grant name, or merged into it"
 	if f.opt.Update {
-		report.problem(added.line, text+"; add a row with the earlier name, which may be empty, and with the balance 0 if this one replaces it")
+		report.problem(added.line, text+"; add the earlier row with its own wallet and grant, and with the balance 0 if this one replaces it")
 		return
 	}
 

@@ -208,6 +208,8 @@ type item struct {
 	merged int
 	// ended is a balance that the row's state has made void.
 	ended int64
+	// order is the order of a use, or empty.
+	order string
 	// withdrawn is set for usage that only takes back an earlier record, if there was one.
 	withdrawn bool
 	// problemIfNew says why the record can change a code, but cannot create one.

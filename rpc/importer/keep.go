@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -11,11 +12,7 @@ import (
 // unstated returns the fields for which the file has no column and the options no value. They keep their stored values.
 func (f *File) unstated() (fields []string) {
 	if f.opt.Kind == Usage {
-		// Without orders, the number of rows states the uses.
-		if f.has("order") && !f.has("uses") {
-			return []string{"uses"}
-		}
-		return nil
+		return f.unstatedOfUsage()
 	}
 
 	holder := "customer"
@@ -56,3 +53,23 @@ func (f *File) unstated() (fields []string) {
 	maps.DeleteFunc(stated, func(_ string, isStated bool) bool { return isStated })
 	return slices.Sorted(maps.Keys(stated))
 }
+
+func (f *File) unstatedOfUsage() []string {
+	switch {
+	case f.has("uses"), !f.has("order"): // without orders, the number of rows states the uses
+		return nil
+	case f.has("state"), len(f.filters) > 0:
+		return []string{"uses"}
+	}
+	return []string{"uses", "state"}
+}
+
+// payloadKeys returns the members of the payload for which the file has columns.
+func (f *File) payloadKeys() (keys []string) {
+	for _, i := range f.payload {
+		keys = append(keys, payloadKey(f.Mapping[i].Name))
+	}
+	return keys
+}
+
+func payloadKey(heading string) string { return strings.ReplaceAll(strings.ToLower(heading), " ", "_") }

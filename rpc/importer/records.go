@@ -140,7 +140,7 @@ func (r *row) terms() *cofferv1.CodeTerms {
 	rules := map[string]string{}
 	for _, i := range r.payload {
 		if cell := r.in.Cells[i]; !table.IsNull(cell) {
-			rules[strings.ReplaceAll(strings.ToLower(r.Mapping[i].Name), " ", "_")] = cell
+			rules[payloadKey(r.Mapping[i].Name)] = cell
 		}
 	}
 	if len(rules) > 0 {

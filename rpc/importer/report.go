@@ -211,8 +211,8 @@ func (r *Report) noteEffects(line int, result *cofferv1.ImportResult, currency s
 	if result.GetWallet() != "" {
 		r.change[currency] += result.GetChangeMinor()
 	}
-	if restored := result.GetRestoredMinor(); restored > 0 {
-		r.warn(line, "the new balance includes up to "+money.Text(restored, currency)+" that had expired here or were voided")
+	if result.GetWarning() != "" {
+		r.warn(line, result.GetWarning())
 	}
 	if debt := result.GetDebtMinor(); debt > 0 && len(r.Overdrawn) < maxProblems {
 		r.Overdrawn = append(r.Overdrawn, result.GetWallet()+" owes "+money.Text(debt, currency))

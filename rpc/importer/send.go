@@ -46,7 +46,9 @@ func (f *File) send(ctx context.Context, send Send, dryRun bool) (*Report, error
 	flush := func() {
 		items := pending
 		pending = nil
-		req := &cofferv1.ImportRecordsRequest{Update: f.opt.Update, DryRun: dryRun, Keep: f.unstated(), SkipUnknownCodes: f.opt.Kind == Usage}
+		req := &cofferv1.ImportRecordsRequest{
+			Update: f.opt.Update, DryRun: dryRun, Keep: f.unstated(), PayloadKeys: f.payloadKeys(), SkipUnknownCodes: f.opt.Kind == Usage,
+		}
 		for _, it := range items {
 			req.Records = append(req.Records, it.ImportRecord)
 		}
@@ -56,12 +58,7 @@ func (f *File) send(ctx context.Context, send Send, dryRun bool) (*Report, error
 			sentMu.Lock()
 			defer sentMu.Unlock()
 			for i, result := range res.GetResults() {
-				if dryRun {
-					f.sent.add(items[i], result)
-				}
-				if problem := report.count(items[i], result); problem != "" {
-					report.problem(items[i].line, problem)
-				}
+				f.noteResult(report, items[i], result)
 			}
 			return err
 		})
@@ -83,4 +80,21 @@ func (f *File) send(ctx context.Context, send Send, dryRun bool) (*Report, error
 	report.judgeUnknownCodes()
 	report.setComparison(f.comparison)
 	return report, readErr
+}
+
+func (f *File) noteResult(report *Report, it *item, result *cofferv1.ImportResult) {
+	if report.DryRun {
+		f.sent.add(it, result)
+	}
+	if report.DryRun && f.opt.Update {
+		f.sent.addRespellings(it, result)
+	}
+
+	problem := report.count(it, result)
+	if result.GetCustomerLostZeros() && !f.opt.KeepIDs {
+		problem = "the customer has lost the leading zeros of the earlier import; export the column as text, or pass --keep-ids if the checkout has none"
+	}
+	if problem != "" {
+		report.problem(it.line, problem)
+	}
 }

@@ -26,7 +26,7 @@ var stateWords = wordsOf(map[cofferv1.CodeState]string{
 		aktiv gültig offen ativo ativa activo activa válido válida vigente actif valide attivo attiva valido actief geldig aktywny aktywna 有效 正常 有効`,
 	used: `used usedup redeemed fullyredeemed spent consumed depleted exhausted eingelöst verbraucht verwendet usado usada utilizado
 		utilizada resgatado canjeado canjeada utilisé utilisée usato usata utilizzato gebruikt wykorzystany 已使用 已核销 使用済み`,
-	paused: `paused draft inactive notactive suspended onhold frozen inaktiv pausiert inativo inativa inactivo inactiva pausado suspenso
+	paused: `paused draft inactive notactive suspended onhold frozen inaktiv pausiert inativo inativa inactivo inactiva pausado
 		suspendido inactif suspendu inattivo inattiva sospeso inactief nieaktywny nieaktywna 已冻结 暂停`,
 	disabled: `disabled deactivated blocked locked deaktiviert gesperrt desativado desactivado bloqueado bloqueada désactivé désactivée
 		bloqué bloquée disattivato bloccato bloccata geblokkeerd zablokowany zablokowana spärrad 已停用 停用 無効`,

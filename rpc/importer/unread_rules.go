@@ -19,14 +19,14 @@ const (
 // Headings, in separate lower-case words, settle what cells leave open.
 var (
 	historyHeading = regexp.MustCompile(`creat|issue|updat|modif|purchas|bought|sold|sent|send|deliver|print|generat|export|birth|last |` +
-		`author|admin|staff|^date$|^datum$|^data$|^fecha$|erstell|kauf|ausge|cria|emiss|emisi|compra|crea|cré|achat|aangemaakt|创建`)
+		`remind|notif|review|author|admin|staff|^date$|^datum$|^data$|^fecha$|erstell|kauf|ausge|cria|emiss|emisi|compra|crea|cré|achat|aangemaakt|创建`)
 	endHeading = regexp.MustCompile(`venc|valid|caduc|scad|verfall|verval|geldig|échéance|ważn|giltig|\b(bis|fim|fin|hasta|thru|through|due)\b|` +
 		`até|last day|best before|到期|过期|期限`)
 	offHeading      = regexp.MustCompile(`sperr|storn|bloq|blocc|blokk|ann?ul|inativ|desativ|utiliz|utilis|resgat|canje|gebruikt|stolen|lost|fraud|suspend|frozen|refunded`)
 	onHeading       = regexp.MustCompile(`\b(ativ|attiv|actif|actief|aktyw|habilit|live\b)`)
 	usesHeading     = regexp.MustCompile(`\busos\b|utiliza|utilis|utilizz|nutzung|einlösung|resgates|canjes|次数`)
 	discountHeading = regexp.MustCompile(`discount|percent|pct|%|\boff\b|minimum|rabat|prozent|desconto|descuento|remise|réduction|sconto|korting|折扣|面额`)
-	secretHeading   = regexp.MustCompile(`\b(pin|cv[vc]|password|passwort|kennwort|geheimzahl|secret|senha|contraseña|clave|scratch)\b|密码|卡密`)
+	secretHeading   = regexp.MustCompile(`\b(pin|cv[vc]|password|passwort|kennwort|geheimzahl|secret|senha|contraseña|clave|scratch)\b|sicherheits|security|segur|sécurité|密码|卡密`)
 	holderHeading   = regexp.MustCompile(`assigned to|restricted to|inhaber|titular|kunde|cliente?\b|member (id|number)`)
 	remarkHeading   = regexp.MustCompile(`note|comment|remark|message|description|name|title|campaign|newsletter|marketing|\bid\b`)
 )
@@ -84,9 +84,9 @@ func weigh(isDecisive, isSuspicious bool) weight {
 }
 
 func (f *File) judgeStates(c *unreadColumn) finding {
-	advice := "map it with --column state=NAME"
+	advice := "if they say whether a row is valid, map it with --column state=NAME"
 	if f.has("state") {
-		advice = "bring them into the file's column of states"
+		advice = "if they say whether a row is valid, bring them into the file's column of states"
 	}
 
 	isRemark := remarkHeading.MatchString(c.words)

@@ -27,6 +27,8 @@ func TestUnreadColumnsAreJudgedByTheirCells(t *testing.T) {
 		{wallets, "code,balance,note¶A,1,cancelled", suspicious},
 		{wallets, "code,balance,Gesperrt¶A,1,nein¶B,1,ja", decisive},
 		{wallets, "code,balance,Gesperrt¶A,1,nein", harmless},
+		{wallets, "code,balance,Next reminder¶A,1,2093-01-01", harmless},
+		{wallets, "code,balance,Sicherheitsnummer¶A,1,4711", decisive},
 		{wallets, "code,balance,PIN¶A,1,4711", decisive},
 		{wallets, "code,balance,Moeda¶A,1,BRL", decisive},
 		{wallets, "code,balance,Moeda¶A,1,EUR", harmless},

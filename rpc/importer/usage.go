@@ -16,6 +16,10 @@ import (
 // usageIDBytes is the length of the hash that identifies a use.
 const usageIDBytes = 8
 
+func usageID(canonicalCode, occasion string) string {
+	return fmt.Sprintf("%.*x", usageIDBytes, sha256.Sum256([]byte(canonicalCode+"\x00"+occasion)))
+}
+
 // parseOrder reads a row of usage. In an update, an order that no longer counts takes back the uses that it had.
 func (r *row) parseOrder() {
 	if r.passesFilters() && r.orderCounts() {
@@ -84,9 +88,10 @@ func (r *row) parseUsage() {
 		if order == "" {
 			occasion = fmt.Sprintf("%d %q", at.GetSeconds(), u.Attributes)
 		}
-		u.UsageId = fmt.Sprintf("%.*x", usageIDBytes, sha256.Sum256([]byte(canonical+"\x00"+occasion)))
+		u.UsageId = usageID(canonical, occasion)
 		record := &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Usage{Usage: u}}
-		r.add(u.UsageId+u.Currency+r.text("limit"), "order "+order, record).adds = order == ""
+		it := r.add(u.UsageId+u.Currency+r.text("limit"), "order "+order, record)
+		it.order, it.adds = order, order == ""
 	}
 }
 

@@ -21,6 +21,8 @@ type Opening struct {
 	Free            bool
 
 	Disabled, Expired, Frozen bool
+	// EndChanged is set if Expires was chosen here, and not by a record.
+	EndChanged bool
 	// Thaws counts the freezes that records have lifted. Each freeze needs a new idempotency key.
 	Thaws uint64
 }
@@ -43,6 +45,7 @@ func EncodeOpening(o *Opening) []byte {
 	e.flag(o.Disabled)
 	e.flag(o.Expired)
 	e.flag(o.Frozen)
+	e.flag(o.EndChanged)
 	e.uvarint(o.Thaws)
 	return e
 }
@@ -52,7 +55,7 @@ func DecodeOpening(v []byte) (*Opening, error) {
 	d := newDec(v)
 	o := &Opening{
 		Starts: d.time(), Expires: d.time(), Priority: uint16(d.bounded(math.MaxUint16)), Kinds: d.strs(ledger.MaxKinds), Free: d.flag(),
-		Disabled: d.flag(), Expired: d.flag(), Frozen: d.flag(), Thaws: d.uvarint(),
+		Disabled: d.flag(), Expired: d.flag(), Frozen: d.flag(), EndChanged: d.flag(), Thaws: d.uvarint(),
 	}
 	return o, CorruptIf("record of an opening balance", d.end())
 }

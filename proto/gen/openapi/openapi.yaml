@@ -4020,6 +4020,11 @@ components:
           items:
             type: string
           type: array
+        payload_keys:
+          description: If set, payloads are JSON objects of which the records state only these members. Others keep their stored values.
+          items:
+            type: string
+          type: array
         reason:
           description: Recorded in the activity log.
           maxLength: 512
@@ -4064,6 +4069,9 @@ components:
             - CODE_STATE_REVOKED
             - CODE_STATE_PAUSED
           type: string
+        customer_lost_zeros:
+          description: True if the record replaces its customer with the same ID without its leading zeros.
+          type: boolean
         debt_minor:
           description: What the wallet owes after an update to less than it has held or spent here.
           example: "1250"
@@ -4093,18 +4101,16 @@ components:
             - IMPORT_OUTCOME_PENDING
           type: string
         record_id:
-          description: Identifies the record in ImportTarget.record_ids.
-          type: string
-        restored_minor:
-          description: What the record gives back of credits that had expired here or were voided in part.
-          example: "1250"
-          pattern: ^-?[0-9]+$
+          description: Identifies the record in ImportTarget.record_ids. There, a slash and the name of the limit follow for usage of a limit.
           type: string
         unknown_code:
           description: True for usage whose code was skipped.
           type: boolean
         wallet:
           description: The wallet of a balance.
+          type: string
+        warning:
+          description: Describes an effect that the sender may not expect.
           type: string
       type: object
     ImportTarget:

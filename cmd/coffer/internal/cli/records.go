@@ -225,7 +225,7 @@ func (c *Context) printComparison(r *importer.Report) {
 		c.Notef("  and %d more (--json lists a thousand)\n", r.Missing-shown)
 	}
 	if len(r.MissingTotals) > 0 {
-		c.Notef("they hold %s; to empty one, import a row for it with the balance 0\n", r.MissingTotals.String())
+		c.Notef("they hold %s; to empty one, import its earlier row with the balance 0\n", r.MissingTotals.String())
 	}
 }
 
@@ -238,7 +238,7 @@ func (c *Context) NoteRows(r *importer.Report) {
 		c.Notef("warning: %s\n", warning)
 	}
 	for _, debt := range r.Overdrawn {
-		c.Notef("warning: wallet %s, because more than its new balance is held or spent here\n", debt)
+		c.Notef("warning: wallet %s, because more than its new balance is held or spent here; a balance that has ended counts as 0\n", debt)
 	}
 	if r.Capitals > 0 {
 		c.Notef("e-mail addresses with capitals: %d; codes compare customers exactly (see --lower-emails)\n", r.Capitals)

@@ -619,8 +619,10 @@ type ImportRecordsRequest struct {
 	Keep []string `protobuf:"bytes,5,rep,name=keep,proto3" json:"keep,omitempty"`
 	// Accepts usage of a code that does not exist. It then counts only in its limits.
 	SkipUnknownCodes bool `protobuf:"varint,6,opt,name=skip_unknown_codes,json=skipUnknownCodes,proto3" json:"skip_unknown_codes,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// If set, payloads are JSON objects of which the records state only these members. Others keep their stored values.
+	PayloadKeys   []string `protobuf:"bytes,7,rep,name=payload_keys,json=payloadKeys,proto3" json:"payload_keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ImportRecordsRequest) Reset() {
@@ -695,6 +697,13 @@ func (x *ImportRecordsRequest) GetSkipUnknownCodes() bool {
 	return false
 }
 
+func (x *ImportRecordsRequest) GetPayloadKeys() []string {
+	if x != nil {
+		return x.PayloadKeys
+	}
+	return nil
+}
+
 type ImportResult struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Outcome ImportOutcome          `protobuf:"varint,1,opt,name=outcome,proto3,enum=coffer.v1.ImportOutcome" json:"outcome,omitempty"`
@@ -708,7 +717,7 @@ type ImportResult struct {
 	DebtMinor int64 `protobuf:"varint,5,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
 	// The state of the record's code, by the uses that the record states.
 	CodeState CodeState `protobuf:"varint,6,opt,name=code_state,json=codeState,proto3,enum=coffer.v1.CodeState" json:"code_state,omitempty"`
-	// Identifies the record in ImportTarget.record_ids.
+	// Identifies the record in ImportTarget.record_ids. There, a slash and the name of the limit follow for usage of a limit.
 	RecordId string `protobuf:"bytes,7,opt,name=record_id,json=recordId,proto3" json:"record_id,omitempty"`
 	// Set for a new code or wallet; see ImportTarget.lookalikes.
 	Likeness string `protobuf:"bytes,8,opt,name=likeness,proto3" json:"likeness,omitempty"`
@@ -716,12 +725,14 @@ type ImportResult struct {
 	Kept []string `protobuf:"bytes,9,rep,name=kept,proto3" json:"kept,omitempty"`
 	// By how much the record changes the balance of its wallet.
 	ChangeMinor int64 `protobuf:"varint,10,opt,name=change_minor,json=changeMinor,proto3" json:"change_minor,omitempty"`
-	// What the record gives back of credits that had expired here or were voided in part.
-	RestoredMinor int64 `protobuf:"varint,11,opt,name=restored_minor,json=restoredMinor,proto3" json:"restored_minor,omitempty"`
+	// Describes an effect that the sender may not expect.
+	Warning string `protobuf:"bytes,11,opt,name=warning,proto3" json:"warning,omitempty"`
 	// True for usage whose code was skipped.
-	UnknownCode   bool `protobuf:"varint,12,opt,name=unknown_code,json=unknownCode,proto3" json:"unknown_code,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	UnknownCode bool `protobuf:"varint,12,opt,name=unknown_code,json=unknownCode,proto3" json:"unknown_code,omitempty"`
+	// True if the record replaces its customer with the same ID without its leading zeros.
+	CustomerLostZeros bool `protobuf:"varint,13,opt,name=customer_lost_zeros,json=customerLostZeros,proto3" json:"customer_lost_zeros,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ImportResult) Reset() {
@@ -824,16 +835,23 @@ func (x *ImportResult) GetChangeMinor() int64 {
 	return 0
 }
 
-func (x *ImportResult) GetRestoredMinor() int64 {
+func (x *ImportResult) GetWarning() string {
 	if x != nil {
-		return x.RestoredMinor
+		return x.Warning
 	}
-	return 0
+	return ""
 }
 
 func (x *ImportResult) GetUnknownCode() bool {
 	if x != nil {
 		return x.UnknownCode
+	}
+	return false
+}
+
+func (x *ImportResult) GetCustomerLostZeros() bool {
+	if x != nil {
+		return x.CustomerLostZeros
 	}
 	return false
 }
@@ -1156,7 +1174,7 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\v2\x15.coffer.v1.CodeRecordH\x00R\x04code\x124\n" +
 	"\abalance\x18\x02 \x01(\v2\x18.coffer.v1.BalanceRecordH\x00R\abalance\x12.\n" +
 	"\x05usage\x18\x03 \x01(\v2\x16.coffer.v1.UsageRecordH\x00R\x05usageB\b\n" +
-	"\x06record\"\xfa\x01\n" +
+	"\x06record\"\xa8\x02\n" +
 	"\x14ImportRecordsRequest\x12C\n" +
 	"\arecords\x18\x01 \x03(\v2\x17.coffer.v1.ImportRecordB\x10\xbaH\r\x92\x01\n" +
 	"\b\x01\x10\xfa\x01\"\x03\xd8\x01\x03R\arecords\x12\x16\n" +
@@ -1164,7 +1182,8 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12 \n" +
 	"\x06reason\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x04R\x06reason\x12\x1c\n" +
 	"\x04keep\x18\x05 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10 R\x04keep\x12,\n" +
-	"\x12skip_unknown_codes\x18\x06 \x01(\bR\x10skipUnknownCodes\"\xac\x03\n" +
+	"\x12skip_unknown_codes\x18\x06 \x01(\bR\x10skipUnknownCodes\x12,\n" +
+	"\fpayload_keys\x18\a \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\vpayloadKeys\"\xcf\x03\n" +
 	"\fImportResult\x122\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x18.coffer.v1.ImportOutcomeR\aoutcome\x12,\n" +
 	"\x05error\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\x05error\x12\x16\n" +
@@ -1178,9 +1197,10 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\blikeness\x18\b \x01(\tR\blikeness\x12\x12\n" +
 	"\x04kept\x18\t \x03(\tR\x04kept\x12!\n" +
 	"\fchange_minor\x18\n" +
-	" \x01(\x03R\vchangeMinor\x12%\n" +
-	"\x0erestored_minor\x18\v \x01(\x03R\rrestoredMinor\x12!\n" +
-	"\funknown_code\x18\f \x01(\bR\vunknownCode\"J\n" +
+	" \x01(\x03R\vchangeMinor\x12\x18\n" +
+	"\awarning\x18\v \x01(\tR\awarning\x12!\n" +
+	"\funknown_code\x18\f \x01(\bR\vunknownCode\x12.\n" +
+	"\x13customer_lost_zeros\x18\r \x01(\bR\x11customerLostZeros\"J\n" +
 	"\x15ImportRecordsResponse\x121\n" +
 	"\aresults\x18\x01 \x03(\v2\x17.coffer.v1.ImportResultR\aresults\"\xc1\x01\n" +
 	"\x18ListImportTargetsRequest\x123\n" +

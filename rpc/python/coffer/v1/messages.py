@@ -3739,7 +3739,8 @@ class ImportResult(TypedDict):
     debt_minor: int
     #: The state of the record's code, by the uses that the record states.
     code_state: CodeState
-    #: Identifies the record in ImportTarget.record_ids.
+    #: Identifies the record in ImportTarget.record_ids. There, a slash and the name of the limit follow for usage
+    #: of a limit.
     record_id: str
     #: Set for a new code or wallet; see ImportTarget.lookalikes.
     likeness: str
@@ -3748,10 +3749,12 @@ class ImportResult(TypedDict):
     kept: List[str]
     #: By how much the record changes the balance of its wallet.
     change_minor: int
-    #: What the record gives back of credits that had expired here or were voided in part.
-    restored_minor: int
+    #: Describes an effect that the sender may not expect.
+    warning: str
     #: True for usage whose code was skipped.
     unknown_code: bool
+    #: True if the record replaces its customer with the same ID without its leading zeros.
+    customer_lost_zeros: bool
 
 
 class ImportRecordsResponse(TypedDict):

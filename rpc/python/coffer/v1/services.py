@@ -3456,6 +3456,7 @@ class ImportService(Service):
         reason: str | None = None,
         keep: List[str] | None = None,
         skip_unknown_codes: bool | None = None,
+        payload_keys: List[str] | None = None,
     ) -> messages.ImportRecordsResponse:
         """ImportRecords stores records in one transaction. Each succeeds or is rejected on its own. A record states
         what the other system knows, so sending it again changes nothing, even after its code or wallet has been
@@ -3475,6 +3476,9 @@ class ImportService(Service):
         fold, no_claims, payload, priority, kinds, free and uses.
 
         skip_unknown_codes: Accepts usage of a code that does not exist. It then counts only in its limits.
+
+        payload_keys: If set, payloads are JSON objects of which the records state only these members. Others keep
+        their stored values.
         """
         return self._unary("ImportService/ImportRecords", messages.ImportRecordsResponse, {
             "records": records,
@@ -3483,6 +3487,7 @@ class ImportService(Service):
             "reason": reason,
             "keep": keep,
             "skip_unknown_codes": skip_unknown_codes,
+            "payload_keys": payload_keys,
         })
 
     def list_import_targets(
