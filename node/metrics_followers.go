@@ -36,7 +36,7 @@ func (p *components) followerStatuses(relayed *relay.Status) map[string]follower
 	return map[string]followerStatus{
 		indexFollower:     {index.Behind, index.Entries, p.partitionsOf(indexFollower)},
 		integrityFollower: {integrity.Behind, integrity.Entries, p.partitionsOf(integrityFollower)},
-		reconcileFollower: {reconcile.Behind, reconcile.Orders, p.partitionsOf(reconcileFollower)},
+		reconcileFollower: {reconcile.Behind, reconcile.Finished, p.partitionsOf(reconcileFollower)},
 		relayFollower:     {sinkLag, relayed.Delivered, relayed.Partitions},
 	}
 }

@@ -96,6 +96,8 @@ type ReconcileStatus struct {
 	// Orders, Unreadable and Failed count scanned orders, unreadable orders and failed passes since the process
 	// started.
 	Orders, Unreadable, Failed uint64
+	// Finished counts the due orders whose comparison is recorded. Another node repeats those that are not.
+	Finished uint64
 	// Found counts opened cases by kind.
 	Found map[casefile.Kind]uint64
 	// Behind is the time since the scanner was last up to date, or zero when not running.
@@ -147,10 +149,7 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 	var backlog atomic.Bool
 	process := func(p reconciler.Part, err error) error {
 		if err == nil {
-			err = x.compare(ctx, &p, x.settle)
-		}
-		if err == nil {
-			err = x.orders.Done(ctx, &p)
+			err = x.finish(ctx, &p)
 		}
 		if p.Lost {
 			x.log.Warn().Msg("events were trimmed before they were reconciled; run coffer reconcile to compare their orders")
@@ -196,6 +195,22 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
+// finish compares the orders of a part, and records that it is done.
+func (x *Reconcile) finish(ctx context.Context, p *reconciler.Part) error {
+	compared, err := x.compare(ctx, p, x.settle)
+	if err != nil {
+		return err
+	}
+	if err := x.orders.Done(ctx, p); err != nil {
+		return err
+	}
+
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.counters.Finished += compared
+	return nil
+}
+
 // nextCutoff returns the time up to which a pass compares. A backlog keeps its cutoff for an interval. Otherwise each page
 // of a busy partition would bring a few more orders in every other one, in transactions of their own.
 func (x *Reconcile) nextCutoff() time.Time {
@@ -228,12 +243,13 @@ func (x *Reconcile) recheckOpenCases(ctx context.Context) error {
 		return err
 	}
 	x.caseCursor, x.lastRecheck = next, time.Now()
-	return x.compare(ctx, &reconciler.Part{Orders: orders}, nil)
+	_, err = x.compare(ctx, &reconciler.Part{Orders: orders}, nil)
+	return err
 }
 
 // compare reconciles orders in rate-limited batches. If settle is not nil, compare calls it for each order with a fact
 // in state EXCEPTION.
-func (x *Reconcile) compare(ctx context.Context, p *reconciler.Part, settle settleFunc) error {
+func (x *Reconcile) compare(ctx context.Context, p *reconciler.Part, settle settleFunc) (compared uint64, _ error) {
 	batchSize := reconciler.MaxOrders
 	if x.cfg.Rate != 0 {
 		batchSize = pacedBatchSize
@@ -243,22 +259,23 @@ func (x *Reconcile) compare(ctx context.Context, p *reconciler.Part, settle sett
 		start, n := time.Now(), min(len(orders), db.BatchSize(ctx, batchSize))
 		results, _, err := x.orders.Orders(ctx, orders[:n], p.Look(x.cfg.Grace))
 		if err != nil {
-			return err
+			return 0, err
 		}
 		x.observe(results)
+		compared += uint64(len(results))
 		for i := range results {
 			if r := &results[i]; r.HasExceptions && settle != nil {
 				if err := settle(ctx, r.Tenant, r.Order); err != nil && !schema.IsCorrupt(err) {
-					return err
+					return 0, err
 				}
 			}
 		}
 		orders = orders[n:]
 		if !pause.For(ctx, x.charge(start, len(results))) {
-			return ctx.Err()
+			return 0, ctx.Err()
 		}
 	}
-	return nil
+	return compared, nil
 }
 
 // charge counts n orders, compared since start, against the rate that all partitions share. It returns how long the
