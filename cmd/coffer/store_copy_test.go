@@ -82,11 +82,15 @@ func newRows(t *testing.T) string {
 		"budget create ONE --currency BRL",
 		"code create ONE HELLO --per-customer 1",
 		"usage import " + csvFile(t, "code,customer\nHELLO,c-1\nHELLO,c-2\n"),
+		"wallet import " + csvFile(t, "wallet,balance,currency\nmoved,1,BRL\n"),
 		"customer erase c-1 --id ticket",
 	} {
 		as("operator", line)
 	}
 	s.end(t)
+
+	keys := schema.Keys{Prefix: []byte(schema.DefaultPrefix)} // only a login at a provider writes this row
+	put(t, store, map[string]string{string(keys.Aliases("ana")): string(schema.EncodeAliases([]string{"ana"}))})
 	return store
 }
 

@@ -94,7 +94,8 @@ func TestLayoutFile(t *testing.T) {
 }
 
 func camtPage(number int, last bool, parts string) string {
-	head := strings.Replace(fmt.Sprintf(camtHead, "08", "105.00"), "</GrpHdr>", fmt.Sprintf("<MsgPgntn><PgNb>%d</PgNb><LastPgInd>%t</LastPgInd></MsgPgntn></GrpHdr>", number, last), 1)
+	closing := fmt.Sprint(100 + 5*number)
+	head := strings.Replace(fmt.Sprintf(camtHead, "08", closing), "</GrpHdr>", fmt.Sprintf("<MsgPgntn><PgNb>%d</PgNb><LastPgInd>%t</LastPgInd></MsgPgntn></GrpHdr>", number, last), 1)
 	return head + entry("e", "5.00", "CRDT", "<Sts>BOOK</Sts>", parts) + camtTail + "\n"
 }
 

@@ -97,6 +97,7 @@ func TestLargestPagesAtADistance(t *testing.T) {
 	queries := []query{
 		{"ListBudgets", ``, n},
 		{"ListWallets", ``, n},
+		{"ListImportTargets", ``, n},
 		{"ListLimits", ``, few},
 		{"ListBudgetChanges", `"budget":"b-1"`, few},
 		{"ListEntries", `"budget":"w-0"`, min(n+2, 1000)},
