@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -206,5 +207,30 @@ func TestFormWithReasonTakesEffectOnce(t *testing.T) {
 	d.expectNoMarker()
 	if got := d.wallet("w").GetBalanceMinor(); got != 300 {
 		t.Errorf("the wallet has %d, want 300", got)
+	}
+}
+
+func TestErasureWaitsForGoodwillThatAwaitsApproval(t *testing.T) {
+	t.Parallel()
+	d, ctx := newDesk(t, schema.MaxFormat), t.Context()
+	wallet, err := d.Privacy.AssignWallet(ctx, tenant, ana)
+	d.must(nil, err)
+	d.must(d.api.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: wallet, Currency: "BRL"}))
+
+	staff := ledger.Caller{Person: "bo"}
+	d.must(d.Approvals.SetPolicy(ctx, approval.Policy{Tenant: tenant, Rules: []approval.Rule{{Op: ledger.OpFund}}}, staff))
+	grant := storetest.OnBudget(ledger.OpFund, wallet, "goodwill", 500)
+	grant.By = staff
+	d.Do(grant)
+
+	d.catchUp()
+	d.must(d.Privacy.Erase(ctx, tenant, "T-1", ledger.Attribute{Value: ana}, false))
+	d.Clock.Advance(time.Minute)
+	d.must(d.Privacy.Advance(ctx))
+
+	erasure, err := d.Privacy.Erasure(ctx, tenant, "T-1")
+	d.must(nil, err)
+	if got, want := fmt.Sprint(erasure.Waiting), approval.IDOf(&grant); !strings.Contains(got, want) {
+		t.Errorf("the erasure waits for %s, want the request %s", got, want)
 	}
 }

@@ -243,6 +243,7 @@ func (r *run) unreached() []string {
 	}
 	return append(all,
 		"IDs and keys that callers chose, such as those of orders and wallets",
+		"orders and charges that do not name the customer, even if their wallet paid",
 		"names and settings, such as those of campaigns, limits and sinks",
 		"payloads of batches, and of codes that the customer does not hold",
 		"ledger entries from before release 0.4.0 that name a customer",

@@ -33,6 +33,7 @@ var erasureStages = []stage{
 	{name: "survey of orders", ranges: slotted(schema.TableReservation), visit: (*run).surveyRow, find: (*run).findOrders},
 	{name: "survey of the archive", begin: (*run).surveyArchive},
 	{name: "wallets", begin: (*run).checkWallets},
+	pendingMoneyStage(),
 
 	// The order index copies attributes from outbox pointers, so it must be past them before its rows are deleted.
 	{name: "events", ranges: allEvents, visit: (*run).anonymizePointer, find: (*run).findPointers},

@@ -1,11 +1,13 @@
 package privacy
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/money"
@@ -108,6 +110,26 @@ func (r *run) checkWallets(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// pendingMoneyStage waits for the requests that would change one of the subject's wallets, as checkWallets does for money.
+func pendingMoneyStage() stage {
+	s := tableStage("requests for wallets", schema.Approvals, (*run).findPendingMoney, nil)
+	s.begin = (*run).loadWallets
+	return s
+}
+
+func (r *run) findPendingMoney(request *approval.Request) finding {
+	isOpen := request.State == approval.Open && request.Expires.After(r.db.Now())
+	if !r.erases() || r.task.IgnoreBalances || !isOpen {
+		return finding{}
+	}
+
+	wallet := cmp.Or(request.Command.Recipient(), request.Budget).String()
+	if r.wallets[wallet] == nil {
+		return finding{}
+	}
+	return finding{text: wallet, busy: true}
 }
 
 // loadWallets reads the wallets among the task's budgets.
