@@ -146,30 +146,53 @@ func (c *course) workRows() (rows []tableRow) {
 		return nil
 	}
 
+	// Followers count different things, so each weighs the same in the total.
+	all := make([]float64, len(c.Work[followers[0].name]))
 	for _, f := range followers {
-		rows = append(rows, tableRow{f.name + " work", formatShares(c.Work[f.name], f.unit)})
+		rows = append(rows, tableRow{f.name + " work", formatWork(c.Work[f.name], f.unit)})
+
+		_, shares := sharesOf(c.Work[f.name])
+		for i, share := range shares {
+			all[i] += share
+		}
+	}
+
+	if _, shares := sharesOf(all); len(shares) > 1 {
+		rows = append(rows, tableRow{"all background work", formatShares(shares)})
 	}
 	return rows
 }
 
-// formatShares formats the sum of the nodes' counts, and each node's share of it.
-func formatShares(nodes []float64, unit string) string {
-	sum := 0.0
+// sharesOf returns the sum of the nodes' counts and, unless that is 0, each node's share of it.
+func sharesOf(nodes []float64) (sum float64, shares []float64) {
 	for _, n := range nodes {
 		sum += n
 	}
-
-	text := fmt.Sprintf("%.0f %s", sum, unit)
-	if sum == 0 || len(nodes) == 1 {
-		return text
+	if sum == 0 {
+		return 0, nil
 	}
 
-	var shares []string
 	for _, n := range nodes {
-		shares = append(shares, fmt.Sprintf("%.0f %%", 100*n/sum))
+		shares = append(shares, n/sum)
 	}
+	return sum, shares
+}
 
-	return text + "; by node: " + strings.Join(shares, ", ")
+func formatWork(nodes []float64, unit string) string {
+	sum, shares := sharesOf(nodes)
+	text := fmt.Sprintf("%.0f %s", sum, unit)
+	if len(shares) > 1 {
+		text += "; " + formatShares(shares)
+	}
+	return text
+}
+
+func formatShares(shares []float64) string {
+	var texts []string
+	for _, share := range shares {
+		texts = append(texts, fmt.Sprintf("%.0f %%", 100*share))
+	}
+	return "by node: " + strings.Join(texts, ", ")
 }
 
 // background summarizes in one line whether the nodes' scanners kept up. It returns "" if that is unknown.
@@ -178,5 +201,5 @@ func (c *course) background() string {
 		return ""
 	}
 
-	return fmt.Sprintf("growing backlogs: %s; reconciled %s", cmp.Or(growing(c.Backlogs), "none"), formatShares(c.Work["reconcile"], "orders"))
+	return fmt.Sprintf("growing backlogs: %s; reconciled %s", cmp.Or(growing(c.Backlogs), "none"), formatWork(c.Work["reconcile"], "orders"))
 }
