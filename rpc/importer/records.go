@@ -214,7 +214,10 @@ func (r *row) parseBalance() {
 
 	if text == "" {
 		b.StartTime, b.Expired = starts, state == expired
-		b.Frozen = state == revoked || codeState(state) == paused
+
+		// A closed wallet still owes its balance. A cancelled credit does not, and its wallet may have others.
+		b.Frozen = codeState(state) == paused || table.Fold(r.text("state")) == "closed"
+		b.Disabled = state == revoked && !b.Frozen
 	} else {
 		terms := &cofferv1.CodeTerms{StartTime: starts, EndTime: b.ExpireTime}
 		b.Code = &cofferv1.CodeRecord{Code: text, Customer: r.person(r.id("holder")), Terms: terms}

@@ -68,9 +68,11 @@ func (r *row) state() cofferv1.CodeState {
 		return revoked
 	case named == expired, isExpired:
 		return expired
-	case named == disabled, isDisabled, isOff && r.headingSays("active", "enabled"):
+	case named == used && r.opt.Kind == Codes: // resuming it must not give it a use
+		return used
+	case named == disabled, isDisabled, isOff && named == used, isOff && r.headingSays("active", "enabled"):
 		return disabled
-	case isOff && named != used:
+	case isOff:
 		return paused
 	}
 	return named
