@@ -94,7 +94,7 @@ func TestLayoutFile(t *testing.T) {
 }
 
 func camtPage(number int, last bool, parts string) string {
-	closing := fmt.Sprint(100 + 5*number)
+	closing := fmt.Sprintf("%d.00", 100+5*number)
 	head := strings.Replace(fmt.Sprintf(camtHead, "08", closing), "</GrpHdr>", fmt.Sprintf("<MsgPgntn><PgNb>%d</PgNb><LastPgInd>%t</LastPgInd></MsgPgntn></GrpHdr>", number, last), 1)
 	return head + entry("e", "5.00", "CRDT", "<Sts>BOOK</Sts>", parts) + camtTail + "\n"
 }
