@@ -57,6 +57,8 @@ type authenticator struct {
 // authenticate verifies the values of the Authorization header. Rejections never echo the header.
 func (a *authenticator) authenticate(ctx context.Context, values []string) (credential, *ledger.Rejection) {
 	switch {
+	case len(values) == 0 && a.provider != nil:
+		return credential{}, unauthenticated(`""`, "must be sent as a header; at the command line, run coffer login")
 	case len(values) == 0:
 		return credential{}, unauthenticated(`""`, "must be sent as a header")
 	case len(values) > 1:

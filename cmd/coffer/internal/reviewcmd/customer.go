@@ -56,7 +56,7 @@ func (e *customerExport) Run(c *cli.Context) error {
 		return s.ExplainError(err)
 	}
 	if len(records) == 0 {
-		return fmt.Errorf("%s has nothing about %q; check its spelling and case", c.TenantName(), e.Customer)
+		return fmt.Errorf("%s has nothing about %q; check its spelling and case, and pass --by for another attribute than customer", c.TenantName(), e.Customer)
 	}
 	for _, record := range records {
 		if err := c.PrintMessage(record); err != nil {
@@ -142,6 +142,9 @@ func showErasure(c *cli.Context, task *cofferv1.Erasure) error {
 	return c.Show(task, func() {
 		state := strings.TrimPrefix(task.GetState().String(), "ERASURE_STATE_")
 		c.Printf("erasure %s is %s; records changed: %d\n", task.GetErasureId(), state, task.GetChangedRecords())
+		if state == "COMPLETED" && task.GetChangedRecords() == 0 {
+			c.Printf("  nobody matched; for a guest, repeat it with --by ATTRIBUTE and a new --id\n")
+		}
 		for _, reason := range task.GetWaitingFor() {
 			c.Printf("  waiting: %s\n", reason)
 		}
