@@ -130,6 +130,21 @@ func isReported(report *importer.Report, rows sheet, heading, key string) bool {
 	return slices.ContainsFunc(report.MissingItems, func(item string) bool { return strings.Contains(item, label) })
 }
 
+// excuseMissingUses gives a code the count of uses that it has in want, if one of its uses is reported as missing.
+func (s sheet) excuseMissingUses(want sheet, usage *importer.Report) {
+	counts := map[string]string{}
+	for line := 2; line <= len(want); line++ {
+		counts[want.cell(line, "code")] = want.cell(line, "used")
+	}
+
+	missing := strings.Join(usage.MissingItems, "\n")
+	for line := 2; line <= len(s); line++ {
+		if strings.Contains(missing, "a use of "+s.cell(line, "code_id")+" by ") {
+			s[line-1][slices.Index(s[0], "used")] = counts[s.cell(line, "code")]
+		}
+	}
+}
+
 // Importing two exports of a tenant equals importing the second alone, or each difference is reported.
 func TestSecondImportEqualsOrReports(t *testing.T) {
 	t.Parallel()
@@ -175,6 +190,9 @@ func moveTwice(t *testing.T, random *rand.Rand, dropsColumns bool) {
 
 	for _, d := range movedDatasets {
 		both, second := s.exportSheet(t, "both", d.name), s.exportSheet(t, "second", d.name)
+		if d.name == "codes" {
+			both.excuseMissingUses(second, reports["usage"])
+		}
 		for _, heading := range d.own {
 			both, second = both.without(t, heading), second.without(t, heading)
 		}
