@@ -1,10 +1,13 @@
+import contextlib
 import json
 import struct
 import threading
+import time
 import typing
 import unittest
 from datetime import datetime, timedelta, timezone
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from unittest import mock
 
 from coffer import Client, CofferError, verify_webhook
 from coffer.v1 import messages, services
@@ -25,34 +28,57 @@ def frame(flags: int, message: dict) -> bytes:
 BUSY = rejection(503, "unavailable", "OVERLOADED", 400)
 DONE = 200, {"outcome": {"amount_minor": "9007199254740993", "entry_seq": "7"}}
 LOST, SILENCE = None, "silence"
+# The beginnings of responses that go on for ever, a byte at a time.
+SLOW_HEADER, SLOW_BODY = b"HTTP/1.1 200 OK\r\nServer: ", b"HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n"
+LONG = 3600  # seconds; a timeout that no test reaches
 
 
 class Calls(unittest.TestCase):
+    def client(self, url, **options):
+        """Returns a client that records its waits instead of sleeping."""
+        client = Client(url, sleep=self.waits.append, **options)
+        self.addCleanup(client.close)
+        return client
+
     def server(self, *responses, **options):
         """Returns a client of a server that sends the responses in order and repeats the last one."""
-        self.seen, self.waits = [], []
+        seen = []  # a late request to an earlier server does not count for this one
+        self.seen, self.waits = seen, []
 
         class Handler(BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
             def do_POST(handler):
-                response = responses[min(len(self.seen), len(responses) - 1)]
+                response = responses[min(len(seen), len(responses) - 1)]
                 request = handler.rfile.read(int(handler.headers["Content-Length"]))
                 streaming = handler.headers["Content-Type"] == "application/connect+json"
-                self.seen.append((handler.path, json.loads(request[5:] if streaming else request), handler.headers))
+                seen.append((handler.path, json.loads(request[5:] if streaming else request), handler.headers))
                 if response is LOST:
                     handler.close_connection = True
                     return
                 if response is SILENCE:
                     handler.rfile.read(1)  # until the client disconnects
                     return
-                status, body = response
+                if response in (SLOW_HEADER, SLOW_BODY):
+                    handler.trickle(response)
+                    return
+                status, body, *headers = response
                 raw = body if isinstance(body, bytes) else json.dumps(body).encode()
                 handler.send_response(status)
                 handler.send_header("Content-Type", handler.headers["Content-Type"])
                 handler.send_header("Content-Length", str(len(raw)))
+                for header in headers:
+                    handler.send_header(*header)
                 handler.end_headers()
                 handler.wfile.write(raw)
+
+            def trickle(handler, beginning):
+                handler.close_connection = True
+                with contextlib.suppress(OSError):  # until the client disconnects
+                    handler.wfile.write(beginning)
+                    while True:
+                        time.sleep(0.01)
+                        handler.wfile.write(b"x")
 
             def log_message(self, *_):
                 pass
@@ -62,9 +88,12 @@ class Calls(unittest.TestCase):
         threading.Thread(target=http.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(http.server_close)
         self.addCleanup(http.shutdown)
-        client = Client(f"http://127.0.0.1:{http.server_port}", sleep=self.waits.append, **options)
-        self.addCleanup(client.close)
-        return client
+        return self.client(f"http://127.0.0.1:{http.server_port}", **options)
+
+    def clock_that_jumps_to(self, seconds):
+        """Returns a clock that stands at 0 until the client's first wait, and runs on from the given time after it."""
+        start = time.monotonic()
+        return lambda: seconds + time.monotonic() - start if self.waits else 0
 
     def test_a_lost_response_is_retried_with_the_same_key(self):
         outcome = self.server(LOST, LOST, DONE).reserve(order_id="o-1", amount_minor=9007199254740993)
@@ -75,6 +104,48 @@ class Calls(unittest.TestCase):
     def test_a_timeout_is_retried(self):
         self.server(SILENCE, DONE, attempt_timeout=0.3).reserve(order_id="o-1")
         self.assertGreaterEqual(len(self.seen), 2)
+
+    def test_the_deadline_ends_a_call_to_a_silent_or_slow_server(self):
+        for response in SILENCE, SLOW_HEADER, SLOW_BODY:
+            with self.subTest(response):
+                # The lost attempt makes the outcome unknown on a machine of any speed. Then 0.1 s are left.
+                client = self.server(LOST, response, deadline=LONG, attempt_timeout=LONG)
+                with mock.patch("coffer._call.monotonic", self.clock_that_jumps_to(LONG - 0.1)):
+                    with self.assertRaisesRegex(CofferError, "the deadline of 3600 s") as raised:
+                        client.commit(order_id="o-1")
+                self.assertTrue(raised.exception.unknown)
+
+    def test_the_deadline_covers_the_lookup_of_a_name(self):
+        over = threading.Event()
+
+        def look_up(*_, **__):
+            over.wait()
+            raise OSError("no such name")
+
+        self.waits = []
+        client = self.client("http://localhost:1", deadline=0.05, attempt_timeout=LONG)
+        self.addCleanup(over.set)
+        with mock.patch("socket.getaddrinfo", look_up), self.assertRaisesRegex(CofferError, "the deadline") as raised:
+            client.commit(order_id="o-1")
+        self.assertFalse(raised.exception.unknown)
+
+    def test_a_retry_that_would_miss_the_deadline_is_not_awaited(self):
+        client = self.server(rejection(503, "unavailable", "OVERLOADED", 40_000), deadline=60)
+        with mock.patch("coffer._call.monotonic", lambda: sum(self.waits)):
+            for _ in range(2):  # each call has a deadline of its own
+                with self.assertRaises(CofferError) as raised:
+                    client.commit(order_id="o-1")
+                self.assertEqual(raised.exception.attempts, 2)
+                self.assertEqual(raised.exception.reason, "OVERLOADED")
+                self.assertFalse(raised.exception.unknown)
+        self.assertEqual(len(self.waits), 2)
+
+    def test_a_large_exchange_on_a_closing_connection_works_with_a_deadline(self):
+        large = {"text": "x" * 1_000_000}
+        client = self.server((200, large, ("Connection", "close")), deadline=LONG, attempt_timeout=LONG)
+        for _ in range(2):
+            self.assertEqual(client.call("QueueService/Enqueue", **large), large)
+        self.assertEqual(len(self.seen), 2)
 
     def test_the_retry_delay_is_honored(self):
         self.server(BUSY, DONE).commit(order_id="o-1")
@@ -147,7 +218,7 @@ class Calls(unittest.TestCase):
             self.server(LOST).get_budget("SPRING")
         self.assertFalse(raised.exception.unknown)
         with self.assertRaisesRegex(CofferError, "refused") as raised:
-            Client("http://127.0.0.1:1", sleep=self.waits.append).release(order_id="o-1")
+            self.client("http://127.0.0.1:1").release(order_id="o-1")
         self.assertEqual((raised.exception.attempts, raised.exception.unknown), (8, False))
 
     def test_every_read_has_a_known_outcome(self) -> None:
@@ -193,6 +264,25 @@ class Calls(unittest.TestCase):
         self.server(DONE, token="coffer_t\n", tenant="shop").commit(order_id="o-1")
         headers = self.seen[0][2]
         self.assertEqual((headers["Authorization"], headers["Coffer-Tenant"]), ("Bearer coffer_t", "shop"))
+
+    def test_an_argument_that_cannot_be_sent_is_not_attempted(self):
+        client = self.server(DONE)
+        with self.assertRaisesRegex(ValueError, "^method is"):
+            client.call("Reservation Service/Commit")
+        for amount in float("nan"), float("inf"), {1}:
+            with self.subTest(amount), self.assertRaises(TypeError):
+                client.reserve(amount_minor=amount)
+        self.assertEqual(self.seen, [])
+        self.assertEqual(self.waits, [])
+
+    def test_an_option_that_cannot_work_is_rejected(self):
+        self.waits = []
+        for url in "http://127.0.0.1:7420/my ledger", "http://127.0.0.1:port", "http://127.0.0.1:74200", "http://me@127.0.0.1":
+            with self.subTest(url), self.assertRaises(ValueError):
+                self.client(url)
+        for option, value in ("tenant", "shop\n"), ("tenant", "商店"), ("token", "a\nb"), ("deadline", 0), ("deadline", float("nan")):
+            with self.subTest(option, value=value), self.assertRaisesRegex(ValueError, "^" + option):
+                self.client("http://127.0.0.1:7420", **{option: value})
 
     def test_invalid_input_is_rejected_locally(self):
         with self.assertRaisesRegex(TypeError, "12.5 is not an integer"):

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import re
 import time
 from typing import Any, Callable, Dict, cast
-from urllib.parse import urlsplit
 
 from ._codec import decode_amounts
+from ._options import Options
 from ._transport import Transport
 from .v1 import services
 
@@ -22,21 +21,15 @@ class Client:
     """
 
     def __init__(self, base_url: str, *, token: str = "", plain_token: bool = False, tenant: str = "", max_attempts: int = 8,
-                 attempt_timeout: float = 5.0, sleep: Callable[[float], None] = time.sleep) -> None:
+                 attempt_timeout: float = 5.0, deadline: float | None = None, sleep: Callable[[float], None] = time.sleep) -> None:
         """The token is sent over http:// only to loopback addresses, unless plain_token is set because another layer
-        encrypts the connection. tenant is optional if the token is for one tenant. attempt_timeout is in seconds."""
-        url = urlsplit(base_url)
-        if url.scheme not in ("http", "https") or not url.hostname:
-            raise ValueError(f'base_url is {base_url!r} (allowed: a URL such as "http://127.0.0.1:7420")')
-        local = re.fullmatch(r"localhost|127\.[\d.]+|::1", url.hostname)
-        if token and url.scheme == "http" and not local and not plain_token:
-            raise ValueError(f"the token would be sent to {url.hostname} in plain text: use https://, or set plain_token if another layer encrypts")
-        headers: dict[str, str] = {}
-        if token:
-            headers["Authorization"] = "Bearer " + token.strip()
-        if tenant:
-            headers["Coffer-Tenant"] = tenant
-        self._transport: Transport = Transport(url, headers, max_attempts, attempt_timeout, sleep)
+        encrypts the connection. tenant is optional if the token is for one tenant.
+
+        attempt_timeout is how many seconds an attempt waits for a silent server. deadline is how many seconds a call may
+        take in all, with its retries. It does not apply to streams.
+        """
+        options = Options(base_url, token, plain_token, tenant, max_attempts, attempt_timeout, deadline)
+        self._transport: Transport = Transport(options, sleep)
         self.approvals: services.ApprovalService = services.ApprovalService(self._transport)
         self.budgets: services.BudgetService = services.BudgetService(self._transport)
         self.cases: services.CaseService = services.CaseService(self._transport)

@@ -48,7 +48,7 @@ class Service:
 def encode(fields: Mapping[str, Any]) -> bytes:
     """Returns a request as JSON, without the fields that are None. Floats are rejected, because they can lose money."""
     body = json.dumps({name: value for name, value in fields.items() if value is not None}, default=_encode_object)
-    json.loads(body, parse_float=_reject_float)
+    json.loads(body, parse_float=_reject_float, parse_constant=_reject_float)
     return body.encode()
 
 

@@ -1,0 +1,47 @@
+"""A client's options. They are checked once, so that a mistake in them is never taken for a network fault."""
+
+from __future__ import annotations
+
+import math
+import re
+from urllib.parse import SplitResult, urlsplit
+
+
+class Options:
+    """The server's address, the headers of every request, and the bounds of a call."""
+
+    def __init__(self, base_url: str, token: str, plain_token: bool, tenant: str, max_attempts: int, attempt_timeout: float, deadline: float | None) -> None:
+        self.url: SplitResult = _parse_url(base_url)
+
+        local = re.fullmatch(r"localhost|127\.[\d.]+|::1", self.url.hostname or "")
+        if token and self.url.scheme == "http" and not local and not plain_token:
+            raise ValueError(f"the token would be sent to {self.url.hostname} in plain text: use https://, or set plain_token if another layer encrypts")
+        if deadline is not None and not 0 < deadline < math.inf:
+            raise ValueError(f"deadline is {deadline!r} (allowed: a positive number of seconds, or None)")
+
+        self.headers: dict[str, str] = {}
+        if token:
+            self.headers["Authorization"] = "Bearer " + _header_value("token", token.strip())
+        if tenant:
+            self.headers["Coffer-Tenant"] = _header_value("tenant", tenant)
+
+        self.max_attempts: int = max_attempts
+        self.attempt_timeout: float = attempt_timeout
+        self.deadline: float | None = deadline
+
+
+def _parse_url(base_url: str) -> SplitResult:
+    url = urlsplit(base_url)
+
+    # Reading the port raises ValueError if it is malformed.
+    has_server = url.hostname and url.port != 0 and not re.search(r"[\0- \x7f]", url.hostname) and url.username is None
+    path_is_escaped = re.fullmatch(r"[!-~]*", url.path)
+    if url.scheme not in ("http", "https") or not has_server or not path_is_escaped:
+        raise ValueError(f'base_url is {base_url!r} (allowed: a URL such as "http://127.0.0.1:7420")')
+    return url
+
+
+def _header_value(option: str, value: str) -> str:
+    if re.search(r"[^\t -~\x80-\xff]", str(value)):
+        raise ValueError(f"{option} contains a line break or another character that cannot be sent in a header")
+    return value
