@@ -48,6 +48,8 @@ type Cluster struct {
 	Heartbeat      time.Duration `yaml:"heartbeat"`
 	DeadAfter      time.Duration `yaml:"dead_after"`
 	ForwardTimeout time.Duration `yaml:"forward_timeout"`
+	// BusyTimeout, if it is longer than ForwardTimeout, bounds a call to a node that is slow but answers probes.
+	BusyTimeout time.Duration `yaml:"busy_timeout"`
 	// MaxFormat is the highest format that the store may be upgraded to while this node runs. Set it to keep a rollback
 	// to an older release possible. If it is 0, the store is upgraded once all nodes support the new format.
 	MaxFormat int `yaml:"max_format"`
@@ -60,7 +62,7 @@ func defaultClusterConfig() Cluster {
 	m := members.DefaultConfig()
 	return Cluster{
 		DataDir: "coffer-raft", ElectionTimeout: time.Second,
-		Heartbeat: m.Interval, DeadAfter: m.DeadAfter, ForwardTimeout: m.ForwardTimeout,
+		Heartbeat: m.Interval, DeadAfter: m.DeadAfter, ForwardTimeout: m.ForwardTimeout, BusyTimeout: m.BusyTimeout,
 	}
 }
 
@@ -80,7 +82,7 @@ func (c Config) electionConfig() (election.Config, error) {
 }
 
 func (c Cluster) members() members.Config {
-	return members.Config{Interval: c.Heartbeat, DeadAfter: c.DeadAfter, ForwardTimeout: c.ForwardTimeout}
+	return members.Config{Interval: c.Heartbeat, DeadAfter: c.DeadAfter, ForwardTimeout: c.ForwardTimeout, BusyTimeout: c.BusyTimeout}
 }
 
 func (c Config) validateCluster(problems *configErrors) {

@@ -26,6 +26,8 @@ type Config struct {
 	DeadAfter time.Duration
 	// ForwardTimeout limits each call that forwards commands.
 	ForwardTimeout time.Duration
+	// BusyTimeout, if it is longer, is the limit for as long as the node answers probes.
+	BusyTimeout time.Duration
 }
 
 // forgetAfter is the minimum age at which other nodes delete a stale heartbeat.
@@ -33,7 +35,7 @@ const forgetAfter = 10 * time.Minute
 
 // DefaultConfig returns the defaults, which detect a lost node within seconds.
 func DefaultConfig() Config {
-	return Config{Interval: time.Second, DeadAfter: 4 * time.Second, ForwardTimeout: time.Second}
+	return Config{Interval: time.Second, DeadAfter: 4 * time.Second, ForwardTimeout: time.Second, BusyTimeout: 4 * time.Second}
 }
 
 // Validate reports every field that is out of range.
@@ -42,6 +44,7 @@ func (c Config) Validate() error {
 		bounds.Check("heartbeat", c.Interval, 10*time.Millisecond, time.Minute),
 		bounds.Check("dead_after", c.DeadAfter, 2*c.Interval, time.Hour),
 		bounds.Check("forward_timeout", c.ForwardTimeout, 10*time.Millisecond, time.Minute),
+		bounds.Check("busy_timeout", c.BusyTimeout, 0, time.Minute),
 	)
 }
 
@@ -277,21 +280,6 @@ func (m *Members) Prefer(b ledger.BucketID) string {
 		return n
 	}
 	return ""
-}
-
-// Forward runs commands on another node.
-func (m *Members) Forward(ctx context.Context, node string, cmds []ledger.Command) ([]ledger.Reply, error) {
-	to, ok := m.view.Load().byID[node]
-	if !ok {
-		return nil, fmt.Errorf("node %s no longer accepts commands", node)
-	}
-	ctx, cancel := context.WithTimeout(ctx, m.cfg.ForwardTimeout)
-	defer cancel()
-	replies, err := m.call(ctx, to, cmds)
-	if err != nil {
-		m.log.Debug().Err(err).Str("peer", node).Int("commands", len(cmds)).Msg("forwarding failed; running the commands locally")
-	}
-	return replies, err
 }
 
 // RunID returns the random run number that distinguishes this process from others with the same node ID.
