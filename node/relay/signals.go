@@ -78,23 +78,34 @@ func (s *Signals) Run(ctx context.Context) error {
 
 func (s *Signals) run(ctx context.Context, partition uint64) {
 	var last uint64
+	var rest time.Duration
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-s.demand[partition]:
 		}
-		current := s.waitForChange(ctx, partition, last)
+
+		// A partition that has rested has probably changed meanwhile, which one read shows without the cost of watches.
+		current := last
+		if rest > 0 {
+			current, _ = s.st.WaitEvents(ctx, partition, last, 0, false) // an error only causes a needless wakeup
+		}
+		if current == last {
+			current = s.waitForChange(ctx, partition, last)
+		}
 		s.broadcast(partition)
 
+		rest = 0
 		if current != last {
-			pause.For(ctx, s.recordChange(partition))
+			rest = s.recordChange(partition)
 		}
+		pause.For(ctx, rest)
 		last = current
 	}
 }
 
-// Each wakeup costs three transactions, and one batch of checkouts writes to most partitions. So after a wakeup, a
+// Each wakeup costs several transactions, and one batch of checkouts writes to most partitions. So after a wakeup, a
 // partition rests for restPerPartition for each other one that has changed within maxRest, and at most that long.
 const (
 	restPerPartition = 25 * time.Millisecond
