@@ -25,7 +25,7 @@ var ErrMissing = errors.New("fdbserver and fdbcli were not found; install Founda
 // cliTimeout bounds one fdbcli command.
 const cliTimeout = time.Minute
 
-// Server is a running cluster. Its clients connect through the Proxy.
+// Server is a running cluster. After [Start], its clients connect through the Proxy.
 type Server struct {
 	*Proxy
 	dir     string
@@ -35,7 +35,15 @@ type Server struct {
 
 // Start creates a cluster with the ssd engine in a new directory inside parent, or inside the system's temporary
 // directory if parent is empty.
-func Start(ctx context.Context, parent string) (*Server, error) {
+func Start(ctx context.Context, parent string) (*Server, error) { return start(ctx, parent, false) }
+
+// StartDirect is like Start, but clients bypass the proxy, so a distance has no effect. The proxy runs in the caller's
+// process, where a busy load generator would delay every round trip.
+func StartDirect(ctx context.Context, parent string) (*Server, error) {
+	return start(ctx, parent, true)
+}
+
+func start(ctx context.Context, parent string, direct bool) (*Server, error) {
 	program, err := exec.LookPath("fdbserver")
 	if err != nil {
 		program, err = exec.LookPath("/usr/sbin/fdbserver")
@@ -50,14 +58,14 @@ func Start(ctx context.Context, parent string) (*Server, error) {
 	if s.dir, err = os.MkdirTemp(parent, "coffer-bench-fdb-"); err != nil {
 		return nil, fmt.Errorf("create directory for FoundationDB: %w", err)
 	}
-	if err := s.start(ctx, program); err != nil {
+	if err := s.start(ctx, program, direct); err != nil {
 		stopErr := s.Stop() // stop first, so that the log is complete
 		return nil, errors.Join(fmt.Errorf("start FoundationDB: %w\n%s", err, &s.log), stopErr)
 	}
 	return s, nil
 }
 
-func (s *Server) start(ctx context.Context, program string) error {
+func (s *Server) start(ctx context.Context, program string, direct bool) error {
 	reserved, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
@@ -67,11 +75,16 @@ func (s *Server) start(ctx context.Context, program string) error {
 	if err := errors.Join(err, reserved.Close()); err != nil {
 		return err
 	}
-	if err := os.WriteFile(s.ClusterFile(), []byte("bench:coffer@"+s.Addr()+"\n"), 0o600); err != nil {
+
+	advertised := s.Addr()
+	if direct {
+		advertised = listen
+	}
+	if err := os.WriteFile(s.ClusterFile(), []byte("bench:coffer@"+advertised+"\n"), 0o600); err != nil {
 		return err
 	}
 	// The knobs make the server refresh its usage counters every second instead of every five.
-	process := exec.Command(program, "-C", s.ClusterFile(), "-p", s.Addr(), "-l", listen, "-d", s.dir, "-L", s.dir,
+	process := exec.Command(program, "-C", s.ClusterFile(), "-p", advertised, "-l", listen, "-d", s.dir, "-L", s.dir,
 		"--maxlogssize", "20MiB", "--knob_storage_logging_delay=1", "--knob_worker_logging_interval=1")
 	process.Stdout, process.Stderr = &s.log, &s.log
 	if err := process.Start(); err != nil {

@@ -37,7 +37,7 @@ func openStores(c *cli.Context, l *benchLoad, addsLatency bool) (*stores, error)
 
 	switch {
 	case addsLatency || l.Store == privateCluster:
-		return startCluster(c, l.Dir)
+		return startCluster(c, l.Dir, addsLatency)
 	case l.Store == privatePostgres:
 		return startPostgres(c, l.Dir)
 	case l.Store == "embedded":
@@ -59,21 +59,26 @@ func openStores(c *cli.Context, l *benchLoad, addsLatency bool) (*stores, error)
 	return s, nil
 }
 
-func startCluster(c *cli.Context, parent string) (*stores, error) {
+func startCluster(c *cli.Context, parent string, addsLatency bool) (*stores, error) {
 	// Fail before starting a server if this binary was built without FoundationDB.
 	_, err := storage.Location{Kind: "fdb"}.Open(c.Ctx, true)
 	if storage.Problem(err) == "NOT_BUILT" {
 		return nil, errors.Unwrap(err)
 	}
 
-	server, err := fdbserver.Start(c.Ctx, parent)
+	start, name := fdbserver.StartDirect, "FoundationDB (one private process)"
+	if addsLatency {
+		start, name = fdbserver.Start, "FoundationDB (one private process behind a proxy)"
+	}
+
+	server, err := start(c.Ctx, parent)
 	if err != nil {
 		return nil, err
 	}
 
 	return &stores{
 		location: func(string) storage.Location { return storage.Location{Kind: "fdb", Path: server.ClusterFile()} },
-		shared:   "FoundationDB (one private process behind a proxy)", cluster: server, stop: server.Stop,
+		shared:   name, cluster: server, stop: server.Stop,
 	}, nil
 }
 
