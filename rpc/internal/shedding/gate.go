@@ -98,7 +98,7 @@ func (g *Gate) arrive(w *waiter) {
 
 	switch {
 	case g.window.hasRoom(): // so nobody waits
-		w.pass = g.window.enter(w.items)
+		w.pass = g.window.enter(w.kind, w.items)
 	case g.overloaded() && g.window.timeFor(ahead) > g.patience(w.kind):
 		w.refusal = g.refusal()
 	default:
@@ -140,17 +140,16 @@ func (g *Gate) leave(p pass) {
 
 	g.window.leave(p)
 
-	wasOverloaded := g.overloaded()
 	g.standing += min(time.Since(g.lastResult), maxGap)
 	g.lastResult = time.Now()
-	if g.overloaded() && !wasOverloaded {
+	if g.overloaded() {
 		g.window.probe()
 	}
 
 	for kind := range kinds {
 		g.serve(kind)
 	}
-	if g.waiting == [kinds]int{} || g.window.opening {
+	if g.waiting == [kinds]int{} || g.window.opening() {
 		g.standing = 0
 	}
 }
@@ -162,7 +161,7 @@ func (g *Gate) serve(kind Kind) {
 
 		switch {
 		case g.window.hasRoom():
-			w.pass = g.window.enter(w.items)
+			w.pass = g.window.enter(w.kind, w.items)
 		case g.overloaded() && time.Since(w.since) > g.patience(kind):
 			w.refusal = g.refusal()
 		default:

@@ -88,7 +88,7 @@ func TestThreeTimesTheCapacity(t *testing.T) {
 		within(t, "refused holds", n.refused[Hold], 0, 0)
 		within(t, "refused checks", n.refused[Check], 9000, 10000)
 		within(t, "refusals without a wait", n.atOnce, n.refused[Check]/2, 10000)
-		within(t, "calls ahead of a commit", slices.Max(afterOnset), 0, firstSize)
+		within(t, "calls ahead of a commit", slices.Max(afterOnset), 0, 256)
 
 		n.refused[Check] = 0
 		n.offer(260, 3)
@@ -132,5 +132,39 @@ func TestWaitsEnd(t *testing.T) {
 		})
 		within(t, "waiting holds", g.waiting[Hold], 0, 0)
 		within(t, "items left in the gate", g.window.running, 0, 0)
+	})
+}
+
+func TestStoreMovesAway(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := &node{gate: New(), cost: 50 * time.Microsecond}
+		n.offer(500, 2)
+		n.distance = 300 * time.Millisecond
+		n.offer(500, 15)
+
+		n.refused = [kinds]int{}
+		n.offer(500, 5)
+		within(t, "refused checks", n.refused[Check], 0, 0)
+	})
+}
+
+// Other nodes keep the store busy, so most holds are slow however few this node runs.
+func TestLoadOfOtherNodesIsNoBaseline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const unloaded = 20 * time.Millisecond
+		w := window{size: minSize, unloaded: unloaded}
+
+		for batch := range 200 {
+			var running []pass
+			for w.hasRoom() {
+				running = append(running, w.enter(Hold, 1))
+			}
+
+			time.Sleep(unloaded * time.Duration(1+3*(batch%4)))
+			for _, p := range running {
+				w.leave(p)
+			}
+			within(t, "size of the window", w.size, minSize, minSize)
+		}
 	})
 }
