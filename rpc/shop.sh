@@ -5,6 +5,7 @@
 #     shop.sh [URL] [ORDERS]
 set -euo pipefail
 server=${1:-http://127.0.0.1:7420} orders=${2:-50}
+deadline=20 # seconds per call, with its retries
 
 # field NAME: prints the first field of that name in the last response.
 field() { [[ $response =~ \"$1\":\ *\"?([^\",}]*) ]] && echo "${BASH_REMATCH[1]}"; }
@@ -15,7 +16,7 @@ fail() { echo "$response" >&2 && exit 1; }
 # call METHOD [NAME VALUE]...: makes a call with these fields and stores the response in $response.
 # It retries with the same key if there is no response or the error is retryable.
 call() {
-  local method=$1 fields= attempt pause
+  local method=$1 fields= attempt pause left end=$((SECONDS + deadline))
   shift
   while (($#)); do
     case $2 in
@@ -25,13 +26,16 @@ call() {
     shift 2
   done
   for attempt in 1 2 3 4 5 6 7 8; do
-    response=$(curl -s --max-time 5 -w '%{http_code}' -H 'Content-Type: application/json' -d "{${fields#,}}" "$server/coffer.v1.$method") || response=
+    left=$((end - SECONDS))
+    ((left > 0)) || break
+    response=$(curl -s --max-time $((left < 5 ? left : 5)) -w '%{http_code}' -H 'Content-Type: application/json' -d "{${fields#,}}" "$server/coffer.v1.$method") || response=
     case $(field code):$response in
       *200) return 0 ;;
       unavailable:* | deadline_exceeded:* | :*) ;; # the last pattern: no response, or one from a proxy
       *) return 1 ;;
     esac
     pause=$((attempt * 50 + RANDOM % 50 + $(field retry_after_ms || echo 0)))
+    ((SECONDS + pause / 1000 < end)) || break
     sleep "$((pause / 1000)).$(printf %03d $((pause % 1000)))"
   done
   return 1

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net/http"
-	"net/url"
 	"time"
 
 	"connectrpc.com/connect/v2"
@@ -42,7 +41,8 @@ const TenantHeader = "Coffer-Tenant"
 // Client is a client for a Coffer server. It is safe for concurrent use.
 //
 // A command that gets no response is retried with the same key. Commands are idempotent, so retries take effect at
-// most once.
+// most once. Give every call a context with a deadline, which bounds all its attempts together. Without one, a silent
+// server blocks a call for about 42 seconds.
 //
 // Errors have type *[Error]. If the client gives up without knowing whether a command took effect, the error matches
 // [ErrOutcomeUnknown]; use [Client.Resolve] to determine the outcome.
@@ -147,7 +147,7 @@ func newClient(baseURL string, o clientOptions) *Client {
 		transportOpts = append(transportOpts, connecthttp.WithGRPCWeb())
 	case ProtocolConnect:
 	}
-	interceptors := []connect.ClientInterceptor{validateBaseURL(baseURL), sendTenant(o.tenant)}
+	interceptors := []connect.ClientInterceptor{validateBaseURL(baseURL), stopUnsendable, sendTenant(o.tenant)}
 	if o.token != "" {
 		interceptors = append(interceptors, sendToken(&o, baseURL))
 	}
@@ -208,8 +208,7 @@ func newHTTPClient(p Protocol, c *tls.Config) *http.Client {
 // validateBaseURL returns an interceptor that fails all calls if baseURL is invalid. Without this check, the client
 // would retry each call and then report an unknown outcome, although nothing was sent.
 func validateBaseURL(baseURL string) connect.ClientInterceptor {
-	u, err := url.Parse(baseURL)
-	ok := err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
+	ok := validBaseURL(baseURL)
 	return func(next connect.ClientFunc) connect.ClientFunc {
 		if ok {
 			return next

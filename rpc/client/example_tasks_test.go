@@ -15,10 +15,7 @@ import (
 )
 
 // These examples require a server, such as "coffer dev".
-var (
-	coffer = client.New("http://127.0.0.1:7420")
-	ctx    = context.Background()
-)
+var coffer = client.New("http://127.0.0.1:7420")
 
 // Create one client per process and share it between goroutines.
 func ExampleNew() {
@@ -28,6 +25,9 @@ func ExampleNew() {
 
 // The idempotency key makes it safe to repeat the funding. Each new amount requires a new key.
 func ExampleClient_FundBudget() {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
 	if _, err := coffer.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "SPRING", Currency: "BRL"}); err != nil {
 		panic(err)
 	}
@@ -41,6 +41,9 @@ func ExampleClient_FundBudget() {
 
 // This example allows one use of a coupon per customer. The second reserve fails with LIMIT_REACHED.
 func ExampleClient_CreateLimit() {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
 	if _, err := coffer.CreateLimit(ctx, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1}); err != nil {
 		panic(err)
 	}
@@ -65,6 +68,9 @@ func ExampleClient_CreateLimit() {
 
 // Preview shows whether a coupon would apply to a cart, without holding anything.
 func ExampleClient_Preview() {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
 	reserve := &cofferv1.ReserveRequest{OrderId: "cart-9", BenefitKey: "coupon", Budget: "SPRING", AmountMinor: 1250, Currency: "BRL", Ttl: durationpb.New(time.Minute)}
 	res, err := coffer.Preview(ctx, &cofferv1.PreviewRequest{
 		Of: &cofferv1.PreviewRequest_Command{Command: &cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: reserve}}},
@@ -77,6 +83,9 @@ func ExampleClient_Preview() {
 
 // Execute returns one result per command. A rejected command does not affect the others.
 func ExampleClient_Execute() {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
 	var commands []*cofferv1.Command
 	for _, order := range []string{"o-3", "o-4"} {
 		release := &cofferv1.ReleaseRequest{OrderId: order, BenefitKey: "coupon"}
@@ -93,6 +102,9 @@ func ExampleClient_Execute() {
 
 // This example grants credits to a customer's wallet and charges a job to it.
 func ExampleClient_Charge() {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
 	if _, err := coffer.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "c-17", Currency: "CREDIT"}); err != nil {
 		panic(err)
 	}
@@ -105,6 +117,9 @@ func ExampleClient_Charge() {
 
 // If the cost is not known in advance, hold an estimate and settle the actual cost.
 func ExampleClient_Hold() {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
 	_, err := coffer.Hold(ctx, &cofferv1.HoldRequest{JobId: "render-2", Wallet: "c-17", Currency: "CREDIT", AmountMinor: 100, Ttl: durationpb.New(time.Hour)})
 	if err != nil {
 		panic(err)
@@ -115,6 +130,9 @@ func ExampleClient_Hold() {
 
 // Register a payment before calling the payment provider, and report the result afterwards.
 func ExampleClient_StartPayment() {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
 	_, err := coffer.StartPayment(ctx, &cofferv1.StartPaymentRequest{PaymentId: "pay-1", OrderId: "o-1", AmountMinor: 8000, Currency: "BRL", Channel: "cards"})
 	if err != nil {
 		panic(err)
@@ -126,6 +144,9 @@ func ExampleClient_StartPayment() {
 
 // Facts may arrive twice or out of order. Coffer applies each once, when its order is ready for it.
 func ExampleClient_SubmitFacts() {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
 	results, err := coffer.SubmitFacts(ctx, &cofferv1.NewFact{
 		Source: "payments", EventId: "evt-1", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: "o-5", ReferenceId: "pay-5",
 	})
@@ -134,6 +155,9 @@ func ExampleClient_SubmitFacts() {
 
 // A saga runs in the background. If a step fails, the earlier steps are cancelled.
 func ExampleClient_StartSaga() {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
 	res, err := coffer.StartSaga(ctx, &cofferv1.StartSagaRequest{SagaId: "checkout-6", Definition: `{"name": "checkout", "steps": [
 		{"name": "coupon", "command": "reserve", "confirm": true,
 		 "with": {"order_id": "o-6", "benefit_key": "coupon", "budget": "SPRING", "amount_minor": 1250, "currency": "BRL", "ttl": "15m"}},
@@ -144,7 +168,7 @@ func ExampleClient_StartSaga() {
 
 // Subscribe calls the function for each event until ctx is done or the function returns an error.
 func ExampleClient_Subscribe() {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	err := coffer.Subscribe(ctx, &cofferv1.SubscribeRequest{
 		Filter: &cofferv1.EventFilter{Budgets: []string{"WELCOME"}},
@@ -158,10 +182,13 @@ func ExampleClient_Subscribe() {
 
 // A worker leases tasks, extends the leases while its handler runs, and reports the results.
 func ExampleNewWorker() {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
 	if _, err := coffer.Enqueue(ctx, "emails", &cofferv1.NewJob{JobId: "receipt-1", Payload: []byte("o-1")}); err != nil {
 		panic(err)
 	}
-	ctx, stop := context.WithCancel(ctx)
+	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
 	worker, err := client.NewWorker(coffer, client.DefaultWorkerConfig("emails", "worker-1"), func(_ context.Context, task *cofferv1.QueueJob) error {
 		if len(task.GetPayload()) == 0 {

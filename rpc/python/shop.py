@@ -14,7 +14,7 @@ from coffer import Client, CofferError
 
 url = sys.argv[1] if len(sys.argv) > 1 else "http://127.0.0.1:7420"
 orders = int(sys.argv[2]) if len(sys.argv) > 2 else 50
-coffer = Client(url, deadline=10)  # seconds per call, with its retries
+coffer = Client(url, deadline=20)  # seconds per call, with its retries
 reservations = coffer.reservations
 SOCKS = 200  # the discount on a pair of socks, in cents
 

@@ -20,7 +20,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-const currency = "BRL"
+const (
+	currency = "BRL"
+	deadline = 20 * time.Second // of each call, with its retries
+)
 
 // account is the shop's record of a budget, in cents. The budget's name is also its coupon code.
 type account struct {
@@ -37,18 +40,18 @@ func main() {
 	runID := rand.Text()[:8]
 	books := []*account{{budget: "SPRING-" + runID}, {budget: "WELCOME-" + runID}}
 	for _, acct := range books {
-		_, err := c.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: acct.budget, Currency: currency})
+		_, err := call(ctx, c.CreateBudget, &cofferv1.CreateBudgetRequest{Budget: acct.budget, Currency: currency})
 		check(err)
-		_, err = c.FundBudget(ctx, &cofferv1.FundBudgetRequest{Budget: acct.budget, Currency: currency, AmountMinor: 200 * int64(orders), IdempotencyKey: acct.budget})
+		_, err = call(ctx, c.FundBudget, &cofferv1.FundBudgetRequest{Budget: acct.budget, Currency: currency, AmountMinor: 200 * int64(orders), IdempotencyKey: acct.budget})
 		check(err)
-		_, err = c.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: acct.budget, Code: acct.budget})
+		_, err = call(ctx, c.CreateCode, &cofferv1.CreateCodeRequest{Budget: acct.budget, Code: acct.budget})
 		check(err)
 	}
 	for n := 1; n <= orders; n++ {
 		sell(ctx, c, n, fmt.Sprintf("%s-%d", runID, n), books[n%2])
 	}
 	for _, acct := range books {
-		res, err := c.GetBudget(ctx, acct.budget)
+		res, err := call(ctx, c.GetBudget, acct.budget)
 		check(err)
 		balances := res.GetBudget().GetBalances()
 		inLedger := account{acct.budget, balances.GetReservedMinor(), balances.GetCommittedMinor(), balances.GetReversedMinor()}
@@ -65,7 +68,7 @@ func sell(ctx context.Context, c *client.Client, n int, order string, acct *acco
 	socks := &cofferv1.QuoteLine{LineId: "socks", Quantity: 1, AmountMinor: 200}
 	shoes := &cofferv1.QuoteLine{LineId: "shoes", Quantity: 1, AmountMinor: 300 + 25*int64(n%10)}
 	discount := socks.GetAmountMinor() + shoes.GetAmountMinor()
-	code, err := c.CheckCode(ctx, &cofferv1.CheckCodeRequest{Code: acct.budget, OrderId: order})
+	code, err := call(ctx, c.CheckCode, &cofferv1.CheckCodeRequest{Code: acct.budget, OrderId: order})
 	check(err)
 	held := code.GetValid() &&
 		hold(ctx, c, order, 1, acct.budget, socks) &&
@@ -75,10 +78,10 @@ func sell(ctx context.Context, c *client.Client, n int, order string, acct *acco
 	case n%8 == 0: // the card is declined, and the customer may try again
 		acct.reserved += discount
 	case n%5 == 0: // the customer cancels
-		_, err := c.ReleaseOrder(ctx, &cofferv1.ReleaseOrderRequest{OrderId: order, Revision: 2})
+		_, err := call(ctx, c.ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: order, Revision: 2})
 		check(err)
 	default:
-		paid, err := c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{
+		paid, err := call(ctx, c.CommitOrder, &cofferv1.CommitOrderRequest{
 			OrderId: order, Revision: 2, PaymentId: "pay-" + order, Paid: true,
 		})
 		check(err)
@@ -99,7 +102,7 @@ func hold(ctx context.Context, c *client.Client, order string, revision uint64, 
 	for _, line := range lines {
 		coupon.AmountMinor += line.GetAmountMinor()
 	}
-	_, err := c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
+	_, err := call(ctx, c.HoldOrder, &cofferv1.HoldOrderRequest{
 		OrderId: order, Revision: revision, Currency: currency, Ttl: durationpb.New(15 * time.Minute),
 		Benefits: []*cofferv1.CartBenefit{coupon},
 	})
@@ -108,24 +111,31 @@ func hold(ctx context.Context, c *client.Client, order string, revision uint64, 
 		return true
 	}
 	// This returns the earlier revision's hold, and blocks this one if it is still in flight.
-	_, err = c.ReleaseOrder(ctx, &cofferv1.ReleaseOrderRequest{OrderId: order, Revision: revision})
+	_, err = call(ctx, c.ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: order, Revision: revision})
 	check(err)
 	return false
 }
 
 // refundSocks refunds one line. If no response arrives, the order shows whether the refund took effect.
 func refundSocks(ctx context.Context, c *client.Client, order string) error {
-	_, err := c.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{
+	_, err := call(ctx, c.RefundWholeOrder, &cofferv1.RefundOrderRequest{
 		OrderId: order, RefundId: "r-1", Lines: []*cofferv1.RefundLine{{LineId: "socks", Quantity: 1}},
 	})
 	if !errors.Is(err, client.ErrOutcomeUnknown) {
 		return err
 	}
-	found, getErr := c.GetOrder(ctx, &cofferv1.GetOrderRequest{OrderId: order})
+	found, getErr := call(ctx, c.GetOrder, &cofferv1.GetOrderRequest{OrderId: order})
 	if len(found.GetRefunds()) == 0 {
 		return errors.Join(err, getErr)
 	}
 	return nil
+}
+
+// call gives one call its own deadline, so that a call that runs out of time leaves some for the call that recovers.
+func call[Req, Res any](ctx context.Context, method func(context.Context, Req) (Res, error), req Req) (Res, error) {
+	ctx, cancel := context.WithTimeout(ctx, deadline)
+	defer cancel()
+	return method(ctx, req)
 }
 
 // check exits if err is not nil.
