@@ -19,9 +19,11 @@ const (
 // pythonKeywords are the reserved words that are plausible field names.
 var pythonKeywords = strings.Fields("and as async class continue def for from global if import in is not or pass raise return try while with yield")
 
-// pythonModules generates the Python client's typed layer: a TypedDict for each message and a class for each service.
+// pythonModules generates the Python client's typed layer: a TypedDict for each message and a blocking and an
+// asyncio class for each service.
 type pythonModules struct {
 	messages, services strings.Builder
+	asyncServices      strings.Builder
 	inputs             map[*protogen.Message]bool // messages that occur in requests
 	declared           map[protoreflect.FullName]bool
 }
@@ -37,7 +39,10 @@ func pythonFiles(p *protogen.Plugin) map[string][]byte {
 	}
 	var readOnly, durations strings.Builder
 	for _, s := range services {
-		fmt.Fprintf(&py.services, "\n\nclass %s(Service):\n%s", s.Desc.Name(), docstring("    ", commentText(s.Comments)))
+		doc := docstring("    ", commentText(s.Comments))
+		fmt.Fprintf(&py.services, "\n\nclass %s(Service):\n%s", s.Desc.Name(), doc)
+		fmt.Fprintf(&py.asyncServices, "\n\nclass %s(AsyncService):\n%s", s.Desc.Name(), doc)
+
 		for _, m := range s.Methods {
 			if !m.Desc.IsStreamingClient() && !deprecated(m.Desc) {
 				py.method(m)
@@ -79,6 +84,15 @@ READ_ONLY: frozenset[str] = frozenset({
 #: The paths of the durations in each method's request.
 DURATIONS: Dict[str, List[str]] = {
 ` + durations.String() + "}\n" + py.services.String()),
+		"async_services.py": []byte(pythonHeader + `"""The services of the API for asyncio. Each is an attribute of coffer.AsyncClient."""
+
+from __future__ import annotations
+
+from typing import AsyncGenerator, Dict, List
+
+from .._codec import AsyncService, Duration, Timestamp
+from . import messages
+` + py.asyncServices.String()),
 	}
 }
 
@@ -109,7 +123,7 @@ func (py *pythonModules) markInput(m *protogen.Message) {
 	}
 }
 
-// method writes a method whose keyword arguments are the request's fields.
+// method writes a method of both clients. Its keyword arguments are the request's fields.
 func (py *pythonModules) method(m *protogen.Method) {
 	var params, fields strings.Builder
 	doc := commentText(m.Comments)
@@ -129,18 +143,24 @@ func (py *pythonModules) method(m *protogen.Method) {
 			doc += "\n\n" + param + ": " + text
 		}
 	}
+
 	response := "messages." + py.message(m.Output)
-	result, send := response, "_unary"
+	write := func(w *strings.Builder, def, result, send string) {
+		fmt.Fprintf(w, "\n    %s %s(\n        self,\n", def, snakeCase(string(m.Desc.Name())))
+		if params.Len() > 0 {
+			fmt.Fprintf(w, "        *,\n%s", params.String())
+		}
+		fmt.Fprintf(w, "    ) -> %s:\n%s", result, docstring("        ", doc))
+		fmt.Fprintf(w, "        return %s(\"%s/%s\", %s, {\n%s        })\n", send, m.Parent.Desc.Name(), m.Desc.Name(), response, fields.String())
+	}
+
 	if m.Desc.IsStreamingServer() {
-		result, send = "Iterator["+response+"]", "_stream"
+		write(&py.services, "def", "Iterator["+response+"]", "self._stream")
+		write(&py.asyncServices, "def", "AsyncGenerator["+response+", None]", "self._stream")
+		return
 	}
-	w := &py.services
-	fmt.Fprintf(w, "\n    def %s(\n        self,\n", snakeCase(string(m.Desc.Name())))
-	if params.Len() > 0 {
-		fmt.Fprintf(w, "        *,\n%s", params.String())
-	}
-	fmt.Fprintf(w, "    ) -> %s:\n%s", result, docstring("        ", doc))
-	fmt.Fprintf(w, "        return self.%s(\"%s/%s\", %s, {\n%s        })\n", send, m.Parent.Desc.Name(), m.Desc.Name(), response, fields.String())
+	write(&py.services, "def", response, "self._unary")
+	write(&py.asyncServices, "async def", response, "await self._unary")
 }
 
 // message declares a message on first use and returns its name. If the message occurs in requests, all its keys are

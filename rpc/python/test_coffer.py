@@ -34,6 +34,8 @@ LONG = 3600  # seconds; a timeout that no test reaches
 
 
 class Calls(unittest.TestCase):
+    REFUSED = "refused"  # how the HTTP library describes a closed port
+
     def client(self, url, **options):
         """Returns a client that records its waits instead of sleeping."""
         client = Client(url, sleep=self.waits.append, **options)
@@ -213,11 +215,17 @@ class Calls(unittest.TestCase):
             if reason:
                 self.assertEqual((error.field, error.value, error.limit, error.state, error.next), ("amount_minor", "9", "5", "COMMITTED", "do this"))
 
+    def test_only_a_rejection_is_an_answer(self):
+        for response, unanswered in (LOST, True), (BUSY, True), ((502, b"<html>"), True), (rejection(404, "not_found", "NOT_FOUND"), False):
+            with self.assertRaises(CofferError) as raised:
+                self.server(response, max_attempts=1).get_order("o-1")
+            self.assertEqual(raised.exception.unanswered, unanswered, response)
+
     def test_reads_and_refused_connections_have_a_known_outcome(self):
         with self.assertRaises(CofferError) as raised:
             self.server(LOST).get_budget("SPRING")
         self.assertFalse(raised.exception.unknown)
-        with self.assertRaisesRegex(CofferError, "refused") as raised:
+        with self.assertRaisesRegex(CofferError, self.REFUSED) as raised:
             self.client("http://127.0.0.1:1").release(order_id="o-1")
         self.assertEqual((raised.exception.attempts, raised.exception.unknown), (8, False))
 

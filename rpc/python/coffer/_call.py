@@ -12,17 +12,11 @@ from typing import Any, Mapping, NamedTuple
 
 from ._codec import encode
 from ._durations import with_seconds
-from ._error import CofferError
+from ._error import REJECTIONS, CofferError
 from ._options import Options
 from .v1.services import DURATIONS, READ_ONLY
 
 _FIRST_DELAY, _MAX_DELAY = 0.02, 2.0  # seconds
-
-# The status codes of calls that were not applied and that a retry cannot fix.
-_REJECTIONS: frozenset[str] = frozenset({
-    "invalid_argument", "not_found", "already_exists", "failed_precondition", "out_of_range", "resource_exhausted",
-    "unimplemented", "unauthenticated", "permission_denied", "data_loss",
-})
 
 # In a Connect stream, flags and a length precede each message.
 ENVELOPE: struct.Struct = struct.Struct(">BI")
@@ -96,7 +90,7 @@ class UnaryCall(Call):
         """Records a failed attempt and returns the seconds to wait before the next. Raises CofferError if there is none."""
         code = error["code"]
         from_server = bool(error.get("details"))  # as opposed to a proxy or the network
-        rejected = code in _REJECTIONS
+        rejected = code in REJECTIONS
 
         turned_away = rejected or (from_server and code == "unavailable")
         if self._is_command and self.sent and not turned_away:

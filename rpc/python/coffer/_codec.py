@@ -6,7 +6,7 @@ import base64
 import functools
 import json
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any, Iterator, Mapping, Optional, Protocol, TypeVar, Union, cast, get_args, get_origin, get_type_hints
+from typing import TYPE_CHECKING, Any, AsyncGenerator, Iterator, Mapping, Optional, Protocol, TypeVar, Union, cast, get_args, get_origin, get_type_hints
 
 if TYPE_CHECKING:
     from typing_extensions import NotRequired as NotRequired
@@ -43,6 +43,32 @@ class Service:
 
     def _stream(self, method: str, response: type[Response], fields: Mapping[str, Any]) -> Iterator[Response]:
         return (decode(response, message) for message in self._sender.stream(method, fields))
+
+
+class AsyncSender(Protocol):
+    """A Sender for asyncio."""
+
+    async def unary(self, method: str, fields: Mapping[str, Any]) -> dict[str, Any]: ...
+
+    def stream(self, method: str, fields: Mapping[str, Any]) -> AsyncGenerator[dict[str, Any], None]: ...
+
+
+class AsyncService:
+    """The base class of the generated services for asyncio."""
+
+    def __init__(self, sender: AsyncSender) -> None:
+        self._sender: AsyncSender = sender
+
+    async def _unary(self, method: str, response: type[Response], fields: Mapping[str, Any]) -> Response:
+        return cast(Response, decode(response, await self._sender.unary(method, fields)))
+
+    async def _stream(self, method: str, response: type[Response], fields: Mapping[str, Any]) -> AsyncGenerator[Response, None]:
+        messages = self._sender.stream(method, fields)
+        try:
+            async for message in messages:
+                yield decode(response, message)
+        finally:
+            await messages.aclose()
 
 
 def encode(fields: Mapping[str, Any]) -> bytes:

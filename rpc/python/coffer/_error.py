@@ -4,6 +4,12 @@ from __future__ import annotations
 
 from typing import Any, Mapping
 
+# The status codes of calls that were not applied and that a retry cannot fix.
+REJECTIONS: frozenset[str] = frozenset({
+    "invalid_argument", "not_found", "already_exists", "failed_precondition", "out_of_range", "resource_exhausted",
+    "unimplemented", "unauthenticated", "permission_denied", "data_loss",
+})
+
 
 class CofferError(Exception):
     """The error of a call that failed after all its attempts."""
@@ -39,3 +45,5 @@ class CofferError(Exception):
         self.attempts: int = attempts
         #: True if the command may have taken effect. Retry it, or call resolve to determine its outcome.
         self.unknown: bool = unknown
+        #: True if Coffer has neither accepted nor rejected the call, as during an outage or an overload.
+        self.unanswered: bool = unknown or answer.get("code") not in REJECTIONS

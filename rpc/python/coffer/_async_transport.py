@@ -1,0 +1,105 @@
+"""HTTP for asyncio, with aiohttp."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any, AsyncContextManager, AsyncGenerator, Awaitable, Callable, Mapping
+
+try:
+    import aiohttp
+except ModuleNotFoundError as missing:
+    raise ModuleNotFoundError("AsyncClient requires aiohttp: install it, or this package with the extra [asyncio]", name=missing.name) from missing
+
+from ._call import ENVELOPE, Answer, Call, StreamCall, UnaryCall
+from ._options import Options
+
+_MAX_CONNECTIONS: int = 100  # further calls wait for one, within their attempt's timeout
+_NETWORK_FAULTS = (OSError, EOFError, asyncio.TimeoutError, aiohttp.ClientError)
+
+
+class AsyncTransport:
+    """Sends calls to one server, over a pool of connections and one connection per stream."""
+
+    def __init__(self, options: Options, sleep: Callable[[float], Awaitable[None]]) -> None:
+        self._options, self._sleep = options, sleep
+        self._pool: aiohttp.ClientSession | None = None  # opened by the first call, because it needs a running loop
+
+    async def unary(self, method: str, fields: Mapping[str, Any]) -> dict[str, Any]:
+        """Sends a call, retries it while that is safe and may help, and returns the response."""
+        call = UnaryCall(self._options, method, fields)
+        while True:
+            answer = await self._attempt(call)
+            if answer.ok:
+                return answer.body
+            await self._sleep(call.retry_delay(answer.body))
+
+    async def stream(self, method: str, fields: Mapping[str, Any]) -> AsyncGenerator[dict[str, Any], None]:
+        """Yields the messages of a server stream."""
+        call = StreamCall(self._options, method, fields)
+        timeout = aiohttp.ClientTimeout(connect=self._options.attempt_timeout)  # a stream may be idle
+        try:
+            async with aiohttp.ClientSession(timeout=timeout) as session, self._post(session, call) as response:
+                if not call.has_begun(response.status, response.headers.get("Content-Type")):
+                    raise call.error(call.parse(response.status, response.reason, await response.read()))
+
+                while True:
+                    flags, size = ENVELOPE.unpack(await response.content.readexactly(ENVELOPE.size))
+                    message = call.message(flags, await response.content.readexactly(size))
+                    if message is None:
+                        return
+                    yield message
+        except _NETWORK_FAULTS + (ValueError,) as cause:
+            raise call.error(call.unanswered(cause)) from cause
+
+    async def close(self) -> None:
+        """Closes the pool's connections."""
+        pool, self._pool = self._pool, None
+        if pool is not None:
+            await pool.close()
+
+    async def _attempt(self, call: UnaryCall) -> Answer:
+        try:
+            timeout = call.timeout()
+        except TimeoutError as cause:
+            return call.unanswered(cause)
+
+        # Before Python 3.12, asyncio.wait_for can lose a cancellation, and aiohttp rounds its own timeouts up.
+        exchange = asyncio.create_task(self._exchange(call))
+        try:
+            done, _ = await asyncio.wait([exchange], timeout=timeout)
+        finally:
+            exchange.cancel()  # closes the connection of an unfinished exchange
+
+        if not done:
+            return call.unanswered(TimeoutError("timed out"))
+        return exchange.result()
+
+    async def _exchange(self, call: UnaryCall) -> Answer:
+        if self._pool is None:
+            self._pool = _new_pool()
+
+        try:
+            async with self._post(self._pool, call) as response:
+                return call.parse(response.status, response.reason, await response.read())
+        except aiohttp.InvalidURL:  # a ValueError, which no retry can fix
+            raise
+        except _NETWORK_FAULTS as cause:
+            return call.unanswered(cause)
+
+    def _post(self, session: aiohttp.ClientSession, call: Call) -> AsyncContextManager[aiohttp.ClientResponse]:
+        url = f"{self._options.url.scheme}://{self._options.url.netloc}{call.path}"
+        # A redirect could expose the token.
+        return session.post(url, data=call.body, headers=call.headers, allow_redirects=False, trace_request_ctx={"call": call})
+
+
+def _new_pool() -> aiohttp.ClientSession:
+    trace = aiohttp.TraceConfig()
+    trace.on_request_headers_sent.append(_mark_sent)
+
+    return aiohttp.ClientSession(
+        connector=aiohttp.TCPConnector(limit=_MAX_CONNECTIONS), cookie_jar=aiohttp.DummyCookieJar(),
+        timeout=aiohttp.ClientTimeout(total=None), trace_configs=[trace])
+
+
+async def _mark_sent(session: object, context: Any, params: object) -> None:
+    context.trace_request_ctx["call"].sent = True

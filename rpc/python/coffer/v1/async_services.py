@@ -1,0 +1,3967 @@
+# Generated from the schema by proto/generate; do not edit.
+"""The services of the API for asyncio. Each is an attribute of coffer.AsyncClient."""
+
+from __future__ import annotations
+
+from typing import AsyncGenerator, Dict, List
+
+from .._codec import AsyncService, Duration, Timestamp
+from . import messages
+
+
+class BudgetService(AsyncService):
+    """BudgetService creates, funds and manages budgets.
+    """
+
+    async def create_budget(
+        self,
+        *,
+        budget: str,
+        currency: str,
+        buckets: int | None = None,
+        policy: messages.BudgetPolicy | None = None,
+        limits: List[str] | None = None,
+        display_name: str | None = None,
+        start_time: Timestamp | None = None,
+        end_time: Timestamp | None = None,
+        alerts: messages.BudgetAlerts | None = None,
+    ) -> messages.CreateBudgetResponse:
+        """CreateBudget creates an unfunded budget. Repeating the call with the same definition is a replay; a
+        different definition is a conflict.
+
+        buckets: The number of buckets, up to 256. Defaults to 1.
+
+        limits: The names of the limits that apply to spending from this budget.
+        """
+        return await self._unary("BudgetService/CreateBudget", messages.CreateBudgetResponse, {
+            "budget": budget,
+            "currency": currency,
+            "buckets": buckets,
+            "policy": policy,
+            "limits": limits,
+            "display_name": display_name,
+            "start_time": start_time,
+            "end_time": end_time,
+            "alerts": alerts,
+        })
+
+    async def get_budget(
+        self,
+        *,
+        budget: str,
+    ) -> messages.GetBudgetResponse:
+        return await self._unary("BudgetService/GetBudget", messages.GetBudgetResponse, {
+            "budget": budget,
+        })
+
+    async def list_budgets(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListBudgetsResponse:
+        """ListBudgets lists promotion budgets. Use CreditService to list wallets.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("BudgetService/ListBudgets", messages.ListBudgetsResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def fund_budget(
+        self,
+        *,
+        budget: str,
+        amount_minor: int,
+        currency: str,
+        idempotency_key: str,
+    ) -> messages.FundBudgetResponse:
+        """FundBudget adds funds to a budget and spreads them evenly over its buckets.
+
+        idempotency_key: Makes retries safe: requests with the same key move money only once.
+        """
+        return await self._unary("BudgetService/FundBudget", messages.FundBudgetResponse, {
+            "budget": budget,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "idempotency_key": idempotency_key,
+        })
+
+    async def defund_budget(
+        self,
+        *,
+        budget: str,
+        amount_minor: int,
+        currency: str,
+        idempotency_key: str,
+    ) -> messages.DefundBudgetResponse:
+        """DefundBudget withdraws available funds from a budget.
+        """
+        return await self._unary("BudgetService/DefundBudget", messages.DefundBudgetResponse, {
+            "budget": budget,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "idempotency_key": idempotency_key,
+        })
+
+    async def freeze_budget(
+        self,
+        *,
+        budget: str,
+        idempotency_key: str,
+    ) -> messages.FreezeBudgetResponse:
+        """FreezeBudget makes a budget reject new reservations until UnfreezeBudget is called. Freezing, unfreezing
+        or closing a shared budget applies to all of its regions.
+        """
+        return await self._unary("BudgetService/FreezeBudget", messages.FreezeBudgetResponse, {
+            "budget": budget,
+            "idempotency_key": idempotency_key,
+        })
+
+    async def unfreeze_budget(
+        self,
+        *,
+        budget: str,
+        idempotency_key: str,
+    ) -> messages.UnfreezeBudgetResponse:
+        return await self._unary("BudgetService/UnfreezeBudget", messages.UnfreezeBudgetResponse, {
+            "budget": budget,
+            "idempotency_key": idempotency_key,
+        })
+
+    async def close_budget(
+        self,
+        *,
+        budget: str,
+        idempotency_key: str,
+    ) -> messages.CloseBudgetResponse:
+        """CloseBudget makes a budget reject new reservations permanently. Existing reservations can still be
+        committed, released and refunded.
+        """
+        return await self._unary("BudgetService/CloseBudget", messages.CloseBudgetResponse, {
+            "budget": budget,
+            "idempotency_key": idempotency_key,
+        })
+
+    async def update_budget(
+        self,
+        *,
+        budget: str,
+        idempotency_key: str,
+        version: int | None = None,
+        policy: messages.BudgetPolicy | None = None,
+        display_name: str | None = None,
+        start_time: Timestamp | None = None,
+        end_time: Timestamp | None = None,
+        alerts: messages.BudgetAlerts | None = None,
+        limits: messages.BudgetLimits | None = None,
+    ) -> messages.UpdateBudgetResponse:
+        """UpdateBudget changes the policy, display name, validity period, alerts or limits of a live budget. Unset
+        fields are left unchanged. Existing reservations are kept and follow the new policy.
+
+        version: If nonzero, the update is rejected unless this is the current version.
+
+        policy: Unset policy fields are left unchanged. over_commit is replaced as a whole. To send refunds to the
+        budget's unallocated bucket, set reversal_sink to the budget's own name.
+
+        start_time: Set start_time or end_time to 1970-01-01T00:00:00Z to remove that bound.
+
+        alerts: If set, replaces both alerts.
+
+        limits: If set, replaces the whole list of limits that apply to the budget.
+        """
+        return await self._unary("BudgetService/UpdateBudget", messages.UpdateBudgetResponse, {
+            "budget": budget,
+            "idempotency_key": idempotency_key,
+            "version": version,
+            "policy": policy,
+            "display_name": display_name,
+            "start_time": start_time,
+            "end_time": end_time,
+            "alerts": alerts,
+            "limits": limits,
+        })
+
+    async def list_budget_changes(
+        self,
+        *,
+        budget: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListBudgetChangesResponse:
+        """ListBudgetChanges lists the changes to a budget's settings and state with their old and new values,
+        newest first.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("BudgetService/ListBudgetChanges", messages.ListBudgetChangesResponse, {
+            "budget": budget,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def reshard_budget(
+        self,
+        *,
+        budget: str,
+        buckets: int,
+        idempotency_key: str,
+    ) -> messages.ReshardBudgetResponse:
+        """ReshardBudget changes the number of buckets of a live budget. Existing reservations stay in their
+        buckets. The available funds are spread evenly over the new buckets in the same transaction.
+
+        buckets: The new number of buckets, 1 to 256. Must differ from the current number.
+        """
+        return await self._unary("BudgetService/ReshardBudget", messages.ReshardBudgetResponse, {
+            "budget": budget,
+            "buckets": buckets,
+            "idempotency_key": idempotency_key,
+        })
+
+    async def get_buckets(
+        self,
+        *,
+        budget: str,
+    ) -> messages.GetBucketsResponse:
+        """GetBuckets returns the funds and load of each bucket of a budget. Rates and counters cover only the node
+        that serves the request.
+        """
+        return await self._unary("BudgetService/GetBuckets", messages.GetBucketsResponse, {
+            "budget": budget,
+        })
+
+    async def get_spending(
+        self,
+        *,
+        budget: str,
+        period: Duration,
+        points: int | None = None,
+    ) -> messages.GetSpendingResponse:
+        """GetSpending returns the balances of a budget or wallet at evenly spaced times, ending now. Use it to
+        estimate the spending rate and when the funds will be exhausted.
+
+        period: The time between the first point and now.
+
+        points: The number of points, 2 to 100. Defaults to 25.
+        """
+        return await self._unary("BudgetService/GetSpending", messages.GetSpendingResponse, {
+            "budget": budget,
+            "period": period,
+            "points": points,
+        })
+
+    async def get_shares(
+        self,
+        *,
+        budget: str,
+        sync_region: str | None = None,
+    ) -> messages.GetSharesResponse:
+        """GetShares returns each region's share of a shared budget and the amounts in transit between regions.
+
+        sync_region: If set, the server fetches this region's changes before it responds, instead of waiting for its
+        next poll. Requires the region or operator role.
+        """
+        return await self._unary("BudgetService/GetShares", messages.GetSharesResponse, {
+            "budget": budget,
+            "sync_region": sync_region,
+        })
+
+    async def send_share(
+        self,
+        *,
+        budget: str,
+        to_region: str,
+        amount_minor: int,
+        idempotency_key: str,
+    ) -> messages.SendShareResponse:
+        """SendShare transfers funds of a shared budget to another region. The funds leave this region immediately
+        and are credited to the other region exactly once, as soon as it is reachable.
+
+        idempotency_key: Makes retries safe: requests with the same key move money only once.
+        """
+        return await self._unary("BudgetService/SendShare", messages.SendShareResponse, {
+            "budget": budget,
+            "to_region": to_region,
+            "amount_minor": amount_minor,
+            "idempotency_key": idempotency_key,
+        })
+
+    async def receive_share(
+        self,
+        *,
+        budget: str,
+        from_region: str,
+        to_region: str,
+        amount_minor: int,
+        currency: str,
+        idempotency_key: str,
+    ) -> messages.ReceiveShareResponse:
+        """ReceiveShare credits funds sent by another region. It is called by the nodes of the sending region.
+        """
+        return await self._unary("BudgetService/ReceiveShare", messages.ReceiveShareResponse, {
+            "budget": budget,
+            "from_region": from_region,
+            "to_region": to_region,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "idempotency_key": idempotency_key,
+        })
+
+    async def recover_share(
+        self,
+        *,
+        budget: str,
+        from_region: str,
+    ) -> messages.RecoverShareResponse:
+        """RecoverShare takes over the last known remaining funds of a permanently lost region. The region must be
+        drained first, and the call may require approval. It takes effect only once.
+
+        from_region: The lost region.
+        """
+        return await self._unary("BudgetService/RecoverShare", messages.RecoverShareResponse, {
+            "budget": budget,
+            "from_region": from_region,
+        })
+
+
+class CreditService(AsyncService):
+    """CreditService bills usage against wallets. A job is a unit of billable work. It is charged before the work
+    starts, refunded if the work fails, and charged again if the work later turns out to have succeeded.
+
+    A job is billed at most once, however many signals arrive: call Refund on every failure and Reclaim on every
+    success, without checking its state first. As in ReservationService, every command is safe to retry and can be
+    batched with Execute.
+
+    A wallet is a budget of kind WALLET; use BudgetService to freeze, close or defund it. In
+    ReservationService.Resolve and Extend, in events and in ListEntries, a job appears as an order with the benefit
+    key "$job".
+    """
+
+    async def create_wallet(
+        self,
+        *,
+        wallet: str,
+        currency: str,
+        policy: messages.WalletPolicy | None = None,
+        limits: List[str] | None = None,
+    ) -> messages.CreateWalletResponse:
+        """CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a
+        different definition is a conflict.
+
+        currency: An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number
+        of decimals, from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.
+
+        limits: The names of the limits that apply to spending from this wallet.
+        """
+        return await self._unary("CreditService/CreateWallet", messages.CreateWalletResponse, {
+            "wallet": wallet,
+            "currency": currency,
+            "policy": policy,
+            "limits": limits,
+        })
+
+    async def grant(
+        self,
+        *,
+        wallet: str,
+        amount_minor: int,
+        currency: str,
+        idempotency_key: str,
+        expires_in: Duration | None = None,
+        priority: int | None = None,
+        kinds: List[str] | None = None,
+        start_time: Timestamp | None = None,
+        expire_time: Timestamp | None = None,
+        free: bool | None = None,
+        notice: Duration | None = None,
+    ) -> messages.GrantResponse:
+        """Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate
+        grant. Grants are spent before the wallet's general balance, by lowest priority value and then by earliest
+        expiry. Refunds return to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining
+        credits.
+
+        idempotency_key: Makes retries safe: requests with the same key grant credits only once.
+
+        expires_in: How long the credits remain spendable, up to ten years. If unset or 0, they never expire.
+
+        priority: Grants with lower values are spent first.
+
+        kinds: Restricts the grant to jobs whose "kind" attribute is one of these values (up to 4). If empty, the
+        grant pays for any job.
+
+        start_time: When the credits join the balance. Defaults to now. If it is set, expires_in counts from it.
+
+        expire_time: When the credits expire. It must be in the future, and excludes expires_in.
+
+        free: Marks credits that the customer has not paid for, such as goodwill. Reports count all others as
+        bought.
+
+        notice: Publishes the note grant.expiring this long before the credits expire, if any are unspent. It
+        requires an expiry.
+        """
+        return await self._unary("CreditService/Grant", messages.GrantResponse, {
+            "wallet": wallet,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "idempotency_key": idempotency_key,
+            "expires_in": expires_in,
+            "priority": priority,
+            "kinds": kinds,
+            "start_time": start_time,
+            "expire_time": expire_time,
+            "free": free,
+            "notice": notice,
+        })
+
+    async def void_grant(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        grant: str,
+        keep_spent: bool | None = None,
+        amount_minor: int | None = None,
+    ) -> messages.VoidGrantResponse:
+        """VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
+        What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond
+        the debt cap. Credits that expired or were defunded are not taken again.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        grant: The idempotency key of the request that created the grant, or WalletPlan.grant.
+
+        keep_spent: If true, only the unspent credits are removed. The grant must have an expiry, a start, a
+        priority or kinds.
+
+        amount_minor: If set, takes back only this much of the unspent credits, and the grant stays valid.
+        """
+        return await self._unary("CreditService/VoidGrant", messages.VoidGrantResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "grant": grant,
+            "keep_spent": keep_spent,
+            "amount_minor": amount_minor,
+        })
+
+    async def update_grant(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        grant: str,
+        expire_time: Timestamp | None = None,
+        never_expires: bool | None = None,
+    ) -> messages.UpdateGrantResponse:
+        """UpdateGrant changes the expiry of a grant that has not expired.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        grant: The idempotency key of the request that created the grant.
+
+        expire_time: The new expiry, in the future. Set either this field or never_expires.
+        """
+        return await self._unary("CreditService/UpdateGrant", messages.UpdateGrantResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "grant": grant,
+            "expire_time": expire_time,
+            "never_expires": never_expires,
+        })
+
+    async def set_plan(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        plan: str,
+        amount_minor: int,
+        currency: str,
+        period: messages.PlanPeriod | None = None,
+        anchor_time: Timestamp | None = None,
+        time_zone: str | None = None,
+        rollover_cap_minor: int | None = None,
+        priority: int | None = None,
+        kinds: List[str] | None = None,
+        end_time: Timestamp | None = None,
+        immediate: bool | None = None,
+        free: bool | None = None,
+    ) -> messages.SetPlanResponse:
+        """SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A
+        change applies from the next period, unless it is immediate.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        plan: The plan's name, unique within the wallet.
+
+        amount_minor: The credits granted each period.
+
+        anchor_time: The start of one period. All periods start at its local time of day, and on its day, or the
+        last day of a shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's
+        current anchor, or to now. If the period becomes longer and the anchor stays, the first longer period
+        becomes the anchor.
+
+        time_zone: The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
+
+        rollover_cap_minor: The most unspent credits that pass from one period to the next. The rest expire.
+
+        priority: See GrantRequest.priority.
+
+        kinds: See GrantRequest.kinds.
+
+        end_time: No period starts at or after this time. If unset, the plan runs until EndPlan.
+
+        immediate: If true, an existing plan's current credits roll over or expire now, and the new amount is
+        granted now.
+
+        free: See GrantRequest.free.
+        """
+        return await self._unary("CreditService/SetPlan", messages.SetPlanResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "plan": plan,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "period": period,
+            "anchor_time": anchor_time,
+            "time_zone": time_zone,
+            "rollover_cap_minor": rollover_cap_minor,
+            "priority": priority,
+            "kinds": kinds,
+            "end_time": end_time,
+            "immediate": immediate,
+            "free": free,
+        })
+
+    async def end_plan(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        plan: str,
+    ) -> messages.EndPlanResponse:
+        """EndPlan stops a recurring grant. The credits of the current period remain spendable until it ends.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+        """
+        return await self._unary("CreditService/EndPlan", messages.EndPlanResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "plan": plan,
+        })
+
+    async def update_wallet(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        overdraft_minor: int | None = None,
+        debt_cap_minor: int | None = None,
+        over_commit: messages.OverCommit | None = None,
+        late_settle: messages.LateCommit | None = None,
+        max_lifetime: Duration | None = None,
+        refund_grace: Duration | None = None,
+        limits: messages.BudgetLimits | None = None,
+        alert_below_minor: int | None = None,
+        settle_into_debt: bool | None = None,
+    ) -> messages.UpdateWalletResponse:
+        """UpdateWallet changes a wallet's policy or limits. Lowering the overdraft or debt cap does not affect
+        existing debt.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        over_commit: Replaced as a whole.
+
+        limits: Replaces the whole list of limits.
+        """
+        return await self._unary("CreditService/UpdateWallet", messages.UpdateWalletResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "overdraft_minor": overdraft_minor,
+            "debt_cap_minor": debt_cap_minor,
+            "over_commit": over_commit,
+            "late_settle": late_settle,
+            "max_lifetime": max_lifetime,
+            "refund_grace": refund_grace,
+            "limits": limits,
+            "alert_below_minor": alert_below_minor,
+            "settle_into_debt": settle_into_debt,
+        })
+
+    async def merge_wallets(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        into: str,
+    ) -> messages.MergeWalletsResponse:
+        """MergeWallets closes a wallet and moves its credits, with their terms, to another. Later refunds and
+        releases follow.
+
+        wallet: The wallet to close. It must be open, and have no debt, running plan or scheduled grant.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        into: An open wallet of the same currency. Its policy and limits apply from now on.
+        """
+        return await self._unary("CreditService/MergeWallets", messages.MergeWalletsResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "into": into,
+        })
+
+    async def transfer_credits(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        into: str,
+        amount_minor: int,
+        currency: str,
+        grant: str | None = None,
+    ) -> messages.TransferCreditsResponse:
+        """TransferCredits moves unspent credits to another wallet. They keep their name, terms and origin, but
+        those of a plan no longer roll over. Voiding their grant takes them back from the other wallet too.
+
+        wallet: The wallet that gives. It must be open and have no debt.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        into: An open wallet of the same currency.
+
+        grant: If set, the credits come only from this grant. Otherwise they are taken in spending order, whatever
+        their kinds.
+        """
+        return await self._unary("CreditService/TransferCredits", messages.TransferCreditsResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "into": into,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "grant": grant,
+        })
+
+    async def redeem_code(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        code: str,
+        amount_minor: int,
+        currency: str,
+        attributes: Dict[str, str] | None = None,
+        expire_time: Timestamp | None = None,
+        expires_in: Duration | None = None,
+        kinds: List[str] | None = None,
+        notice: Duration | None = None,
+    ) -> messages.RedeemCodeResponse:
+        """RedeemCode uses a coupon code once, has its budget spend an amount, and grants that amount to a wallet as
+        free credits, in one transaction. After APPROVAL_REQUIRED the budget has paid, and the credits follow with
+        the approval. To take a redemption back, void its grant and refund its order.
+
+        idempotency_key: Identifies the redemption, and names its grant. A refusal of the code, or for lack of
+        funds, is final for the key.
+
+        code: The code as the customer typed it. It must not be a gift card.
+
+        amount_minor: What the code is worth, as your service computes it, for example from
+        CheckCodeResponse.payload.
+
+        currency: Must match the currency of the wallet and of the code's budget.
+
+        attributes: The attributes by which uses, limits and failed guesses are counted, such as customer: c-17.
+
+        expire_time: The terms of the credits; see GrantRequest.
+        """
+        return await self._unary("CreditService/RedeemCode", messages.RedeemCodeResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "code": code,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "attributes": attributes,
+            "expire_time": expire_time,
+            "expires_in": expires_in,
+            "kinds": kinds,
+            "notice": notice,
+        })
+
+    async def sell_gift_card(
+        self,
+        *,
+        wallet: str | None = None,
+        idempotency_key: str,
+        amount_minor: int,
+        currency: str,
+        expire_time: Timestamp | None = None,
+        expires_in: Duration | None = None,
+        code: str | None = None,
+        customer: str | None = None,
+        free: bool | None = None,
+        notice: Duration | None = None,
+    ) -> messages.SellGiftCardResponse:
+        """SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the
+        code again, but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is
+        approved.
+
+        wallet: The name of the card's new wallet. By default it is derived from idempotency_key.
+
+        idempotency_key: Identifies the sale, and names the card's grant.
+
+        expire_time: The card's end. Set at most one of these two fields; without them, the card never ends.
+
+        code: The text of a printed card. By default a code is generated.
+
+        customer: If set, only this customer can pay with the card.
+
+        free: See GrantRequest.free.
+
+        notice: See GrantRequest.notice.
+        """
+        return await self._unary("CreditService/SellGiftCard", messages.SellGiftCardResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "expire_time": expire_time,
+            "expires_in": expires_in,
+            "code": code,
+            "customer": customer,
+            "free": free,
+            "notice": notice,
+        })
+
+    async def extend_gift_card(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        expire_time: Timestamp | None = None,
+        never_expires: bool | None = None,
+    ) -> messages.ExtendGiftCardResponse:
+        """ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return.
+
+        wallet: The card's wallet.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        expire_time: The new end, in the future. Set either this field or never_expires.
+        """
+        return await self._unary("CreditService/ExtendGiftCard", messages.ExtendGiftCardResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "expire_time": expire_time,
+            "never_expires": never_expires,
+        })
+
+    async def replace_gift_card(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        code: str | None = None,
+        reason: str | None = None,
+    ) -> messages.ReplaceGiftCardResponse:
+        """ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
+
+        wallet: The card's wallet.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        code: The text of a printed card. By default a code is generated.
+
+        reason: Recorded with the revoked codes.
+        """
+        return await self._unary("CreditService/ReplaceGiftCard", messages.ReplaceGiftCardResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "code": code,
+            "reason": reason,
+        })
+
+    async def get_wallet(
+        self,
+        *,
+        wallet: str,
+    ) -> messages.GetWalletResponse:
+        return await self._unary("CreditService/GetWallet", messages.GetWalletResponse, {
+            "wallet": wallet,
+        })
+
+    async def list_wallets(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListWalletsResponse:
+        """page_size: Maximum number of results, up to 1000. Defaults to 100. A page may be shorter even if more
+        pages follow.
+        """
+        return await self._unary("CreditService/ListWallets", messages.ListWalletsResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def statement(
+        self,
+        *,
+        wallet: str,
+        from_time: Timestamp | None = None,
+        cutoff_time: Timestamp | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+        by_job: bool | None = None,
+        total_by: str | None = None,
+    ) -> messages.StatementResponse:
+        """Statement returns a page of a wallet's account statement up to a cutoff.
+
+        from_time: The start of the period, inclusive. Defaults to the wallet's creation.
+
+        cutoff_time: The end of the period, inclusive. A statement with a cutoff is final: repeating the request
+        returns the same result. If the cutoff is in the current second, the call waits for up to two seconds. If
+        unset, the first page takes a snapshot, and later pages use the same snapshot.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        by_job: If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with
+        its net cost in the period, or of type REFUND if more was refunded. Holds are left out, so the balances
+        include held credits.
+
+        total_by: The name of an attribute, such as "model". If set, the response has totals instead of rows, and
+        its balances are those of by_job. One response covers up to 10 times page_size entries, by default 10,000.
+        If it has a next_page_token, add the totals of the following pages.
+        """
+        return await self._unary("CreditService/Statement", messages.StatementResponse, {
+            "wallet": wallet,
+            "from_time": from_time,
+            "cutoff_time": cutoff_time,
+            "page_size": page_size,
+            "page_token": page_token,
+            "by_job": by_job,
+            "total_by": total_by,
+        })
+
+    async def charge(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str,
+        amount_minor: int,
+        currency: str,
+        attributes: Dict[str, str] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ChargeResponse:
+        """Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the
+        next attempt number to try again.
+
+        attempt: The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the
+        previous one was rejected, voided or abandoned.
+
+        currency: Must match the wallet's currency.
+
+        attributes: The attributes by which limits are counted, such as customer: c-17. The "kind" attribute, such
+        as kind: gpu, determines which grants may pay. A retry must send the same attributes.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("CreditService/Charge", messages.ChargeResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "attributes": attributes,
+            "correlation_id": correlation_id,
+        })
+
+    async def refund(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str | None = None,
+        amount_minor: int | None = None,
+        refund_id: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.RefundResponse:
+        """Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
+        JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a
+        partial refund, which is final and also applies to a delivered job.
+
+        wallet: Optional. Saves the server a lookup. Must match the job's wallet.
+
+        amount_minor: The amount of a partial refund. It requires refund_id.
+
+        refund_id: Identifies a partial refund of the job. Each id refunds once.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("CreditService/Refund", messages.RefundResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "amount_minor": amount_minor,
+            "refund_id": refund_id,
+            "correlation_id": correlation_id,
+        })
+
+    async def reclaim(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.CreditServiceReclaimResponse:
+        """Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged
+        again, even if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are
+        not refunded.
+
+        wallet: Optional. Saves the server a lookup. Must match the job's wallet.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("CreditService/Reclaim", messages.CreditServiceReclaimResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "correlation_id": correlation_id,
+        })
+
+    async def hold(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str,
+        amount_minor: int,
+        currency: str,
+        ttl: Duration,
+        attributes: Dict[str, str] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.HoldResponse:
+        """Hold reserves an estimated amount for work whose cost is known only afterwards.
+
+        amount_minor: The estimated cost.
+
+        ttl: How long the hold lasts, up to the wallet's max_lifetime.
+
+        attributes: See ChargeRequest.attributes.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("CreditService/Hold", messages.HoldResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "ttl": ttl,
+            "attributes": attributes,
+            "correlation_id": correlation_id,
+        })
+
+    async def settle(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str | None = None,
+        amount_minor: int | None = None,
+        partial: bool | None = None,
+        operation_id: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.SettleResponse:
+        """Settle charges the actual cost of a job against its hold.
+
+        wallet: Optional. Saves the server a lookup. Must match the job's wallet.
+
+        amount_minor: The actual cost. 0 releases the hold and records that the job was delivered at no cost.
+
+        partial: If true, the remainder stays held for further settlements.
+
+        operation_id: Distinguishes multiple settlements of one job. Settlements without an id share one idempotency
+        key: the same values are a replay, and different values are a conflict.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("CreditService/Settle", messages.SettleResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "amount_minor": amount_minor,
+            "partial": partial,
+            "operation_id": operation_id,
+            "correlation_id": correlation_id,
+        })
+
+    async def release_hold(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str | None = None,
+        operation_id: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReleaseHoldResponse:
+        """ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is
+        rejected.
+
+        wallet: Optional. Saves the server a lookup. Must match the job's wallet.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("CreditService/ReleaseHold", messages.ReleaseHoldResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "operation_id": operation_id,
+            "correlation_id": correlation_id,
+        })
+
+    async def get_job(
+        self,
+        *,
+        job_id: str,
+    ) -> messages.GetJobResponse:
+        return await self._unary("CreditService/GetJob", messages.GetJobResponse, {
+            "job_id": job_id,
+        })
+
+
+class EventService(AsyncService):
+    """EventService streams an event for each committed ledger entry of the tenant. Subscribers store their own
+    cursors. For delivery that the server tracks, see SinkService.
+    """
+
+    def subscribe(
+        self,
+        *,
+        filter: messages.EventFilter | None = None,
+        start: messages.EventStart | None = None,
+    ) -> AsyncGenerator[messages.SubscribeResponse, None]:
+        """Subscribe streams events as they are committed. Events are ordered per key, and the events of a partition
+        arrive in commit order. The stream pauses while the subscriber is not reading. It ends when the subscriber
+        disconnects or the node drains; to resume, subscribe again with the last cursors.
+        """
+        return self._stream("EventService/Subscribe", messages.SubscribeResponse, {
+            "filter": filter,
+            "start": start,
+        })
+
+
+class SinkService(AsyncService):
+    """SinkService manages sinks, which deliver a tenant's events to webhooks, NATS JetStream or Kafka. Delivery is
+    at least once and ordered per key. A redelivered event keeps its id.
+    """
+
+    async def create_sink(
+        self,
+        *,
+        name: str,
+        config: messages.SinkConfig,
+        filter: messages.EventFilter | None = None,
+        start: messages.EventStart | None = None,
+    ) -> messages.CreateSinkResponse:
+        """CreateSink creates and starts a sink. Repeating the call has no effect.
+        """
+        return await self._unary("SinkService/CreateSink", messages.CreateSinkResponse, {
+            "name": name,
+            "config": config,
+            "filter": filter,
+            "start": start,
+        })
+
+    async def update_sink(
+        self,
+        *,
+        name: str,
+        config: messages.SinkConfig | None = None,
+        filter: messages.EventFilter | None = None,
+        version: int | None = None,
+    ) -> messages.UpdateSinkResponse:
+        """UpdateSink replaces a sink's configuration and filter.
+
+        config: The new configuration. If unset, it is left unchanged. A secret given as "***" keeps its value,
+        except that a password or token must be sent again when the servers change.
+
+        filter: The new filter. If unset, it is left unchanged.
+
+        version: If nonzero, the update is rejected unless this is the current version.
+        """
+        return await self._unary("SinkService/UpdateSink", messages.UpdateSinkResponse, {
+            "name": name,
+            "config": config,
+            "filter": filter,
+            "version": version,
+        })
+
+    async def get_sink(
+        self,
+        *,
+        name: str,
+    ) -> messages.GetSinkResponse:
+        """GetSink returns a sink and its progress in each partition.
+        """
+        return await self._unary("SinkService/GetSink", messages.GetSinkResponse, {
+            "name": name,
+        })
+
+    async def list_sinks(
+        self,
+    ) -> messages.ListSinksResponse:
+        return await self._unary("SinkService/ListSinks", messages.ListSinksResponse, {
+        })
+
+    async def pause_sink(
+        self,
+        *,
+        name: str,
+        reason: str | None = None,
+    ) -> messages.PauseSinkResponse:
+        """PauseSink stops deliveries. Undelivered events are retained indefinitely.
+        """
+        return await self._unary("SinkService/PauseSink", messages.PauseSinkResponse, {
+            "name": name,
+            "reason": reason,
+        })
+
+    async def resume_sink(
+        self,
+        *,
+        name: str,
+    ) -> messages.ResumeSinkResponse:
+        return await self._unary("SinkService/ResumeSink", messages.ResumeSinkResponse, {
+            "name": name,
+        })
+
+    async def rewind_sink(
+        self,
+        *,
+        name: str,
+        start: messages.EventStart,
+    ) -> messages.RewindSinkResponse:
+        """RewindSink moves a sink's cursors backward or forward. Redelivered events keep their ids.
+
+        start: The new position. If only cursors are set, other partitions do not move.
+        """
+        return await self._unary("SinkService/RewindSink", messages.RewindSinkResponse, {
+            "name": name,
+            "start": start,
+        })
+
+    async def ping_sink(
+        self,
+        *,
+        name: str,
+    ) -> messages.PingSinkResponse:
+        """PingSink checks that the receiver is reachable from the serving node.
+        """
+        return await self._unary("SinkService/PingSink", messages.PingSinkResponse, {
+            "name": name,
+        })
+
+    async def delete_sink(
+        self,
+        *,
+        name: str,
+    ) -> messages.DeleteSinkResponse:
+        """DeleteSink deletes a sink, its cursors and its parked events.
+        """
+        return await self._unary("SinkService/DeleteSink", messages.DeleteSinkResponse, {
+            "name": name,
+        })
+
+    async def list_parked(
+        self,
+        *,
+        sink: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListParkedResponse:
+        """ListParked lists the keys that are parked because the receiver did not accept one of their events.
+        """
+        return await self._unary("SinkService/ListParked", messages.ListParkedResponse, {
+            "sink": sink,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def get_parked(
+        self,
+        *,
+        sink: str,
+        key: str,
+    ) -> messages.GetParkedResponse:
+        """GetParked returns a parked key and its oldest events.
+        """
+        return await self._unary("SinkService/GetParked", messages.GetParkedResponse, {
+            "sink": sink,
+            "key": key,
+        })
+
+    async def retry_parked(
+        self,
+        *,
+        sink: str,
+        key: str,
+    ) -> messages.RetryParkedResponse:
+        """RetryParked retries delivery of a parked key's events, in order.
+        """
+        return await self._unary("SinkService/RetryParked", messages.RetryParkedResponse, {
+            "sink": sink,
+            "key": key,
+        })
+
+    async def skip_parked(
+        self,
+        *,
+        sink: str,
+        key: str,
+        reason: str,
+        all: bool | None = None,
+        event_id: str | None = None,
+    ) -> messages.SkipParkedResponse:
+        """SkipParked skips the first event of a parked key, or up to 256 events, and records them as skipped.
+        Delivery of the remaining events is retried.
+
+        all: If true, skips up to 256 events instead of only the first.
+
+        event_id: If set, only the event with this id is skipped, which makes the call safe to retry. Cannot be
+        combined with all.
+        """
+        return await self._unary("SinkService/SkipParked", messages.SkipParkedResponse, {
+            "sink": sink,
+            "key": key,
+            "reason": reason,
+            "all": all,
+            "event_id": event_id,
+        })
+
+    async def list_skipped(
+        self,
+        *,
+        sink: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListSkippedResponse:
+        """ListSkipped lists the skipped events.
+        """
+        return await self._unary("SinkService/ListSkipped", messages.ListSkippedResponse, {
+            "sink": sink,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+
+class ReservationService(AsyncService):
+    """ReservationService spends budgets on the benefits of orders, such as coupons. HoldOrder holds the benefits of
+    a cart, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve,
+    Commit, Release and Reverse do the same for one benefit.
+
+    Every command is idempotent. The commands on a whole order are keyed by its revision. The key of any other
+    command consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or
+    operation id; a retry with the same key and values takes effect once and returns the original response.
+    """
+
+    async def hold_order(
+        self,
+        *,
+        order_id: str,
+        revision: int | None = None,
+        benefits: List[messages.CartBenefit] | None = None,
+        ttl: Duration | None = None,
+        currency: str | None = None,
+        attributes: Dict[str, str] | None = None,
+        net: bool | None = None,
+        up_to_total_minor: int | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.HoldOrderResponse:
+        """HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the
+        order keeps what it held before, and the error lists each benefit that failed. What a payment in flight
+        needs stays held, and a revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
+
+        revision: The version of the cart, which must increase with each change. The same revision again is a retry,
+        and a lower one is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever
+        it arrives.
+
+        benefits: All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only
+        once.
+
+        ttl: How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required
+        unless there are no benefits.
+
+        currency: The currency of the benefits that name none.
+
+        attributes: The attributes by which limits are counted, such as customer: c-17. If one that a hold's limits
+        or code read changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
+
+        net: Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly
+        refunded benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises
+        another benefit and has no new quote for this one. The benefit then stays as it is.
+
+        up_to_total_minor: If positive, the most that the up_to benefits take together, in the order listed. One
+        whose share is 0 is left out.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/HoldOrder", messages.HoldOrderResponse, {
+            "order_id": order_id,
+            "revision": revision,
+            "benefits": benefits,
+            "ttl": ttl,
+            "currency": currency,
+            "attributes": attributes,
+            "net": net,
+            "up_to_total_minor": up_to_total_minor,
+            "correlation_id": correlation_id,
+        })
+
+    async def commit_order(
+        self,
+        *,
+        order_id: str,
+        revision: int | None = None,
+        payment_id: str | None = None,
+        quotes: Dict[str, messages.Quote] | None = None,
+        paid: bool | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.CommitOrderResponse:
+        """CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again,
+        if their budget's late_commit policy allows it. With paid, it reports a successful payment and is not
+        rejected.
+
+        revision: The revision that was paid. 0 means the one that the payment is already bound to, or else the
+        current one. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in
+        flight for it.
+
+        payment_id: The payment's id. A payment buys one revision: repeating the commit spends nothing that was
+        added since. Only a commit without paid that names the current, higher revision lets the same payment buy an
+        edit.
+
+        quotes: New quotes by benefit key. The lines of each must add up to the benefit's amount.
+
+        paid: True if the customer has already paid, so that the command must not be rejected. It spends what is
+        held for the revision, even an older one, and takes the rest as late_commit allows. If anything is missing,
+        a case is opened and Order.note says why. It cannot be combined with quotes.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
+            "order_id": order_id,
+            "revision": revision,
+            "payment_id": payment_id,
+            "quotes": quotes,
+            "paid": paid,
+            "correlation_id": correlation_id,
+        })
+
+    async def release_order(
+        self,
+        *,
+        order_id: str,
+        revision: int | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReleaseOrderResponse:
+        """ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+
+        revision: The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives
+        later, and an order that holds a higher revision is not released. 0 means the order's current revision.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/ReleaseOrder", messages.ReleaseOrderResponse, {
+            "order_id": order_id,
+            "revision": revision,
+            "correlation_id": correlation_id,
+        })
+
+    async def refund_order(
+        self,
+        *,
+        order_id: str,
+        refund_id: str,
+        lines: List[messages.RefundLine] | None = None,
+        amounts_minor: Dict[str, int] | None = None,
+        everything: bool | None = None,
+        undo: bool | None = None,
+        payment_id: str | None = None,
+        keep_wallets: bool | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.RefundOrderResponse:
+        """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
+        each benefit's share. A refund id takes effect once, and a rejected refund moves nothing.
+
+        refund_id: The refund's id within the order. The same id with other lines or amounts is an
+        IDEMPOTENCY_CONFLICT.
+
+        lines: The units that come back. Each benefit returns what its quote allots to them, and one without a quote
+        returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
+
+        amounts_minor: Amounts by benefit key, such as for a gift card alone. If the benefit's quote has one of the
+        lines, the amount must be its share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its
+        use.
+
+        everything: Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this
+        refund is undone, the undo or the late report of another one moves nothing. It excludes lines and
+        amounts_minor.
+
+        undo: Takes the refund back, because it failed or a dispute was won. Only the order and refund ids are read.
+        If the undo arrives first, the refund never takes effect. What cannot be taken back opens a case; repeat the
+        undo to collect it.
+
+        payment_id: The payment that the provider has refunded. With it, a refund that does not fit yet is not
+        rejected: it waits for the payment's commit, and opens a case if it still does not fit after facts.deadline.
+        Refunding everything of a duplicate payment returns no benefit.
+
+        keep_wallets: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has
+        gone back, as in a chargeback. With payment_id, only what that payment bought returns while another payment
+        stands.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
+            "order_id": order_id,
+            "refund_id": refund_id,
+            "lines": lines,
+            "amounts_minor": amounts_minor,
+            "everything": everything,
+            "undo": undo,
+            "payment_id": payment_id,
+            "keep_wallets": keep_wallets,
+            "correlation_id": correlation_id,
+        })
+
+    async def get_order(
+        self,
+        *,
+        order_id: str,
+    ) -> messages.GetOrderResponse:
+        """GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
+        """
+        return await self._unary("ReservationService/GetOrder", messages.GetOrderResponse, {
+            "order_id": order_id,
+        })
+
+    async def reserve(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        amount_minor: int | None = None,
+        currency: str,
+        ttl: Duration,
+        quote: messages.Quote | None = None,
+        attributes: Dict[str, str] | None = None,
+        up_to: bool | None = None,
+        zero_cost: bool | None = None,
+        wallet: str | None = None,
+        code: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReserveResponse:
+        """Reserve holds an amount of a budget for one benefit of one order.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: The budget that pays. Required unless wallet or code is set.
+
+        amount_minor: The amount to hold. It must be positive unless zero_cost is set.
+
+        currency: Must match the budget's currency.
+
+        ttl: How long the hold lasts, up to the budget's max_lifetime.
+
+        quote: The pricing of the benefit by order line. It is stored to allow refunds by line. A retry must send
+        the same quote.
+
+        attributes: The attributes by which limits are counted, such as customer: c-17. A retry must send the same
+        attributes.
+
+        up_to: If true, amount_minor is a maximum: the hold takes as much of it as the budget and its limits allow,
+        and the outcome has the amount. It never overdraws a wallet, and is rejected if nothing is left. A quote is
+        scaled to the amount.
+
+        zero_cost: If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
+
+        wallet: The wallet that pays, such as store credit or a gift card, as an alternative to budget. Refunds
+        return to the grants that paid. Later commands may name the wallet in their budget field.
+
+        code: The coupon code or gift card to redeem, as the customer typed it. Case, spaces and dashes are ignored.
+        The code's use is taken with the money, and returns with it on release, expiry or full refund. The code
+        implies the budget; if a budget is given, a code of another one is refused. Send the attribute customer or
+        address, so that guessing is limited.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/Reserve", messages.ReserveResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "ttl": ttl,
+            "quote": quote,
+            "attributes": attributes,
+            "up_to": up_to,
+            "zero_cost": zero_cost,
+            "wallet": wallet,
+            "code": code,
+            "correlation_id": correlation_id,
+        })
+
+    async def commit(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        amount_minor: int | None = None,
+        partial: bool | None = None,
+        payment_id: str | None = None,
+        quote: messages.Quote | None = None,
+        increase: bool | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.CommitResponse:
+        """Commit spends all or part of a hold.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        amount_minor: The amount to commit. 0 commits the entire hold.
+
+        partial: If true, the remainder stays held for further commits, and amount_minor is required. Otherwise the
+        remainder returns to the budget.
+
+        payment_id: Distinguishes multiple commits of one reservation. Commits without an id share one idempotency
+        key: the same values are a replay and commit nothing more, and different values are a conflict.
+
+        quote: The quote for the items actually bought. It replaces the reservation's quote for refunds by line. Its
+        lines must add up to the total committed, including this commit. A quote is rejected after the first refund.
+        A retry must send the same quote.
+
+        increase: If true, amount_minor is spent in addition on a benefit that is already committed, for an order
+        that grew after it was paid. It counts no second use. The budget must be open, and it and its limits must
+        cover the amount. payment_id is required.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/Commit", messages.CommitResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "amount_minor": amount_minor,
+            "partial": partial,
+            "payment_id": payment_id,
+            "quote": quote,
+            "increase": increase,
+            "correlation_id": correlation_id,
+        })
+
+    async def extend(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        ttl: Duration,
+        operation_id: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ExtendResponse:
+        """Extend postpones the expiry of a hold.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        ttl: The new time to live, measured from now. A hold is never shortened.
+
+        operation_id: Distinguishes multiple extensions. Extensions without an id share one idempotency key: the
+        same ttl is a replay and extends nothing, and a different ttl is a conflict.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/Extend", messages.ExtendResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "ttl": ttl,
+            "operation_id": operation_id,
+            "correlation_id": correlation_id,
+        })
+
+    async def release(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        operation_id: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReleaseResponse:
+        """Release returns a hold to its budget. If Release arrives before Reserve, the Reserve is rejected.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/Release", messages.ReleaseResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "operation_id": operation_id,
+            "correlation_id": correlation_id,
+        })
+
+    async def reclaim(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        operation_id: str | None = None,
+        amount_minor: int | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReclaimResponse:
+        """Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed
+        one. Use it when an order is paid after its hold has ended.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        operation_id: Distinguishes multiple reclaims. For an order that is paid in parts, use the payment id.
+        Reclaims without an id share one idempotency key.
+
+        amount_minor: The amount to spend, up to the released or expired amount that has not been reclaimed yet. 0
+        reclaims all of it.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/Reclaim", messages.ReclaimResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "operation_id": operation_id,
+            "amount_minor": amount_minor,
+            "correlation_id": correlation_id,
+        })
+
+    async def reverse(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        refund_id: str,
+        amount_minor: int | None = None,
+        lines: List[messages.RefundLine] | None = None,
+        zero_cost: bool | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReverseResponse:
+        """Reverse refunds all or part of the committed amount.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        amount_minor: The amount to refund. Must be 0 if lines is set. For a benefit with a quote, the amount is
+        divided over the unrefunded amounts of its lines.
+
+        lines: The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the
+        amount paid for it, up to the amount that earlier refunds by amount have left on its line.
+
+        zero_cost: If true, refunds a zero-cost benefit, which returns its use to the limits. amount_minor must be
+        0.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/Reverse", messages.ReverseResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "refund_id": refund_id,
+            "amount_minor": amount_minor,
+            "lines": lines,
+            "zero_cost": zero_cost,
+            "correlation_id": correlation_id,
+        })
+
+    async def refund(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        refund_id: str,
+        amount_minor: int | None = None,
+        lines: List[messages.RefundLine] | None = None,
+        zero_cost: bool | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReverseResponse:
+        """Refund is an alias for Reverse.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        amount_minor: The amount to refund. Must be 0 if lines is set. For a benefit with a quote, the amount is
+        divided over the unrefunded amounts of its lines.
+
+        lines: The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the
+        amount paid for it, up to the amount that earlier refunds by amount have left on its line.
+
+        zero_cost: If true, refunds a zero-cost benefit, which returns its use to the limits. amount_minor must be
+        0.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/Refund", messages.ReverseResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "refund_id": refund_id,
+            "amount_minor": amount_minor,
+            "lines": lines,
+            "zero_cost": zero_cost,
+            "correlation_id": correlation_id,
+        })
+
+    async def reinstate(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        refund_id: str,
+        correlation_id: str | None = None,
+    ) -> messages.ReinstateResponse:
+        """Reinstate undoes a refund that was cancelled.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        refund_id: The id of the refund to undo.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/Reinstate", messages.ReinstateResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "refund_id": refund_id,
+            "correlation_id": correlation_id,
+        })
+
+    async def resolve(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        operation: messages.Operation,
+        id: str | None = None,
+    ) -> messages.ResolveResponse:
+        """Resolve determines the outcome of a command whose response was lost. It returns the recorded outcome, or
+        voids the command so that it can never take effect.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        operation: The operation of the command whose response was lost. Set id to the command's payment, refund or
+        operation id, if it had one. For a refund of an order, REFUND and REVERSE are equivalent.
+        """
+        return await self._unary("ReservationService/Resolve", messages.ResolveResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "operation": operation,
+            "id": id,
+        })
+
+    async def get_reservation(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+    ) -> messages.GetReservationResponse:
+        return await self._unary("ReservationService/GetReservation", messages.GetReservationResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+        })
+
+    async def list_reservations(
+        self,
+        *,
+        budget: str | None = None,
+        state: messages.ReservationState | None = None,
+        older_than: Duration | None = None,
+        newer_than: Duration | None = None,
+        newest_first: bool | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+        attributes: Dict[str, str] | None = None,
+        code_id: str | None = None,
+    ) -> messages.ListReservationsResponse:
+        """ListReservations lists the reservations of a budget or the jobs of a wallet, ordered by age. Changes from
+        the last two seconds may be missing.
+
+        budget: The budget or wallet. Optional if attributes or code_id is set.
+
+        state: Returns only reservations in this state, which must be RESERVED, COMMITTED, PARTLY_REVERSED,
+        REVERSED, RELEASED or EXPIRED. Defaults to all of these.
+
+        older_than: Returns only reservations older than this.
+
+        newer_than: Returns only reservations no older than this.
+
+        newest_first: If true, results are sorted newest first instead of oldest first.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        attributes: Returns only reservations with these attributes, such as customer: c-17.
+
+        code_id: Returns only reservations that have redeemed the code with this ID.
+        """
+        return await self._unary("ReservationService/ListReservations", messages.ListReservationsResponse, {
+            "budget": budget,
+            "state": state,
+            "older_than": older_than,
+            "newer_than": newer_than,
+            "newest_first": newest_first,
+            "page_size": page_size,
+            "page_token": page_token,
+            "attributes": attributes,
+            "code_id": code_id,
+        })
+
+    async def find_reservations(
+        self,
+        *,
+        id: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.FindReservationsResponse:
+        """FindReservations finds orders and jobs by their own id, or by the payment, refund, operation or
+        correlation id of any of their commands, including duplicate and rejected commands.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("ReservationService/FindReservations", messages.FindReservationsResponse, {
+            "id": id,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def preview(
+        self,
+        *,
+        command: messages.Command | None = None,
+        fund: messages.FundBudgetRequest | None = None,
+        defund: messages.DefundBudgetRequest | None = None,
+        freeze: messages.FreezeBudgetRequest | None = None,
+        unfreeze: messages.UnfreezeBudgetRequest | None = None,
+        close: messages.CloseBudgetRequest | None = None,
+        reshard: messages.ReshardBudgetRequest | None = None,
+        update: messages.UpdateBudgetRequest | None = None,
+        grant: messages.GrantRequest | None = None,
+        void_grant: messages.VoidGrantRequest | None = None,
+        update_grant: messages.UpdateGrantRequest | None = None,
+        set_plan: messages.SetPlanRequest | None = None,
+        end_plan: messages.EndPlanRequest | None = None,
+        update_wallet: messages.UpdateWalletRequest | None = None,
+        merge_wallets: messages.MergeWalletsRequest | None = None,
+        extend_gift_card: messages.ExtendGiftCardRequest | None = None,
+        transfer_credits: messages.TransferCreditsRequest | None = None,
+        approval_id: str | None = None,
+    ) -> messages.PreviewResponse:
+        """Preview returns the result that a command would have now, without writing anything. Use it for carts,
+        price quotes and dry runs.
+
+        command: A command on an order or job.
+
+        fund: The fields from fund to update are commands on a budget.
+
+        grant: The fields from grant to extend_gift_card are commands on a wallet.
+
+        approval_id: Previews the command of this approval request.
+        """
+        return await self._unary("ReservationService/Preview", messages.PreviewResponse, {
+            "command": command,
+            "fund": fund,
+            "defund": defund,
+            "freeze": freeze,
+            "unfreeze": unfreeze,
+            "close": close,
+            "reshard": reshard,
+            "update": update,
+            "grant": grant,
+            "void_grant": void_grant,
+            "update_grant": update_grant,
+            "set_plan": set_plan,
+            "end_plan": end_plan,
+            "update_wallet": update_wallet,
+            "merge_wallets": merge_wallets,
+            "extend_gift_card": extend_gift_card,
+            "transfer_credits": transfer_credits,
+            "approval_id": approval_id,
+        })
+
+    async def execute(
+        self,
+        *,
+        commands: List[messages.Command],
+    ) -> messages.ExecuteResponse:
+        """Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does
+        not affect the others. Commands on the same benefit of an order run in the order given, and a command on a
+        whole order counts for each of its benefits. If one of them fails with a retryable error, the later ones do
+        not run and must be retried with it.
+
+        commands: The commands to run. Each is validated independently, so an invalid command does not affect the
+        others. A command with the same idempotency key as an earlier one in the batch is rejected with
+        DUPLICATE_IN_BATCH.
+        """
+        return await self._unary("ReservationService/Execute", messages.ExecuteResponse, {
+            "commands": commands,
+        })
+
+    async def execute_bulk(
+        self,
+        *,
+        template: messages.Command | None = None,
+        order_ids: List[str],
+        benefit_keys: List[str] | None = None,
+        amounts_minor: List[int] | None = None,
+        ids: List[str] | None = None,
+        attributes: Dict[str, messages.AttributeColumn] | None = None,
+    ) -> messages.ExecuteBulkResponse:
+        """ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has
+        the common fields once and a column for each field that varies. The response has a status per row, and
+        details only for rejected rows.
+
+        template: A reserve, commit or release with the fields that all rows share. It has no order_id and no quote.
+
+        amounts_minor: The amount_minor of each reserve or commit.
+
+        ids: The payment_id of each commit, or the operation_id of each release.
+
+        attributes: The attributes of each reserve by name, in addition to those of the template.
+        """
+        return await self._unary("ReservationService/ExecuteBulk", messages.ExecuteBulkResponse, {
+            "template": template,
+            "order_ids": order_ids,
+            "benefit_keys": benefit_keys,
+            "amounts_minor": amounts_minor,
+            "ids": ids,
+            "attributes": attributes,
+        })
+
+
+class ApprovalService(AsyncService):
+    """ApprovalService manages approval of sensitive commands by other users. A command that requires approval fails
+    with APPROVAL_REQUIRED and the id of an approval request, regardless of how it was submitted. The command takes
+    effect when the request receives its last required approval. The server must be configured with tokens, which
+    identify the users.
+    """
+
+    async def get_approval_policy(
+        self,
+    ) -> messages.GetApprovalPolicyResponse:
+        """GetApprovalPolicy returns the rules that determine which commands require approval.
+        """
+        return await self._unary("ApprovalService/GetApprovalPolicy", messages.GetApprovalPolicyResponse, {
+        })
+
+    async def set_approval_policy(
+        self,
+        *,
+        policy: messages.ApprovalPolicy,
+    ) -> messages.SetApprovalPolicyResponse:
+        """SetApprovalPolicy replaces all rules. If the current policy has any rules, the change itself requires
+        approval.
+
+        policy: The new policy. Its version is ignored.
+        """
+        return await self._unary("ApprovalService/SetApprovalPolicy", messages.SetApprovalPolicyResponse, {
+            "policy": policy,
+        })
+
+    async def list_approvals(
+        self,
+        *,
+        state: messages.ApprovalState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListApprovalsResponse:
+        """state: Returns only requests in this state. OPEN includes APPROVED requests. If unset, all requests are
+        returned, ordered by id.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("ApprovalService/ListApprovals", messages.ListApprovalsResponse, {
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def get_approval(
+        self,
+        *,
+        approval_id: str,
+    ) -> messages.GetApprovalResponse:
+        return await self._unary("ApprovalService/GetApproval", messages.GetApprovalResponse, {
+            "approval_id": approval_id,
+        })
+
+    async def approve(
+        self,
+        *,
+        approval_id: str,
+        version: int | None = None,
+        reason: str | None = None,
+    ) -> messages.ApproveResponse:
+        """Approve approves a request. The last required approval executes the command, and the response contains
+        its result. Approving a request that has already taken effect sets replayed.
+
+        version: The version of the request that you reviewed. If the request has changed since, the call fails and
+        you must review it again.
+        """
+        return await self._unary("ApprovalService/Approve", messages.ApproveResponse, {
+            "approval_id": approval_id,
+            "version": version,
+            "reason": reason,
+        })
+
+    async def reject(
+        self,
+        *,
+        approval_id: str,
+        version: int | None = None,
+        reason: str,
+    ) -> messages.RejectResponse:
+        """Reject rejects a request. Proposers may reject their own request.
+        """
+        return await self._unary("ApprovalService/Reject", messages.RejectResponse, {
+            "approval_id": approval_id,
+            "version": version,
+            "reason": reason,
+        })
+
+
+class FactService(AsyncService):
+    """FactService ingests facts, which are events reported by other systems: payments, refunds, cancellations and
+    job results. Facts may be duplicated, late or out of order. Each fact is stored first and then translated into
+    commands. A fact that cannot be applied yet stays pending, and becomes an exception if it is still pending at
+    its deadline.
+    """
+
+    async def submit_facts(
+        self,
+        *,
+        facts: List[messages.NewFact],
+    ) -> messages.SubmitFactsResponse:
+        """SubmitFacts submits up to 100 facts. Each is accepted or rejected independently. Submitting a duplicate
+        returns the fact's current state.
+
+        facts: The facts to submit. Each is validated independently.
+        """
+        return await self._unary("FactService/SubmitFacts", messages.SubmitFactsResponse, {
+            "facts": facts,
+        })
+
+    async def get_fact(
+        self,
+        *,
+        source: str,
+        event_id: str,
+    ) -> messages.GetFactResponse:
+        return await self._unary("FactService/GetFact", messages.GetFactResponse, {
+            "source": source,
+            "event_id": event_id,
+        })
+
+    async def list_facts(
+        self,
+        *,
+        state: messages.FactState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListFactsResponse:
+        """ListFacts lists the facts in one state, oldest first, or all facts, sorted by order id.
+
+        state: Returns only facts in this state. If unset, all facts are returned.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("FactService/ListFacts", messages.ListFactsResponse, {
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def retry_fact(
+        self,
+        *,
+        source: str,
+        event_id: str,
+    ) -> messages.RetryFactResponse:
+        """RetryFact tries to apply a pending fact or an exception immediately.
+        """
+        return await self._unary("FactService/RetryFact", messages.RetryFactResponse, {
+            "source": source,
+            "event_id": event_id,
+        })
+
+    async def resolve_fact(
+        self,
+        *,
+        source: str,
+        event_id: str,
+        reason: str,
+    ) -> messages.ResolveFactResponse:
+        """ResolveFact closes an exception that an operator has handled manually.
+
+        reason: How the exception was handled.
+        """
+        return await self._unary("FactService/ResolveFact", messages.ResolveFactResponse, {
+            "source": source,
+            "event_id": event_id,
+            "reason": reason,
+        })
+
+
+class PaymentService(AsyncService):
+    """PaymentService tracks payments, including those whose outcome is unknown. It does not charge customers: the
+    caller registers each payment that it sends to a payment channel and reports the channel's responses. Once an
+    outcome is known, the server commits, releases or refunds the order's benefits.
+    """
+
+    async def start_payment(
+        self,
+        *,
+        payment_id: str,
+        order_id: str,
+        amount_minor: int,
+        currency: str,
+        channel: str,
+        attempt: int | None = None,
+        part: str | None = None,
+        parts: int | None = None,
+        supersedes: str | None = None,
+        not_sent: bool | None = None,
+        revision: int | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.StartPaymentResponse:
+        """StartPayment registers a payment for one revision of an order. Call it before sending the payment to its
+        channel. While the payment is in flight, that revision stays held. Repeating the call returns the payment's
+        current state.
+
+        A call with a higher revision moves a payment that has no outcome yet. If the payment waits for the
+        customer, that call may also change amount_minor and not_sent.
+
+        payment_id: The merchant's reference. Send it to the channel with every try, because status queries identify
+        the payment by this id.
+
+        channel: The payment channel. A channel that is not configured uses the default settings and cannot be
+        queried.
+
+        attempt: Only for orders that do not use HoldOrder, and usually omitted. The payment covers the current
+        attempt of each benefit when the payment started, and any holds that arrive later. Benefits that the caller
+        had already released or replaced are not covered.
+
+        Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt
+        of each benefit that has it; the other benefits are selected as usual.
+
+        part: For an order that is paid in parts, such as card and store balance, the name of this part. The parts
+        field is the number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
+
+        supersedes: The id of an earlier payment that this payment replaces. It must be for the same part and have
+        an unknown outcome.
+
+        not_sent: True if the payment is not being sent yet because the customer must act first.
+
+        revision: The revision of the order that the payment buys. 0 means the current one, or the first if there is
+        none yet. A revision below the payment's, or an earlier one that is no longer held, is rejected with
+        STALE_REVISION.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("PaymentService/StartPayment", messages.StartPaymentResponse, {
+            "payment_id": payment_id,
+            "order_id": order_id,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "channel": channel,
+            "attempt": attempt,
+            "part": part,
+            "parts": parts,
+            "supersedes": supersedes,
+            "not_sent": not_sent,
+            "revision": revision,
+            "correlation_id": correlation_id,
+        })
+
+    async def report_payment(
+        self,
+        *,
+        payment_id: str,
+        refund_id: str | None = None,
+        result: messages.PaymentResult | None = None,
+        channel_reference: str | None = None,
+        code: str | None = None,
+        message: str | None = None,
+        amount_minor: int | None = None,
+    ) -> messages.ReportPaymentResponse:
+        """ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost
+        response. Reports may be duplicated, late or out of order. The standing field of the response shows how the
+        report was handled.
+
+        refund_id: If set, the report is about this refund instead of the payment.
+
+        code: The channel's reason code, such as TIMEOUT. It is an input to PaymentAdvice.
+
+        message: The channel's message. Only the first 256 bytes are stored.
+
+        amount_minor: The amount paid, if reported. An amount that differs from the payment's is not applied and
+        opens a case.
+        """
+        return await self._unary("PaymentService/ReportPayment", messages.ReportPaymentResponse, {
+            "payment_id": payment_id,
+            "refund_id": refund_id,
+            "result": result,
+            "channel_reference": channel_reference,
+            "code": code,
+            "message": message,
+            "amount_minor": amount_minor,
+        })
+
+    async def refund_payment(
+        self,
+        *,
+        payment_id: str,
+        refund_id: str,
+        amount_minor: int | None = None,
+        lines: List[messages.FactLine] | None = None,
+        chargeback: bool | None = None,
+    ) -> messages.RefundPaymentResponse:
+        """RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
+
+        amount_minor: The amount to refund. 0 refunds the entire remaining amount.
+
+        lines: The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
+
+        chargeback: True for a chargeback, where the channel has already taken the money back.
+        """
+        return await self._unary("PaymentService/RefundPayment", messages.RefundPaymentResponse, {
+            "payment_id": payment_id,
+            "refund_id": refund_id,
+            "amount_minor": amount_minor,
+            "lines": lines,
+            "chargeback": chargeback,
+        })
+
+    async def settle_payment(
+        self,
+        *,
+        payment_id: str,
+        refund_id: str | None = None,
+        result: messages.PaymentResult | None = None,
+        reason: str,
+    ) -> messages.SettlePaymentResponse:
+        """SettlePayment records an outcome that an operator determined manually, and closes the cases that this
+        resolves.
+
+        refund_id: If set, this refund is settled instead of the payment.
+
+        result: SUCCEEDED, FAILED or CLOSED. To confirm an outcome that is already recorded, pass that outcome.
+
+        reason: How the outcome was determined. The reason is stored with the payment.
+        """
+        return await self._unary("PaymentService/SettlePayment", messages.SettlePaymentResponse, {
+            "payment_id": payment_id,
+            "refund_id": refund_id,
+            "result": result,
+            "reason": reason,
+        })
+
+    async def get_payment(
+        self,
+        *,
+        payment_id: str,
+    ) -> messages.GetPaymentResponse:
+        return await self._unary("PaymentService/GetPayment", messages.GetPaymentResponse, {
+            "payment_id": payment_id,
+        })
+
+    async def list_payments(
+        self,
+        *,
+        order_id: str | None = None,
+        state: messages.PaymentState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListPaymentsResponse:
+        """ListPayments lists the payments of one order, the payments in one state (oldest first), or all payments
+        sorted by order id.
+
+        order_id: Returns only this order's payments.
+
+        state: Returns only payments in this state.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("PaymentService/ListPayments", messages.ListPaymentsResponse, {
+            "order_id": order_id,
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def set_channel(
+        self,
+        *,
+        config: messages.Channel,
+    ) -> messages.SetChannelResponse:
+        """SetChannel configures a channel's capabilities and how to query it. It replaces the entire previous
+        configuration.
+        """
+        return await self._unary("PaymentService/SetChannel", messages.SetChannelResponse, {
+            "config": config,
+        })
+
+    async def get_channel(
+        self,
+        *,
+        channel: str,
+    ) -> messages.GetChannelResponse:
+        return await self._unary("PaymentService/GetChannel", messages.GetChannelResponse, {
+            "channel": channel,
+        })
+
+    async def list_channels(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListChannelsResponse:
+        """page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("PaymentService/ListChannels", messages.ListChannelsResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def delete_channel(
+        self,
+        *,
+        channel: str,
+    ) -> messages.DeleteChannelResponse:
+        """DeleteChannel deletes a channel's configuration. Its payments continue with the default settings.
+        """
+        return await self._unary("PaymentService/DeleteChannel", messages.DeleteChannelResponse, {
+            "channel": channel,
+        })
+
+    async def book_statement(
+        self,
+        *,
+        channel: str,
+        bookings: List[messages.StatementBooking],
+        dry_run: bool | None = None,
+    ) -> messages.BookStatementResponse:
+        """BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that
+        was already imported, even from an overlapping statement, has no effect.
+
+        bookings: The bookings to import. Each is validated independently.
+
+        dry_run: If true, the results are computed but nothing is written.
+        """
+        return await self._unary("PaymentService/BookStatement", messages.BookStatementResponse, {
+            "channel": channel,
+            "bookings": bookings,
+            "dry_run": dry_run,
+        })
+
+    async def close_statement(
+        self,
+        *,
+        statement: messages.Statement,
+        page_token: str | None = None,
+    ) -> messages.CloseStatementResponse:
+        """CloseStatement marks a statement as fully imported and records the days that it covers. It then searches
+        for payments that are missing from the statements covering their booking window. Repeat the call until
+        next_page_token is empty.
+
+        Do not close a statement if any of its bookings was rejected, because that booking's payment could be
+        reported as missing.
+        """
+        return await self._unary("PaymentService/CloseStatement", messages.CloseStatementResponse, {
+            "statement": statement,
+            "page_token": page_token,
+        })
+
+    async def list_statements(
+        self,
+        *,
+        channel: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListStatementsResponse:
+        """ListStatements lists a channel's statements, newest first.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("PaymentService/ListStatements", messages.ListStatementsResponse, {
+            "channel": channel,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def resolve_statement(
+        self,
+        *,
+        channel: str,
+        statement_id: str,
+        reason: str,
+    ) -> messages.ResolveStatementResponse:
+        """ResolveStatement records how a statement's unmatched bookings were handled, and closes their case. Until
+        then, the statement is not used as evidence that a payment is missing. Call CloseStatement again afterwards
+        to search for missing payments.
+        """
+        return await self._unary("PaymentService/ResolveStatement", messages.ResolveStatementResponse, {
+            "channel": channel,
+            "statement_id": statement_id,
+            "reason": reason,
+        })
+
+
+class CaseService(AsyncService):
+    """CaseService manages cases, which are problems that need manual review: discrepancies between the ledger,
+    orders, payments and refunds, and work that could not be completed automatically. A case closes automatically
+    once its cause is gone.
+    """
+
+    async def list_cases(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+        state: messages.CaseState | None = None,
+        kind: str | None = None,
+        severity: messages.CaseSeverity | None = None,
+        order_id: str | None = None,
+        budget: str | None = None,
+        open_before: Timestamp | None = None,
+    ) -> messages.ListCasesResponse:
+        """ListCases lists cases, open ones first, then by descending severity of their kind, and oldest first
+        within a kind.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        state: Returns only cases in this state. If unset, all cases are returned.
+
+        kind: Returns only cases of this kind, such as HELD_TWICE.
+
+        order_id: Returns only this order's cases, in chronological order.
+
+        open_before: Returns only cases opened before this time.
+        """
+        return await self._unary("CaseService/ListCases", messages.ListCasesResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+            "state": state,
+            "kind": kind,
+            "severity": severity,
+            "order_id": order_id,
+            "budget": budget,
+            "open_before": open_before,
+        })
+
+    async def get_case(
+        self,
+        *,
+        case_id: str,
+    ) -> messages.GetCaseResponse:
+        """GetCase returns a case with its order's history, the resolutions of recent cases of the same kind, and a
+        suggested repair command.
+        """
+        return await self._unary("CaseService/GetCase", messages.GetCaseResponse, {
+            "case_id": case_id,
+        })
+
+    def export_case(
+        self,
+        *,
+        case_id: str,
+    ) -> AsyncGenerator[messages.ExportCaseResponse, None]:
+        """ExportCase streams a case with its evidence: the stored rows of the ledgers involved. "coffer case
+        verify" verifies the export offline.
+        """
+        return self._stream("CaseService/ExportCase", messages.ExportCaseResponse, {
+            "case_id": case_id,
+        })
+
+    async def close_case(
+        self,
+        *,
+        case_id: str,
+        reason: str,
+        digest: str | None = None,
+    ) -> messages.CloseCaseResponse:
+        """CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with
+        a settle_command cannot be dismissed; run that command instead.
+
+        reason: Why the case requires no action.
+
+        digest: The digest of the case as you reviewed it. If the case has changed since, it stays open. Required
+        for ledger inconsistencies and optional otherwise.
+        """
+        return await self._unary("CaseService/CloseCase", messages.CloseCaseResponse, {
+            "case_id": case_id,
+            "reason": reason,
+            "digest": digest,
+        })
+
+    async def restore_events(
+        self,
+        *,
+        case_id: str,
+    ) -> messages.RestoreEventsResponse:
+        """RestoreEvents recreates the missing events of an EVENT_GAP case at their original positions, delivers
+        them to sinks that have already passed the gap, and closes the case. It is subject to the approval rule for
+        APPROVAL_OPERATION_ACKNOWLEDGE.
+        """
+        return await self._unary("CaseService/RestoreEvents", messages.RestoreEventsResponse, {
+            "case_id": case_id,
+        })
+
+
+class LimitService(AsyncService):
+    """LimitService manages limits, which cap the number of uses or the amount spent in a period: per customer, per
+    code, or globally. Each budget and wallet lists the limits that apply to it, and several can share one limit. A
+    reservation, charge or hold counts immediately. Released, expired and refunded usage is credited back to the
+    period in which it was counted.
+    """
+
+    async def create_limit(
+        self,
+        *,
+        limit: messages.Limit,
+    ) -> messages.CreateLimitResponse:
+        """CreateLimit creates a limit. Repeating the call with the same values returns the original response.
+
+        limit: The limit to create. Its create_time and version are ignored.
+        """
+        return await self._unary("LimitService/CreateLimit", messages.CreateLimitResponse, {
+            "limit": limit,
+        })
+
+    async def update_limit(
+        self,
+        *,
+        limit: str,
+        max: int | None = None,
+        paused: bool | None = None,
+        start_time: Timestamp | None = None,
+        end_time: Timestamp | None = None,
+        exceptions: List[messages.LimitException] | None = None,
+    ) -> messages.UpdateLimitResponse:
+        """UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a
+        lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the
+        maximum of a limit without attributes is the total across regions.
+
+        max: The new maximum. Like all fields of this request, it is left unchanged if unset.
+
+        exceptions: Exceptions to add. Each replaces any existing exception for the same subject. A max of -1
+        removes the exception.
+        """
+        return await self._unary("LimitService/UpdateLimit", messages.UpdateLimitResponse, {
+            "limit": limit,
+            "max": max,
+            "paused": paused,
+            "start_time": start_time,
+            "end_time": end_time,
+            "exceptions": exceptions,
+        })
+
+    async def delete_limit(
+        self,
+        *,
+        limit: str,
+    ) -> messages.DeleteLimitResponse:
+        """DeleteLimit deletes a limit. No budget or wallet may still list it.
+        """
+        return await self._unary("LimitService/DeleteLimit", messages.DeleteLimitResponse, {
+            "limit": limit,
+        })
+
+    async def get_limit(
+        self,
+        *,
+        limit: str,
+    ) -> messages.GetLimitResponse:
+        return await self._unary("LimitService/GetLimit", messages.GetLimitResponse, {
+            "limit": limit,
+        })
+
+    async def list_limits(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListLimitsResponse:
+        """page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("LimitService/ListLimits", messages.ListLimitsResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def get_limit_usage(
+        self,
+        *,
+        limit: str,
+        attributes: Dict[str, str] | None = None,
+        time: Timestamp | None = None,
+    ) -> messages.GetLimitUsageResponse:
+        """GetLimitUsage returns a subject's usage and remaining allowance in a period.
+
+        attributes: The subject: a value for each attribute in the limit's "by" list.
+
+        time: Any time in the requested period. Defaults to now.
+        """
+        return await self._unary("LimitService/GetLimitUsage", messages.GetLimitUsageResponse, {
+            "limit": limit,
+            "attributes": attributes,
+            "time": time,
+        })
+
+
+class CouponService(AsyncService):
+    """CouponService manages coupon codes and gift cards. A code belongs to one budget or wallet, and is redeemed by
+    a reservation. Case, spaces and dashes in a code are ignored, and codes are unique within a tenant. Unique codes
+    and gift cards are bearer secrets: operators see them in full, services only when they create or claim them and
+    in ListCustomerCodes, and other roles see their last four characters.
+    """
+
+    async def create_code(
+        self,
+        *,
+        budget: str,
+        code: str | None = None,
+        idempotency_key: str | None = None,
+        pattern: str | None = None,
+        kind: messages.CodeKind | None = None,
+        customer: str | None = None,
+        terms: messages.CodeTerms | None = None,
+    ) -> messages.CreateCodeResponse:
+        """CreateCode creates one code. Repeating the call with the same values returns the same code. A service may
+        create only generated codes: a wallet's first, and more for a wallet that it has created and that has no
+        revoked or paused code. The text of a shared code that has ended or is revoked can be created again with
+        another budget or other terms, as a new code with its own ID and counts.
+
+        code: The code. Leave it empty to generate one.
+
+        idempotency_key: Required to generate a code: the same key, budget and pattern give the same code. Each
+        service has its own keys.
+
+        pattern: The pattern of a generated code, with a # for each of at least 12 random characters. Defaults to
+        ####-####-####.
+
+        customer: The only customer who may redeem the code.
+        """
+        return await self._unary("CouponService/CreateCode", messages.CreateCodeResponse, {
+            "budget": budget,
+            "code": code,
+            "idempotency_key": idempotency_key,
+            "pattern": pattern,
+            "kind": kind,
+            "customer": customer,
+            "terms": terms,
+        })
+
+    async def check_code(
+        self,
+        *,
+        code: str,
+        attributes: Dict[str, str] | None = None,
+        order_id: str | None = None,
+        budget: str | None = None,
+    ) -> messages.CheckCodeResponse:
+        """CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It
+        writes nothing but a failed guess. It answers as the order's next revision would, so what the order holds is
+        available.
+
+        code: The code as the customer typed it.
+
+        attributes: The attributes that the order would have. Failed guesses are counted by customer and by address,
+        unless the server is configured otherwise.
+
+        order_id: The order that would redeem the code, or a session. Guesses are counted by it if no attribute
+        identifies the customer. A request with neither is rejected, except from operators and proposers.
+
+        budget: If set, a code of another budget is refused.
+        """
+        return await self._unary("CouponService/CheckCode", messages.CheckCodeResponse, {
+            "code": code,
+            "attributes": attributes,
+            "order_id": order_id,
+            "budget": budget,
+        })
+
+    async def check_codes(
+        self,
+        *,
+        checks: List[messages.CheckCodeRequest],
+    ) -> messages.CheckCodesResponse:
+        """CheckCodes makes several checks in one call. Each succeeds or fails on its own, and their guesses count
+        in order.
+        """
+        return await self._unary("CouponService/CheckCodes", messages.CheckCodesResponse, {
+            "checks": checks,
+        })
+
+    async def get_code(
+        self,
+        *,
+        code_id: str | None = None,
+        code: str | None = None,
+        customer: str | None = None,
+    ) -> messages.GetCodeResponse:
+        """GetCode returns a code by its ID or, for operators and proposers, by its text.
+
+        code_id: Set either code_id or code.
+
+        customer: If set, the response has this customer's usage.
+        """
+        return await self._unary("CouponService/GetCode", messages.GetCodeResponse, {
+            "code_id": code_id,
+            "code": code,
+            "customer": customer,
+        })
+
+    async def list_codes(
+        self,
+        *,
+        budget: str,
+        batch_id: str | None = None,
+        state: messages.CodeState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListCodesResponse:
+        """ListCodes lists the codes of a budget or of one of its batches. A page may be short and still have a next
+        token.
+
+        batch_id: If set, lists only the codes of this batch.
+
+        state: If set, lists only the codes in this state.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("CouponService/ListCodes", messages.ListCodesResponse, {
+            "budget": budget,
+            "batch_id": batch_id,
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def list_customer_codes(
+        self,
+        *,
+        customer: str,
+        state: messages.CodeState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListCustomerCodesResponse:
+        """ListCustomerCodes lists the codes that a customer has claimed or was issued.
+
+        state: If set, lists only the codes in this state.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("CouponService/ListCustomerCodes", messages.ListCustomerCodesResponse, {
+            "customer": customer,
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def claim_code(
+        self,
+        *,
+        budget: str,
+        customer: str,
+        idempotency_key: str,
+        eligibility: messages.Eligibility | None = None,
+    ) -> messages.ClaimCodeResponse:
+        """ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A
+        rejected claim is not recorded, so its key can be sent again.
+
+        idempotency_key: Scoped to budget and customer. A repeated key returns the same code.
+        """
+        return await self._unary("CouponService/ClaimCode", messages.ClaimCodeResponse, {
+            "budget": budget,
+            "customer": customer,
+            "idempotency_key": idempotency_key,
+            "eligibility": eligibility,
+        })
+
+    async def claim_codes(
+        self,
+        *,
+        claims: List[messages.ClaimCodeRequest],
+    ) -> messages.ClaimCodesResponse:
+        """ClaimCodes makes several claims in one call. Each succeeds or is rejected on its own.
+        """
+        return await self._unary("CouponService/ClaimCodes", messages.ClaimCodesResponse, {
+            "claims": claims,
+        })
+
+    async def get_code_stock(
+        self,
+        *,
+        budget: str,
+    ) -> messages.GetCodeStockResponse:
+        """GetCodeStock counts a budget's codes.
+        """
+        return await self._unary("CouponService/GetCodeStock", messages.GetCodeStockResponse, {
+            "budget": budget,
+        })
+
+    async def revoke_code(
+        self,
+        *,
+        code_id: str | None = None,
+        code: str | None = None,
+        reason: str | None = None,
+    ) -> messages.RevokeCodeResponse:
+        """RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can
+        commit it. A shared code of a shared budget is revoked in all regions.
+
+        code_id: Set either code_id or code.
+        """
+        return await self._unary("CouponService/RevokeCode", messages.RevokeCodeResponse, {
+            "code_id": code_id,
+            "code": code,
+            "reason": reason,
+        })
+
+    async def update_code(
+        self,
+        *,
+        code_id: str | None = None,
+        code: str | None = None,
+        uses: int | None = None,
+        uses_per_customer: int | None = None,
+        start_time: Timestamp | None = None,
+        end_time: Timestamp | None = None,
+        forever: bool | None = None,
+        payload: str | None = None,
+        paused: bool | None = None,
+        exceptions: List[messages.LimitException] | None = None,
+    ) -> messages.UpdateCodeResponse:
+        """UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code.
+        Approval rules for LIMIT apply, except to a pause. A shared code of a shared budget changes in all regions.
+
+        code_id: Set either code_id or code. Every other field is left unchanged if unset.
+
+        uses: The maximum number of uses, including those so far and those of all regions, or -1 for unlimited.
+
+        uses_per_customer: 0 means no maximum. A customer's uses are counted only while there is one.
+
+        end_time: Also replaces valid_for, if the code has a holder.
+
+        forever: Removes the end.
+
+        exceptions: Maximums of single customers, as in UpdateLimit. A max of -1 removes the exception.
+        """
+        return await self._unary("CouponService/UpdateCode", messages.UpdateCodeResponse, {
+            "code_id": code_id,
+            "code": code,
+            "uses": uses,
+            "uses_per_customer": uses_per_customer,
+            "start_time": start_time,
+            "end_time": end_time,
+            "forever": forever,
+            "payload": payload,
+            "paused": paused,
+            "exceptions": exceptions,
+        })
+
+    async def find_gift_cards(
+        self,
+        *,
+        suffix: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.FindGiftCardsResponse:
+        """FindGiftCards lists the gift cards whose codes end in the given characters. The codes are masked.
+
+        suffix: The characters that the masked code shows, normally the last four.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("CouponService/FindGiftCards", messages.FindGiftCardsResponse, {
+            "suffix": suffix,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def get_code_redemptions(
+        self,
+        *,
+        budget: str,
+    ) -> messages.GetCodeRedemptionsResponse:
+        """GetCodeRedemptions counts the uses of all codes of a budget in this region.
+        """
+        return await self._unary("CouponService/GetCodeRedemptions", messages.GetCodeRedemptionsResponse, {
+            "budget": budget,
+        })
+
+    async def generate_codes(
+        self,
+        *,
+        budget: str,
+        batch_id: str,
+        count: int | None = None,
+        terms: messages.CodeTerms | None = None,
+        pattern: str | None = None,
+    ) -> messages.GenerateCodesResponse:
+        """GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+
+        batch_id: Identifies the batch within the tenant, and is its idempotency key.
+
+        pattern: Each # stands for one of 31 characters that do not look alike. Defaults to ####-####-####. A
+        tenant's codes may take up half of a pattern's combinations.
+        """
+        return await self._unary("CouponService/GenerateCodes", messages.GenerateCodesResponse, {
+            "budget": budget,
+            "batch_id": batch_id,
+            "count": count,
+            "terms": terms,
+            "pattern": pattern,
+        })
+
+    async def import_codes(
+        self,
+        *,
+        budget: str,
+        batch_id: str,
+        count: int | None = None,
+        terms: messages.CodeTerms | None = None,
+        offset: int | None = None,
+        rows: List[messages.CodeRow],
+    ) -> messages.ImportCodesResponse:
+        """ImportCodes uploads unique codes. Send a long list in several calls that differ only in offset and rows.
+        A call with a bad or duplicate row is rejected whole, and no code is usable until all rows have arrived.
+
+        batch_id: Identifies the batch within the tenant, and is its idempotency key.
+
+        count: The number of rows in the whole list. Defaults to the number in this call.
+
+        offset: The number of rows that earlier calls have sent.
+        """
+        return await self._unary("CouponService/ImportCodes", messages.ImportCodesResponse, {
+            "budget": budget,
+            "batch_id": batch_id,
+            "count": count,
+            "terms": terms,
+            "offset": offset,
+            "rows": rows,
+        })
+
+    async def issue_codes(
+        self,
+        *,
+        budget: str,
+        batch_id: str,
+        count: int | None = None,
+        terms: messages.CodeTerms | None = None,
+        offset: int | None = None,
+        rows: List[messages.CodeRow],
+        pattern: str | None = None,
+    ) -> messages.IssueCodesResponse:
+        """IssueCodes uploads a list of customers, each of whom gets one random unique code. Long lists are sent as
+        for ImportCodes.
+
+        batch_id: Identifies the batch within the tenant, and is its idempotency key.
+
+        count: The number of rows in the whole list. Defaults to the number in this call.
+
+        offset: The number of rows that earlier calls have sent.
+
+        pattern: As in GenerateCodesRequest.
+        """
+        return await self._unary("CouponService/IssueCodes", messages.IssueCodesResponse, {
+            "budget": budget,
+            "batch_id": batch_id,
+            "count": count,
+            "terms": terms,
+            "offset": offset,
+            "rows": rows,
+            "pattern": pattern,
+        })
+
+    async def get_code_batch(
+        self,
+        *,
+        batch_id: str,
+    ) -> messages.GetCodeBatchResponse:
+        """GetCodeBatch returns a batch and its progress.
+        """
+        return await self._unary("CouponService/GetCodeBatch", messages.GetCodeBatchResponse, {
+            "batch_id": batch_id,
+        })
+
+    async def list_code_batches(
+        self,
+        *,
+        budget: str | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListCodeBatchesResponse:
+        """ListCodeBatches lists batches by ID.
+
+        budget: If set, lists only the batches of this budget.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("CouponService/ListCodeBatches", messages.ListCodeBatchesResponse, {
+            "budget": budget,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def update_code_batch(
+        self,
+        *,
+        batch_id: str,
+        paused: bool | None = None,
+        no_claims: bool | None = None,
+    ) -> messages.UpdateCodeBatchResponse:
+        """UpdateCodeBatch pauses or resumes the codes of a finished batch, or excludes them from claims. The batch
+        is RUNNING until the change has reached every code. Approval rules for LIMIT apply, except to a pause or an
+        exclusion.
+
+        paused: Each is left unchanged if unset.
+        """
+        return await self._unary("CouponService/UpdateCodeBatch", messages.UpdateCodeBatchResponse, {
+            "batch_id": batch_id,
+            "paused": paused,
+            "no_claims": no_claims,
+        })
+
+    async def cancel_code_batch(
+        self,
+        *,
+        batch_id: str,
+        reason: str | None = None,
+    ) -> messages.CancelCodeBatchResponse:
+        """CancelCodeBatch stops a batch, even a completed one, and revokes its codes, used or not, in the
+        background. Uploaded codes that never became usable are deleted.
+        """
+        return await self._unary("CouponService/CancelCodeBatch", messages.CancelCodeBatchResponse, {
+            "batch_id": batch_id,
+            "reason": reason,
+        })
+
+
+class LedgerService(AsyncService):
+    """LedgerService reads and verifies the ledger.
+    """
+
+    async def list_entries(
+        self,
+        *,
+        budget: str,
+        bucket: int | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListEntriesResponse:
+        """ListEntries lists the entries of a budget, bucket by bucket.
+
+        bucket: If set, returns only this bucket's entries. The request is rejected if the budget never had this
+        bucket.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("LedgerService/ListEntries", messages.ListEntriesResponse, {
+            "budget": budget,
+            "bucket": bucket,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def replay(
+        self,
+        *,
+        budget: str,
+        cutoff_time: Timestamp | None = None,
+    ) -> messages.ReplayResponse:
+        """Replay recomputes a budget's balances from its entries up to a cutoff. Without a cutoff, it compares the
+        result with the current stored balances.
+
+        cutoff_time: Includes entries up to and including this time. A result with a cutoff is final: repeating the
+        request returns the same result. If the cutoff is in the current second, the call waits for up to two
+        seconds. If unset, the call uses a snapshot of the current state.
+        """
+        return await self._unary("LedgerService/Replay", messages.ReplayResponse, {
+            "budget": budget,
+            "cutoff_time": cutoff_time,
+        })
+
+    async def explain_order(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str | None = None,
+    ) -> messages.ExplainOrderResponse:
+        """ExplainOrder returns a timeline of an order's state transitions, including duplicate and rejected
+        commands. Duplicates and rejections from the last second may be missing.
+
+        benefit_key: If set, returns only this benefit.
+        """
+        return await self._unary("LedgerService/ExplainOrder", messages.ExplainOrderResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+        })
+
+    async def list_refusals(
+        self,
+        *,
+        customer: str | None = None,
+        budget: str | None = None,
+    ) -> messages.ListRefusalsResponse:
+        """ListRefusals returns a customer's latest refused orders, or counts a budget's refused orders by reason.
+        Refusals write no entries and come from a best-effort log: those from the last second, a crash or an
+        overload may be missing.
+
+        customer: Returns the refusals of the orders whose "customer" attribute has this value.
+
+        budget: Returns the counts of this budget or wallet.
+        """
+        return await self._unary("LedgerService/ListRefusals", messages.ListRefusalsResponse, {
+            "customer": customer,
+            "budget": budget,
+        })
+
+    async def verify_chain(
+        self,
+        *,
+        budget: str,
+    ) -> messages.VerifyChainResponse:
+        """VerifyChain recomputes the hash chain of every bucket of a budget.
+        """
+        return await self._unary("LedgerService/VerifyChain", messages.VerifyChainResponse, {
+            "budget": budget,
+        })
+
+    async def reconcile(
+        self,
+        *,
+        cutoff_time: Timestamp | None = None,
+        grace: Duration | None = None,
+        orders: List[messages.OrderLine] | None = None,
+        page_token: str | None = None,
+    ) -> messages.ReconcileResponse:
+        """Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call
+        until next_page_token is empty. Each discrepancy opens a case, which closes automatically once the
+        discrepancy is gone.
+
+        cutoff_time: The time at which both sides are compared, such as when the order file was exported. Defaults
+        to now. Pass the cutoff_time of the first response in the requests for later pages.
+
+        grace: How long an order must have been unchanged before the cutoff for a discrepancy to count. Defaults to
+        15 minutes.
+
+        orders: Orders from an order file. If set, only these orders are compared. If empty, all orders of the
+        tenant are compared, page by page.
+        """
+        return await self._unary("LedgerService/Reconcile", messages.ReconcileResponse, {
+            "cutoff_time": cutoff_time,
+            "grace": grace,
+            "orders": orders,
+            "page_token": page_token,
+        })
+
+
+class CustomerService(AsyncService):
+    """CustomerService exports and erases the personal data of one customer. Both read all of the tenant's orders,
+    including the archive.
+    """
+
+    def export_customer(
+        self,
+        *,
+        customer: str | None = None,
+        attribute: str | None = None,
+    ) -> AsyncGenerator[messages.ExportCustomerResponse, None]:
+        """ExportCustomer streams every record about a customer.
+
+        attribute: The attribute that has the value in customer, such as email for a guest. Defaults to customer.
+        """
+        return self._stream("CustomerService/ExportCustomer", messages.ExportCustomerResponse, {
+            "customer": customer,
+            "attribute": attribute,
+        })
+
+    async def erase_customer(
+        self,
+        *,
+        erasure_id: str | None = None,
+        customer: str | None = None,
+        attribute: str | None = None,
+        ignore_balances: bool | None = None,
+    ) -> messages.EraseCustomerResponse:
+        """EraseCustomer starts a task that removes a customer's personal data, and cannot be undone. If the
+        customer has an unfinished erasure, it returns that one, which then checks again what it waits for.
+
+        erasure_id: Your reference for the request, such as a ticket number. It stays for good, so it must not name
+        the customer.
+
+        attribute: The attribute that has the value in customer, such as email for a guest. Defaults to customer.
+
+        ignore_balances: If true, money in the customer's wallets does not delay the erasure. It stays in them.
+        """
+        return await self._unary("CustomerService/EraseCustomer", messages.EraseCustomerResponse, {
+            "erasure_id": erasure_id,
+            "customer": customer,
+            "attribute": attribute,
+            "ignore_balances": ignore_balances,
+        })
+
+    async def get_erasure(
+        self,
+        *,
+        erasure_id: str | None = None,
+    ) -> messages.GetErasureResponse:
+        """GetErasure returns the progress of an erasure.
+        """
+        return await self._unary("CustomerService/GetErasure", messages.GetErasureResponse, {
+            "erasure_id": erasure_id,
+        })
+
+
+class ImportService(AsyncService):
+    """ImportService takes over codes, balances and past usage from another system.
+    """
+
+    async def import_records(
+        self,
+        *,
+        records: List[messages.ImportRecord],
+        update: bool | None = None,
+        dry_run: bool | None = None,
+        reason: str | None = None,
+        keep: List[str] | None = None,
+        skip_unknown_codes: bool | None = None,
+        payload_keys: List[str] | None = None,
+    ) -> messages.ImportRecordsResponse:
+        """ImportRecords stores records in one transaction. Each succeeds or is rejected on its own. A record states
+        what the other system knows, so sending it again changes nothing, even after its code or wallet has been
+        used here.
+
+        records: Each record is validated independently.
+
+        update: Lets a record replace the one imported before, and add a balance to a wallet that has other funds.
+        Uses and spending here still count, and a revoked code stays revoked.
+
+        dry_run: If true, the results are computed but nothing is written.
+
+        reason: Recorded in the activity log.
+
+        keep: The fields that the records do not state, and that keep their stored values: state, expired, kind,
+        used, customer, max_uses, per_customer, starts, ends, valid_for_ms, notice_ms, claims_per_customer, events,
+        fold, no_claims, payload, priority, kinds, free and uses.
+
+        skip_unknown_codes: Accepts usage of a code that does not exist. It then counts only in its limits.
+
+        payload_keys: If set, payloads are JSON objects of which the records state only these members. Others keep
+        their stored values.
+        """
+        return await self._unary("ImportService/ImportRecords", messages.ImportRecordsResponse, {
+            "records": records,
+            "update": update,
+            "dry_run": dry_run,
+            "reason": reason,
+            "keep": keep,
+            "skip_unknown_codes": skip_unknown_codes,
+            "payload_keys": payload_keys,
+        })
+
+    async def list_import_targets(
+        self,
+        *,
+        kind: messages.ImportKind | None = None,
+        budget: str | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListImportTargetsResponse:
+        """ListImportTargets lists what imports can change, so that a caller can find what an export leaves out or
+        misspells.
+
+        budget: Restricts codes to those of one budget.
+        """
+        return await self._unary("ImportService/ListImportTargets", messages.ListImportTargetsResponse, {
+            "kind": kind,
+            "budget": budget,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+
+class KeyService(AsyncService):
+    """KeyService manages a tenant's API keys. The store holds only the hashes of their tokens. A key acts as
+    PERSON/NAME, where PERSON obtained the token and cannot approve the key's requests. Keys can neither approve nor
+    change keys.
+    """
+
+    async def create_key(
+        self,
+        *,
+        name: str,
+        roles: List[str],
+        budgets: List[str] | None = None,
+        funders: List[str] | None = None,
+        rate: int | None = None,
+        ttl: Duration | None = None,
+    ) -> messages.CreateKeyResponse:
+        """CreateKey creates a key and returns its token once. If the response is lost, rotate the key.
+
+        name: Lowercase letters, digits and hyphens.
+
+        roles: Any roles except "approver".
+
+        budgets: If budgets or funders is set, the key is restricted to these budgets and wallets and to those of
+        these funders. It may then make only the calls that can be checked against them.
+
+        rate: The maximum calls per second on each node, with bursts of twice that. Each item of a batch counts as a
+        call. Zero means unlimited.
+
+        ttl: How long the key is valid. By default it does not expire.
+        """
+        return await self._unary("KeyService/CreateKey", messages.CreateKeyResponse, {
+            "name": name,
+            "roles": roles,
+            "budgets": budgets,
+            "funders": funders,
+            "rate": rate,
+            "ttl": ttl,
+        })
+
+    async def list_keys(
+        self,
+    ) -> messages.ListKeysResponse:
+        """ListKeys returns all of the tenant's keys, ordered by name.
+        """
+        return await self._unary("KeyService/ListKeys", messages.ListKeysResponse, {
+        })
+
+    async def rotate_key(
+        self,
+        *,
+        name: str,
+        overlap: Duration | None = None,
+        idempotency_key: str | None = None,
+    ) -> messages.RotateKeyResponse:
+        """RotateKey gives a key a new token and returns it once.
+
+        overlap: How long the earlier tokens remain valid. By default they end immediately.
+
+        idempotency_key: If set, repeating the latest rotation changes nothing and is rejected with API_KEY_EXISTS.
+        """
+        return await self._unary("KeyService/RotateKey", messages.RotateKeyResponse, {
+            "name": name,
+            "overlap": overlap,
+            "idempotency_key": idempotency_key,
+        })
+
+    async def revoke_key(
+        self,
+        *,
+        name: str,
+        reason: str | None = None,
+    ) -> messages.RevokeKeyResponse:
+        """RevokeKey ends a key's tokens, streams and console sessions on all nodes. Its name can then be used
+        again.
+
+        reason: Recorded in the activity log.
+        """
+        return await self._unary("KeyService/RevokeKey", messages.RevokeKeyResponse, {
+            "name": name,
+            "reason": reason,
+        })
+
+
+class OperatorService(AsyncService):
+    """OperatorService administers the cluster. It spans all tenants, so a server with authentication requires a
+    token that is valid for all tenants.
+    """
+
+    def audit(
+        self,
+    ) -> AsyncGenerator[messages.AuditResponse, None]:
+        """Audit checks every invariant on the live store. It streams progress messages followed by the report.
+        """
+        return self._stream("OperatorService/Audit", messages.AuditResponse, {
+        })
+
+    def rebuild_expiry(
+        self,
+    ) -> AsyncGenerator[messages.RebuildExpiryResponse, None]:
+        """RebuildExpiry drops the expiry index and rebuilds it from the reservations.
+        """
+        return self._stream("OperatorService/RebuildExpiry", messages.RebuildExpiryResponse, {
+        })
+
+    async def get_status(
+        self,
+    ) -> messages.GetStatusResponse:
+        """GetStatus returns the identity and health of the serving node.
+        """
+        return await self._unary("OperatorService/GetStatus", messages.GetStatusResponse, {
+        })
+
+    async def get_cluster(
+        self,
+    ) -> messages.GetClusterResponse:
+        """GetCluster returns the cluster's nodes and leader, as seen by the serving node.
+        """
+        return await self._unary("OperatorService/GetCluster", messages.GetClusterResponse, {
+        })
+
+    async def drain_node(
+        self,
+        *,
+        node_id: str | None = None,
+        undo: bool | None = None,
+    ) -> messages.DrainNodeResponse:
+        """DrainNode makes a node hand its buckets over to the other nodes, or cancels that. A draining node keeps
+        serving requests by forwarding them until it is stopped.
+
+        undo: If true, cancels an earlier drain request.
+        """
+        return await self._unary("OperatorService/DrainNode", messages.DrainNodeResponse, {
+            "node_id": node_id,
+            "undo": undo,
+        })
+
+    async def go_live(
+        self,
+    ) -> messages.GoLiveResponse:
+        """GoLive marks this store as the live one. A restored or copied store is in standby until then: it does not
+        deliver events to sinks, query payment channels or run saga steps.
+        """
+        return await self._unary("OperatorService/GoLive", messages.GoLiveResponse, {
+        })
+
+    def take_snapshot(
+        self,
+    ) -> AsyncGenerator[messages.TakeSnapshotResponse, None]:
+        """TakeSnapshot copies a running embedded store into the directory set in the node's configuration. It
+        streams progress messages followed by the snapshot. For a FoundationDB cluster, use its own backup tools.
+        """
+        return self._stream("OperatorService/TakeSnapshot", messages.TakeSnapshotResponse, {
+        })
+
+    async def plan_archive(
+        self,
+    ) -> messages.PlanArchiveResponse:
+        """PlanArchive reports which entries would be archived now. It changes nothing.
+        """
+        return await self._unary("OperatorService/PlanArchive", messages.PlanArchiveResponse, {
+        })
+
+    async def set_region(
+        self,
+        *,
+        region: str,
+        address: str,
+    ) -> messages.SetRegionResponse:
+        """SetRegion registers another region with which budgets are shared, or changes its address.
+        """
+        return await self._unary("OperatorService/SetRegion", messages.SetRegionResponse, {
+            "region": region,
+            "address": address,
+        })
+
+    async def list_regions(
+        self,
+    ) -> messages.ListRegionsResponse:
+        """ListRegions lists the other regions.
+        """
+        return await self._unary("OperatorService/ListRegions", messages.ListRegionsResponse, {
+        })
+
+    async def drain_region(
+        self,
+        *,
+        region: str,
+        undo: bool | None = None,
+    ) -> messages.DrainRegionResponse:
+        """DrainRegion stops transfers of shared budget funds to another region, or resumes them.
+
+        undo: If true, cancels an earlier drain request.
+        """
+        return await self._unary("OperatorService/DrainRegion", messages.DrainRegionResponse, {
+            "region": region,
+            "undo": undo,
+        })
+
+    async def get_clock(
+        self,
+    ) -> messages.GetClockResponse:
+        """GetClock returns the ledger's time.
+        """
+        return await self._unary("OperatorService/GetClock", messages.GetClockResponse, {
+        })
+
+    async def advance_clock(
+        self,
+        *,
+        duration: Duration,
+        idempotency_key: str,
+    ) -> messages.AdvanceClockResponse:
+        """AdvanceClock moves the ledger's time forward for all tenants, for tests. It returns once holds, grants
+        and codes have expired, plans have renewed and due payments have been checked. The clock keeps running, and
+        never goes back. Only "coffer dev" on an embedded store accepts the call.
+
+        duration: How far to move the clock, from one second to ten years.
+
+        idempotency_key: A repeated request with the same key does not move the clock again.
+        """
+        return await self._unary("OperatorService/AdvanceClock", messages.AdvanceClockResponse, {
+            "duration": duration,
+            "idempotency_key": idempotency_key,
+        })
+
+
+class QueueService(AsyncService):
+    """QueueService provides durable task queues. Tasks (called jobs in field and method names) are delivered at
+    least once and retried with capped backoff. A task that fails too often becomes a dead letter for manual review.
+    A queue belongs to a tenant and is created when its first task is enqueued.
+    """
+
+    async def enqueue(
+        self,
+        *,
+        queue: str,
+        jobs: List[messages.NewJob],
+    ) -> messages.EnqueueResponse:
+        """Enqueue adds up to 100 tasks. Each is accepted or rejected independently. Enqueuing a duplicate returns
+        the task's current state.
+
+        jobs: The tasks, with up to 512 KiB of payload in total. Each is validated independently.
+        """
+        return await self._unary("QueueService/Enqueue", messages.EnqueueResponse, {
+            "queue": queue,
+            "jobs": jobs,
+        })
+
+    async def lease(
+        self,
+        *,
+        queue: str,
+        max_jobs: int | None = None,
+        lease: Duration | None = None,
+        worker: str,
+    ) -> messages.LeaseResponse:
+        """Lease leases up to 100 due tasks to a worker for a limited time.
+
+        max_jobs: The maximum number of tasks to lease. Defaults to 1.
+
+        lease: The lease duration. Defaults to 30s.
+
+        worker: A name that identifies the worker to operators.
+        """
+        return await self._unary("QueueService/Lease", messages.LeaseResponse, {
+            "queue": queue,
+            "max_jobs": max_jobs,
+            "lease": lease,
+            "worker": worker,
+        })
+
+    def work(
+        self,
+        *,
+        queue: str,
+        max_jobs: int | None = None,
+        lease: Duration | None = None,
+        worker: str,
+        held: List[messages.HeldLease] | None = None,
+    ) -> AsyncGenerator[messages.WorkResponse, None]:
+        """Work streams leased tasks to a worker as they become due. At most max_jobs tasks are outstanding at a
+        time; a task is outstanding until it is completed, failed or returned. The stream ends when the worker
+        disconnects or the node drains.
+
+        max_jobs: The maximum number of tasks that the worker holds at once. Defaults to 1.
+
+        held: Leases that the worker still holds from an interrupted stream. They count toward max_jobs.
+        """
+        return self._stream("QueueService/Work", messages.WorkResponse, {
+            "queue": queue,
+            "max_jobs": max_jobs,
+            "lease": lease,
+            "worker": worker,
+            "held": held,
+        })
+
+    async def extend_lease(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+        lease_token: str,
+        lease: Duration | None = None,
+    ) -> messages.ExtendLeaseResponse:
+        """ExtendLease extends the lease on a task.
+
+        lease: The new lease duration, measured from now. A lease is never shortened.
+        """
+        return await self._unary("QueueService/ExtendLease", messages.ExtendLeaseResponse, {
+            "queue": queue,
+            "job_id": job_id,
+            "lease_token": lease_token,
+            "lease": lease,
+        })
+
+    async def complete(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+        lease_token: str,
+    ) -> messages.CompleteResponse:
+        """Complete marks a task as done.
+        """
+        return await self._unary("QueueService/Complete", messages.CompleteResponse, {
+            "queue": queue,
+            "job_id": job_id,
+            "lease_token": lease_token,
+        })
+
+    async def fail(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+        lease_token: str,
+        error: str | None = None,
+        permanent: bool | None = None,
+    ) -> messages.FailResponse:
+        """Fail records a failed attempt. The task is retried after its backoff or becomes a dead letter.
+
+        error: A human-readable error message. It is truncated to 1 KiB.
+
+        permanent: If true, the task becomes a dead letter immediately, without retries.
+        """
+        return await self._unary("QueueService/Fail", messages.FailResponse, {
+            "queue": queue,
+            "job_id": job_id,
+            "lease_token": lease_token,
+            "error": error,
+            "permanent": permanent,
+        })
+
+    async def return_lease(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+        lease_token: str,
+    ) -> messages.ReturnLeaseResponse:
+        """ReturnLease returns a task to the queue without counting an attempt.
+        """
+        return await self._unary("QueueService/ReturnLease", messages.ReturnLeaseResponse, {
+            "queue": queue,
+            "job_id": job_id,
+            "lease_token": lease_token,
+        })
+
+    async def get_queue_job(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+    ) -> messages.GetQueueJobResponse:
+        return await self._unary("QueueService/GetQueueJob", messages.GetQueueJobResponse, {
+            "queue": queue,
+            "job_id": job_id,
+        })
+
+    async def list_jobs(
+        self,
+        *,
+        queue: str,
+        state: messages.QueueJobState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListJobsResponse:
+        """ListJobs lists a queue's tasks, ordered by id.
+
+        state: Returns only tasks in this state. If unset, all tasks are returned.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("QueueService/ListJobs", messages.ListJobsResponse, {
+            "queue": queue,
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def list_queues(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListQueuesResponse:
+        """ListQueues lists the tenant's queues with their statistics.
+        """
+        return await self._unary("QueueService/ListQueues", messages.ListQueuesResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def list_dead_letters(
+        self,
+        *,
+        queue: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListDeadLettersResponse:
+        """ListDeadLetters lists a queue's dead letters, oldest first.
+        """
+        return await self._unary("QueueService/ListDeadLetters", messages.ListDeadLettersResponse, {
+            "queue": queue,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def replay_dead_letter(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+    ) -> messages.ReplayDeadLetterResponse:
+        """ReplayDeadLetter requeues a dead letter under the same id and resets its attempt count.
+        """
+        return await self._unary("QueueService/ReplayDeadLetter", messages.ReplayDeadLetterResponse, {
+            "queue": queue,
+            "job_id": job_id,
+        })
+
+    async def discard_dead_letter(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+        reason: str,
+    ) -> messages.DiscardDeadLetterResponse:
+        """DiscardDeadLetter discards a dead letter and records the reason.
+        """
+        return await self._unary("QueueService/DiscardDeadLetter", messages.DiscardDeadLetterResponse, {
+            "queue": queue,
+            "job_id": job_id,
+            "reason": reason,
+        })
+
+
+class ReportService(AsyncService):
+    """ReportService produces reports and data files for a period, from the store and the archive. All figures of
+    one call have the same cutoff and are final. If the cutoff is in the current second, the call waits for up to
+    two seconds.
+    """
+
+    async def get_report(
+        self,
+        *,
+        scope: messages.ReportScope | None = None,
+        shares: bool | None = None,
+        origins: bool | None = None,
+    ) -> messages.GetReportResponse:
+        """GetReport returns the monthly roll-forward of budgets and funders, and the liability of wallets and gift
+        cards.
+
+        shares: If true, the response has shares.
+
+        origins: If true, the response has origins.
+        """
+        return await self._unary("ReportService/GetReport", messages.GetReportResponse, {
+            "scope": scope,
+            "shares": shares,
+            "origins": origins,
+        })
+
+    def export(
+        self,
+        *,
+        dataset: messages.ExportDataset | None = None,
+        format: messages.ExportFormat | None = None,
+        scope: messages.ReportScope | None = None,
+        accounts: Dict[str, str] | None = None,
+    ) -> AsyncGenerator[messages.ExportResponse, None]:
+        """Export streams a CSV or Parquet file. The file is complete only if the last response has done set.
+
+        accounts: Renames the accounts of a journal, such as gift_card.balance.
+        """
+        return self._stream("ReportService/Export", messages.ExportResponse, {
+            "dataset": dataset,
+            "format": format,
+            "scope": scope,
+            "accounts": accounts,
+        })
+
+
+class SagaService(AsyncService):
+    """SagaService coordinates an order across several participants: the ledger, HTTP services and queue workers. If
+    a step fails, the earlier steps are compensated, even after a crash. All participants receive the same message
+    types (try, confirm, cancel). Each step has one idempotency key, which stays the same across retries.
+    """
+
+    async def start_saga(
+        self,
+        *,
+        saga_id: str,
+        definition: str,
+        input: Dict[str, str] | None = None,
+        signing_key: messages.WebhookKey | None = None,
+    ) -> messages.StartSagaResponse:
+        """StartSaga starts a saga and returns immediately; the steps run in the background. Repeating the call with
+        the same values returns the saga's current state.
+
+        saga_id: The saga's id, which is also its idempotency key. The order id is a good choice.
+
+        definition: The saga's definition as JSON. "coffer saga schema" prints its JSON schema.
+
+        input: Values that the definition refers to as ${input.NAME}.
+
+        signing_key: The key that signs requests to HTTP participants, which need it to verify them. It is never
+        returned, and is deleted when the saga ends.
+        """
+        return await self._unary("SagaService/StartSaga", messages.StartSagaResponse, {
+            "saga_id": saga_id,
+            "definition": definition,
+            "input": input,
+            "signing_key": signing_key,
+        })
+
+    async def get_saga(
+        self,
+        *,
+        saga_id: str,
+    ) -> messages.GetSagaResponse:
+        return await self._unary("SagaService/GetSaga", messages.GetSagaResponse, {
+            "saga_id": saga_id,
+        })
+
+    async def list_sagas(
+        self,
+        *,
+        state: messages.SagaState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListSagasResponse:
+        """state: Returns only sagas in this state, oldest first. If unset, all sagas are returned, ordered by id.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("SagaService/ListSagas", messages.ListSagasResponse, {
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def compensate_saga(
+        self,
+        *,
+        saga_id: str,
+        reason: str,
+    ) -> messages.CompensateSagaResponse:
+        """CompensateSaga rolls back a saga that has not completed.
+
+        reason: The reason, which is recorded in the saga's history.
+        """
+        return await self._unary("SagaService/CompensateSaga", messages.CompensateSagaResponse, {
+            "saga_id": saga_id,
+            "reason": reason,
+        })
+
+    async def retry_saga(
+        self,
+        *,
+        saga_id: str,
+    ) -> messages.RetrySagaResponse:
+        """RetrySaga immediately retries the steps that are stuck or waiting for a retry.
+        """
+        return await self._unary("SagaService/RetrySaga", messages.RetrySagaResponse, {
+            "saga_id": saga_id,
+        })
+
+    async def stop_saga(
+        self,
+        *,
+        saga_id: str,
+        reason: str,
+    ) -> messages.StopSagaResponse:
+        """StopSaga stops sending a saga's messages. Responses to messages in flight are still recorded.
+
+        reason: The reason, which is recorded in the saga's history.
+        """
+        return await self._unary("SagaService/StopSaga", messages.StopSagaResponse, {
+            "saga_id": saga_id,
+            "reason": reason,
+        })
+
+    async def resume_saga(
+        self,
+        *,
+        saga_id: str,
+    ) -> messages.ResumeSagaResponse:
+        """ResumeSaga resumes a stopped saga.
+        """
+        return await self._unary("SagaService/ResumeSaga", messages.ResumeSagaResponse, {
+            "saga_id": saga_id,
+        })
+
+    async def settle_saga_step(
+        self,
+        *,
+        saga_id: str,
+        step: str,
+        reason: str,
+    ) -> messages.SettleSagaStepResponse:
+        """SettleSagaStep marks a stuck step as finished after an operator has completed it manually.
+
+        reason: A description of the manual action, which is recorded in the saga's history.
+        """
+        return await self._unary("SagaService/SettleSagaStep", messages.SettleSagaStepResponse, {
+            "saga_id": saga_id,
+            "step": step,
+            "reason": reason,
+        })
