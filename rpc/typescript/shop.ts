@@ -9,7 +9,8 @@ import { randomUUID } from "node:crypto";
 import { Coffer, CofferError } from "@coffer-ledger/client";
 
 const [url = "http://127.0.0.1:7420", orders = "50"] = process.argv.slice(2);
-const { budgets, coupons, reservations } = new Coffer({ baseUrl: url });
+// No shopper waits for this program. A page needs a deadline of a few seconds.
+const { budgets, coupons, reservations } = new Coffer({ baseUrl: url, deadlineMs: 60_000 });
 const currency = "BRL";
 const socks = 200n; // the discount on a pair of socks, in cents
 

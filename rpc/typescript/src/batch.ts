@@ -2,8 +2,9 @@ import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { Code, ConnectError, type Transport, type UnaryResponse } from "@connectrpc/connect";
 
 import { type EncodedCommand, encodeCheck, encodeCommand, responseOf } from "./command.js";
+import { isRejection } from "./error.js";
 import { type Lane, laneOf } from "./lanes.js";
-import { isInvalidRequest, isRejection, NotSentError } from "./retry.js";
+import { isInvalidRequest, NotSentError } from "./retry.js";
 
 /** How long the calls of an optional lane are sent alone after the server has refused its method. */
 const aloneForMs = 60_000;

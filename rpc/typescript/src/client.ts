@@ -19,8 +19,9 @@ import { QueueService } from "../gen/coffer/v1/queue_pb.js";
 import { ReportService } from "../gen/coffer/v1/report_pb.js";
 import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
 import { SagaService } from "../gen/coffer/v1/saga_pb.js";
+import { areValid, invalidArgument } from "./arguments.js";
 import { withBatching } from "./batch.js";
-import { defaultRetryOptions, type RetryOptions, withRetries } from "./retry.js";
+import { type RetryOptions, withRetries } from "./retry.js";
 
 /** The server's address, the credentials and the retry options. */
 export interface Options extends Partial<RetryOptions> {
@@ -63,7 +64,7 @@ export class Coffer {
 
   constructor(options: Options) {
     const base = createConnectTransport({ baseUrl: options.baseUrl, httpVersion: "1.1", interceptors: [credentials(options)] });
-    const transport = withRetries(options.batching === false ? base : withBatching(base), { ...defaultRetryOptions, ...options });
+    const transport = withRetries(options.batching === false ? base : withBatching(base), options);
     this.approvals = createClient(ApprovalService, transport);
     this.budgets = createClient(BudgetService, transport);
     this.cases = createClient(CaseService, transport);
@@ -93,12 +94,26 @@ function credentials({ baseUrl, token, plainToken, tenant }: Options): Intercept
   if (token && protocol !== "https:" && !local && !plainToken) {
     throw new Error(`the token would be sent to ${hostname} in plain text: use https://, or set plainToken if another layer encrypts`);
   }
-  return (next) => (request) => {
-    if (token) {
-      request.header.set("Authorization", `Bearer ${token.trim()}`);
+
+  const headers: [string, string][] = [];
+  if (token) {
+    headers.push(["Authorization", `Bearer ${token.trim()}`]);
+  }
+  if (tenant) {
+    headers.push(["Coffer-Tenant", tenant]);
+  }
+  const valid = areValid(headers);
+
+  return (next) => async (request) => {
+    if (protocol !== "http:" && protocol !== "https:") {
+      throw invalidArgument("baseUrl must start with http:// or https://");
     }
-    if (tenant) {
-      request.header.set("Coffer-Tenant", tenant);
+    if (!valid) {
+      throw invalidArgument("the token or the tenant has a character that HTTP does not allow");
+    }
+
+    for (const [name, value] of headers) {
+      request.header.set(name, value);
     }
     return next(request);
   };

@@ -1,7 +1,18 @@
 import { create } from "@bufbuild/protobuf";
-import type { ConnectError } from "@connectrpc/connect";
+import { Code, type ConnectError } from "@connectrpc/connect";
 
 import { type ErrorDetail, ErrorDetailSchema, type LimitUsage } from "../gen/coffer/v1/types_pb.js";
+
+/** The status codes of calls that were not applied and that a retry cannot fix. */
+const rejections = new Set([
+  Code.InvalidArgument, Code.NotFound, Code.AlreadyExists, Code.FailedPrecondition, Code.OutOfRange, Code.ResourceExhausted,
+  Code.Unimplemented, Code.Unauthenticated, Code.PermissionDenied, Code.DataLoss,
+]);
+
+/** Reports whether a request was not applied, and would be rejected again. */
+export function isRejection({ code }: ConnectError): boolean {
+  return rejections.has(code);
+}
 
 /** The error of a call that failed after all its attempts. */
 export class CofferError extends Error {
@@ -20,6 +31,11 @@ export class CofferError extends Error {
   ) {
     super(cause.rawMessage + (attempts > 1 ? ` (sent ${attempts} times)` : "") + (unknown ? "; the outcome is unknown" : ""));
     this.detail = cause.findDetails(ErrorDetailSchema)[0] ?? create(ErrorDetailSchema);
+  }
+
+  /** True if Coffer has neither accepted nor rejected the call, as in an outage or under overload. */
+  get unanswered(): boolean {
+    return this.unknown || !isRejection(this.cause);
   }
 
   /** The machine-readable error code, such as "INSUFFICIENT_BUDGET". */

@@ -3,10 +3,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { MethodOptions_IdempotencyLevel } from "@bufbuild/protobuf/wkt";
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 
-import { CofferError } from "./error.js";
+import { argumentFault } from "./arguments.js";
+import { CofferError, isRejection } from "./error.js";
 
 /** Controls how calls are retried. */
 export interface RetryOptions {
+  /** The longest that a call may take with all its attempts, unless it has its own `timeoutMs`. Defaults to no limit. */
+  deadlineMs: number;
   /** The maximum number of attempts per call. Defaults to 8. */
   maxAttempts: number;
   /** The timeout of one attempt. Defaults to 5 seconds. */
@@ -15,33 +18,42 @@ export interface RetryOptions {
   wait(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
-export const defaultRetryOptions: RetryOptions = {
-  maxAttempts: 8,
-  attemptTimeoutMs: 5_000,
-  wait: (ms, signal) => sleep(ms, undefined, { signal }),
-};
+const sleepUnlessAborted: RetryOptions["wait"] = (ms, signal) => sleep(ms, undefined, { signal });
 
 const firstDelayMs = 20;
 const maxDelayMs = 2_000;
+/** To Connect, a timeout that is not positive means none. */
+const noTimeout = 0;
 
 /**
  * Returns a transport that retries a call while that is safe and may help. Each attempt has the same
  * idempotency key, so a command takes effect once. A call's `timeoutMs` covers all its attempts.
  * Streams are not retried, because only the caller knows where to resume.
  */
-export function withRetries(base: Transport, { maxAttempts, attemptTimeoutMs, wait }: RetryOptions): Transport {
+export function withRetries(base: Transport, options: Partial<RetryOptions>): Transport {
+  const { deadlineMs = Infinity, maxAttempts = 8, attemptTimeoutMs = 5_000, wait = sleepUnlessAborted } = options;
+  if (typeof deadlineMs !== "number" || !(deadlineMs > 0)) {
+    throw new RangeError(`deadlineMs must be a positive number, not ${deadlineMs}`);
+  }
+
   return {
     stream: base.stream.bind(base),
     async unary(method, signal, timeoutMs, header, input, contextValues) {
-      const end = Date.now() + (timeoutMs ?? Infinity);
+      const allowedMs = timeoutMs ?? deadlineMs;
+      const end = Date.now() + allowedMs;
       const command = method.idempotency !== MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
       let lost = false;
       for (let attempt = 1; ; attempt++) {
         try {
-          const time = Math.min(attemptTimeoutMs, end - Date.now());
+          const time = allowedMs > 0 ? attemptTime(attemptTimeoutMs, end) : noTimeout;
           return await base.unary(method, signal, time, header, input, contextValues);
         } catch (reason) {
           const cause = ConnectError.from(reason);
+          const fault = argumentFault(cause, method, header, input);
+          if (fault) {
+            throw new CofferError(fault, attempt - 1, lost);
+          }
+
           const result = classify(cause);
           lost ||= command && result.lost;
           const error = new CofferError(cause, attempt, lost && !result.settled);
@@ -58,20 +70,16 @@ export function withRetries(base: Transport, { maxAttempts, attemptTimeoutMs, wa
   };
 }
 
-/** The status codes of calls that were not applied and that a retry cannot fix. */
-const rejections = new Set([
-  Code.InvalidArgument, Code.NotFound, Code.AlreadyExists, Code.FailedPrecondition, Code.OutOfRange, Code.ResourceExhausted,
-  Code.Unimplemented, Code.Unauthenticated, Code.PermissionDenied, Code.DataLoss,
-]);
-
-/** Reports whether a request was not applied, and would be rejected again. */
-export function isRejection({ code }: ConnectError): boolean {
-  return rejections.has(code);
+/** Returns the timeout of the next attempt. It stays positive even if a pause has overrun the call's end. */
+function attemptTime(attemptTimeoutMs: number, end: number): number {
+  const left = Math.max(1, end - Date.now());
+  const time = attemptTimeoutMs > 0 ? Math.min(attemptTimeoutMs, left) : left;
+  return time === Infinity ? noTimeout : Math.ceil(time);
 }
 
 /** Reports whether a request was rejected for its content, as opposed to its credentials. */
-export function isInvalidRequest({ code }: ConnectError): boolean {
-  return rejections.has(code) && code !== Code.Unauthenticated && code !== Code.PermissionDenied;
+export function isInvalidRequest(error: ConnectError): boolean {
+  return isRejection(error) && error.code !== Code.Unauthenticated && error.code !== Code.PermissionDenied;
 }
 
 /** The cause of an error whose command never left the client. */
@@ -86,7 +94,7 @@ export class NotSentError extends Error {
  */
 function classify(error: ConnectError): { retry: boolean; lost: boolean; settled: boolean } {
   const fromServer = error.details.length > 0; // as opposed to a proxy or the network
-  if (rejections.has(error.code)) {
+  if (isRejection(error)) {
     return { retry: false, lost: false, settled: fromServer && isInvalidRequest(error) };
   }
   return {

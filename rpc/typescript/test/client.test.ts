@@ -107,6 +107,56 @@ test("a timeout is retried until the call's deadline", async (t) => {
   await assert.rejects(patient.coffer.reservations.reserve(hold, { timeoutMs: 300 }), { name: "CofferError", unknown: true, attempts: 1 });
 });
 
+for (const batching of [true, false]) {
+  test(`the client's deadline ends a call to a silent server, batching ${batching}`, async (t) => {
+    for (const attemptTimeoutMs of [3_600_000, 0, undefined]) {
+      const { coffer } = await server(t, ["silence"], { batching, attemptTimeoutMs, deadlineMs: 50 });
+      await assert.rejects(coffer.reservations.reserve(hold), { unanswered: true, attempts: 1 });
+    }
+  });
+
+  for (const { name, input = hold, headers, options, message } of [
+    { name: "a fraction", input: { ...hold, amountMinor: 12.5 }, message: /amount_minor/ },
+    { name: "an amount above 64 bits", input: { ...hold, amountMinor: 1n << 70n }, message: /amount_minor/ },
+    { name: "a list with a null", input: { ...hold, quote: { lines: [null] } }, message: /not sent/ },
+    { name: "a header with a line break", headers: { trace: "a\nb" }, message: /a header/ },
+    { name: "a header with a control character", headers: { trace: "a\x01b" }, message: /a header/ },
+    { name: "a token with a line break", options: { token: "a\nb" }, message: /the token/ },
+    { name: "a tenant outside Latin-1", options: { tenant: "店" }, message: /the tenant/ },
+    { name: "a URL of another scheme", options: { baseUrl: "htp://127.0.0.1:0" }, message: /baseUrl/ },
+  ]) {
+    test(`${name} fails without an attempt, batching ${batching}`, async (t) => {
+      const { coffer, seen, waits } = await server(t, ["done"], { batching, ...options });
+      const call = coffer.reservations.reserve(input as never, { headers });
+      await assert.rejects(call, { name: "CofferError", unknown: false, unanswered: false, attempts: 0, message });
+      assert.deepEqual(seen, []);
+      assert.deepEqual(waits, []);
+    });
+  }
+}
+
+test("a call's own timeout replaces the client's deadline", async (t) => {
+  const { coffer, seen } = await server(t, ["lost", "done"], { deadlineMs: 1 });
+  await coffer.reservations.reserve(hold, { timeoutMs: 3_600_000 });
+  assert.equal(seen.length, 2);
+});
+
+test("a pause that overruns the deadline does not lift it", async (t) => {
+  let now = Date.now();
+  t.mock.method(Date, "now", () => now);
+  const wait = async () => {
+    now += 120_000;
+  };
+  const { coffer } = await server(t, ["lost", "silence"], { deadlineMs: 60_000, wait });
+  await assert.rejects(coffer.reservations.reserve(hold), { unknown: true, attempts: 2 });
+});
+
+test("a deadline must be positive", () => {
+  for (const deadlineMs of [0, -1, Number.NaN]) {
+    assert.throws(() => new Coffer({ baseUrl: "http://127.0.0.1:0", deadlineMs }), /deadlineMs must be a positive number/);
+  }
+});
+
 test("reads and refused connections have a known outcome", async (t) => {
   const { coffer, http } = await server(t, ["lost"], { maxAttempts: 2 });
   await assert.rejects(coffer.budgets.getBudget({ budget: "SPRING" }), { name: "CofferError", unknown: false, attempts: 2 });
