@@ -1,57 +1,338 @@
-/** A checkout with one Stripe PaymentIntent per order. It keeps no state: webhooks may repeat and come in any order. */
-import { type Coffer, CofferError } from "@coffer-ledger/client";
+/**
+ * A checkout in which one Stripe PaymentIntent pays for an order. Copy it together with cart.ts.
+ *
+ * It keeps no state: the intent's metadata says what it buys, and Stripe repeats a webhook that fails. Webhooks may
+ * repeat, overlap and come in any order. It requires Stripe's API version 2025-03-31 or later, because earlier ones
+ * report a partial capture as a refund.
+ */
+import { type Coffer, CofferError, OrderRefundState } from "@coffer-ledger/client";
 import type Stripe from "stripe";
 
-type Cart = Parameters<Coffer["reservations"]["holdOrder"]>[0] & { orderId: string; revision: bigint };
+import { atFullPrice, type Cart, type Carts, holdCart, type Offer } from "./cart.js";
 
-export function stripeCheckout({ reservations }: Coffer, stripe: Stripe, webhookSecret: string) {
-  /** Call this whenever the cart changes. The intent gets its amount and the revision that it buys in one update. */
-  async function setCart(intentId: string, cart: Cart, amountDue: number): Promise<void> {
-    await reservations.holdOrder(cart);
-    const metadata = { coffer_order: cart.orderId, coffer_revision: String(cart.revision) };
-    await stripe.paymentIntents.update(intentId, { amount: amountDue, metadata });
+/** What to do about one payment. */
+export interface Decision {
+  orderId: string;
+  paymentId: string;
+  /** The cart that was paid, which may not be the latest. */
+  revision: bigint;
+  /** After you capture an authorized payment, another decision follows. */
+  action: "capture" | "ship" | "do-not-ship";
+  /** The reason for "do-not-ship". */
+  note: string;
+}
+
+/** Your side of the checkout. */
+export interface Shop extends Carts {
+  webhookSecret: string;
+  /** Stores a decision in place of the same payment's earlier one. Decisions repeat, so ship an order only once. */
+  decide(decision: Decision): Promise<void>;
+  /** Tells your staff about a refund that has not had its full effect in Coffer. It may repeat. */
+  review(orderId: string, note: string): Promise<void>;
+}
+
+type Purchase = Pick<Offer, "orderId" | "revision" | "unsent"> & { paymentId: string };
+type Line = { lineId: string; quantity: bigint };
+type Refund = { refundId: string; lines?: Line[]; everything?: boolean; keepWallets?: boolean; undo?: boolean };
+
+/** The statuses of an intent that the shopper has yet to pay. */
+const unpaid = ["requires_payment_method", "requires_confirmation", "requires_action"];
+
+export class StripeCheckout {
+  constructor(
+    private readonly coffer: Coffer,
+    private readonly stripe: Stripe,
+    private readonly shop: Shop,
+  ) {}
+
+  /** Call this whenever the cart changes, one call at a time for each order, and show the shopper the offer. */
+  async setCart(intentId: string, cart: Cart): Promise<Offer> {
+    const intent = await this.retrieve(intentId);
+    requireUnpaid(intent); // a new revision would free what the payment needs
+
+    const offer = await this.offer(intent, cart);
+    if (offer.next !== "pay") {
+      return offer;
+    }
+
+    // In one update, so that no payment has one cart's amount and another's revision.
+    await this.stripe.paymentIntents.update(intentId, {
+      amount: Number(offer.dueMinor),
+      currency: cart.currency.toLowerCase(),
+      metadata: {
+        coffer_order: offer.orderId,
+        coffer_revision: String(offer.revision),
+        coffer_due: String(offer.dueMinor),
+        coffer_unsent: String(offer.unsent),
+      },
+    });
+    return offer;
+  }
+
+  /**
+   * Places an order that its benefits pay in full. Take the offer from your database, never from the browser.
+   * No webhook repeats this call, so run it from a job that retries it until it returns.
+   */
+  async placeWithoutPayment(intentId: string, offer: Offer): Promise<void> {
+    if (offer.dueMinor !== 0n) {
+      throw new RangeError(`order ${offer.orderId} has ${offer.dueMinor} left to pay`);
+    }
+    const { orderId, revision } = offer;
+    const purchase = { ...offer, paymentId: `without-payment-${revision}` };
+
+    // An open page could still pay for an earlier cart.
+    const { status } = await this.retrieve(intentId);
+    if (unpaid.includes(status)) {
+      await this.stripe.paymentIntents.cancel(intentId);
+    } else if (status !== "canceled") {
+      return this.decide(purchase, "do-not-ship", `payment ${intentId} pays for the order`);
+    }
+
+    // Without `paid`, Coffer spends everything or rejects the commit.
+    await this.sendRevision(purchase);
+    const commit = this.coffer.reservations.commitOrder({ orderId, revision, paymentId: purchase.paymentId });
+    const note = await commit.then(({ order }) => order!.note, rejectionNote);
+    await this.decide(purchase, note ? "do-not-ship" : "ship", note);
   }
 
   /** Takes the raw body and the Stripe-Signature header. If it throws, respond with an error so that Stripe retries. */
-  async function webhook(body: string | Buffer, signature: string): Promise<void> {
-    const { object } = stripe.webhooks.constructEvent(body, signature, webhookSecret).data;
+  async webhook(body: string | Buffer, signature: string): Promise<void> {
+    const { object } = this.stripe.webhooks.constructEvent(body, signature, this.shop.webhookSecret).data;
     if (object.object === "payment_intent") {
-      await settle(object);
+      await this.settle(object.id);
     } else if (object.object === "refund" || object.object === "dispute") {
-      await refund(object);
+      await this.reverse(object);
+    }
+  }
+
+  /** Books an intent as it is now, since an event may be old. Call it for a new decision after you resolve a case. */
+  async settle(intentId: string): Promise<void> {
+    let intent = await this.retrieve(intentId);
+    let booked: string;
+
+    // If the intent changes meanwhile, this call may have overwritten the work of a newer webhook.
+    do {
+      await this.book(intent);
+      booked = stateOf(intent);
+      intent = await this.retrieve(intentId);
+    } while (stateOf(intent) !== booked);
+  }
+
+  private async offer(intent: Stripe.PaymentIntent, cart: Cart): Promise<Offer> {
+    try {
+      // The intent's revision can still be paid, and Coffer would not accept it after a higher one.
+      await this.sendRevision(purchaseOf(intent));
+      return await holdCart(this.coffer, this.shop, cart);
+    } catch (error) {
+      if (error instanceof CofferError && error.unanswered) {
+        return atFullPrice(this.shop, cart);
+      }
+      throw error;
+    }
+  }
+
+  /** Sends a revision that was offered during an outage. It has no benefits, so it frees the order's holds. */
+  private async sendRevision(purchase: Purchase | undefined): Promise<void> {
+    if (purchase?.unsent) {
+      const { orderId, revision } = purchase;
+      await this.coffer.reservations.holdOrder({ orderId, revision }).catch(ignore("STALE_REVISION", "GONE"));
     }
   }
 
   /** A decline needs no call: the holds stay, and the same intent can still succeed. */
-  async function settle({ id, status, metadata }: Stripe.PaymentIntent): Promise<void> {
-    if (!metadata.coffer_order || !metadata.coffer_revision) return;
-    const order = { orderId: metadata.coffer_order, revision: BigInt(metadata.coffer_revision) };
-    if (status === "succeeded") {
-      await reservations.commitOrder({ ...order, paymentId: id, paid: true });
-    } else if (status === "canceled") {
-      await reservations.releaseOrder(order).catch((error: unknown) => {
-        // The order may have a newer cart, or be paid by another intent.
-        if (!(error instanceof CofferError && ["STALE_REVISION", "ILLEGAL_STATE"].includes(error.reason))) throw error;
-      });
+  private async book(intent: Stripe.PaymentIntent): Promise<void> {
+    const purchase = purchaseOf(intent);
+    if (!purchase) {
+      return;
+    }
+
+    if (intent.status === "requires_capture" || intent.status === "succeeded") {
+      await this.commit(purchase, intent);
+    } else if (intent.status === "canceled") {
+      await this.cancel(purchase);
     }
   }
 
-  /** A refund names the returned units in its metadata, such as coffer_lines: '{"socks":2}'. */
-  async function refund(reversal: Stripe.Refund | Stripe.Dispute): Promise<void> {
-    const { id, status, amount, metadata, payment_intent } = reversal;
-    const undo = status === "failed" || status === "canceled" || status === "won";
-    if (typeof payment_intent !== "string" || !(undo || status === "succeeded" || status === "lost")) return;
-    const intent = await stripe.paymentIntents.retrieve(payment_intent);
-    if (!intent.metadata.coffer_order) return;
-    const request = { orderId: intent.metadata.coffer_order, paymentId: intent.id, refundId: id, undo };
-    const units: Record<string, number> = JSON.parse(metadata?.coffer_lines ?? "{}");
-    const lines = Object.entries(units).map(([lineId, quantity]) => ({ lineId, quantity: BigInt(quantity) }));
-    if (undo || lines.length > 0) {
-      await reservations.refundOrder({ ...request, lines });
-    } else if (amount >= intent.amount) {
-      await reservations.refundOrder({ ...request, everything: true, keepWallets: true });
+  /** An authorization counts as paid, because the holds would expire long before its capture. */
+  private async commit(purchase: Purchase, intent: Stripe.PaymentIntent): Promise<void> {
+    const { orderId, revision, paymentId } = purchase;
+    await this.sendRevision(purchase);
+
+    const commit = this.coffer.reservations.commitOrder({ orderId, revision, paymentId, paid: true });
+    const commitNote = await commit.then(({ order }) => order!.note, rejectionNote);
+    const note = commitNote || (await this.returnUncaptured(purchase, intent)) || paymentNote(intent);
+
+    const next = intent.status === "succeeded" ? "ship" : "capture";
+    await this.decide(purchase, note ? "do-not-ship" : next, note);
+  }
+
+  /** Refunds the units that a partial capture names, as in coffer_uncaptured: '{"socks":1}'. Returns any problem. */
+  private async returnUncaptured(purchase: Purchase, intent: Stripe.PaymentIntent): Promise<string> {
+    const partial = intent.status === "succeeded" && intent.amount_received < intent.amount;
+    if (!partial) {
+      return "";
+    }
+
+    const lines = parseLines(intent.metadata.coffer_uncaptured);
+    if (!lines?.length) {
+      return `${intent.amount_received} of ${intent.amount} was captured, and coffer_uncaptured names no units`;
+    }
+    return this.refund(purchase, { refundId: `${intent.id}:uncaptured`, lines });
+  }
+
+  /** Frees a cancelled intent's holds, or returns what its authorization has spent. */
+  private async cancel(purchase: Purchase): Promise<void> {
+    const { reservations } = this.coffer;
+    const { orderId, revision, paymentId } = purchase;
+    await this.decide(purchase, "do-not-ship", "the payment was cancelled");
+
+    const known = await reservations.getOrder({ orderId }).catch(ignore("RESERVATION_NOT_FOUND", "GONE"));
+    if (known?.paymentIds.includes(paymentId)) {
+      const note = await this.refund(purchase, { refundId: `${paymentId}:canceled`, everything: true });
+      return this.review(purchase, paymentId, note);
+    }
+
+    // The order may have a newer cart, be paid by another intent, or be archived.
+    await reservations.releaseOrder({ orderId, revision }).catch(ignore("STALE_REVISION", "ILLEGAL_STATE", "GONE"));
+  }
+
+  /** Books a refund or dispute. Coffer's undo is final, so the order of their events does not matter. */
+  private async reverse(reversal: Stripe.Refund | Stripe.Dispute): Promise<void> {
+    if (typeof reversal.payment_intent !== "string") {
+      return;
+    }
+    const intent = await this.retrieve(reversal.payment_intent);
+    const purchase = purchaseOf(intent);
+    if (!purchase) {
+      return;
+    }
+
+    // The event may have overtaken its payment's, and may change the decision. An archived order takes no commit.
+    const { orderId } = purchase;
+    const known = await this.coffer.reservations.getOrder({ orderId }).catch(ignore("RESERVATION_NOT_FOUND", "GONE"));
+    if (!known?.archived) {
+      await this.settle(intent.id);
+    }
+
+    const note = await this.bookReversal(purchase, intent, reversal);
+    await this.review(purchase, reversal.id, note);
+  }
+
+  /** A refund names the returned units in its metadata, as in coffer_lines: '{"socks":2}'. Returns any problem. */
+  private async bookReversal(purchase: Purchase, intent: Stripe.PaymentIntent, reversal: Stripe.Refund | Stripe.Dispute): Promise<string> {
+    const { id: refundId, status, amount, metadata } = reversal;
+    if (status === "failed" || status === "canceled" || status === "won") {
+      return this.refund(purchase, { refundId, undo: true });
+    }
+    if (status !== "succeeded" && status !== "lost") {
+      return "";
+    }
+
+    const lines = parseLines(metadata?.coffer_lines);
+    if (!lines) {
+      return 'coffer_lines is not of the form {"socks":2}';
+    }
+    if (lines.length > 0) {
+      return this.refund(purchase, { refundId, lines });
+    }
+
+    const refundedBefore = status === "lost" ? (chargeOf(intent)?.amount_refunded ?? 0) : 0;
+    const whole = amount + refundedBefore >= intent.amount_received;
+    return whole ? this.refund(purchase, { refundId, everything: true, keepWallets: true }) : "";
+  }
+
+  /** Returns the reason why the refund has not had its full effect, or "". */
+  private async refund({ orderId, paymentId }: Purchase, request: Refund): Promise<string> {
+    try {
+      const { order } = await this.coffer.reservations.refundOrder({ orderId, paymentId, ...request });
+      const { state, note, unmatchedLineIds } = order!.refund!;
+      if (state === OrderRefundState.WAITING) {
+        return ""; // Coffer applies it once it fits, or opens a case
+      }
+
+      const unmatched = unmatchedLineIds.length > 0 && order!.benefits.length > 0;
+      return note || (unmatched ? `no quote lists ${unmatchedLineIds.join(", ")}` : "");
+    } catch (error) {
+      return rejectionNote(error);
     }
   }
 
-  return { setCart, webhook };
+  private decide({ orderId, paymentId, revision }: Purchase, action: Decision["action"], note: string): Promise<void> {
+    return this.shop.decide({ orderId, paymentId, revision, action, note });
+  }
+
+  private async review({ orderId }: Purchase, stripeId: string, note: string): Promise<void> {
+    if (note) {
+      await this.shop.review(orderId, `${stripeId}: ${note}`);
+    }
+  }
+
+  private retrieve(intentId: string): Promise<Stripe.PaymentIntent> {
+    return this.stripe.paymentIntents.retrieve(intentId, { expand: ["latest_charge"] });
+  }
+}
+
+/** Returns what an intent buys, or undefined if it is not for one of Coffer's orders. */
+function purchaseOf({ id, metadata }: Stripe.PaymentIntent): Purchase | undefined {
+  const { coffer_order, coffer_revision, coffer_unsent } = metadata;
+  if (!coffer_order || !coffer_revision) {
+    return undefined;
+  }
+  return { orderId: coffer_order, revision: BigInt(coffer_revision), paymentId: id, unsent: coffer_unsent === "true" };
+}
+
+function requireUnpaid({ id, status }: Stripe.PaymentIntent): void {
+  if (!unpaid.includes(status)) {
+    throw new Error(`the cart cannot change, because payment ${id} has the status ${status}`);
+  }
+}
+
+/** Returns a reason not to ship that only Stripe knows, or "". */
+function paymentNote(intent: Stripe.PaymentIntent): string {
+  const charge = chargeOf(intent);
+  if (charge?.refunded) {
+    return "the payment was refunded";
+  }
+  if (charge?.disputed) {
+    return "the payment was disputed";
+  }
+
+  const due = Number(intent.metadata.coffer_due ?? intent.amount);
+  return intent.amount < due ? `the payment is for ${intent.amount}, but ${due} is due` : "";
+}
+
+function chargeOf({ latest_charge }: Stripe.PaymentIntent): Stripe.Charge | null {
+  return typeof latest_charge === "string" ? null : latest_charge;
+}
+
+function stateOf(intent: Stripe.PaymentIntent): string {
+  return `${intent.status} ${paymentNote(intent)}`;
+}
+
+/** Parses units by line, such as {"socks":2}. Returns undefined for anything else. */
+function parseLines(text = "{}"): Line[] | undefined {
+  try {
+    const units = Object.entries<number>(JSON.parse(text));
+    const lines = units.map(([lineId, quantity]) => ({ lineId, quantity: BigInt(quantity) }));
+    return text.trim().startsWith("{") ? lines : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the message of a final rejection, such as GONE. Throws an error that may pass, so that the call is repeated. */
+function rejectionNote(error: unknown): string {
+  const mayPass = ["", "UNAUTHENTICATED", "PERMISSION_DENIED", "APPROVAL_REQUIRED"]; // a proxy gives no reason
+  if (!(error instanceof CofferError) || error.unanswered || mayPass.includes(error.reason)) {
+    throw error;
+  }
+  return error.message;
+}
+
+function ignore(...reasons: string[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!(error instanceof CofferError && reasons.includes(error.reason))) {
+      throw error;
+    }
+  };
 }

@@ -37,7 +37,7 @@ export class Dev {
     this.coffer = new Coffer({ baseUrl, token: operatorToken });
   }
 
-  static async start(): Promise<Dev> {
+  static async start({ faults = true } = {}): Promise<Dev> {
     console.log(`COFFER_TEST_SEED=${seed}`);
     const coffer = binary();
     const folder = mkdtempSync(join(tmpdir(), "coffer-test-"));
@@ -48,7 +48,7 @@ export class Dev {
       return execFileSync(coffer, ["token", "new", ...flags], { encoding: "utf8", stdio: "pipe" }).trim();
     };
     const [operator, checkout] = [token("operator", "*"), token("checkout", "default")];
-    const args = ["dev", "--temp", "--listen", "127.0.0.1:0", "--faults", String(seed), "--tokens", tokens];
+    const args = ["dev", "--temp", "--listen", "127.0.0.1:0", "--tokens", tokens, ...(faults ? ["--faults", String(seed)] : [])];
     const server = spawn(coffer, args, { stdio: ["ignore", "ignore", "pipe"] });
     const exit = once(server, "close");
     process.once("exit", () => server.kill());

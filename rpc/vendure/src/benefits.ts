@@ -50,6 +50,11 @@ export function benefitsOf(order: Order): Benefit[] {
   return [...coupons, ...giftCardsOf(order).map((payment) => giftCardBenefit(payment))];
 }
 
+/** The gift cards of a placed order stay charged until they are refunded, like any other payment. */
+export function keptOnRelease(order: Order): Benefit[] {
+  return order.orderPlacedAt ? giftCardsOf(order).map((card) => giftCardBenefit(card)) : [];
+}
+
 function couponBenefit(order: Order, { key, code, unit, promotions }: Coupon): Benefit {
   const discounts = order.discounts.filter((discount) => promotions.includes(discount.adjustmentSource));
   const amount = discounts.reduce((sum, discount) => sum - discount.amountWithTax, 0);

@@ -6,7 +6,8 @@ import {
   OrderService, type OrderState, Payment, type RequestContext, TransactionalConnection, UserInputError,
 } from "@vendure/core";
 
-import { benefitsOf, type Coupon, couponsOf, giftCardBenefit, giftCardsOf, isGiftCard } from "./benefits.js";
+import { Backlog, isOutage } from "./backlog.js";
+import { type Benefit, benefitsOf, type Coupon, couponsOf, giftCardsOf, isGiftCard, keptOnRelease } from "./benefits.js";
 import { Ledger, rejectedKeys } from "./ledger.js";
 
 const editing: OrderState[] = ["Modifying", "ArrangingAdditionalPayment"];
@@ -16,6 +17,7 @@ const paid: OrderState[] = ["PaymentAuthorized", "PaymentSettled"];
 export class Checkout {
   constructor(
     @Inject(Ledger) readonly ledger: Ledger,
+    @Inject(Backlog) readonly backlog: Backlog,
     @Inject(OrderService) private readonly orders: OrderService,
     @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
     @Inject(ConfigService) private readonly config: ConfigService,
@@ -60,10 +62,9 @@ export class Checkout {
       if (releases) {
         await this.release(ctx, order);
       } else if (holds) {
-        await this.ledger.hold(order, benefitsOf(order));
+        await this.hold(ctx, order);
       } else {
-        await this.ledger.commit(order, benefitsOf(order));
-        await this.eraseCodes(ctx, giftCardsOf(order));
+        await this.commit(ctx, order, to);
       }
       return undefined;
     } catch (error) {
@@ -77,14 +78,45 @@ export class Checkout {
     }
   }
 
-  /** The gift cards of a placed order stay charged until they are refunded, like any other payment. */
+  /** Holds the benefits. An unanswered hold may have taken effect, so a task frees what the order does not need. */
+  async hold(ctx: RequestContext, order: Order, benefits = benefitsOf(order)): Promise<void> {
+    try {
+      await this.ledger.hold(order, benefits);
+    } catch (error) {
+      if (!isOutage(error)) {
+        throw error;
+      }
+
+      await this.backlog.add(ctx, order);
+      if (needConsent(benefits)) {
+        throw error;
+      }
+    }
+  }
+
+  /** In an outage, an order with benefits keeps its state, so that it cannot ship, and a task repeats the transition. */
+  private async commit(ctx: RequestContext, order: Order, to: OrderState): Promise<void> {
+    const benefits = benefitsOf(order);
+    try {
+      await this.ledger.commit(order, benefits);
+    } catch (error) {
+      if (!isOutage(error)) {
+        throw error;
+      }
+      if (needConsent(benefits)) {
+        await this.backlog.add(ctx, order, { transition: { to, summary: summaryOf(order) } });
+        throw error;
+      }
+      await this.backlog.add(ctx, order);
+    }
+
+    await this.eraseCodes(ctx, giftCardsOf(order));
+  }
+
   private async release(ctx: RequestContext, order: Order): Promise<void> {
-    const cards = giftCardsOf(order);
-    if (order.orderPlacedAt) {
-      await this.ledger.release(order, cards.map((card) => giftCardBenefit(card)));
-    } else {
-      await this.ledger.release(order, []);
-      await this.drop(ctx, order, cards.map((card) => card.transactionId));
+    await this.backlog.nowOrLater(ctx, order, this.ledger.release(order, keptOnRelease(order)));
+    if (!order.orderPlacedAt) {
+      await this.drop(ctx, order, giftCardsOf(order).map((card) => card.transactionId));
     }
   }
 
@@ -114,7 +146,7 @@ export class Checkout {
     const modification = input && "dryRun" in input ? input : undefined;
     if (modification && !modification.refund && !modification.refunds?.length && couponsOf(entity).length > 0) {
       const order = await this.lock(ctx, entity.id);
-      await this.ledger.hold(order, benefitsOf(order));
+      await this.hold(ctx, order);
     }
   }
 
@@ -123,18 +155,24 @@ export class Checkout {
     if (type === "created" && entity.type === "ORDER_CANCELLATION") {
       const order = await this.lock(ctx, (entity as OrderHistoryEntry).order.id);
       if (usesCoffer(order) && order.state !== "Modifying") {
-        await this.ledger.refundTo(order, benefitsOf(order));
+        await this.backlog.nowOrLater(ctx, order, this.ledger.refundTo(order, benefitsOf(order)));
       }
     }
   }
 }
 
-function summaryOf(order: Order): string {
+/** Reports whether Coffer could refuse any of the benefits. It cannot refuse a removed code or a charged gift card. */
+function needConsent(benefits: Benefit[]): boolean {
+  return benefits.some(({ code, amountMinor }) => code && amountMinor > 0n);
+}
+
+/** Returns a value that changes with the order's state, total and gift cards. */
+export function summaryOf(order: Order): string {
   const cards = giftCardsOf(order).map((card) => card.id);
   return JSON.stringify([order.state, order.totalWithTax, cards.sort()]);
 }
 
-function usesCoffer(order: Order): boolean {
+export function usesCoffer(order: Order): boolean {
   return couponsOf(order).length > 0 || order.payments.some(isGiftCard);
 }
 

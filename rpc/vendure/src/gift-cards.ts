@@ -35,7 +35,8 @@ export const giftCardHandler = new PaymentMethodHandler({
     const order = await checkout.lock(ctx, id);
     order.payments = order.payments.filter((other) => !idsAreEqual(other.id, payment.id));
     if (payment.state === "Settled") {
-      await checkout.ledger.remove(order, benefitsOf(order), payment.transactionId);
+      const removal = checkout.ledger.remove(order, benefitsOf(order), payment.transactionId);
+      await checkout.backlog.nowOrLater(ctx, order, removal);
     }
     return { success: true, metadata: { code: undefined } };
   },
@@ -48,7 +49,8 @@ export const giftCardHandler = new PaymentMethodHandler({
       return { state: "Failed", metadata: { reason: "NOT_CHARGED" } };
     }
     try {
-      await checkout.ledger.refundTo(order, [giftCardBenefit(card, amount)], card.transactionId);
+      const refund = checkout.ledger.refundTo(order, [giftCardBenefit(card, amount)], card.transactionId);
+      await checkout.backlog.nowOrLater(ctx, order, refund);
       return { state: "Settled" };
     } catch (error) {
       return { state: "Failed", metadata: { reason: reasonOf(error) } };
@@ -68,6 +70,6 @@ async function pay(ctx: RequestContext, order: Order, due: number, code: string)
   }
   const unit = checkout.unit(decimals);
   const amount = Math.max(0, Math.min(due, Math.floor(Number(balanceMinor) * unit)));
-  await checkout.ledger.hold(order, [...benefitsOf(order), { benefitKey, code, amountMinor: toMinor(amount, unit) }]);
+  await checkout.hold(ctx, order, [...benefitsOf(order), { benefitKey, code, amountMinor: toMinor(amount, unit) }]);
   return { state: "Settled", amount, transactionId: benefitKey, metadata: { code, unit } };
 }

@@ -69,14 +69,29 @@ export class Ledger {
     await this.refundTo(order, wanted);
   }
 
-  /** Frees the order's holds, and refunds what it has spent beyond `kept`. */
-  async release(order: Order, kept: Benefit[]): Promise<void> {
+  /** Frees the order's holds. */
+  async free(order: Pick<Order, "code">): Promise<void> {
     const { benefits, revision } = await this.read(order);
     if (benefits.some((benefit) => benefit.heldMinor > 0n)) {
       await this.coffer.reservations.releaseOrder({ orderId: order.code, revision });
     }
-    if (benefits.some((benefit) => spent(benefit) > 0n)) {
-      await this.refundTo(order, kept);
+  }
+
+  /** Frees the order's holds, and refunds what it has spent beyond `kept`. */
+  async release(order: Order, kept: Benefit[]): Promise<void> {
+    await this.free(order);
+    await this.refundTo(order, kept);
+  }
+
+  /** Returns what the order holds or has spent beyond `kept`. It takes nothing, so no budget or code can refuse it. */
+  async lowerTo(order: Order, kept: Benefit[]): Promise<void> {
+    await this.refundTo(order, kept);
+
+    const { benefits } = await this.read(order);
+    const holdsTooMuch = benefits.some((b) => taken(b) > (find(kept, b)?.amountMinor ?? 0n));
+    if (holdsTooMuch) {
+      const lowered = kept.map((b) => ({ ...b, amountMinor: min(b.amountMinor, taken(find(benefits, b))) }));
+      await this.hold(order, lowered);
     }
   }
 
@@ -113,7 +128,8 @@ export class Ledger {
     }
   }
 
-  private async read({ code }: Order): Promise<Recorded> {
+  /** Returns Coffer's record of the order, which is empty if it has none. */
+  async read({ code }: Pick<Order, "code">): Promise<Recorded> {
     try {
       const { order, lastRevision, refunds } = await this.coffer.reservations.getOrder({ orderId: code });
       return { benefits: order?.benefits ?? [], revision: lastRevision, refunds: refunds.length };
@@ -128,7 +144,7 @@ export class Ledger {
 
 /** Returns the benefits that Coffer has rejected, if that is the error. */
 export function rejectedKeys(error: unknown): string[] {
-  return error instanceof CofferError && !error.unknown ? error.detail.benefits.map((b) => b.benefitKey) : [];
+  return error instanceof CofferError && !error.unanswered ? error.detail.benefits.map((b) => b.benefitKey) : [];
 }
 
 function customerOf({ customerId }: Order): Record<string, string> {
@@ -137,6 +153,14 @@ function customerOf({ customerId }: Order): Record<string, string> {
 
 function find<T extends Benefit>(benefits: T[], { benefitKey }: Benefit): T | undefined {
   return benefits.find((benefit) => benefit.benefitKey === benefitKey);
+}
+
+function min(a: bigint, b: bigint): bigint {
+  return a < b ? a : b;
+}
+
+function taken(benefit?: BenefitState): bigint {
+  return spent(benefit) + (benefit?.heldMinor ?? 0n);
 }
 
 function spent(benefit?: BenefitState): bigint {

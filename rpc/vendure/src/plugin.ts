@@ -1,9 +1,11 @@
 import { type OrderProcess, PluginCommonModule, VendurePlugin } from "@vendure/core";
 
+import { Backlog } from "./backlog.js";
 import { Checkout } from "./checkout.js";
 import { CouponResolver, codeCondition, couponSchema } from "./coupons.js";
 import { giftCardHandler } from "./gift-cards.js";
 import { type CofferPluginOptions, Ledger } from "./ledger.js";
+import { Recovery } from "./recovery.js";
 
 let ledger: Ledger | undefined;
 let checkout: Checkout;
@@ -19,7 +21,7 @@ const orderProcess: OrderProcess<never> = {
 @VendurePlugin({
   compatibility: "^3.8.0",
   imports: [PluginCommonModule],
-  providers: [Checkout, { provide: Ledger, useFactory: configuredLedger }],
+  providers: [Backlog, Checkout, Recovery, { provide: Ledger, useFactory: configuredLedger }],
   shopApiExtensions: { schema: couponSchema, resolvers: [CouponResolver] },
   configuration(config) {
     config.customFields.Order.push({ name: "cofferCoupons", type: "text", internal: true });

@@ -4,17 +4,18 @@ import { after, afterEach, before, test } from "node:test";
 import { OrderService, RequestContextService } from "@vendure/core";
 
 import { Checkout } from "../src/checkout.js";
-import { Link } from "./link.js";
 import { Shop, type Shopper, shoes, socks } from "./shop.js";
 
 // The compiled test runs one folder deeper.
 const { Dev }: typeof import("../../typescript/dist/test/dev.js") = require("../../../typescript/dist/test/dev.js");
+const { Link }: typeof import("../../typescript/dist/test/link.js") = require("../../../typescript/dist/test/link.js");
 
 const link = new Link();
 let shop: Shop;
 before(async () => {
   shop = new Shop(await Dev.start());
-  await shop.start(await link.start(shop.dev.baseUrl));
+  // A delayed response counts as lost, which keeps the tests short.
+  await shop.start(await link.start(shop.dev.baseUrl), { attemptTimeoutMs: 300, maxAttempts: 30, wait: async () => {} });
 });
 afterEach(() => shop.dev.assertSound());
 after(async () => {
@@ -190,8 +191,8 @@ test("a commit and a refund whose outcome stays unknown take effect once", async
   assert.equal((await link.losing(/CommitOrder/, () => ann.payByBank())).state, "ArrangingPayment");
   await ann.move("PaymentSettled");
   await ann.expect("PaymentSettled", { discount: 600, gift: 2000, bank: 3900 });
-  assert.equal(await link.losing(/RefundOrder/, () => ann.refund("gift", "amount: 500")), "Failed");
-  assert.equal(await ann.refund("gift", "amount: 500"), "Settled");
+  assert.equal(await link.losing(/RefundOrder/, () => ann.refund("gift", "amount: 500")), "Settled");
+  assert.equal(await shop.jobs.run(), 0);
   assert.deepEqual(await ann.ledger(), { held: 0, discount: 600, gift: 1500 });
 });
 

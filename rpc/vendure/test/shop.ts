@@ -2,12 +2,13 @@
 import assert from "node:assert/strict";
 
 import type { INestApplication } from "@nestjs/common";
-import { bootstrap, LanguageCode, mergeConfig, PaymentMethodHandler, Populator } from "@vendure/core";
+import { bootstrap, JobQueueService, LanguageCode, mergeConfig, PaymentMethodHandler, Populator } from "@vendure/core";
 import { SimpleGraphQLClient, testConfig } from "@vendure/testing";
 import { parse } from "graphql";
 
 import type { Dev } from "../../typescript/dist/test/dev.js";
-import { CofferPlugin } from "../src/index.js";
+import { CofferPlugin, type CofferPluginOptions } from "../src/index.js";
+import { Jobs } from "./jobs.js";
 
 process.env.VENDURE_DISABLE_TELEMETRY = "true";
 
@@ -36,6 +37,12 @@ const bank = new PaymentMethodHandler({
   createRefund: () => ({ state: "Settled" }),
 });
 
+/** Hashing would take most of a login's time. */
+class PlainPasswords {
+  hash = async (password: string) => password;
+  check = async (password: string, hash: string) => password === hash;
+}
+
 const outcome = "{ ... on Order { id state } ... on ErrorResult { error: errorCode } }";
 const transition = "{ ... on Order { state } ... on OrderStateTransitionError { error: transitionError } }";
 const named = (name: string, rest = "") => `translations: [{ languageCode: en, name: "${name}" ${rest} }]`;
@@ -58,22 +65,23 @@ export class Shop {
   url = "";
   admin!: SimpleGraphQLClient;
   shoppers = 0;
+  readonly jobs = new Jobs();
 
   constructor(readonly dev: Dev) {}
 
   /** TestServer would listen on every interface, so this starts Vendure itself. */
-  async start(baseUrl: string): Promise<void> {
+  async start(baseUrl: string, retries: Partial<CofferPluginOptions>): Promise<void> {
     this.app = await bootstrap(
       mergeConfig(testConfig, {
         apiOptions: { hostname: "127.0.0.1", port: 0 },
         dbConnectionOptions: { synchronize: true },
         paymentOptions: { paymentMethodHandlers: [bank] },
-        // A delayed response counts as lost, which keeps the tests short.
-        plugins: [
-          CofferPlugin.init({ baseUrl, token: this.dev.token, attemptTimeoutMs: 300, maxAttempts: 30, wait: async () => {} }),
-        ],
+        jobQueueOptions: { jobQueueStrategy: this.jobs },
+        authOptions: { requireVerification: false, passwordHashingStrategy: new PlainPasswords() },
+        plugins: [CofferPlugin.init({ baseUrl, token: this.dev.token, ...retries })],
       }),
     );
+    await this.app.get(JobQueueService).start();
     await this.app.get(Populator).populateInitialData({
       defaultLanguage: LanguageCode.en,
       defaultZone: "World",
@@ -105,9 +113,9 @@ export class Shop {
   }
 
   /** Creates a budget, a single-use code and a promotion, all with the same name. The default is 10% off the order. */
-  async campaign(name: string, { funds = 10_000n, currency = "USD", action = tenPercent } = {}): Promise<void> {
+  async campaign(name: string, { funds = 10_000n, uses = 1n, currency = "USD", action = tenPercent } = {}): Promise<void> {
     await this.dev.budget(name, funds, currency);
-    await this.dev.coffer.coupons.createCode({ budget: name, code: name, terms: { uses: 1n } });
+    await this.dev.coffer.coupons.createCode({ budget: name, code: name, terms: { uses } });
     await this.mutate(`createPromotion(input: { enabled: true, ${named(name)}, actions: [{ ${action} }],
       conditions: [{ code: "coffer_code", arguments: [{ name: "budget", value: "${name}" }] }] }) { __typename }`);
   }
@@ -116,6 +124,12 @@ export class Shop {
   async giftCard(name: string, balance: bigint, currency = "USD"): Promise<void> {
     await this.dev.wallet(name, balance, currency);
     await this.dev.coffer.coupons.createCode({ budget: name, code: name });
+  }
+
+  register(email: string) {
+    const client = new SimpleGraphQLClient(testConfig, `${this.url}/shop-api`);
+    return mutate(client, `registerCustomerAccount(input: { emailAddress: "${email}", password: "test-password" }) {
+      ... on ErrorResult { error: errorCode } }`);
   }
 
   /** Returns a new guest with a pair of shoes in the cart. */
@@ -141,6 +155,10 @@ export class Shopper {
 
   add(variant: number, quantity: number) {
     return mutate(this.client, `addItemToOrder(productVariantId: ${variant}, quantity: ${quantity}) ${outcome}`);
+  }
+
+  logIn(email: string) {
+    return mutate(this.client, `login(username: "${email}", password: "test-password") { ... on ErrorResult { error: errorCode } }`);
   }
 
   apply(code: string) {
@@ -206,6 +224,11 @@ export class Shopper {
     return `[{ orderLineId: "${lines[index]!.id}", quantity: ${quantity} }]`;
   }
 
+  async notes(): Promise<string[]> {
+    const { order } = await this.shop.admin.query(parse(`{ order(id: "${this.id}") { history(options: { sort: { id: ASC } }) { items { data } } } }`));
+    return order.history.items.flatMap(({ data }: { data: { note?: string } }) => data.note ?? []);
+  }
+
   async view(): Promise<OrderView> {
     const { order } = await this.shop.admin.query(
       parse(`{ order(id: "${this.id}") {
@@ -248,7 +271,10 @@ export class Shopper {
   /** Returns what Coffer holds for the order, and what budgets and gift cards have spent on it. */
   async ledger(): Promise<{ held: number; discount: number; gift: number }> {
     const { code } = await this.view();
-    const { benefits } = (await this.shop.dev.coffer.reservations.getOrder({ orderId: code })).order!;
+    const known = await this.shop.dev.coffer.reservations
+      .getOrder({ orderId: code })
+      .catch((error) => assert.equal(error.reason, "RESERVATION_NOT_FOUND"));
+    const benefits = known?.order?.benefits ?? [];
     const spent = (gift: boolean) =>
       sum(
         benefits.filter((b) => b.budget.startsWith("GIFT") === gift),

@@ -1,0 +1,270 @@
+/** Outages, and orders that do not get what they asked for. The only faults are those that a test makes. */
+import assert from "node:assert/strict";
+import { after, afterEach, before, test } from "node:test";
+
+import { Coffer } from "@coffer-ledger/client";
+
+import { Dev } from "../test/dev.js";
+import { Link } from "../test/link.js";
+import { Purchase } from "./purchase.fixture.js";
+
+const link = new Link();
+let dev: Dev;
+let coffer: Coffer;
+before(async () => {
+  dev = await Dev.start({ faults: false });
+  coffer = new Coffer({ baseUrl: await link.start(dev.baseUrl), token: dev.token, maxAttempts: 1, attemptTimeoutMs: 60_000 });
+});
+afterEach(() => link.restore());
+after(async () => {
+  link.stop();
+  await dev.stop();
+});
+
+const start = (id: string) => Purchase.start(dev, coffer, id);
+const mayFail = (work: Promise<void>) => work.catch((error) => assert.ok(link.down, error));
+
+/** Asserts that nothing is held, and that the benefits and Stripe together pay the price. */
+async function assertPaid(p: Purchase, price: number): Promise<void> {
+  const [coupon, card] = await p.balances();
+  const bank = p.intent.amount_received - p.intent.latest_charge.amount_refunded;
+  assert.equal(coupon.held + card.held, 0);
+  assert.equal(coupon.spent + card.spent + bank, price);
+  assert.deepEqual([...p.reviews], []);
+}
+
+/** Each story starts with two socks in the cart, and returns the price of what the shopper keeps. */
+const stories: Record<string, (p: Purchase) => Promise<number>> = {
+  async refund(p) {
+    await p.cart(3n);
+    p.payment("succeeded");
+    await mayFail(p.deliver());
+    p.refund("re_1", p.intent.amount / 3, 1, "succeeded");
+    await mayFail(p.deliver());
+    p.refund("re_2", p.intent.amount / 3, 1, "succeeded", "failed");
+    return 2000;
+  },
+  async capture(p) {
+    p.authorize();
+    await mayFail(p.deliver());
+    p.capture(p.intent.amount / 2, '{"socks":1}');
+    return 1000;
+  },
+  async void(p) {
+    p.authorize();
+    await mayFail(p.deliver());
+    p.payment("canceled");
+    return 0;
+  },
+  async cancel(p) {
+    p.payment("canceled");
+    return 0;
+  },
+  async minimum(p) {
+    await p.cart(1n, { gift: 880n });
+    p.payment("succeeded");
+    return 1000;
+  },
+  async covered(p) {
+    const offer = await p.cart(1n, { gift: 900n });
+    if (offer.next === "pay") {
+      p.payment("succeeded");
+      return 1000;
+    }
+
+    const place = () => p.checkout.placeWithoutPayment(p.intent.id, offer);
+    await place().catch(() => {
+      link.restore();
+      return place();
+    });
+    return 1000;
+  },
+};
+
+for (const [name, story] of Object.entries(stories)) {
+  test(`Coffer is cut off at each call: ${name}`, async (t) => {
+    const calls = await link.sweep(async (cut) => {
+      const p = await start(`${name}-${cut}`);
+      await p.cart(2n);
+      assert.equal(p.intent.amount, link.down ? 2000 : 1400);
+      const price = await story(p);
+      await mayFail(p.deliver());
+
+      link.restore();
+      await p.deliver();
+      await assertPaid(p, price);
+      const actions = [...p.decisions.values()].map(({ action }) => action).filter((action) => action !== "do-not-ship");
+      assert.deepEqual(actions, price > 0 ? ["ship"] : []);
+    });
+    t.diagnostic(calls.join(" "));
+    await dev.advance(48n);
+    await dev.assertSound();
+  });
+}
+
+test("a second outage interrupts the webhook of a sale at full price", async () => {
+  for (const [i, method] of [/HoldOrder/, /CommitOrder/].entries()) {
+    const p = await start(`again-${i}`);
+    const offer = await link.losing(/HoldOrder/, () => p.cart(3n));
+    assert.deepEqual(offer.dropped, { coupon: "UNAVAILABLE", gift: "UNAVAILABLE" });
+    p.payment("succeeded");
+    await assert.rejects(link.losing(method, () => p.deliver()));
+    assert.equal(p.decisions.size, 0);
+
+    await p.deliver();
+    await assertPaid(p, 3000);
+  }
+});
+
+test("the full price is paid while another tab holds the cart again", async () => {
+  const p = await start("overtaken");
+  link.cut();
+  await p.cart(3n);
+  link.restore();
+
+  p.meanwhile = () => p.payment("succeeded");
+  await assert.rejects(p.cart(3n), /unexpected_state/);
+  await p.deliver();
+  assert.equal(p.decision?.action, "ship");
+
+  await dev.advance(1n);
+  await assertPaid(p, 3000);
+});
+
+test("what a gift card has lost since its check is due", async () => {
+  const p = await start("drained");
+  await p.spendCardElsewhere(9900n);
+  await p.cart(3n);
+  assert.equal(p.intent.amount, 2600);
+});
+
+test("rejected benefits are left out, with their reasons", async () => {
+  const p = await start("rejected");
+  await p.spendCardElsewhere(10_000n);
+  const offer = await p.cart(3n);
+  assert.deepEqual(Object.keys(offer.dropped), ["gift"]);
+  assert.equal(p.intent.amount, 2700);
+
+  const large = await p.cart(101n);
+  assert.equal(large.dropped.coupon, "INSUFFICIENT_BUDGET");
+  assert.equal(p.intent.amount, 101_000);
+});
+
+for (const { coupon, gift, due, held, next } of [
+  { coupon: 100n, gift: 850n, due: 50n, held: 850, next: "pay" },
+  { coupon: 100n, gift: 899n, due: 50n, held: 850, next: "pay" },
+  { coupon: 950n, gift: 20n, due: 50n, held: 0, next: "pay" },
+  { coupon: 970n, gift: 10n, due: 20n, held: 10, next: "below-minimum" },
+  { coupon: 100n, gift: 5000n, due: 0n, held: 900, next: "place-without-payment" },
+  { coupon: 1000n, gift: 200n, due: 0n, held: 0, next: "place-without-payment" },
+]) {
+  test(`a coupon of ${coupon} and a card of ${gift} leave ${due} of 1000`, async () => {
+    const p = await start(`small-${coupon}-${gift}`);
+    const offer = await p.cart(1n, { coupon, gift });
+    assert.equal(offer.dueMinor, due);
+    assert.equal(offer.next, next);
+    assert.equal((await p.balances())[1].held, held);
+  });
+}
+
+test("an order is not placed without a payment if anything is due, or its card is spent", async () => {
+  const p = await start("uncovered");
+  await assert.rejects(p.cart(1n, { coupon: 1001n }), /exceed its total/);
+  await assert.rejects(p.checkout.placeWithoutPayment(p.intent.id, await p.cart(1n)), /700 left to pay/);
+
+  const offer = await p.cart(1n, { gift: 900n });
+  await dev.advance(1n);
+  await p.spendCardElsewhere(10_000n);
+  await p.checkout.placeWithoutPayment(p.intent.id, offer);
+  assert.deepEqual([...p.decisions.values()].map(({ action }) => action), ["do-not-ship"]);
+  assert.deepEqual((await p.balances())[0], { held: 0, spent: 0 });
+});
+
+test("a payment in progress keeps its cart", async () => {
+  const p = await start("processing");
+  await p.cart(3n);
+  p.payment("processing");
+  await assert.rejects(p.cart(1n), /the cart cannot change/);
+  await p.expect({ held: 3 });
+});
+
+test("a cancellation overtakes the webhook of its authorization", async () => {
+  const p = await start("overlap");
+  await p.cart(3n);
+  p.authorize();
+  p.meanwhile = () => {
+    p.payment("canceled");
+    return p.deliver();
+  };
+  await p.deliver();
+  await assertPaid(p, 0);
+  assert.equal(p.decision?.action, "do-not-ship");
+});
+
+test("a second payment does not ship, even after its refund", async () => {
+  const p = await start("twice");
+  await p.cart(3n);
+  p.payment("succeeded");
+  const first = p.intent.id;
+  p.newIntent();
+  await p.cart(3n);
+  await p.deliver();
+
+  p.payment("succeeded");
+  await p.expect({ spent: 3 });
+  assert.match(p.decision!.note, /another payment has paid/);
+
+  p.refund("re_1", 2100, 0, "succeeded");
+  await p.expect({ spent: 3 });
+  assert.equal(p.decision?.action, "do-not-ship");
+  assert.equal(p.decisions.get(first)?.action, "ship");
+});
+
+const stops: [string, RegExp, (p: Purchase) => Promise<void>][] = [
+  ["short", /6\.00 USD of .*gift.* could not be spent/, async (p) => {
+    p.payment("succeeded");
+    await dev.advance(1n);
+    await p.spendCardElsewhere(10_000n);
+  }],
+  ["unexplained", /1400 of 2100 was captured/, async (p) => p.capture(1400)],
+  ["mistyped", /no quote lists sock/, async (p) => p.capture(1400, '{"sock":1}')],
+  ["lowered", /2100 is due/, async (p) => {
+    p.intent.amount = 100;
+    p.payment("succeeded");
+  }],
+  ["archived", /GONE/, async (p) => {
+    link.gone = /CommitOrder/;
+    p.payment("succeeded");
+  }],
+];
+
+for (const [name, note, story] of stops) {
+  test(`a payment does not ship: ${name}`, async () => {
+    const p = await start(name);
+    await p.cart(3n);
+    await story(p);
+    await p.deliver();
+    assert.equal(p.decision?.action, "do-not-ship");
+    assert.match(p.decision.note, note);
+  });
+}
+
+test("a refund that Coffer cannot book is acknowledged and reviewed", async () => {
+  const p = await start("review");
+  await p.cart(3n);
+  p.payment("succeeded");
+  p.refund("re_1", 700, "one sock", "succeeded");
+  await p.deliver();
+
+  link.gone = /RefundOrder/;
+  p.refund("re_2", 700, 1, "succeeded");
+  await p.deliver();
+  assert.deepEqual([...p.reviews], ['re_1: coffer_lines is not of the form {"socks":2}', "re_2: GONE"]);
+});
+
+test("a wrong token fails the webhook, so that Stripe repeats it", async () => {
+  const p = await Purchase.start(dev, new Coffer({ baseUrl: dev.baseUrl, token: "expired" }), "token");
+  p.intent.metadata = { coffer_order: p.id, coffer_revision: "1" };
+  p.payment("succeeded");
+  await assert.rejects(p.deliver(), { reason: "UNAUTHENTICATED" });
+});

@@ -1,0 +1,205 @@
+/** A shop and a stand-in for Stripe's API, without a network, for the tests of the handler. */
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+
+import { type Coffer, LateCommit } from "@coffer-ledger/client";
+import Stripe from "stripe";
+
+import { type Dev, seed } from "../test/dev.js";
+import type { Cart, Offer } from "./cart.js";
+import { type Decision, StripeCheckout } from "./checkout.js";
+
+interface Intent {
+  object: "payment_intent";
+  id: string;
+  status: string;
+  amount: number;
+  amount_received: number;
+  latest_charge: { amount_refunded: number; refunded: boolean; disputed: boolean };
+  metadata: Record<string, string>;
+}
+
+const secret = "whsec_test";
+const open = "requires_payment_method";
+
+/** An order of socks at 10.00 each, of which a budget pays 1.00 and a gift card up to 2.00. */
+export class Purchase {
+  intent!: Intent;
+  readonly checkout: StripeCheckout;
+  readonly decisions = new Map<string, Decision>();
+  readonly reviews = new Set<string>();
+  /** Runs once, after Stripe has answered the next request. */
+  meanwhile?: () => void | Promise<void>;
+
+  private revision = 0n;
+  private readonly intents = new Map<string, Intent>();
+  private readonly events: string[] = [];
+  private readonly unacknowledged = new Set<string>();
+
+  private constructor(
+    private readonly dev: Dev,
+    coffer: Coffer,
+    readonly id: string,
+  ) {
+    const api: typeof fetch = async (url, request) => {
+      const response = this.answer(new URL(String(url)), new URLSearchParams(String(request?.body ?? "")));
+      const { meanwhile } = this;
+      this.meanwhile = undefined;
+      await meanwhile?.();
+      return response;
+    };
+    const httpClient = Stripe.createFetchHttpClient(api);
+
+    this.checkout = new StripeCheckout(coffer, new Stripe("sk_test_offline", { host: "127.0.0.1", httpClient, telemetry: false }), {
+      webhookSecret: secret,
+      minimumMinor: { USD: 50n },
+      newRevision: async () => ++this.revision,
+      decide: async (decision) => void this.decisions.set(decision.paymentId, decision),
+      review: async (_, note) => void this.reviews.add(note),
+    });
+    this.newIntent();
+  }
+
+  /** Creates the budget and the gift card, with 100.00 each. */
+  static async start(dev: Dev, coffer: Coffer, id: string): Promise<Purchase> {
+    await Promise.all([dev.budget(id, 10_000n, "USD", LateCommit.RECLAIM), dev.wallet(`card-${id}`, 10_000n)]);
+    return new Purchase(dev, coffer, id);
+  }
+
+  private answer(url: URL, fields: URLSearchParams): Response {
+    const [id = "", action] = url.pathname.split("/").slice(3);
+    const intent = this.intents.get(id)!;
+    const refuse = (message: string) => Response.json({ error: { type: "invalid_request_error", message } }, { status: 400 });
+
+    if ((action || fields.has("amount")) && intent.status !== open) {
+      return refuse("payment_intent_unexpected_state");
+    }
+    if (fields.has("amount") && Number(fields.get("amount")) < 50) {
+      return refuse("amount_too_small");
+    }
+    if (action === "cancel") {
+      this.payment("canceled");
+    }
+
+    intent.amount = Number(fields.get("amount") ?? intent.amount);
+    for (const [field, value] of fields) {
+      const key = /^metadata\[(.*)\]$/.exec(field)?.[1];
+      if (key) {
+        intent.metadata[key] = value;
+      }
+    }
+    return Response.json(url.search.includes("latest_charge") ? intent : { ...intent, latest_charge: "ch_1" });
+  }
+
+  get decision(): Decision | undefined {
+    return this.decisions.get(this.intent.id);
+  }
+
+  newIntent(): void {
+    const id = `pi_${this.id}_${this.intents.size}`;
+    const latest_charge = { amount_refunded: 0, refunded: false, disputed: false };
+    this.intent = { object: "payment_intent", id, status: open, amount: 0, amount_received: 0, latest_charge, metadata: {} };
+    this.intents.set(id, this.intent);
+  }
+
+  /** `coupon` and `gift` are amounts per unit. */
+  cart(quantity: bigint, { coupon = 100n, gift = 200n } = {}): Promise<Offer> {
+    const priced = (amountMinor: bigint) => ({ amountMinor, quote: { lines: [{ lineId: "socks", quantity, amountMinor }] } });
+    const benefits = [
+      { benefitKey: "coupon", budget: this.id, ...priced(coupon * quantity) },
+      { benefitKey: "gift", wallet: `card-${this.id}`, upTo: true, ...priced(gift * quantity) },
+    ];
+    const cart: Cart = { orderId: this.id, totalMinor: 1000n * quantity, benefits, currency: "USD", ttl: { seconds: 900n } };
+    return this.checkout.setCart(this.intent.id, cart);
+  }
+
+  async spendCardElsewhere(amountMinor: bigint): Promise<void> {
+    const order = { orderId: `rival-${this.id}`, revision: 1n };
+    const benefits = [{ benefitKey: "gift", wallet: `card-${this.id}`, amountMinor }];
+    await this.dev.coffer.reservations.holdOrder({ ...order, benefits, currency: "USD", ttl: { seconds: 900n } });
+    await this.dev.coffer.reservations.commitOrder(order);
+  }
+
+  payment(type: string, status = type, received = this.intent.amount): void {
+    this.intent.status = status;
+    this.intent.amount_received = status === "succeeded" ? received : 0;
+    this.emit(`payment_intent.${type}`, this.intent);
+  }
+
+  authorize(): void {
+    this.payment("amount_capturable_updated", "requires_capture");
+  }
+
+  capture(amount: number, uncaptured?: string): void {
+    if (uncaptured) {
+      this.intent.metadata.coffer_uncaptured = uncaptured;
+    }
+    this.payment("succeeded", "succeeded", amount);
+  }
+
+  /** Emits the events of a refund that passes through the statuses. `socks` is a number of units, or raw metadata. */
+  refund(id: string, amount: number, socks: number | string, ...statuses: string[]): void {
+    const metadata = socks ? { coffer_lines: typeof socks === "string" ? socks : JSON.stringify({ socks }) } : {};
+    for (const [i, status] of statuses.entries()) {
+      const type = i === 0 ? "created" : status === "failed" ? "failed" : "updated";
+      this.emit(`refund.${type}`, { object: "refund", id, amount, status, metadata, payment_intent: this.intent.id });
+    }
+
+    const charge = this.intent.latest_charge;
+    charge.amount_refunded += statuses.includes("failed") ? 0 : amount;
+    charge.refunded = charge.amount_refunded === this.intent.amount_received;
+  }
+
+  /** Disputes what has not been refunded. */
+  dispute(...outcomes: string[]): void {
+    const { id, amount_received, latest_charge } = this.intent;
+    const amount = amount_received - latest_charge.amount_refunded;
+    const dispute = { object: "dispute", id: "du_1", amount, metadata: {}, payment_intent: id };
+    latest_charge.disputed = true;
+
+    this.emit("charge.dispute.created", { ...dispute, status: "needs_response" });
+    for (const status of outcomes) {
+      this.emit("charge.dispute.closed", { ...dispute, status });
+    }
+  }
+
+  private emit(type: string, object: object): void {
+    const payload = JSON.stringify({ object: "event", id: `evt_${this.events.length}`, type, data: { object } });
+    this.events.push(payload);
+    this.unacknowledged.add(payload);
+  }
+
+  private async post(payload: string): Promise<void> {
+    await this.checkout.webhook(payload, Stripe.webhooks.generateTestHeaderString({ payload, secret }));
+    this.unacknowledged.delete(payload);
+  }
+
+  /** Delivers only the events that have not been acknowledged, newest first. */
+  async deliver(): Promise<void> {
+    for (const payload of [...this.unacknowledged].reverse()) {
+      await this.post(payload);
+    }
+  }
+
+  /** Returns the balances of the budget and the gift card. */
+  balances() {
+    return Promise.all([this.dev.balance(this.id), this.dev.balance(`card-${this.id}`)]);
+  }
+
+  /** Delivers every event so far twice, in a seeded order, and checks the units that both benefits then pay for. */
+  async expect({ held = 0, spent = 0, gift = spent }: { held?: number; spent?: number; gift?: number }): Promise<void> {
+    const rank = (i: number) => createHash("sha256").update(`${seed} ${this.id} ${i}`).digest().readUInt32BE();
+    const deliveries = [...this.events, ...this.events].map((payload, i) => ({ payload, rank: rank(i) }));
+    const payloads = deliveries.sort((a, b) => a.rank - b.rank).map(({ payload }) => payload);
+    for (const payload of payloads) {
+      await this.post(payload);
+    }
+
+    const got = await this.balances();
+    const want = [
+      { held: 100 * held, spent: 100 * spent },
+      { held: 200 * held, spent: 200 * gift },
+    ];
+    assert.deepEqual(got, want, `${this.id} has ${JSON.stringify(got)} after\n${payloads.join("\n")}`);
+  }
+}

@@ -1,0 +1,59 @@
+/** Keeps the work that Coffer has not answered in Vendure's job queue. */
+import { CofferError } from "@coffer-ledger/client";
+import { Inject, Injectable } from "@nestjs/common";
+import {
+  type CurrencyCode, type ID, type JobQueue, JobQueueService, type LanguageCode, Logger, type Order, type OrderState,
+  type RequestContext,
+} from "@vendure/core";
+
+/** An order to bring up to date. It has no amounts, so tasks may repeat and run in any order. */
+export type Task = {
+  id: ID;
+  code: string;
+  channelToken: string;
+  languageCode: LanguageCode;
+  currencyCode: CurrencyCode;
+  /** A transition that waits for its commit. It lapses if the order no longer has this summary. */
+  transition?: { to: OrderState; summary: string };
+  /** The shopper can no longer reach the order. */
+  abandoned?: boolean;
+};
+
+/** Vendure cannot retry without limit. This fits its integer column, and lasts for decades at one attempt a second. */
+const retries = 1_000_000_000;
+
+@Injectable()
+export class Backlog {
+  private queue!: JobQueue<Task>;
+
+  constructor(@Inject(JobQueueService) private readonly queues: JobQueueService) {}
+
+  /** Creates the queue. A task is repeated until `run` returns. */
+  async open(run: (task: Task) => Promise<void>): Promise<void> {
+    this.queue = await this.queues.createQueue<Task>({ name: "coffer", process: (job) => run(job.data) });
+  }
+
+  /** The caller must have locked the order, so that the task waits for the end of the caller's transaction. */
+  async add(ctx: RequestContext, order: Order, details: Pick<Task, "transition" | "abandoned"> = {}): Promise<void> {
+    const { id, code, currencyCode } = order;
+    const task = { id, code, currencyCode, channelToken: ctx.channel.token, languageCode: ctx.languageCode, ...details };
+    await this.queue.add(task, { ctx, retries });
+    Logger.warn(`Order ${code} waits for Coffer in the job queue`, "CofferPlugin");
+  }
+
+  /** Awaits work that only returns money. Vendure need not wait for that, so in an outage it becomes a task. */
+  async nowOrLater(ctx: RequestContext, order: Order, work: Promise<void>): Promise<void> {
+    try {
+      await work;
+    } catch (error) {
+      if (!isOutage(error)) {
+        throw error;
+      }
+      await this.add(ctx, order);
+    }
+  }
+}
+
+export function isOutage(error: unknown): boolean {
+  return error instanceof CofferError && error.unanswered;
+}
