@@ -23,6 +23,7 @@ func TestManualRecipesInEachLanguage(t *testing.T) {
 	t.Parallel()
 	for path, payers := range map[string][]string{
 		"docs/recipes/checkout.md":     {"SUMMER"},
+		"docs/recipes/outages.md":      {"card-1"},
 		"docs/recipes/store-credit.md": {"card-1", "c-17"},
 	} {
 		t.Run(path, func(t *testing.T) {

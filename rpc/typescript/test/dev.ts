@@ -12,14 +12,15 @@ import { CaseState, Coffer, LateCommit } from "../src/index.js";
 
 export const seed = Number(process.env.COFFER_TEST_SEED ?? 7);
 
-/** Returns the path of COFFER_TEST_BINARY, or builds the server. */
-function binary(): string {
+/** Returns the path of COFFER_TEST_BINARY, or builds the server. Test files run at once, so each has its own folder. */
+function binary(folder: string): string {
   if (process.env.COFFER_TEST_BINARY) {
     return process.env.COFFER_TEST_BINARY;
   }
   const root = fileURLToPath(new URL("../../../../", import.meta.url));
-  execFileSync("go", ["build", "-o", "bin/coffer", "./cmd/coffer"], { cwd: root });
-  return `${root}bin/coffer`;
+  const path = join(folder, "coffer");
+  execFileSync("go", ["build", "-o", path, "./cmd/coffer"], { cwd: root });
+  return path;
 }
 
 export class Dev {
@@ -39,9 +40,9 @@ export class Dev {
 
   static async start({ faults = true } = {}): Promise<Dev> {
     console.log(`COFFER_TEST_SEED=${seed}`);
-    const coffer = binary();
     const folder = mkdtempSync(join(tmpdir(), "coffer-test-"));
     process.once("exit", () => rmSync(folder, { recursive: true }));
+    const coffer = binary(folder);
     const tokens = join(folder, "tokens.yaml");
     const token = (role: string, tenant: string): string => {
       const flags = ["--id", role, "--role", role, "--tenant", tenant, "--file", tokens];
