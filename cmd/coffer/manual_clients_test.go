@@ -6,13 +6,11 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/coffer-ledger/coffer/node"
 )
 
 var (
 	// printedLine matches a print statement, whose comment states its output.
-	printedLine = regexp.MustCompile(`(?m)^(?:console\.log|print)\(.* (?://|#) (.*)$`)
+	printedLine = regexp.MustCompile(`(?m)^[ \t]*(?:console\.log|print|fmt\.Println)\(.* (?://|#) (.*)$`)
 	// balancesObject matches the balances of a budget or wallet in JSON.
 	balancesObject = regexp.MustCompile(`"balances":\s*\{[^}]*\}`)
 )
@@ -24,6 +22,7 @@ func TestManualRecipesInEachLanguage(t *testing.T) {
 	for path, payers := range map[string][]string{
 		"docs/recipes/checkout.md":     {"SUMMER"},
 		"docs/recipes/outages.md":      {"card-1"},
+		"docs/recipes/refunds.md":      {"SUMMER", "c-17"},
 		"docs/recipes/store-credit.md": {"card-1", "c-17"},
 	} {
 		t.Run(path, func(t *testing.T) {
@@ -35,11 +34,8 @@ func TestManualRecipesInEachLanguage(t *testing.T) {
 				t.Run(fence, func(t *testing.T) {
 					s := serverAfter(t, commands[0])
 					source := strings.Join(codeBlocks(page, fence), "")
-					documented := ""
-					for _, m := range printedLine.FindAllStringSubmatch(source, -1) {
-						documented += m[1] + "\n"
-					}
-					printed := run(t, strings.ReplaceAll(source, "http://"+node.DefaultListen, s.url))
+					documented := documentedOutput(source)
+					printed := run(t, sampleFor(s.url, source))
 					if printed != documented {
 						t.Errorf("the code prints\n%sbut the page has\n%s", printed, documented)
 					}

@@ -15,7 +15,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/node"
 )
 
 const repoRoot = "../.."
@@ -197,7 +196,7 @@ func TestManualClientExamples(t *testing.T) {
 				t.Fatalf("%s has %d examples, want 1", c.page, len(examples))
 			}
 			s := serve(t, t.TempDir())
-			example := strings.ReplaceAll(examples[0], "http://"+node.DefaultListen, s.url)
+			example := sampleFor(s.url, examples[0])
 			if c.language == "Go" {
 				s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
 				s.cli(t, "budget", "fund", "SPRING", "--amount", "100")

@@ -123,7 +123,7 @@ func (s *shellSession) run(t *testing.T, command string) (succeeded bool, output
 	line, isCoffer := strings.CutPrefix(strings.TrimPrefix(command, "./"), "coffer ")
 	if !isCoffer {
 		if documented := "http://" + node.DefaultListen; strings.Contains(command, documented) {
-			command = strings.ReplaceAll(command, documented, s.serverURL(t))
+			command = sampleFor(s.serverURL(t), command)
 		}
 		cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
 		cmd.Dir = s.dir
