@@ -56,7 +56,7 @@ func (s *reservationService) FindReservations(
 	if r := ledger.CheckID("id", m.GetId()); r != nil {
 		return nil, r
 	}
-	found, err := s.lists.Find(ctx, tenantOf(ctx), m.GetId(), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	found, err := s.find(ctx, m)
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,7 @@ type reservationService struct {
 	exec    Executor
 	reads   Reader
 	lists   Lists
+	facts   FactLists // may be nil
 	preview Previewer
 	// approvals holds the commands that await approval. It may be nil.
 	approvals Approvals

@@ -58,7 +58,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	s.carts = newCartGates(deps.Registerer)
 	s.registerApprovalsAndWrapExecutor(&deps)
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, refreshShare: deps.Hear, sharing: sharing{deps.Sharing}})
-	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: gatedExecutor{deps.Executor, s.carts}, reads: deps.Reader, lists: deps.Lists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
+	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: gatedExecutor{deps.Executor, s.carts}, reads: deps.Reader, lists: deps.Lists, facts: deps.FactLists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, &creditService{
 		exec: deps.Executor, reads: deps.Reader, cards: deps.Imports, privacy: deps.Privacy,
 		charges: reservationService{exec: deps.Executor, reads: deps.Reader, metrics: m},

@@ -17,8 +17,12 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-// maxCards is the number of gift cards that one search lists.
-const maxCards = 200
+const (
+	// maxCards is the number of gift cards that one search lists.
+	maxCards = 200
+	// maxCampaigns is the number of campaigns whose names one search compares.
+	maxCampaigns = 1000
+)
 
 // Services are the clients that a search calls.
 type Services struct {
@@ -27,11 +31,13 @@ type Services struct {
 	Ledger       cofferv1connect.LedgerServiceClient
 	Limits       cofferv1connect.LimitServiceClient
 	Reservations cofferv1connect.ReservationServiceClient
+	// Payments may be nil.
+	Payments cofferv1connect.PaymentServiceClient
 }
 
-// Match is something other than an order that a search has found.
+// Match is something that a search has found.
 type Match struct {
-	// Kind is customer, code, budget, wallet or limit.
+	// Kind is customer, code, budget, wallet, limit, payment, order or charge.
 	Kind string `json:"kind"`
 	ID   string `json:"id"`
 	// Name is the ID, or the masked text of a code.
@@ -39,11 +45,12 @@ type Match struct {
 	Description string `json:"description,omitempty"`
 }
 
-// Find returns the customer, budget, wallet and limit whose ID is q, the code whose ID or text it is, and the gift cards
-// that end in it.
+// Find returns the customer, budget, wallet, limit and registered payment whose ID is q, the code whose ID or text it
+// is, the gift cards that end in it, the campaigns with such a name, and the orders with such an e-mail address. The
+// caller finds orders by their IDs, because that list has pages.
 func (s Services) Find(ctx context.Context, q string) ([]Match, error) {
 	finders := []func(context.Context, string) ([]Match, error){
-		s.buyer, s.refusedCustomer, s.holder, s.code, s.cards, s.budget, s.limit,
+		s.buyer, s.refusedCustomer, s.holder, s.code, s.cards, s.budget, s.campaigns, s.limit, s.payment, s.address,
 	}
 	found := make([][]Match, len(finders))
 	var g errgroup.Group
@@ -59,7 +66,17 @@ func (s Services) Find(ctx context.Context, q string) ([]Match, error) {
 		})
 	}
 	err := g.Wait()
-	return slices.Compact(slices.Concat(found...)), err
+	return distinct(slices.Concat(found...)), err
+}
+
+// distinct keeps the first match of each kind and ID.
+func distinct(all []Match) (matches []Match) {
+	for _, m := range all {
+		if !slices.ContainsFunc(matches, func(other Match) bool { return other.Kind == m.Kind && other.ID == m.ID }) {
+			matches = append(matches, m)
+		}
+	}
+	return matches
 }
 
 // Attribute reads a query such as device=d-1, or an e-mail address, as an attribute of orders.
@@ -67,7 +84,7 @@ func Attribute(q string) (name, value string, ok bool) {
 	if name, value, ok = strings.Cut(q, "="); ok {
 		return name, value, true
 	}
-	return "email", q, strings.Contains(q, "@")
+	return emailAttribute, q, strings.Contains(q, "@")
 }
 
 // customer returns the match for a customer of whom there are records.
@@ -135,6 +152,32 @@ func (s Services) budget(ctx context.Context, id string) ([]Match, error) {
 	default:
 		return []Match{{"budget", id, id, b.GetDisplayName()}}, nil
 	}
+}
+
+// campaigns finds the campaigns whose ID is q, or whose name has q as whole words, in any case.
+func (s Services) campaigns(ctx context.Context, q string) (matches []Match, err error) {
+	words := func(text string) string { return " " + strings.Join(strings.Fields(strings.ToLower(text)), " ") + " " }
+
+	res, err := s.Budgets.ListBudgets(ctx, &cofferv1.ListBudgetsRequest{PageSize: maxCampaigns})
+	for _, b := range res.GetBudgets() {
+		id, name := b.GetBudget(), b.GetDisplayName()
+		if strings.EqualFold(id, q) || strings.Contains(words(name), words(q)) {
+			matches = append(matches, Match{"budget", id, id, name})
+		}
+	}
+	return matches, err
+}
+
+func (s Services) payment(ctx context.Context, id string) ([]Match, error) {
+	if s.Payments == nil {
+		return nil, nil
+	}
+
+	res, err := s.Payments.GetPayment(ctx, &cofferv1.GetPaymentRequest{PaymentId: id})
+	if err != nil {
+		return nil, err
+	}
+	return []Match{{"payment", id, id, "for order " + res.GetPayment().GetOrderId()}}, nil
 }
 
 func (s Services) limit(ctx context.Context, id string) ([]Match, error) {

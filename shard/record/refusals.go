@@ -45,13 +45,14 @@ type refusalBuffer struct {
 	mu                sync.Mutex
 	pending           map[refusalKey]*pendingRefusal
 	counts, customers *admission.Limit // limit the per-budget counts and the per-customer rows in pending
+	addresses         *admission.Limit // limits the rows of recordAddress
 }
 
 // KeepRefusals makes r also store rejected orders by customer and count them by budget. It must be called before the
 // first command.
 func (r *Record) KeepRefusals(st *store.Store) {
 	cfg := admission.Config{Name: "recorded", Things: "refusals", Slots: maxRefusals}
-	r.refusals = &refusalBuffer{store: st, pending: map[refusalKey]*pendingRefusal{}, counts: admission.New(cfg), customers: admission.New(cfg)}
+	r.refusals = &refusalBuffer{store: st, pending: map[refusalKey]*pendingRefusal{}, counts: admission.New(cfg), customers: admission.New(cfg), addresses: admission.New(cfg)}
 }
 
 // RefusedCheck records that a check of a code was refused, like the refusal of an order.
@@ -103,6 +104,25 @@ func (b *refusalBuffer) recordBenefit(c *ledger.Command, rej *ledger.Rejection, 
 		k.Order, k.Benefit = c.Key.Order, c.Key.Benefit
 		b.add(k, &schema.Calls{Count: 1, First: now, Last: now, Detail: ledger.Truncate(explainRefusal(c, rej), maxExplanation)})
 	}
+	b.recordAddress(c, now)
+}
+
+// recordAddress files a refused order under its e-mail address, because a rejected cart stores no attributes.
+func (b *refusalBuffer) recordAddress(c *ledger.Command, now time.Time) {
+	if c.Key.Benefit == "" { // the check of a code makes no order
+		return
+	}
+
+	for _, a := range c.Attributes {
+		k := schema.RefusalKey{Budget: ledger.BudgetID{Tenant: c.Key.Tenant}, Customer: calls.AddressKey(a), Order: c.Key.Order}
+		if k.Customer == "" {
+			continue
+		}
+
+		// An erasure deletes the rows whose text names its subject, which may be either of these.
+		text := fmt.Sprintf("%s %s, customer %s", a.Name, a.Value, ledger.AttributeValue(c.Attributes, ledger.CustomerAttribute))
+		b.add(refusalKey{RefusalKey: k}, &schema.Calls{Count: 1, First: now, Last: now, Detail: text})
+	}
 }
 
 // explainRefusal returns a sentence for support staff.
@@ -119,8 +139,11 @@ func explainRefusal(c *ledger.Command, rej *ledger.Rejection) string {
 }
 
 func (b *refusalBuffer) limitFor(k *refusalKey) *admission.Limit {
-	if k.Customer == "" {
+	switch {
+	case k.Customer == "":
 		return b.counts
+	case k.Reason == "":
+		return b.addresses
 	}
 	return b.customers
 }

@@ -90,6 +90,16 @@ func mergeCounts(refusals []Refusal, k schema.RefusalKey, budgetRead, countRead 
 	return &count, nil
 }
 
+// AddressKey returns what stands for the customer in the rejections that are filed under an e-mail address, or "" if the
+// attribute is no address. It has a control character, which no customer's ID has.
+func AddressKey(a ledger.Attribute) string {
+	mayBeAddress := a.Name == "email" || a.Name == ledger.CustomerAttribute
+	if !mayBeAddress || !strings.Contains(a.Value, "@") {
+		return ""
+	}
+	return a.Name + "\n" + schema.Folded(a.Value)
+}
+
 // RefusalsOf returns a customer's latest rejections, newest first.
 func (c *Calls) RefusalsOf(ctx context.Context, tenant, customer string) ([]Refusal, error) {
 	newestFirst := kv.RangeOptions{Limit: MaxRefusals, Reverse: true}

@@ -109,6 +109,7 @@ var operations = []operation{
 	{call, "/search", `q=cart-7`},
 	{call, "/search", `q=c-7`},
 	{call, "/search", `q=nothing`},
+	{call, "/search", `q=Ana@example.com`},
 	{search, "/budgets", ``},
 	{search, "/budget", `id=summer`},
 	{call, "/limit", `id=once`},

@@ -3006,6 +3006,10 @@ components:
       type: object
     FindReservationsRequest:
       properties:
+        attribute:
+          description: If set, id is a value of this attribute, such as email, in any case. The result is a single page, newest first, and includes rejected reservations. Below store format 5, it has only accepted ones, as spelled or in lower case.
+          maxLength: 128
+          type: string
         id:
           maxLength: 128
           type: string
@@ -3031,7 +3035,7 @@ components:
           description: Empty on the last page.
           type: string
         refused_order_ids:
-          description: The orders and jobs that match only through rejected commands and never reserved the benefit in question. Use ExplainOrder to see the reasons.
+          description: The orders and jobs that match only through rejected commands and never reserved the benefit in question, or through a payment or refund that could not be applied. Use ExplainOrder to see the reasons.
           items:
             type: string
           type: array

@@ -73,11 +73,12 @@ func (o *orderFind) find(ctx context.Context, s *cli.Server) (f *findings, err e
 	}
 	services := search.Services{
 		Budgets: s.Budgets(), Coupons: s.Coupons(), Ledger: s.Ledger(), Limits: s.Limits(), Reservations: s.Reservations(),
+		Payments: s.Payments(),
 	}
 	if f.matches, err = services.Find(ctx, o.ID); err != nil {
 		return nil, err
 	}
-	if len(f.matches) > 0 && f.matches[0].Kind == "customer" {
+	if len(f.matches) > 0 && f.matches[0].Kind == "customer" && f.matches[0].ID == o.ID {
 		if f.refusals, err = s.Ledger().ListRefusals(ctx, &cofferv1.ListRefusalsRequest{Customer: o.ID}); err != nil {
 			return nil, err
 		}

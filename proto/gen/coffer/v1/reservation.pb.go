@@ -3250,8 +3250,11 @@ type FindReservationsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// Maximum number of results, up to 1000. Defaults to 100.
-	PageSize      uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageSize  uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// If set, id is a value of this attribute, such as email, in any case. The result is a single page, newest first, and
+	// includes rejected reservations. Below store format 5, it has only accepted ones, as spelled or in lower case.
+	Attribute     string `protobuf:"bytes,4,opt,name=attribute,proto3" json:"attribute,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3307,6 +3310,13 @@ func (x *FindReservationsRequest) GetPageToken() string {
 	return ""
 }
 
+func (x *FindReservationsRequest) GetAttribute() string {
+	if x != nil {
+		return x.Attribute
+	}
+	return ""
+}
+
 type FindReservationsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// All attempts of the matching reservations, without receipts.
@@ -3314,8 +3324,8 @@ type FindReservationsResponse struct {
 	Jobs         []*Job         `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// The orders and jobs that match only through rejected commands and never reserved the benefit in question. Use
-	// ExplainOrder to see the reasons.
+	// The orders and jobs that match only through rejected commands and never reserved the benefit in question, or
+	// through a payment or refund that could not be applied. Use ExplainOrder to see the reasons.
 	RefusedOrderIds []string `protobuf:"bytes,4,rep,name=refused_order_ids,json=refusedOrderIds,proto3" json:"refused_order_ids,omitempty"`
 	// True if the tenant has archived orders. They can be found only by order id or by the id of a registered payment.
 	ArchiveOmitted bool `protobuf:"varint,5,opt,name=archive_omitted,json=archiveOmitted,proto3" json:"archive_omitted,omitempty"`
@@ -5023,13 +5033,14 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
 	"incomplete\x18\x04 \x01(\bR\n" +
 	"incomplete\x12'\n" +
-	"\x0farchive_omitted\x18\x05 \x01(\bR\x0earchiveOmitted\"\x85\x01\n" +
+	"\x0farchive_omitted\x18\x05 \x01(\bR\x0earchiveOmitted\"\xad\x01\n" +
 	"\x17FindReservationsRequest\x12\x1a\n" +
 	"\x02id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x02id\x12%\n" +
 	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
-	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\xf7\x01\n" +
+	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12&\n" +
+	"\tattribute\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\tattribute\"\xf7\x01\n" +
 	"\x18FindReservationsResponse\x12:\n" +
 	"\freservations\x18\x01 \x03(\v2\x16.coffer.v1.ReservationR\freservations\x12\"\n" +
 	"\x04jobs\x18\x02 \x03(\v2\x0e.coffer.v1.JobR\x04jobs\x12&\n" +

@@ -1662,8 +1662,8 @@ class FindReservationsResponse(TypedDict):
     jobs: List[Job]
     #: Empty on the last page.
     next_page_token: str
-    #: The orders and jobs that match only through rejected commands and never reserved the benefit in question. Use
-    #: ExplainOrder to see the reasons.
+    #: The orders and jobs that match only through rejected commands and never reserved the benefit in question, or
+    #: through a payment or refund that could not be applied. Use ExplainOrder to see the reasons.
     refused_order_ids: List[str]
     #: True if the tenant has archived orders. They can be found only by order id or by the id of a registered
     #: payment.
