@@ -2,8 +2,8 @@ package console
 
 import (
 	"fmt"
-	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -82,6 +82,8 @@ var actions = map[string]action{
 	"reclaim": {cofferv1connect.ReservationServiceReclaimProcedure, (*visit).confirmReclaim, (*visit).reclaim, "The funds were reclaimed and spent."},
 	"resolve": {cofferv1connect.ReservationServiceResolveProcedure, (*visit).confirmResolve, (*visit).resolve, "The request is resolved: it either took effect earlier or is now void."},
 
+	refundOrderPath: {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmRefundOrder, (*visit).refundOrder, "The refund was recorded."},
+
 	"refund-job":  {cofferv1connect.CreditServiceRefundProcedure, (*visit).confirmRefundJob, (*visit).refundJob, "The charge was refunded."},
 	"reclaim-job": {cofferv1connect.CreditServiceReclaimProcedure, (*visit).confirmReclaimJob, (*visit).reclaimJob, "The amount was charged again."},
 	"release-job": {cofferv1connect.CreditServiceReleaseHoldProcedure, (*visit).confirmReleaseJob, (*visit).releaseJob, "The hold was released."},
@@ -143,7 +145,7 @@ type confirmation struct {
 	Fields []field
 	// NeedsPreview is true if submitting the form shows a preview instead of performing the action.
 	NeedsPreview bool
-	// Editable is true if the page is a preview, which links back to the form.
+	// Editable is true if the page is a preview, which leads back to the form.
 	Editable bool
 	// Button is the label of the submit button. If it is empty, the action is not available.
 	Button string
@@ -254,12 +256,14 @@ func (f frame) HiddenFields() (out []field) {
 	return out
 }
 
-// EditURL returns the URL of the form with the previewed values filled in.
-func (f frame) EditURL() string {
-	q := maps.Clone(f.r.Form)
-	q.Del("form")
-	q.Set("edit", "1")
-	return f.pageURL(f.Path(), q)
+// ShowURL returns the target of the buttons that preview and edit the form. It repeats the parameters of the form's own
+// URL, by which showForm tells them from typed values in the next step.
+func (f frame) ShowURL() string {
+	q := url.Values{"view": {f.Path()}}
+	for _, hidden := range f.HiddenFields() {
+		q.Add(hidden.Name, hidden.Value)
+	}
+	return "show?" + q.Encode()
 }
 
 // permitted returns a handler that calls serve if the user may perform the action, and otherwise responds with 403

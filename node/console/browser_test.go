@@ -97,6 +97,7 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 	w := newWorld(t)
 	at := serve(t, w.node(t))
 	w.populate(at)
+	newTill(w, at)
 	type mode struct {
 		width  int64
 		scheme string
@@ -118,6 +119,7 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 		"extra-use?id=once&customer=c-17", "search?q=c-17", "close-cases?kind=HELD_TWICE", "report", "report?kind=wallets", "report?kind=origins", "report?kind=shares",
 		"sell-card", "goodwill?id=c-17", "merge-wallet?id=acme", "move-credits?id=acme", "redeem-code?id=acme", "replace-card?id=acme", "export", "zone",
 		"change-code?id=" + w.codeID, "search?q=HELLO",
+		"order?id=short", "order?id=basket", "refund-order?id=basket", "refund-order?id=basket&reason=r&" + sockUnits + "=1", "search?q=ana@example.com",
 	} {
 		do(t, ctx, chromedp.Navigate(at+"/"+path))
 		for _, m := range modes {

@@ -1,9 +1,7 @@
 package console_test
 
 import (
-	"html"
 	"net/http"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -56,7 +54,7 @@ func TestCampaignIsLaunchedOnce(t *testing.T) {
 	w := newWorld(t)
 	b := newBrowser(t, serve(t, w.node(t)))
 	first, second := b.open(sale+"&codes=30"), b.open(sale+"&codes=30")
-	b.open(html.UnescapeString(regexp.MustCompile(`href="([^"]*)">Edit<`).FindStringSubmatch(first.body)[1])).has(t, `name="code" value="SAVE20" type="text"`, ">Preview<")
+	b.edit(first).has(t, `name="code" value="SAVE20" type="text"`, ">Preview<")
 	for _, p := range []*page{first, first, second} {
 		b.fill(p).has(t, "The campaign was launched.", "0 of 30 are ready")
 	}

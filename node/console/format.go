@@ -116,7 +116,7 @@ func enumLabel(v fmt.Stringer) string {
 	for _, prefix := range []string{
 		"RESERVATION_STATE_", "JOB_STATE_", "BUDGET_STATE_", "SINK_STATE_", "QUEUE_JOB_STATE_", "ENTRY_TYPE_", "FACT_KIND_", "FACT_STATE_", "OPERATION_", "API_KEY_STATE_",
 		"ERASURE_STATE_", "PAYMENT_STATE_", "PAYMENT_RESULT_", "PAYMENT_STANDING_", "PAYMENT_SOURCE_", "SHOWN_STATE_", "SAGA_STATE_", "SAGA_STEP_STATE_", "CASE_STATE_", "CASE_SEVERITY_",
-		"APPROVAL_STATE_", "APPROVAL_OPERATION_", "APPROVAL_ACT_", "PLAN_PERIOD_", "CODE_STATE_", "CODE_KIND_",
+		"APPROVAL_STATE_", "APPROVAL_OPERATION_", "APPROVAL_ACT_", "PLAN_PERIOD_", "CODE_STATE_", "CODE_KIND_", "ORDER_STATUS_", "ORDER_REFUND_STATE_",
 	} {
 		if rest, ok := strings.CutPrefix(s, prefix); ok {
 			s = rest
@@ -208,6 +208,7 @@ var stateClasses = map[string]string{
 	"frozen": "bad", "dead": "bad", "exception": "bad", "parked": "bad", "unreachable": "bad", "failing": "bad", "mismatch": "bad", "overdue": "bad", "exhausted": "bad", "used up": "past",
 	"released": "past", "expired": "past", "rejected": "past", "cancelled": "past", "void": "past", "refunded": "past", "closed": "past", "ended": "past", "scheduled": "past",
 	"discarded": "past", "none": "past", "idle": "past",
+	"not paid": "held", "needs review": "bad", "undone": "past",
 }
 
 // stateBadge renders a state as a badge that does not rely on color.

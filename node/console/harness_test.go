@@ -281,7 +281,7 @@ func (b *browser) fill(p *page, values ...string) *page {
 		form.Set(values[i], values[i+1])
 	}
 	if strings.HasPrefix(m[2], "show?") {
-		return b.fill(b.answer(b.PostForm(b.at+"/"+m[2], form)))
+		return b.fill(b.answer(b.PostForm(b.at+"/"+html.UnescapeString(m[2]), form)))
 	}
 	if m[1] == "get" {
 		next := b.open(m[2] + "?" + form.Encode())

@@ -57,6 +57,7 @@ type ordersData struct {
 	States                        []string
 	Ages                          any
 	Incomplete                    bool // older orders may be missing, because the index is still being built
+	Archived                      bool // older orders are in the archive
 	listPage[orderRow]
 }
 
@@ -102,6 +103,7 @@ func (v *visit) orders() (*page, error) {
 		return nil, err
 	}
 	d.listPage, d.Incomplete = newListPage(v, orderRows(res), res.GetNextPageToken()), res.GetIncomplete()
+	d.Archived = res.GetArchiveOmitted()
 	return p, nil
 }
 
@@ -123,6 +125,7 @@ func reservationState(word string) cofferv1.ReservationState {
 // orderData is the template data of the order page.
 type orderData struct {
 	*cofferv1.ExplainOrderResponse
+	Summary    orderSummary // empty for a charge
 	IsCharge   bool
 	Attributes map[string]string
 	Timeline   []timelineRow
@@ -155,8 +158,11 @@ func (v *visit) order() (*page, error) {
 	p := &page{Title: "Order " + id, Area: "Orders", Name: "order", Data: d, CLI: "coffer order explain " + shellQuote(id)}
 	if d.IsCharge {
 		p.Title, p.CLI = "Charge "+id, "coffer job explain "+shellQuote(id)
+		return p, nil
 	}
-	return p, nil
+
+	d.Summary, err = v.orderSummary(id)
+	return p, err
 }
 
 // reservation returns the reservation that the request parameters id, benefit and attempt identify.

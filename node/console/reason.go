@@ -38,7 +38,7 @@ func (v *visit) reason() *schema.Reason {
 	r := &schema.Reason{Tenant: v.Tenant, ID: v.key, Text: v.arg("reason"), Author: cmp.Or(v.person.Name, "console")}
 
 	id := ledger.Truncate(v.arg("id"), maxBudgetBytes)
-	if v.arg("benefit") != "" {
+	if v.arg("benefit") != "" || v.Path() == refundOrderPath {
 		r.Order = id
 	} else {
 		r.Budgets = []string{id, ledger.Truncate(v.arg("into"), maxBudgetBytes)}

@@ -19,10 +19,13 @@ type searchResult struct {
 // searchData is the template data of the search page.
 type searchData struct {
 	Query string
+	// Attribute is set if the query can be read as NAME=VALUE, and Archived if some orders are in the archive.
+	Attribute string
+	Archived  bool
 	listPage[searchResult]
 }
 
-// search finds customers, codes, budgets, wallets and limits by their IDs, and orders and charges by any related ID or
+// search finds what [search.Services.Find] does, and orders and charges by any related ID or
 // by an attribute such as email=a@example.com. If there is exactly one result, search redirects to it. The query may be
 // a secret code, so the form posts it.
 func (v *visit) search() (*page, error) {
@@ -37,6 +40,7 @@ func (v *visit) search() (*page, error) {
 	if v.arg("page") == "" { // later pages list only orders and charges
 		services := search.Services{
 			Budgets: v.budgets, Coupons: v.coupons, Ledger: v.ledger, Limits: v.limits, Reservations: v.reservations,
+			Payments: v.payments,
 		}
 		g.Go(func() (err error) {
 			matches, err = services.Find(v.ctx, q)
@@ -50,17 +54,24 @@ func (v *visit) search() (*page, error) {
 	}
 	for _, m := range matches {
 		kind := capitalize(strings.Replace(m.Kind, "budget", "campaign", 1))
-		d.Rows = append(d.Rows, searchResult{kind, m.Name, v.To(m.Kind, "id", m.ID), capitalize(m.Description)})
+		to := v.To(strings.Replace(m.Kind, "charge", "order", 1), "id", m.ID)
+		d.Rows = append(d.Rows, searchResult{kind, m.Name, to, capitalize(m.Description)})
 	}
 	d.Query, d.Rows = v.masked(q), append(d.Rows, v.orderResults(res)...)
 	if token := res.GetNextPageToken(); token != "" && d.Query == q {
 		d.Next = v.To("search", "q", q, "page", token)
 	}
-	switch name, value, isAttribute := search.Attribute(d.Query); {
+
+	d.Archived = res.GetArchiveOmitted()
+	if name, value, ok := search.Attribute(d.Query); ok {
+		d.Attribute = name + "=" + value
+	}
+
+	switch {
 	case err != nil:
 		return nil, err
-	case len(d.Rows) == 0 && isAttribute:
-		seeOther(v.w, v.To("orders", "with", name+"="+value))
+	case len(d.Rows) == 0 && d.Attribute != "":
+		seeOther(v.w, v.To("orders", "with", d.Attribute))
 	case len(d.Rows) == 1 && d.Next == "":
 		seeOther(v.w, d.Rows[0].To)
 	default:
@@ -80,7 +91,7 @@ func (v *visit) orderResults(res *cofferv1.FindReservationsResponse) (rows []sea
 		add("Order", r.GetOrderId(), r.GetBenefitKey()+" of "+r.GetBudget())
 	}
 	for _, id := range res.GetRefusedOrderIds() {
-		add("Order", id, "All requests were refused")
+		add("Order", id, "A request was refused or had no effect")
 	}
 	for _, j := range res.GetJobs() {
 		add("Charge", j.GetJobId(), "Charged to "+j.GetWallet())

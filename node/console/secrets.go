@@ -1,13 +1,14 @@
 package console
 
 import (
+	"net/http"
 	"net/url"
 
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 )
 
-// maxTypedFields bounds the fields of a filter or preview.
-const maxTypedFields = 64
+// maxTypedFields bounds the fields of a filter or preview. The refund of an order has one for each of its lines.
+const maxTypedFields = 128
 
 // masked returns text without the secret codes in it.
 func (v *visit) masked(text string) string {
@@ -22,6 +23,8 @@ func (v *visit) showForm() {
 		v.renderError(formError("The form was modified. Go back and submit it again."))
 		return
 	}
+	form.Del("form") // the Edit button also sends the preview's token
+
 	var before url.Values
 	if from, err := url.Parse(v.r.Referer()); err == nil {
 		before = from.Query()
@@ -39,5 +42,18 @@ func (v *visit) showForm() {
 		}
 	}
 	v.Tenant = coupon.MaskLikely(v.Tenant) // a mistyped tenant has no codes to look up
+
+	if a, ok := actions[name]; ok && form.Has("reason") {
+		v.confirmInPlace(a, name, form)
+		return
+	}
 	seeOther(v.w, v.pageURL(name, form))
+}
+
+// confirmInPlace serves an action's page as if it had been requested with the form's values. A reason may name a person,
+// and no erasure reaches a URL in a log.
+func (v *visit) confirmInPlace(a action, path string, form url.Values) {
+	v.r = v.r.Clone(v.r.Context())
+	v.r.Method, v.r.URL, v.r.Form = http.MethodGet, &url.URL{Path: "/" + path}, form
+	permitted(a, (*visit).confirm)(v)
 }
