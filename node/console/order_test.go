@@ -143,6 +143,21 @@ func TestOrderSaysWhetherToShip(t *testing.T) {
 	b.open("order?id=edited").has(t, "Ship only revision 1.")
 }
 
+func TestBannerGoesWithItsCause(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.must(s.api.Grant(t.Context(), &cofferv1.GrantRequest{Wallet: "card-1", AmountMinor: 5000, Currency: "BRL", IdempotencyKey: "more"}))
+	operator := s.as(t, "operator")
+	operator.fill(operator.open("reclaim?id=short&benefit=card&attempt=1"), "reason", "topped up").has(t, ">paid<")
+	b.open("order?id=short").omits(t, "Do not ship")
+
+	s, b = openTill(t)
+	s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{
+		OrderId: "short", RefundId: "re_1", PaymentId: "pi_short", Everything: true,
+	}))
+	b.open("order?id=short").omits(t, "Do not ship", ">paid<")
+}
+
 func TestArchivedOrderSaysSo(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
