@@ -52,7 +52,7 @@ every_package() {
     sizes=(-short)
     export RAPID_CHECKS=25 # -short divides it by 5
   fi
-  tests "${sizes[@]}" -timeout 2h "${packages[@]}" || failed=1
+  tests "${sizes[@]}" -run . -timeout 2h "${packages[@]}" || failed=1
   trap 'echo; table; cleanup' EXIT
 }
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/bench/fdbserver"
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
@@ -107,6 +108,7 @@ func (unchecked) check(context.Context, Target, *tally) ([]Check, error) { retur
 
 // On a private cluster, every turn starts empty, runs only its load at a distance, and is audited.
 func TestCompareOnPrivateCluster(t *testing.T) {
+	long.Test(t)
 	cluster, deps := &fakeCluster{}, memDeps()
 	c := CompareConfig{Base: testConfig(t, "hot", "executor"), Sides: []string{"executor,distance=10ms", "executor"}, Rounds: 2}
 	if _, err := Compare(t.Context(), c, deps); !c.Distant() || err == nil || !strings.Contains(err.Error(), "requires a private FoundationDB cluster") {

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
@@ -133,6 +134,7 @@ func runSale(t *testing.T, deps Deps) (sale *saleResult) {
 }
 
 func TestFlashSaleResellsAbandonedCarts(t *testing.T) {
+	long.Test(t)
 	sale := runSale(t, memDeps())
 
 	wantEqual(t, "last cent spent", sale.LastCentSpent, true)
@@ -142,6 +144,7 @@ func TestFlashSaleResellsAbandonedCarts(t *testing.T) {
 }
 
 func TestFlashSaleNoticesHoldsThatNeverExpire(t *testing.T) {
+	long.Test(t)
 	deps := memDeps()
 	deps.Expire = nil
 	sale := runSale(t, deps)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/bench/pgserver"
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
@@ -103,6 +104,7 @@ func TestKeyValueTargets(t *testing.T) {
 
 // The PostgreSQL schema works, on a private server if PostgreSQL is installed.
 func TestPostgres(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	cfg := testConfig(t, "lifecycle", "postgres")
 	cfg.Dir = ""    // the user postgres cannot access t.TempDir

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -31,6 +32,7 @@ func TestFollowersShareAFlashSale(t *testing.T) {
 }
 
 func TestFollowersLoseNothingWithANode(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for name, victim := range map[string]int{"first": 0, "second": 1, "leader": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -159,6 +161,7 @@ func TestFollowersHoldBackTheTrim(t *testing.T) {
 
 // One interval of the integrity scanner, at 400 checkouts a second.
 func TestFollowersCostPerCheckout(t *testing.T) {
+	long.Test(t)
 	onFlashSale(t, 1000, schema.MaxFormat, func(s *flashSale) {
 		const checkouts = 4000
 		p, ctx := s.till, s.Context()

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
@@ -95,6 +96,7 @@ func TestOneCustomerTakesFlatReads(t *testing.T) {
 }
 
 func TestOneCustomerInEveryStateOfTheIndex(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, format := range []uint64{schema.Format4, schema.Format5} {
 		m, ctx := newMall(t, storetest.NewAtFormat(t, format), 2), t.Context()

@@ -14,6 +14,7 @@ import (
 	"github.com/rs/zerolog"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -214,6 +215,7 @@ func TestYearsOfOrders(t *testing.T) {
 // S44: each archiver commit in turn has an unknown outcome, applied or not, and the node dies before its next write.
 // The next node finishes with one file and one CHECKPOINT, and no order loses its history or is applied again.
 func TestScenarioKilledWhileArchiving(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for name, fate := range map[string]embedded.FaultKind{"lost": embedded.FaultUnknownLost, "landed": embedded.FaultUnknownLanded} {
 		commits := int64(0)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
@@ -24,6 +25,7 @@ import (
 // S8: the process died between writing the row and the balance. Power is cut at many points under load. Each time,
 // balances match the replay and acknowledged writes survive.
 func TestPowerCutAtAnyPoint(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const cuts = 8
 	fs := vfs.NewCrashableMem()

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -51,6 +52,7 @@ func (w *world) reconcile(budgets ...string) (cutoff time.Time, differences []st
 // S32: reconciliation under load has no false positives. Both sides are read at the cutoff named in the report, and
 // concurrent scanners open no case.
 func TestReconcileUnderLoad(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx, b := context.Background(), w.budget("SPRING", 4, 1<<40, nil)

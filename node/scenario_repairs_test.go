@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -153,6 +154,7 @@ func (m *repairer) acknowledge(c *cofferv1.Case) {
 // Tampered ledgers are acknowledged instead, which the audit recognizes. COFFER_TEST_PLANTED sets the number of
 // discrepancies; there are a hundred times as many orders.
 func TestPlantedDifferencesAreMended(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	t.Run(testengine.Name(), func(t *testing.T) {
 		differences := 36

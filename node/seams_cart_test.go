@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -232,6 +233,7 @@ const (
 )
 
 func TestWhatAPaymentPaysFor(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for format, rows := range map[int][]cartRow{2: inAnyFormat, 3: slices.Concat(inAnyFormat, withCart)} {
 		for _, row := range rows {

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -33,6 +34,7 @@ const paymentsEnv = "COFFER_TEST_PAYMENTS"
 // payment matches the channel's truth, double payments have opened cases, each benefit counts once, and the books
 // equal the statement to the cent.
 func TestChannelSimulation(t *testing.T) {
+	long.Test(t)
 	testengine.OnlyEmbedded(t, "its disk is cut off")
 	s := &simulation{T: t, disk: vfs.NewCrashableMem(), clock: &storetest.Clock{}, orders: 100}
 	if n := os.Getenv(paymentsEnv); n != "" {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -230,6 +231,7 @@ func (l *load) end() {
 // Commands for a hot bucket, sent through three nodes, are forwarded to its preferred node and do not conflict.
 // Without forwarding they do.
 func TestAffinity(t *testing.T) {
+	long.Test(t)
 	rate := map[bool]float64{}
 	for _, on := range []bool{false, true} {
 		w := startTrio(t, func(c *Config) {
@@ -266,6 +268,7 @@ func TestAffinity(t *testing.T) {
 
 // A rolling restart under load loses no acknowledged order, and each draining node hands over its buckets first.
 func TestRollingRestart(t *testing.T) {
+	long.Test(t)
 	w := startTrio(t, nil)
 	fund(t, w.nodes[0].client, 16)
 	l := w.load(6)
@@ -290,6 +293,7 @@ func TestRollingRestart(t *testing.T) {
 
 // A node dies under load. The others keep serving and take over its buckets.
 func TestNodeDies(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	w := startTrio(t, func(c *Config) { c.Cluster.DeadAfter, c.Cluster.ForwardTimeout = time.Second, 500*time.Millisecond })
 	fund(t, w.nodes[0].client, 16)
@@ -309,6 +313,7 @@ func TestNodeDies(t *testing.T) {
 
 // When the nodes are partitioned from each other, each keeps serving correctly, though more slowly.
 func TestNetworkSplit(t *testing.T) {
+	long.Test(t)
 	w := startTrio(t, nil)
 	// Partitioned nodes may contend for a bucket for longer than one call retries, so the client must retry too.
 	for i, o := range w.nodes {

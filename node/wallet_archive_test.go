@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
@@ -23,6 +24,7 @@ import (
 
 // With the default minimum, wallets of a few entries leave together, and everything reads as before.
 func TestWalletsShareAFile(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const wallets, checkouts = 600, 400
 	m, ctx := newMall(t, storetest.New(t), scan.DefaultArchiveConfig().MinEntries), t.Context()
@@ -223,6 +225,7 @@ func TestAuditFindsALostLinkToASharedFile(t *testing.T) {
 
 // The scanner dies at each commit in turn. It cuts two wallets at a time, so it also dies between wallets.
 func TestKilledWhileArchivingWallets(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	commits := int64(0)
 	for died := true; died; {

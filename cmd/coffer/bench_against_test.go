@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/bench"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // compareWithSelf runs "coffer bench compare --against" with this test binary as both versions.
@@ -25,6 +26,7 @@ func compareWithSelf(t *testing.T, args ...string) bench.Comparison {
 }
 
 func TestBenchAgainstAnotherBinary(t *testing.T) {
+	long.Test(t)
 	c := compareWithSelf(t, "node", "node,workload=limits")
 	suffix := " of " + filepath.Base(os.Args[0])
 	if len(c.Sides) != 4 || len(c.Ratios) != 2 || c.Ratios[0].To != "node"+suffix ||

@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/benchcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // quick holds the flags for a short benchmark run.
@@ -53,6 +54,7 @@ func TestBenchExhaust(t *testing.T) {
 }
 
 func TestBenchCompare(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	args := append([]string{"bench", "compare", "executor", "raw", "--workload", "batch"}, quick...)
 	out := must(t, append(args, "--rounds", "2")...)

@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -78,6 +79,7 @@ func startGeneration(t *testing.T, c *client.Client, count int) {
 
 // A server is killed three times while it generates a batch, which still ends with exactly its number of codes.
 func TestGenerateSurvivesKills(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("kills processes")

@@ -8,10 +8,12 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/demo"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // The demo succeeds and is deterministic for a given seed.
 func TestDemo(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	text := must(t, "demo", "--orders", "300", "--seed", "3", "--json")
 	contains(t, text, `"audit":"ok"`)
@@ -34,6 +36,7 @@ func TestDemo(t *testing.T) {
 
 // The demo can run repeatedly on a persistent store. Its output and the next prompt fit a terminal of 80 by 24.
 func TestDemoOnStore(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	dir := t.TempDir()
 	if a := decode[demo.Report](t, must(t, "demo", "--orders", "200", "--store", dir, "--json")); !a.OK {

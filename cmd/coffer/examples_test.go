@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/demo"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 var (
@@ -41,6 +42,7 @@ func help(path []string) string {
 
 // Every leaf command has examples in its help, and each example is a valid invocation of that command.
 func TestHelpExamples(t *testing.T) {
+	long.Test(t)
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("quote.json", []byte("{}"), 0o600); err != nil { // used by an example
 		t.Fatal(err)

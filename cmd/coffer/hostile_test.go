@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -40,6 +41,7 @@ const nodeMemory = 1 << 30
 
 // Neither unauthenticated callers nor a greedy tenant can exhaust a node's memory or starve other tenants.
 func TestHostileCallers(t *testing.T) {
+	long.Test(t)
 	if testing.Short() {
 		t.Skip("loads a process for some seconds")
 	}

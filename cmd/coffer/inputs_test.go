@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // Set-ups and results that several cases of TestOrdinaryInputs share.
@@ -112,6 +114,7 @@ func zipped(t *testing.T, text string) string {
 }
 
 func TestOrdinaryInputs(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	now := time.Now().UTC()

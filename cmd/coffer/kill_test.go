@@ -15,6 +15,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -63,6 +64,7 @@ const killsEnv = "COFFER_TEST_KILLS"
 // A server is killed repeatedly at random moments under a load of checkouts and plain reserves. After each kill, the
 // store must be intact and contain every acknowledged command exactly once.
 func TestKill(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("kills processes for some seconds")

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // programs maps each language to the executable that it requires.
@@ -48,6 +50,7 @@ func foreign(t *testing.T, language string, command ...string) string {
 // The same example shop in four languages agrees with the ledger despite injected faults, a hold that never
 // arrives, and refund responses that are always lost.
 func TestShops(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	marketing := newToken(t, file, "promotions", "default", "marketing")
@@ -106,6 +109,7 @@ func lossy(t *testing.T, server, marketing, checkout string) string {
 
 // A client built from the OpenAPI document by a third-party generator can reserve.
 func TestOpenAPIClient(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	contains(t, foreign(t, "TypeScript", "npm", "--silent", "--prefix", "typescript", "run", "openapi", s.url), `"valid": true`, "reserved 1250 of OPENAPI-")

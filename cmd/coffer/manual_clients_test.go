@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 var (
@@ -18,6 +20,7 @@ var (
 // A recipe's TypeScript and Python replace the console blocks before them but the first. They print what their comments
 // say, and leave the same balances as the commands.
 func TestManualRecipesInEachLanguage(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for path, payers := range map[string][]string{
 		"docs/recipes/checkout.md":     {"SUMMER"},

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
@@ -180,6 +181,7 @@ func anchors(page string) (all []string) {
 
 // The documented example of each client makes a reservation.
 func TestManualClientExamples(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, c := range []struct {
 		language, page, fence string

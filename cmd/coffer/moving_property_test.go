@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/rpc/importer"
 )
 
@@ -147,6 +148,7 @@ func (s sheet) excuseMissingUses(want sheet, usage *importer.Report) {
 
 // Importing two exports of a tenant equals importing the second alone, or each difference is reported.
 func TestSecondImportEqualsOrReports(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	seeds, err := strconv.ParseUint(cmp.Or(os.Getenv("COFFER_TEST_MOVES"), "2"), 10, 64)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -51,6 +52,7 @@ func (a *regionProcess) cli(args ...string) string {
 // Three region processes spend one budget. One is killed while funds are in transit to and from it, and returns at a
 // new address. No money may be lost or spent twice.
 func TestRegions(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const funds = 3000
 	secrets := t.TempDir()

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -27,6 +28,7 @@ func (b walletBench) costOf(t *testing.T, c ledger.Command) commandCost {
 }
 
 func TestChargeCostsTheSameWithManyLots(t *testing.T) {
+	long.Test(t)
 	b := newWalletBench(t, ledger.Policy{})
 	old := onBench(t, &bench{Store: storetest.NewAtFormat(t, schema.Format4)}, ledger.Policy{})
 	old.Must(reward(0))

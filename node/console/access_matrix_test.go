@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -137,6 +138,7 @@ var pageCalls = map[string][2]string{
 // Every call and page admits exactly the visitors that the role reference names. Pages are slow, so without
 // COFFER_TEST_FULL only operators open them with every kind of credential and for both tenants.
 func TestAccessMatrix(t *testing.T) {
+	long.Test(t)
 	w, reference := newWorld(t, access.Operator), readReference(t)
 	node := w.node(t)
 	at := serve(t, node)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/access"
@@ -140,6 +141,7 @@ var roleProbes = []string{
 }
 
 func TestEverySetOfRolesIsTheirUnion(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	o := newBusyOffice(t)
 

@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/types/descriptorpb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -129,6 +130,7 @@ func changingCalls(t *testing.T) []string {
 
 // Each run makes all calls in random order. The bound is checked by spending, so it shares no arithmetic with the rule.
 func TestNoCallCreatesValueAlone(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	calls, succeeded, most := changingCalls(t), map[string]bool{}, int64(0)
 

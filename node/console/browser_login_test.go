@@ -14,6 +14,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/internal/oidc"
@@ -52,6 +53,7 @@ func startProvider(t *testing.T, redirect string) (issuer string, stop func()) {
 
 // Two people log in at a real provider and approve a funding, behind a balancer that alternates between two nodes.
 func TestBrowserLogin(t *testing.T) {
+	long.Test(t)
 	var nodes [2]http.Handler
 	var turn atomic.Int64
 	var callback atomic.Pointer[http.Request]

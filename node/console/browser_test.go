@@ -16,6 +16,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -62,6 +63,7 @@ func chromium(t *testing.T) context.Context {
 
 // TestBrowser drives the console in a real browser, with one tab per subtest.
 func TestBrowser(t *testing.T) {
+	long.Test(t)
 	browser := chromium(t)
 	for _, part := range []struct {
 		name string

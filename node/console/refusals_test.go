@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/node/console"
 	"github.com/coffer-ledger/coffer/rpc"
@@ -31,6 +32,7 @@ func TestPreviewedRefusalHasItsStatus(t *testing.T) {
 
 // Every action is requested and submitted for missing targets and wrong states, with valid and invalid values.
 func TestNoActionAnswers500(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	w := newWorld(t)
 	b := newBrowser(t, serve(t, w.node(t)))

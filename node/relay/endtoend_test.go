@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -190,6 +191,7 @@ func (w *world) create(c sink.Config) schema.SinkID {
 // A webhook, NATS JetStream and Kafka each get every event in order, with one effect after deduplication. Meanwhile
 // orders run, the relay is killed twenty times, receivers go down and responses are lost.
 func TestEndToEnd(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

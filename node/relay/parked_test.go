@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -84,6 +85,7 @@ func TestPoisonParksItsKeyAlone(t *testing.T) {
 // A key with transient failures is retried for hours and then needs manual review. Attempts count only while the sink
 // accepts other events.
 func TestFailingKeyIsTriedAgain(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
@@ -17,6 +18,7 @@ import (
 // While one event fails in any way, more than a window of other events in its partition arrive within two seconds of
 // their commit, with default settings. The failing key's events arrive in order once the receiver accepts them.
 func TestOneFailingEventHoldsUpNoOther(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for i, f := range failures {
 		orders := DefaultConfig().Batch * 2 / 3 // two events each; a tenth come before the failing event
@@ -62,6 +64,7 @@ func TestOneFailingEventHoldsUpNoOther(t *testing.T) {
 // More than a batch of consecutive failing keys at the head of a partition does not block the sink. Their events
 // arrive once the receiver accepts them, even after a relay restart.
 func TestManyFailingKeysHoldUpNoOther(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		const failing, orders = 600, 600
@@ -105,6 +108,7 @@ func TestManyFailingKeysHoldUpNoOther(t *testing.T) {
 // A sink that accepts nothing backs off and is probed. Nothing is parked, and after recovery all events arrive in
 // order, for any kind of failure and even after a relay restart.
 func TestFailingSinkRests(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, f := range failures {
 		t.Run(f.name, func(t *testing.T) {

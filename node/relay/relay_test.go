@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -251,6 +252,7 @@ func TestBadDriver(t *testing.T) {
 
 // A relay that is killed repeatedly at random points delivers every event, and duplicates keep their id.
 func TestRelayKilledAgainAndAgain(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

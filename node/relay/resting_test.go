@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
@@ -19,6 +20,7 @@ import (
 // Failing keys with no other traffic look like a failing sink. The first event of another key waits only for the
 // current backoff, not for retries of all failed keys.
 func TestFailingKeysBeforeAQuietTime(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, failing := range []int{5, 50, 600} {
 		t.Run(fmt.Sprint(failing), func(t *testing.T) {
@@ -124,6 +126,7 @@ func (d slowDriver) Deliver(ctx context.Context, e *event.Event) error {
 
 // The backlog of failing sinks leaves enough memory for other sinks.
 func TestFailingSinksHoldUpNoOther(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -18,6 +19,7 @@ import (
 // For every ordering of five failures and five successes, the net charge equals the cost. It takes one entry if a
 // success comes first and three (charge, refund, reclaim) otherwise.
 func TestEveryOrderOfResults(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.wallet(10_000, 0)

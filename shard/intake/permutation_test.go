@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -33,6 +34,7 @@ func permutations(n int, each func([]int)) {
 // Every permutation of an order's events ends in a legal state or a visible exception. No money is lost, and nothing
 // is pending after the deadline.
 func TestEveryPermutation(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	cfg := DefaultConfig()
 	coupon := reserve("o", "coupon", 100)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -66,6 +67,7 @@ func TestDuplicatesOfLostAnswer(t *testing.T) {
 // An unrelated failure does not cut the wait for expiry short, and the report counts the holds that the scanner
 // expired.
 func TestWaitsInSpiteOfFault(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	d := started(t)
 	d.tally.fail("a fault of an order")

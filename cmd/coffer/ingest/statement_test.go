@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -216,6 +217,7 @@ func TestCutOff(t *testing.T) {
 
 // A long file of any format needs little memory. COFFER_TEST_BOOKINGS sets its length.
 func TestLongStatement(t *testing.T) {
+	long.Test(t)
 	n := 10_000
 	if s := os.Getenv("COFFER_TEST_BOOKINGS"); s != "" {
 		if _, err := fmt.Sscan(s, &n); err != nil {

@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -154,6 +155,7 @@ func eachScenario(t *testing.T, run func(*search, *scenario)) {
 }
 
 func TestEveryTransition(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	eachScenario(t, func(x *search, sc *scenario) {
 		states := 0

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
 )
 
@@ -15,6 +16,7 @@ const futureEvents = 5
 // A hold and its release, a charge and its refund, a refund and its undo, and a merge into an empty wallet change
 // nothing, now or later. This compares the store with itself, so it also finds a fault that the model shares.
 func TestDetoursChangeNothing(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	eachScenario(t, func(x *search, sc *scenario) {
 		random, tried := rand.New(rand.NewPCG(1, 1)), 0

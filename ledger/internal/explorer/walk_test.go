@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -116,6 +117,7 @@ func TestWalks(t *testing.T) {
 
 // A wallet that collects more grants than its row holds keeps the others in rows of their own.
 func TestWalksWithManyGrants(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	rewards := events{plain, restricted, granting(1, model.Terms{Ends: 5, Free: true}), granting(1, model.Terms{Ends: 9}), lastResort}
 	eachWalk(t, schema.MaxFormat, walkPolicies, func(w *walk) {

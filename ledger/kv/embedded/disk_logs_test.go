@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
@@ -35,6 +36,7 @@ func runsAlone(t *testing.T) bool {
 
 // TestFaultWhereALogBegins fails each disk operation of a WAL rotation in turn.
 func TestFaultWhereALogBegins(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	if !runsAlone(t) {
 		return

@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
@@ -63,6 +64,7 @@ func TestNoRoomForTables(t *testing.T) {
 // TestFaultWhileOpening fails each disk operation of Open in turn, once or persistently. Open must return an error
 // without crashing, and a later Open must find all acknowledged data.
 func TestFaultWhileOpening(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	if !runsAlone(t) {
 		return

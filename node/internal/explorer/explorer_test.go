@@ -18,6 +18,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/internal/explorer/model"
@@ -51,6 +52,7 @@ func setting(t *testing.T, name string, fallback int) int {
 }
 
 func TestEveryTransition(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	testengine.OnlyEmbedded(t, "it restores the store's rows for each transition")
 	searches := make([]search, len(scenarios))
@@ -92,6 +94,7 @@ func TestRegressions(t *testing.T) {
 // Format 3 keeps the behavior from before a payment bought one revision, so an explorer that finds nothing there is
 // blind.
 func TestFindsTheFaultsOfFormat3(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	testengine.OnlyEmbedded(t, "it restores the store's rows for each transition")
 	var s search
@@ -112,6 +115,7 @@ coffer order hold o-1 --revision 2 --attribute customer=c-0 --empty
 
 // Likewise, format 4 keeps the behavior from before refunds followed payments.
 func TestFindsTheFaultsOfFormat4(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	testengine.OnlyEmbedded(t, "it restores the store's rows for each transition")
 

@@ -16,6 +16,7 @@ import (
 
 	"google.golang.org/protobuf/types/descriptorpb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/node"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -31,6 +32,7 @@ const (
 
 // Every read call, console page and idle scanner has a class, and keeps to it when the customers grow tenfold.
 func TestCostsKeepToTheirClasses(t *testing.T) {
+	long.Test(t)
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	t.Parallel()
 	for _, name := range slices.Concat(readCalls(), consolePages(t)) {

@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -90,6 +91,7 @@ type query struct {
 }
 
 func TestLargestPagesAtADistance(t *testing.T) {
+	long.Test(t)
 	n, err := strconv.Atoi(cmp.Or(os.Getenv(rowsEnv), "40"))
 	if err != nil || n < few || n > 1000 {
 		t.Fatalf("%s is %q (allowed: %d to 1000)", rowsEnv, os.Getenv(rowsEnv), few)

@@ -27,6 +27,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/invariant"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 )
@@ -61,7 +62,7 @@ const (
 // regressionSeeds have each found a bug. The default run includes them.
 var regressionSeeds = []uint64{6, 57, 91, 94, 123, 178, 209, 226, 235, 274, 297, 318, 329, 1768, 1816, 1901}
 
-// exercised lists the counters that the default run must increment at least once.
+// exercised lists the counters that a run of enoughSeeds seeds must increment at least once.
 var exercised = []string{
 	"orders", "cart changes", "removed coupons", "late payments", "cancelled, paid and refunded", "refunds first seen in a statement",
 	"benefits cut to what was left", "paid orders that grew", "edits of paid orders", "attribute changes", "carts with benefit options", "sagas with a cart",
@@ -98,6 +99,9 @@ func TestSimulation(t *testing.T) {
 	}
 	for _, seed := range all {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
+			if seed > last { // a regression seed
+				long.Test(t)
+			}
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t, seed, keys)
