@@ -1865,16 +1865,22 @@ class ReservationService(AsyncService):
         id: str,
         page_size: int | None = None,
         page_token: str | None = None,
+        attribute: str | None = None,
     ) -> messages.FindReservationsResponse:
         """FindReservations finds orders and jobs by their own id, or by the payment, refund, operation or
         correlation id of any of their commands, including duplicate and rejected commands.
 
         page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        attribute: If set, id is a value of this attribute, such as email, in any case. The result is a single page,
+        newest first, and includes rejected reservations. Below store format 5, it has only accepted ones, as
+        spelled or in lower case.
         """
         return await self._unary("ReservationService/FindReservations", messages.FindReservationsResponse, {
             "id": id,
             "page_size": page_size,
             "page_token": page_token,
+            "attribute": attribute,
         })
 
     async def preview(
