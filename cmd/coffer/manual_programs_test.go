@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/node"
 )
 
@@ -34,6 +35,7 @@ func documentedOutput(source string) (output string) {
 
 // After a page's first console block, its program prints what its comments say.
 func TestManualPrograms(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, c := range []struct {
 		path, fence string
@@ -60,6 +62,7 @@ func TestManualPrograms(t *testing.T) {
 
 // The sample that meters model calls bills each once, despite cancellations, outages and a crash.
 func TestPythonMeter(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	python := pythonWithAiohttp(t)
 	s := dev(t, io.Discard, "--temp")
