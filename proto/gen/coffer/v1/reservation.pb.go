@@ -7,15 +7,14 @@
 package cofferv1
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	_ "buf.build/gen/go/bufbuild/protovalidate/protocolbuffers/go/buf/validate"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -5200,110 +5199,107 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_reservation_proto_rawDescData
 }
 
-var (
-	file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-	file_coffer_v1_reservation_proto_msgTypes  = make([]protoimpl.MessageInfo, 59)
-	file_coffer_v1_reservation_proto_goTypes   = []any{
-		OrderRefundState(0),                 // 0: coffer.v1.OrderRefundState
-		OrderStatus(0),                      // 1: coffer.v1.OrderStatus
-		Resolution(0),                       // 2: coffer.v1.Resolution
-		RowStatus(0),                        // 3: coffer.v1.RowStatus
-		(*HoldOrderRequest)(nil),            // 4: coffer.v1.HoldOrderRequest
-		(*CartBenefit)(nil),                 // 5: coffer.v1.CartBenefit
-		(*HoldOrderResponse)(nil),           // 6: coffer.v1.HoldOrderResponse
-		(*CommitOrderRequest)(nil),          // 7: coffer.v1.CommitOrderRequest
-		(*CommitOrderResponse)(nil),         // 8: coffer.v1.CommitOrderResponse
-		(*ReleaseOrderRequest)(nil),         // 9: coffer.v1.ReleaseOrderRequest
-		(*ReleaseOrderResponse)(nil),        // 10: coffer.v1.ReleaseOrderResponse
-		(*RefundOrderRequest)(nil),          // 11: coffer.v1.RefundOrderRequest
-		(*RefundOrderResponse)(nil),         // 12: coffer.v1.RefundOrderResponse
-		(*OrderRefund)(nil),                 // 13: coffer.v1.OrderRefund
-		(*RefundShare)(nil),                 // 14: coffer.v1.RefundShare
-		(*GetOrderRequest)(nil),             // 15: coffer.v1.GetOrderRequest
-		(*GetOrderResponse)(nil),            // 16: coffer.v1.GetOrderResponse
-		(*Order)(nil),                       // 17: coffer.v1.Order
-		(*BenefitState)(nil),                // 18: coffer.v1.BenefitState
-		(*ReserveRequest)(nil),              // 19: coffer.v1.ReserveRequest
-		(*Quote)(nil),                       // 20: coffer.v1.Quote
-		(*QuoteLine)(nil),                   // 21: coffer.v1.QuoteLine
-		(*QuoteFunder)(nil),                 // 22: coffer.v1.QuoteFunder
-		(*ReserveResponse)(nil),             // 23: coffer.v1.ReserveResponse
-		(*CommitRequest)(nil),               // 24: coffer.v1.CommitRequest
-		(*CommitResponse)(nil),              // 25: coffer.v1.CommitResponse
-		(*ExtendRequest)(nil),               // 26: coffer.v1.ExtendRequest
-		(*ExtendResponse)(nil),              // 27: coffer.v1.ExtendResponse
-		(*ReleaseRequest)(nil),              // 28: coffer.v1.ReleaseRequest
-		(*ReleaseResponse)(nil),             // 29: coffer.v1.ReleaseResponse
-		(*ReclaimRequest)(nil),              // 30: coffer.v1.ReclaimRequest
-		(*ReclaimResponse)(nil),             // 31: coffer.v1.ReclaimResponse
-		(*ReverseRequest)(nil),              // 32: coffer.v1.ReverseRequest
-		(*RefundLine)(nil),                  // 33: coffer.v1.RefundLine
-		(*ReverseResponse)(nil),             // 34: coffer.v1.ReverseResponse
-		(*ReinstateRequest)(nil),            // 35: coffer.v1.ReinstateRequest
-		(*ReinstateResponse)(nil),           // 36: coffer.v1.ReinstateResponse
-		(*ResolveRequest)(nil),              // 37: coffer.v1.ResolveRequest
-		(*ResolveResponse)(nil),             // 38: coffer.v1.ResolveResponse
-		(*GetReservationRequest)(nil),       // 39: coffer.v1.GetReservationRequest
-		(*GetReservationResponse)(nil),      // 40: coffer.v1.GetReservationResponse
-		(*ListReservationsRequest)(nil),     // 41: coffer.v1.ListReservationsRequest
-		(*ListReservationsResponse)(nil),    // 42: coffer.v1.ListReservationsResponse
-		(*FindReservationsRequest)(nil),     // 43: coffer.v1.FindReservationsRequest
-		(*FindReservationsResponse)(nil),    // 44: coffer.v1.FindReservationsResponse
-		(*Command)(nil),                     // 45: coffer.v1.Command
-		(*ExecuteRequest)(nil),              // 46: coffer.v1.ExecuteRequest
-		(*CommandResult)(nil),               // 47: coffer.v1.CommandResult
-		(*CommandError)(nil),                // 48: coffer.v1.CommandError
-		(*ExecuteResponse)(nil),             // 49: coffer.v1.ExecuteResponse
-		(*ExecuteBulkRequest)(nil),          // 50: coffer.v1.ExecuteBulkRequest
-		(*AttributeColumn)(nil),             // 51: coffer.v1.AttributeColumn
-		(*RowError)(nil),                    // 52: coffer.v1.RowError
-		(*ExecuteBulkResponse)(nil),         // 53: coffer.v1.ExecuteBulkResponse
-		(*PreviewRequest)(nil),              // 54: coffer.v1.PreviewRequest
-		(*PreviewResponse)(nil),             // 55: coffer.v1.PreviewResponse
-		(*LimitChange)(nil),                 // 56: coffer.v1.LimitChange
-		nil,                                 // 57: coffer.v1.HoldOrderRequest.AttributesEntry
-		nil,                                 // 58: coffer.v1.CommitOrderRequest.QuotesEntry
-		nil,                                 // 59: coffer.v1.RefundOrderRequest.AmountsMinorEntry
-		nil,                                 // 60: coffer.v1.ReserveRequest.AttributesEntry
-		nil,                                 // 61: coffer.v1.ListReservationsRequest.AttributesEntry
-		nil,                                 // 62: coffer.v1.ExecuteBulkRequest.AttributesEntry
-		(*durationpb.Duration)(nil),         // 63: google.protobuf.Duration
-		ReservationState(0),                 // 64: coffer.v1.ReservationState
-		(*timestamppb.Timestamp)(nil),       // 65: google.protobuf.Timestamp
-		Rounding(0),                         // 66: coffer.v1.Rounding
-		(*Outcome)(nil),                     // 67: coffer.v1.Outcome
-		Operation(0),                        // 68: coffer.v1.Operation
-		(*ErrorDetail)(nil),                 // 69: coffer.v1.ErrorDetail
-		(*Reservation)(nil),                 // 70: coffer.v1.Reservation
-		(*Job)(nil),                         // 71: coffer.v1.Job
-		(*ChargeRequest)(nil),               // 72: coffer.v1.ChargeRequest
-		(*RefundRequest)(nil),               // 73: coffer.v1.RefundRequest
-		(*CreditServiceReclaimRequest)(nil), // 74: coffer.v1.CreditServiceReclaimRequest
-		(*HoldRequest)(nil),                 // 75: coffer.v1.HoldRequest
-		(*SettleRequest)(nil),               // 76: coffer.v1.SettleRequest
-		(*ReleaseHoldRequest)(nil),          // 77: coffer.v1.ReleaseHoldRequest
-		(*FundBudgetRequest)(nil),           // 78: coffer.v1.FundBudgetRequest
-		(*DefundBudgetRequest)(nil),         // 79: coffer.v1.DefundBudgetRequest
-		(*FreezeBudgetRequest)(nil),         // 80: coffer.v1.FreezeBudgetRequest
-		(*UnfreezeBudgetRequest)(nil),       // 81: coffer.v1.UnfreezeBudgetRequest
-		(*CloseBudgetRequest)(nil),          // 82: coffer.v1.CloseBudgetRequest
-		(*ReshardBudgetRequest)(nil),        // 83: coffer.v1.ReshardBudgetRequest
-		(*UpdateBudgetRequest)(nil),         // 84: coffer.v1.UpdateBudgetRequest
-		(*GrantRequest)(nil),                // 85: coffer.v1.GrantRequest
-		(*VoidGrantRequest)(nil),            // 86: coffer.v1.VoidGrantRequest
-		(*UpdateGrantRequest)(nil),          // 87: coffer.v1.UpdateGrantRequest
-		(*SetPlanRequest)(nil),              // 88: coffer.v1.SetPlanRequest
-		(*EndPlanRequest)(nil),              // 89: coffer.v1.EndPlanRequest
-		(*UpdateWalletRequest)(nil),         // 90: coffer.v1.UpdateWalletRequest
-		(*MergeWalletsRequest)(nil),         // 91: coffer.v1.MergeWalletsRequest
-		(*ExtendGiftCardRequest)(nil),       // 92: coffer.v1.ExtendGiftCardRequest
-		(*TransferCreditsRequest)(nil),      // 93: coffer.v1.TransferCreditsRequest
-		(*Budget)(nil),                      // 94: coffer.v1.Budget
-		(*Event)(nil),                       // 95: coffer.v1.Event
-		(*LimitUsage)(nil),                  // 96: coffer.v1.LimitUsage
-	}
-)
-
+var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_coffer_v1_reservation_proto_goTypes = []any{
+	(OrderRefundState)(0),               // 0: coffer.v1.OrderRefundState
+	(OrderStatus)(0),                    // 1: coffer.v1.OrderStatus
+	(Resolution)(0),                     // 2: coffer.v1.Resolution
+	(RowStatus)(0),                      // 3: coffer.v1.RowStatus
+	(*HoldOrderRequest)(nil),            // 4: coffer.v1.HoldOrderRequest
+	(*CartBenefit)(nil),                 // 5: coffer.v1.CartBenefit
+	(*HoldOrderResponse)(nil),           // 6: coffer.v1.HoldOrderResponse
+	(*CommitOrderRequest)(nil),          // 7: coffer.v1.CommitOrderRequest
+	(*CommitOrderResponse)(nil),         // 8: coffer.v1.CommitOrderResponse
+	(*ReleaseOrderRequest)(nil),         // 9: coffer.v1.ReleaseOrderRequest
+	(*ReleaseOrderResponse)(nil),        // 10: coffer.v1.ReleaseOrderResponse
+	(*RefundOrderRequest)(nil),          // 11: coffer.v1.RefundOrderRequest
+	(*RefundOrderResponse)(nil),         // 12: coffer.v1.RefundOrderResponse
+	(*OrderRefund)(nil),                 // 13: coffer.v1.OrderRefund
+	(*RefundShare)(nil),                 // 14: coffer.v1.RefundShare
+	(*GetOrderRequest)(nil),             // 15: coffer.v1.GetOrderRequest
+	(*GetOrderResponse)(nil),            // 16: coffer.v1.GetOrderResponse
+	(*Order)(nil),                       // 17: coffer.v1.Order
+	(*BenefitState)(nil),                // 18: coffer.v1.BenefitState
+	(*ReserveRequest)(nil),              // 19: coffer.v1.ReserveRequest
+	(*Quote)(nil),                       // 20: coffer.v1.Quote
+	(*QuoteLine)(nil),                   // 21: coffer.v1.QuoteLine
+	(*QuoteFunder)(nil),                 // 22: coffer.v1.QuoteFunder
+	(*ReserveResponse)(nil),             // 23: coffer.v1.ReserveResponse
+	(*CommitRequest)(nil),               // 24: coffer.v1.CommitRequest
+	(*CommitResponse)(nil),              // 25: coffer.v1.CommitResponse
+	(*ExtendRequest)(nil),               // 26: coffer.v1.ExtendRequest
+	(*ExtendResponse)(nil),              // 27: coffer.v1.ExtendResponse
+	(*ReleaseRequest)(nil),              // 28: coffer.v1.ReleaseRequest
+	(*ReleaseResponse)(nil),             // 29: coffer.v1.ReleaseResponse
+	(*ReclaimRequest)(nil),              // 30: coffer.v1.ReclaimRequest
+	(*ReclaimResponse)(nil),             // 31: coffer.v1.ReclaimResponse
+	(*ReverseRequest)(nil),              // 32: coffer.v1.ReverseRequest
+	(*RefundLine)(nil),                  // 33: coffer.v1.RefundLine
+	(*ReverseResponse)(nil),             // 34: coffer.v1.ReverseResponse
+	(*ReinstateRequest)(nil),            // 35: coffer.v1.ReinstateRequest
+	(*ReinstateResponse)(nil),           // 36: coffer.v1.ReinstateResponse
+	(*ResolveRequest)(nil),              // 37: coffer.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 38: coffer.v1.ResolveResponse
+	(*GetReservationRequest)(nil),       // 39: coffer.v1.GetReservationRequest
+	(*GetReservationResponse)(nil),      // 40: coffer.v1.GetReservationResponse
+	(*ListReservationsRequest)(nil),     // 41: coffer.v1.ListReservationsRequest
+	(*ListReservationsResponse)(nil),    // 42: coffer.v1.ListReservationsResponse
+	(*FindReservationsRequest)(nil),     // 43: coffer.v1.FindReservationsRequest
+	(*FindReservationsResponse)(nil),    // 44: coffer.v1.FindReservationsResponse
+	(*Command)(nil),                     // 45: coffer.v1.Command
+	(*ExecuteRequest)(nil),              // 46: coffer.v1.ExecuteRequest
+	(*CommandResult)(nil),               // 47: coffer.v1.CommandResult
+	(*CommandError)(nil),                // 48: coffer.v1.CommandError
+	(*ExecuteResponse)(nil),             // 49: coffer.v1.ExecuteResponse
+	(*ExecuteBulkRequest)(nil),          // 50: coffer.v1.ExecuteBulkRequest
+	(*AttributeColumn)(nil),             // 51: coffer.v1.AttributeColumn
+	(*RowError)(nil),                    // 52: coffer.v1.RowError
+	(*ExecuteBulkResponse)(nil),         // 53: coffer.v1.ExecuteBulkResponse
+	(*PreviewRequest)(nil),              // 54: coffer.v1.PreviewRequest
+	(*PreviewResponse)(nil),             // 55: coffer.v1.PreviewResponse
+	(*LimitChange)(nil),                 // 56: coffer.v1.LimitChange
+	nil,                                 // 57: coffer.v1.HoldOrderRequest.AttributesEntry
+	nil,                                 // 58: coffer.v1.CommitOrderRequest.QuotesEntry
+	nil,                                 // 59: coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	nil,                                 // 60: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 61: coffer.v1.ListReservationsRequest.AttributesEntry
+	nil,                                 // 62: coffer.v1.ExecuteBulkRequest.AttributesEntry
+	(*durationpb.Duration)(nil),         // 63: google.protobuf.Duration
+	(ReservationState)(0),               // 64: coffer.v1.ReservationState
+	(*timestamppb.Timestamp)(nil),       // 65: google.protobuf.Timestamp
+	(Rounding)(0),                       // 66: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 67: coffer.v1.Outcome
+	(Operation)(0),                      // 68: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 69: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 70: coffer.v1.Reservation
+	(*Job)(nil),                         // 71: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 72: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 73: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 74: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 75: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 76: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 77: coffer.v1.ReleaseHoldRequest
+	(*FundBudgetRequest)(nil),           // 78: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 79: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 80: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 81: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 82: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 83: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 84: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 85: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 86: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 87: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 88: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 89: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 90: coffer.v1.UpdateWalletRequest
+	(*MergeWalletsRequest)(nil),         // 91: coffer.v1.MergeWalletsRequest
+	(*ExtendGiftCardRequest)(nil),       // 92: coffer.v1.ExtendGiftCardRequest
+	(*TransferCreditsRequest)(nil),      // 93: coffer.v1.TransferCreditsRequest
+	(*Budget)(nil),                      // 94: coffer.v1.Budget
+	(*Event)(nil),                       // 95: coffer.v1.Event
+	(*LimitUsage)(nil),                  // 96: coffer.v1.LimitUsage
+}
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	5,   // 0: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
 	63,  // 1: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
