@@ -118,7 +118,7 @@ for (const batching of [true, false]) {
   for (const { name, input = hold, headers, options, message } of [
     { name: "a fraction", input: { ...hold, amountMinor: 12.5 }, message: /amount_minor/ },
     { name: "an amount above 64 bits", input: { ...hold, amountMinor: 1n << 70n }, message: /amount_minor/ },
-    { name: "a list with a null", input: { ...hold, quote: { lines: [null] } }, message: /not sent/ },
+    { name: "a duration as text", input: { ...hold, ttl: "15m" }, message: /not sent/ },
     { name: "a header with a line break", headers: { trace: "a\nb" }, message: /a header/ },
     { name: "a header with a control character", headers: { trace: "a\x01b" }, message: /a header/ },
     { name: "a token with a line break", options: { token: "a\nb" }, message: /the token/ },
