@@ -81,10 +81,15 @@ func distinct(all []Match) (matches []Match) {
 
 // Attribute reads a query such as device=d-1, or an e-mail address, as an attribute of orders.
 func Attribute(q string) (name, value string, ok bool) {
-	if name, value, ok = strings.Cut(q, "="); ok {
+	name, value, ok = strings.Cut(q, "=")
+	hasAt := strings.Contains(q, "@")
+
+	// An address may have an equals sign too, as in bo+shop=1@example.com. No attribute's name has a plus or a dot.
+	isAddress := hasAt && strings.ContainsAny(name, "+.")
+	if ok && !isAddress {
 		return name, value, true
 	}
-	return emailAttribute, q, strings.Contains(q, "@")
+	return emailAttribute, q, hasAt
 }
 
 // customer returns the match for a customer of whom there are records.
