@@ -102,6 +102,11 @@ func (v *visit) confirmRefundOrder() (*confirmation, error) {
 	}
 
 	id, parts := v.arg("id"), o.fields()
+	summary, err := v.orderSummary(id)
+	if err != nil {
+		return nil, err
+	}
+
 	extent := field{Name: "extent", Label: "Refund", Options: []string{refundPart, refundEverything}}
 	if len(parts) == 0 {
 		extent.Options = []string{refundEverything}
@@ -109,7 +114,7 @@ func (v *visit) confirmRefundOrder() (*confirmation, error) {
 
 	form := &confirmation{
 		Title: "Refund order " + id, Area: "Orders", Button: "Refund", Back: v.To("order", "id", id),
-		Text:   "Each discount, gift card and wallet gets its share back. Refund a bank payment at its provider.",
+		Text:   refundAdvice(summary),
 		Fields: slices.Concat([]field{extent}, parts, []field{reasonField(v, "Recorded in the ledger")}),
 		CLI:    "coffer order refund " + shellQuote(id) + " --refund ID --item LINE=UNITS",
 	}
@@ -119,6 +124,16 @@ func (v *visit) confirmRefundOrder() (*confirmation, error) {
 		m, err := v.refundOrderRequest(o)
 		return orderPreview(&cofferv1.Command{Command: &cofferv1.Command_RefundOrder{RefundOrder: m}}), err
 	}), nil
+}
+
+// refundAdvice explains the form, and warns of the refunds that the ledger cannot recognize as mistakes.
+func refundAdvice(s orderSummary) string {
+	advice := "Each discount, gift card and wallet gets its share back. Refund a bank payment at its provider. " +
+		"If your shop reports that refund to Coffer, do not enter it here too: the shares would come back twice."
+	if len(s.GetPaymentIds()) > 1 {
+		advice += " Do not use this form for a duplicate payment: the other payment still needs the benefits."
+	}
+	return advice
 }
 
 // refundOrderRequest builds the request from the form. The ledger checks what is left, so that a form that is submitted

@@ -55,9 +55,10 @@ func (s orderSummary) Problem() string {
 	return capitalize(trailingCode.ReplaceAllString(s.GetOrder().GetNote(), ""))
 }
 
-// HasUnpaidEdit reports whether the order was changed after its last payment.
+// HasUnpaidEdit reports whether the order was changed after its last payment, and has not been refunded since.
 func (s orderSummary) HasUnpaidEdit() bool {
-	return s.GetPaidRevision() != 0 && s.GetPaidRevision() < s.GetOrder().GetRevision()
+	refunded := s.GetStatus() == cofferv1.OrderStatus_ORDER_STATUS_REFUNDED
+	return !refunded && s.GetPaidRevision() != 0 && s.GetPaidRevision() < s.GetOrder().GetRevision()
 }
 
 // Refundable reports whether the order can be refunded as a whole.

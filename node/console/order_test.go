@@ -310,3 +310,37 @@ func TestErasureReachesTheAddressOfARefusedOrder(t *testing.T) {
 		b.send("search", "q", "zq9x@example.com").has(t, "No orders match.")
 	}
 }
+
+func TestRefundedOrderIsNotToBeShipped(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.must(s.hold("edited", 1, "bo@example.com", discount("coupon", 100)))
+	s.pay("edited", "pi_edited")
+	s.must(s.hold("edited", 2, "bo@example.com", discount("coupon", 200)))
+
+	p := b.fill(b.open("refund-order?id=edited"), "extent", "Everything", "reason", "cancelled")
+	p.has(t, ">refunded<")
+	p.omits(t, "Ship only")
+}
+
+func TestRefundFormWarnsOfRefundingTwice(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	p := b.open("refund-order?id=basket")
+	p.has(t, "would come back twice")
+	p.omits(t, "duplicate payment")
+
+	s.pay("basket", "pi_again")
+	b.open("refund-order?id=basket").has(t, "Do not use this form for a duplicate payment")
+}
+
+func TestSearchFindsAnAddressWithAnEqualsSign(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.must(s.hold("tagged", 1, "bo+shop=1@example.com", discount("coupon", 100)))
+	s.catchUp()
+
+	for _, query := range []string{"Bo+shop=1@example.com", "email=bo+shop=1@example.com"} {
+		b.send("search", "q", query).has(t, "<span data-copy>tagged</span>")
+	}
+}
