@@ -302,6 +302,11 @@ func TestErasureReachesTheAddressOfARefusedOrder(t *testing.T) {
 		w.catchUp()
 		b.send("search", "q", "zq9x@example.com").has(t, "No funds were held for this order.")
 
+		records, err := w.client(b.at, "").ExportCustomer(t.Context(), &cofferv1.ExportCustomerRequest{Customer: value, Attribute: attribute})
+		if !strings.Contains(fmt.Sprint(records), "Zq9x@example.com") {
+			t.Errorf("the export by %s lacks the address: %v, %v", attribute, records, err)
+		}
+
 		w.must(w.client(b.at, "").EraseCustomer(t.Context(), &cofferv1.EraseCustomerRequest{
 			ErasureId: "T-1", Customer: value, Attribute: attribute,
 		}))

@@ -100,6 +100,9 @@ func AddressKey(a ledger.Attribute) string {
 	return a.Name + "\n" + schema.Folded(a.Value)
 }
 
+// IsAddressKey reports whether the customer of a rejection is a result of [AddressKey].
+func IsAddressKey(customer string) bool { return strings.Contains(customer, "\n") }
+
 // RefusalsOf returns a customer's latest rejections, newest first.
 func (c *Calls) RefusalsOf(ctx context.Context, tenant, customer string) ([]Refusal, error) {
 	newestFirst := kv.RangeOptions{Limit: MaxRefusals, Reverse: true}

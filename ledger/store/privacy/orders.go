@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/order"
+	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -179,11 +180,17 @@ func (r *run) deleteCall(row kv.KeyValue) (*change, error) {
 		return nil, err
 	}
 	c := &change{write: func(tx kv.Tx) { tx.Clear(row.Key) }}
-	if k, err := r.keys.ReadRefusal(row.Key); err == nil && r.isCustomer(k.Customer) {
-		c.Record = Record{"refusal", k.Order, logged.Last.Format(time.RFC3339) + ": " + logged.Detail}
-		c.order = k.Order
+
+	k, err := r.keys.ReadRefusal(row.Key)
+	record := Record{"refusal", k.Order, logged.Last.Format(time.RFC3339) + ": " + logged.Detail}
+	if err == nil && r.isCustomer(k.Customer) {
+		c.Record, c.order = record, k.Order
 		return c, nil
 	}
+	if err == nil && calls.IsAddressKey(k.Customer) { // a refused cart leaves its address nowhere else
+		c.Record = record
+	}
+
 	if logged.Last.Before(r.cutoff) || r.scrub(&logged.Detail) != "" {
 		return c, nil
 	}
