@@ -69,6 +69,54 @@ func TestOneCartIsBoughtOnce(t *testing.T) {
 	}
 }
 
+// newStrictShop has a budget A that rejects late commits.
+func newStrictShop(t *testing.T) *shop {
+	t.Helper()
+	s := newShop(t)
+	s.must(storetest.Create("A", 1, ledger.Policy{}))
+	s.must(storetest.OnBudget(ledger.OpFund, "A", "fund", 100_000))
+	return s
+}
+
+// The first payment is for a discount of 10.00, of which only the 8.00 of revision 2 are still held.
+func TestRefundOfAShortPaymentLeavesWhatItsDuplicateBought(t *testing.T) {
+	t.Parallel()
+	s := newStrictShop(t)
+	s.must(hold("o", 1, from("A", 1000)))
+	s.must(hold("o", 2, from("A", 800)))
+	s.must(paidBy("o", "p1", 1))
+	s.must(paidBy("o", "p2", 2))
+	s.want("o", "A 0+800")
+
+	s.must(refundOf("o", "r", reportOf("p1", everything)))
+	s.want("o", "A 0+800")
+	s.wantCases("o")
+}
+
+func TestDuplicateInheritsWhatWasNotSpent(t *testing.T) {
+	t.Parallel()
+	s := newStrictShop(t)
+
+	for revision, missing := range map[uint64]int{1: 700, 2: 500} {
+		id := fmt.Sprint("o", revision)
+		s.must(hold(id, 1, from("A", 1000)))
+		s.must(hold(id, 2, from("A", 800)))
+		s.must(hold(id, 3, from("A", 300)))
+		s.must(paidBy(id, "p1", 1))
+		s.must(paidBy(id, "p2", revision))
+
+		s.must(refundOf(id, "r", reportOf("p1", everything)))
+		s.wantCases(id, fmt.Sprint("WARNING FACT_EXCEPTION ", missing))
+		s.want(id, "A 0+300")
+		if note := s.must(paidBy(id, "p2", revision)).Order.Note; !strings.Contains(note, "could not be spent") {
+			t.Errorf("order %s has the note %q", id, note)
+		}
+
+		s.must(refundOf(id, "all", everything))
+		s.wantCases(id)
+	}
+}
+
 func TestAllButOneOfThreePaymentsHaveACase(t *testing.T) {
 	t.Parallel()
 	s := newBasketShop(t)

@@ -52,7 +52,9 @@ func (h *History) Problem(p *Payment, benefits Benefits) *Problem {
 	case !p.Settled:
 		return &Problem{Waits: true, Reason: p.describe("whose other parts are not paid yet")}
 	case p.Bought:
-		return h.missing(p, benefits)
+		return h.missing(p, p.Refusal, benefits)
+	case p.Fault == SecondPayment && !h.isOneTooMany(p):
+		return h.inherited(p, benefits)
 	default:
 		return h.boughtNothing(p)
 	}
@@ -75,7 +77,7 @@ func (h *History) boughtNothing(p *Payment) *Problem {
 		return stale("which is void because an earlier one was paid")
 	case p.Fault == EarlierRevision:
 		return stale("but a later one is paid")
-	case p.Fault == SecondPayment && h.isOneTooMany(p):
+	case p.Fault == SecondPayment:
 		return h.paidTwice(p)
 	case p.Fault == PaidTwice && !p.Anonymous && h.paidByOther(p):
 		return &Problem{Code: ledger.IllegalState, Reason: p.describe("which another payment has paid; refund one of them")}
@@ -97,27 +99,48 @@ func (h *History) paidTwice(p *Payment) *Problem {
 	return &Problem{Code: CodePaidTwice, Reason: p.describe(clause + advice)}
 }
 
-// missing returns the problem of a payment that has bought its revision, or nil if all of it is spent.
-func (h *History) missing(p *Payment, benefits Benefits) *Problem {
-	r := h.Find(p.Revision)
+// inherited returns the problem of a second payment that is the only one left, or nil. Its customer gets the benefits that
+// the first payment could not spend.
+func (h *History) inherited(p *Payment, benefits Benefits) *Problem {
+	first := h.findPayment(func(other *Payment) bool { return other.Bought && other.Revision == p.Original })
+
+	asBuyer := Payment{ID: p.ID, Bought: true, Revision: p.Original}
+	if first == nil || h.givenBack(&asBuyer) {
+		return nil
+	}
+	return h.missing(p, first.Refusal, benefits)
+}
+
+// missing returns the problem of a payment that pays for a purchase, or nil if all that it has paid for is spent.
+func (h *History) missing(p *Payment, refusal ledger.Code, benefits Benefits) *Problem {
+	r := h.Find(p.purchase())
 	if r == nil || !r.owes(benefits) {
 		return nil
 	}
 
-	problem := Problem{Code: p.Refusal}
+	problem := Problem{Code: refusal}
 	var texts []string
 	for i := range r.Lines {
 		l := &r.Lines[i]
-		if amount, due := benefits.Lacks(l); l.State == Owed && due {
+		amount, due := benefits.Lacks(l)
+		if notBought := h.beyond(p, l); notBought > 0 {
+			amount -= notBought
+			due = amount > 0
+		}
+
+		if l.State == Owed && due {
 			m := Missing{Benefit: l.Benefit, Attempt: benefits.Attempt(l), Amount: amount}
 			problem.Missing = append(problem.Missing, m)
 			texts = append(texts, m.describe())
 		}
 	}
+	if len(texts) == 0 {
+		return nil
+	}
 
 	problem.Reason = p.describe("of which " + strings.Join(texts, ", ") + " could not be spent")
-	if p.Refusal != "" {
-		problem.Reason += " (" + string(p.Refusal) + ")"
+	if refusal != "" {
+		problem.Reason += " (" + string(refusal) + ")"
 	}
 	return &problem
 }

@@ -58,7 +58,8 @@ func (h *History) BoughtBy(payment, benefit string, a *ledger.Attempt) (amount i
 
 		own := c.left
 		for _, other := range h.duplicates(p, c.purchase) {
-			own = min(own, h.beyond(other, c.line))
+			unspent := max(0, c.line.Amount-a.Leg.Committed) // after a late payment
+			own = min(own, max(0, h.beyond(other, c.line)-unspent))
 		}
 		amount += own
 	}

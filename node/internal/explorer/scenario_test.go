@@ -207,6 +207,9 @@ var regressions = [][]model.Event{
 	{hold(lenient(2)), commit(p2, 0), hold(quoted(lineY | lineZ)), refundAll(p2), hold(card(2)), paid(p1, 2)},
 	{hold(card(2)), paid(p1, 1), paid(p2, 1), refundAll(p1), refundAll(p2), undo(0)},
 	{hold(card(2)), paid(p1, 1), paid(p2, 1), refundAll(p1), undo(0), succeeded(p2, 1)},
+	{
+		hold(strict(1)), start(p1, 0, 1), release, report(p1, model.Succeeded), paid(p2, 1), refundPayment(p1),
+	},
 	slices.Concat(
 		[]model.Event{hold(strict(1)), succeeded(p1, 0), word(p1, 0, model.Failed), hold(card(1)), commit(p2, 0)},
 		addressChanges(9),

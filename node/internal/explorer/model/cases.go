@@ -50,7 +50,14 @@ func count(b bool) int8 {
 
 // owes reports whether the customer has paid for revision n, and part of it is not spent.
 func (s *State) owes(n int8) bool {
-	return s.lacks(n) && (s.revisions[n].unclaimed || s.isBuyer(P1, n) || s.isBuyer(P2, n))
+	return s.lacks(n) && (s.revisions[n].unclaimed || s.isBuyer(P1, n) || s.isBuyer(P2, n) || s.inherits(P1, n) || s.inherits(P2, n))
+}
+
+// inherits reports whether a second payment alone still pays for purchase n, and has not got all of its own revision.
+func (s *State) inherits(id, n int8) bool {
+	p := &s.payments[id]
+	stands := p.status != Refunded && !s.returned(id)
+	return p.success == twice && p.purchase == n && stands && !s.paidBesides(id, n) && s.lacks(p.revision)
 }
 
 // isBuyer reports whether a payment has bought revision n, and is not refunded.

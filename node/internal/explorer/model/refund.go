@@ -144,7 +144,8 @@ func (s *State) boughtBy(id int8, k int) (amount int8) {
 		case !s.paidBesides(id, n):
 			amount += left[n]
 		case other.success == twice && !s.revisions[n].unclaimed:
-			amount += min(left[n], s.revisions[n].wants[k].Amount-s.revisions[other.revision].wants[k].Amount)
+			spent := s.revisions[n].wants[k].Amount - s.due(n, k)
+			amount += min(left[n], max(0, spent-s.revisions[other.revision].wants[k].Amount))
 		}
 	}
 	return amount
