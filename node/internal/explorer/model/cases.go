@@ -146,8 +146,19 @@ func (s *State) repair() {
 			// A case suggests one benefit at a time, so a refusal holds up the later ones.
 			for k := 0; k < Keys && s.owes(n) && s.retake(n, k, true) == 0; k++ {
 				s.spend(n, k, vouched)
+				s.benefits[k].paidBy |= s.registeredPayers(n)
 			}
 		}
 		again = s.benefits != before
 	}
+}
+
+// registeredPayers has a bit for each registered payment that still pays for purchase n.
+func (s *State) registeredPayers(n int8) (payers uint8) {
+	for id, p := range s.payments {
+		if p.status == Paid && s.hasPaid(int8(id), n) {
+			payers |= 1 << id
+		}
+	}
+	return payers
 }
