@@ -64,7 +64,7 @@ export async function holdCart(coffer: Coffer, carts: Carts, cart: Cart): Promis
       const { order } = await coffer.reservations.holdOrder({ ...request, ...amounts, revision } as Hold);
       benefits = order!.benefits.filter((held) => amounts.benefits.some((b) => b.benefitKey === held.benefitKey));
     } catch (error) {
-      Object.assign(dropped, rejectedBenefits(error, wanted));
+      Object.assign(dropped, malformedCode(error, amounts.benefits) ?? rejectedBenefits(error, wanted));
       leftToStripe = 0n;
       continue;
     }
@@ -92,6 +92,13 @@ export async function atFullPrice(carts: Carts, cart: Cart): Promise<Offer> {
   };
 }
 
+/** Returns the benefit whose text cannot be a code, if that is the error. Coffer reports an empty code as a missing budget. */
+function malformedCode(error: unknown, sent: Benefit[]): Offer["dropped"] | undefined {
+  const field = error instanceof CofferError && error.reason === "INVALID_ARGUMENT" ? error.detail.field : "";
+  const benefit = sent.find(({ code }, i) => field === `benefits[${i}].${code === "" ? "budget" : "code"}`);
+  return benefit && { [benefit.benefitKey ?? ""]: "CODE_REFUSED" };
+}
+
 /** Returns the reason for each of the benefits that an error rejects. Throws the error if it rejects none. */
 function rejectedBenefits(error: unknown, wanted: Benefit[]): Offer["dropped"] {
   const named = error instanceof CofferError && !error.unanswered ? error.detail.benefits : [];
@@ -117,6 +124,6 @@ function minimumOf({ minimumMinor }: Carts, { currency }: Cart): bigint {
   return minimum;
 }
 
-function sum(benefits: { amountMinor?: bigint }[]): bigint {
+export function sum(benefits: { amountMinor?: bigint }[]): bigint {
   return benefits.reduce((total, { amountMinor = 0n }) => total + amountMinor, 0n);
 }

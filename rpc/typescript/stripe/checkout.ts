@@ -1,5 +1,5 @@
 /**
- * A checkout in which one Stripe PaymentIntent pays for an order. Copy it together with cart.ts.
+ * A checkout in which one Stripe PaymentIntent pays for an order. Copy it together with cart.ts and intent.ts.
  *
  * It keeps no state: the intent's metadata says what it buys, and Stripe repeats a webhook that fails. Webhooks may
  * repeat, overlap and come in any order. It requires Stripe's API version 2025-03-31 or later, because earlier ones
@@ -8,7 +8,11 @@
 import { type Coffer, CofferError, OrderRefundState } from "@coffer-ledger/client";
 import type Stripe from "stripe";
 
-import { atFullPrice, type Cart, type Carts, holdCart, type Offer } from "./cart.js";
+import { atFullPrice, type Cart, type Carts, holdCart, type Offer, sum } from "./cart.js";
+import {
+  chargeOf, isIntent, type Line, parseLines, partsNote, paymentNote, type Purchase, purchaseOf, refundsOf, requireUnpaid,
+  retrieve, stateOf, unpaid,
+} from "./intent.js";
 
 /** What to do about one payment. */
 export interface Decision {
@@ -27,16 +31,11 @@ export interface Shop extends Carts {
   webhookSecret: string;
   /** Stores a decision in place of the same payment's earlier one. Decisions repeat, so ship an order only once. */
   decide(decision: Decision): Promise<void>;
-  /** Tells your staff about a refund that has not had its full effect in Coffer. It may repeat. */
+  /** Tells your staff about a refused token, or a refund that has not had its full effect in Coffer. It may repeat. */
   review(orderId: string, note: string): Promise<void>;
 }
 
-type Purchase = Pick<Offer, "orderId" | "revision" | "unsent"> & { paymentId: string };
-type Line = { lineId: string; quantity: bigint };
 type Refund = { refundId: string; lines?: Line[]; everything?: boolean; keepWallets?: boolean; undo?: boolean };
-
-/** The statuses of an intent that the shopper has yet to pay. */
-const unpaid = ["requires_payment_method", "requires_confirmation", "requires_action"];
 
 export class StripeCheckout {
   constructor(
@@ -47,7 +46,7 @@ export class StripeCheckout {
 
   /** Call this whenever the cart changes, one call at a time for each order, and show the shopper the offer. */
   async setCart(intentId: string, cart: Cart): Promise<Offer> {
-    const intent = await this.retrieve(intentId);
+    const intent = await retrieve(this.stripe, intentId);
     requireUnpaid(intent); // a new revision would free what the payment needs
 
     const offer = await this.offer(intent, cart);
@@ -63,6 +62,7 @@ export class StripeCheckout {
         coffer_order: offer.orderId,
         coffer_revision: String(offer.revision),
         coffer_due: String(offer.dueMinor),
+        coffer_offered: String(sum(offer.benefits)),
         coffer_unsent: String(offer.unsent),
       },
     });
@@ -78,20 +78,26 @@ export class StripeCheckout {
       throw new RangeError(`order ${offer.orderId} has ${offer.dueMinor} left to pay`);
     }
     const { orderId, revision } = offer;
-    const purchase = { ...offer, paymentId: `without-payment-${revision}` };
+    const purchase = { ...offer, paymentId: `without-payment-${revision}`, offeredMinor: sum(offer.benefits) };
 
-    // An open page could still pay for an earlier cart.
-    const { status } = await this.retrieve(intentId);
-    if (unpaid.includes(status)) {
-      await this.stripe.paymentIntents.cancel(intentId);
-    } else if (status !== "canceled") {
+    // If an earlier try has committed, the intent is the second payment, and gets that decision itself.
+    const { status } = await retrieve(this.stripe, intentId);
+    const known = await this.getOrder(orderId);
+    const intentPays = !unpaid.includes(status) && status !== "canceled";
+    if (intentPays && !known?.paymentIds.includes(purchase.paymentId)) {
       return this.decide(purchase, "do-not-ship", `payment ${intentId} pays for the order`);
     }
 
     // Without `paid`, Coffer spends everything or rejects the commit.
     await this.sendRevision(purchase);
     const commit = this.coffer.reservations.commitOrder({ orderId, revision, paymentId: purchase.paymentId });
-    const note = await commit.then(({ order }) => order!.note, rejectionNote);
+    const commitNote = await commit.then(({ order }) => order!.note, rejectionNote);
+    const note = commitNote || (await this.earlierPaymentsNote(purchase));
+
+    // An open page could still pay for an earlier cart. After a rejection, the shopper needs the intent for the next.
+    if (!note && unpaid.includes(status)) {
+      await this.stripe.paymentIntents.cancel(intentId);
+    }
     await this.decide(purchase, note ? "do-not-ship" : "ship", note);
   }
 
@@ -107,14 +113,14 @@ export class StripeCheckout {
 
   /** Books an intent as it is now, since an event may be old. Call it for a new decision after you resolve a case. */
   async settle(intentId: string): Promise<void> {
-    let intent = await this.retrieve(intentId);
+    let intent = await retrieve(this.stripe, intentId);
     let booked: string;
 
     // If the intent changes meanwhile, this call may have overwritten the work of a newer webhook.
     do {
       await this.book(intent);
       booked = stateOf(intent);
-      intent = await this.retrieve(intentId);
+      intent = await retrieve(this.stripe, intentId);
     } while (stateOf(intent) !== booked);
   }
 
@@ -122,13 +128,75 @@ export class StripeCheckout {
     try {
       // The intent's revision can still be paid, and Coffer would not accept it after a higher one.
       await this.sendRevision(purchaseOf(intent));
+
+      // A hold counts what the order has already spent, which an earlier payment's late webhook would then return.
+      const earlier = await this.paymentsBefore(cart.orderId, intent.id);
+      const standing = await this.bookEnded(earlier);
+      if (standing) {
+        throw new Error(`the cart cannot change, because payment ${standing} pays for the order`);
+      }
       return await holdCart(this.coffer, this.shop, cart);
     } catch (error) {
-      if (error instanceof CofferError && error.unanswered) {
-        return atFullPrice(this.shop, cart);
+      if (!(error instanceof CofferError && mayPass(error))) {
+        throw error;
       }
-      throw error;
+      if (!error.unanswered) {
+        await this.shop.review(cart.orderId, `the order is offered at the full price: ${error.message}`);
+      }
+      return atFullPrice(this.shop, cart);
     }
+  }
+
+  /** Returns the payments that Coffer has heard of before this one. */
+  private async paymentsBefore(orderId: string, paymentId: string): Promise<string[]> {
+    const ids = (await this.getOrder(orderId))?.paymentIds ?? [];
+    return ids.includes(paymentId) ? ids.slice(0, ids.indexOf(paymentId)) : ids;
+  }
+
+  /** Books the cancellation or full refund of each payment, ahead of its webhook. Returns the first that stands, or "". */
+  private async bookEnded(paymentIds: string[]): Promise<string> {
+    for (const id of paymentIds) {
+      const intent = isIntent(id) ? await retrieve(this.stripe, id) : undefined;
+      const purchase = intent && purchaseOf(intent);
+
+      if (purchase && intent.status === "canceled") {
+        await this.refund(purchase, { refundId: `${id}:canceled`, everything: true });
+      } else if (purchase && chargeOf(intent)?.refunded) {
+        const refunds = await refundsOf(this.stripe, id);
+        if (refunds.some(({ status }) => status === "pending" || status === "requires_action")) {
+          return id;
+        }
+        for (const refund of refunds) {
+          await this.bookReversal(purchase, intent, refund);
+        }
+      } else {
+        return id;
+      }
+    }
+    return "";
+  }
+
+  /** Returns a note if an earlier payment can take away what a purchase was offered, or has done so. Otherwise "". */
+  private async earlierPaymentsNote({ orderId, paymentId, offeredMinor }: Purchase): Promise<string> {
+    const earlier = await this.paymentsBefore(orderId, paymentId);
+    if (earlier.length === 0) {
+      return ""; // the commit's note says all
+    }
+
+    const standing = await this.bookEnded(earlier);
+    if (standing) {
+      return `payment ${standing} also pays for the order`;
+    }
+
+    // What this payment's own refunds have returned is not missing, because those goods do not ship.
+    const { order, refunds } = await this.coffer.reservations.getOrder({ orderId });
+    const inStripe = isIntent(paymentId) ? await refundsOf(this.stripe, paymentId) : [];
+    const ownIds = [`${paymentId}:uncaptured`, ...inStripe.map(({ id }) => id)];
+    const own = refunds.filter(({ refundId, state }) => ownIds.includes(refundId) && state !== OrderRefundState.UNDONE);
+
+    const spent = order!.benefits.reduce((total, b) => total + b.committedMinor - b.reversedMinor, 0n);
+    const covered = spent + sum(own.flatMap(({ shares }) => shares));
+    return covered < offeredMinor ? `the benefits pay ${covered}, but ${offeredMinor} was offered` : "";
   }
 
   /** Sends a revision that was offered during an outage. It has no benefits, so it frees the order's holds. */
@@ -159,8 +227,10 @@ export class StripeCheckout {
     await this.sendRevision(purchase);
 
     const commit = this.coffer.reservations.commitOrder({ orderId, revision, paymentId, paid: true });
-    const commitNote = await commit.then(({ order }) => order!.note, rejectionNote);
-    const note = commitNote || (await this.returnUncaptured(purchase, intent)) || paymentNote(intent);
+    let note = await commit.then(({ order }) => order!.note, rejectionNote);
+    note ||= await this.earlierPaymentsNote(purchase);
+    note ||= await this.returnUncaptured(purchase, intent);
+    note ||= paymentNote(intent);
 
     const next = intent.status === "succeeded" ? "ship" : "capture";
     await this.decide(purchase, note ? "do-not-ship" : next, note);
@@ -186,10 +256,13 @@ export class StripeCheckout {
     const { orderId, revision, paymentId } = purchase;
     await this.decide(purchase, "do-not-ship", "the payment was cancelled");
 
-    const known = await reservations.getOrder({ orderId }).catch(ignore("RESERVATION_NOT_FOUND", "GONE"));
+    const known = await this.getOrder(orderId);
     if (known?.paymentIds.includes(paymentId)) {
-      const note = await this.refund(purchase, { refundId: `${paymentId}:canceled`, everything: true });
-      return this.review(purchase, paymentId, note);
+      // Plain `everything` would also return what an earlier payment has bought.
+      const earlier = await this.paymentsBefore(orderId, paymentId);
+      const standing = await this.bookEnded(earlier);
+      const note = await this.refund(purchase, { refundId: `${paymentId}:canceled`, everything: true, keepWallets: standing !== "" });
+      return this.review(purchase, paymentId, standing ? `gift cards stay spent, because payment ${standing} stands` : note);
     }
 
     // The order may have a newer cart, be paid by another intent, or be archived.
@@ -201,7 +274,7 @@ export class StripeCheckout {
     if (typeof reversal.payment_intent !== "string") {
       return;
     }
-    const intent = await this.retrieve(reversal.payment_intent);
+    const intent = await retrieve(this.stripe, reversal.payment_intent);
     const purchase = purchaseOf(intent);
     if (!purchase) {
       return;
@@ -209,13 +282,14 @@ export class StripeCheckout {
 
     // The event may have overtaken its payment's, and may change the decision. An archived order takes no commit.
     const { orderId } = purchase;
-    const known = await this.coffer.reservations.getOrder({ orderId }).catch(ignore("RESERVATION_NOT_FOUND", "GONE"));
+    const known = await this.getOrder(orderId);
     if (!known?.archived) {
       await this.settle(intent.id);
     }
 
     const note = await this.bookReversal(purchase, intent, reversal);
     await this.review(purchase, reversal.id, note);
+    await this.review(purchase, intent.id, await partsNote(this.stripe, intent));
   }
 
   /** A refund names the returned units in its metadata, as in coffer_lines: '{"socks":2}'. Returns any problem. */
@@ -257,6 +331,10 @@ export class StripeCheckout {
     }
   }
 
+  private getOrder(orderId: string) {
+    return this.coffer.reservations.getOrder({ orderId }).catch(ignore("RESERVATION_NOT_FOUND", "GONE"));
+  }
+
   private decide({ orderId, paymentId, revision }: Purchase, action: Decision["action"], note: string): Promise<void> {
     return this.shop.decide({ orderId, paymentId, revision, action, note });
   }
@@ -266,67 +344,18 @@ export class StripeCheckout {
       await this.shop.review(orderId, `${stripeId}: ${note}`);
     }
   }
-
-  private retrieve(intentId: string): Promise<Stripe.PaymentIntent> {
-    return this.stripe.paymentIntents.retrieve(intentId, { expand: ["latest_charge"] });
-  }
-}
-
-/** Returns what an intent buys, or undefined if it is not for one of Coffer's orders. */
-function purchaseOf({ id, metadata }: Stripe.PaymentIntent): Purchase | undefined {
-  const { coffer_order, coffer_revision, coffer_unsent } = metadata;
-  if (!coffer_order || !coffer_revision) {
-    return undefined;
-  }
-  return { orderId: coffer_order, revision: BigInt(coffer_revision), paymentId: id, unsent: coffer_unsent === "true" };
-}
-
-function requireUnpaid({ id, status }: Stripe.PaymentIntent): void {
-  if (!unpaid.includes(status)) {
-    throw new Error(`the cart cannot change, because payment ${id} has the status ${status}`);
-  }
-}
-
-/** Returns a reason not to ship that only Stripe knows, or "". */
-function paymentNote(intent: Stripe.PaymentIntent): string {
-  const charge = chargeOf(intent);
-  if (charge?.refunded) {
-    return "the payment was refunded";
-  }
-  if (charge?.disputed) {
-    return "the payment was disputed";
-  }
-
-  const due = Number(intent.metadata.coffer_due ?? intent.amount);
-  return intent.amount < due ? `the payment is for ${intent.amount}, but ${due} is due` : "";
-}
-
-function chargeOf({ latest_charge }: Stripe.PaymentIntent): Stripe.Charge | null {
-  return typeof latest_charge === "string" ? null : latest_charge;
-}
-
-function stateOf(intent: Stripe.PaymentIntent): string {
-  return `${intent.status} ${paymentNote(intent)}`;
-}
-
-/** Parses units by line, such as {"socks":2}. Returns undefined for anything else. */
-function parseLines(text = "{}"): Line[] | undefined {
-  try {
-    const units = Object.entries<number>(JSON.parse(text));
-    const lines = units.map(([lineId, quantity]) => ({ lineId, quantity: BigInt(quantity) }));
-    return text.trim().startsWith("{") ? lines : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 /** Returns the message of a final rejection, such as GONE. Throws an error that may pass, so that the call is repeated. */
 function rejectionNote(error: unknown): string {
-  const mayPass = ["", "UNAUTHENTICATED", "PERMISSION_DENIED", "APPROVAL_REQUIRED"]; // a proxy gives no reason
-  if (!(error instanceof CofferError) || error.unanswered || mayPass.includes(error.reason)) {
+  if (!(error instanceof CofferError) || mayPass(error)) {
     throw error;
   }
   return error.message;
+}
+
+function mayPass({ unanswered, reason }: CofferError): boolean {
+  return unanswered || ["", "UNAUTHENTICATED", "PERMISSION_DENIED", "APPROVAL_REQUIRED"].includes(reason); // a proxy gives no reason
 }
 
 function ignore(...reasons: string[]): (error: unknown) => undefined {

@@ -268,3 +268,78 @@ test("a wrong token fails the webhook, so that Stripe repeats it", async () => {
   p.payment("succeeded");
   await assert.rejects(p.deliver(), { reason: "UNAUTHENTICATED" });
 });
+
+test("a revoked token sells at the full price, and tells the staff", async () => {
+  const p = await start("revoked");
+  link.revoked = /./;
+  await p.cart(3n);
+  assert.equal(p.intent.amount, 3000);
+  assert.equal(p.reviews.size, 1);
+
+  link.restore();
+  p.payment("succeeded");
+  await p.expect({});
+  assert.equal(p.decision?.action, "ship");
+});
+
+test("the intent still pays after a rejected order without a payment", async () => {
+  const p = await start("reopened");
+  const offer = await p.cart(1n, { gift: 900n });
+  await dev.coffer.reservations.releaseOrder({ orderId: p.id });
+  await p.spendCardElsewhere(10_000n);
+  await p.checkout.placeWithoutPayment(p.intent.id, offer);
+
+  await p.cart(1n);
+  p.payment("succeeded");
+  await p.deliver();
+  assert.equal(p.intent.amount, 900);
+  assert.equal(p.decision?.action, "ship");
+});
+
+test("an open page pays while the order is placed without a payment", async () => {
+  const p = await start("raced");
+  await p.cart(1n);
+  const offer = await p.cart(1n, { gift: 900n });
+  p.meanwhile = () => p.payment("succeeded");
+  await assert.rejects(p.checkout.placeWithoutPayment(p.intent.id, offer), /unexpected_state/);
+
+  await p.checkout.placeWithoutPayment(p.intent.id, offer);
+  await p.deliver();
+  assert.deepEqual([...p.decisions.values()].map(({ action }) => action), ["ship", "do-not-ship"]);
+});
+
+for (const socks of [0, 1]) {
+  test(`refunds that add up to the payment and name ${socks} of 3 units are reviewed`, async () => {
+    const p = await start(`parts-${socks}`);
+    await p.cart(3n);
+    p.payment("succeeded");
+    p.refund("re_1", 1400, 0, "succeeded");
+    await p.deliver();
+    assert.equal(p.reviews.size, 0);
+
+    p.refund("re_2", 700, socks, "succeeded");
+    await p.deliver();
+    assert.match([...p.reviews].join(), /re_1 names no units/);
+  });
+}
+
+for (const [status, action] of Object.entries({ won: "ship", warning_closed: "ship", under_review: "do-not-ship", lost: "do-not-ship" })) {
+  test(`a dispute with the status ${status}: ${action}`, async () => {
+    const p = await start(`dispute-${status}`);
+    await p.cart(3n);
+    p.payment("succeeded");
+    p.dispute(status);
+    await p.deliver();
+    assert.equal(p.decision?.action, action);
+  });
+}
+
+for (const [i, code] of ["x".repeat(200), "é".repeat(100), "x".repeat(128), "", " ", "a\0b"].entries()) {
+  test(`text that cannot be a code is dropped: ${i}`, async () => {
+    const p = await start(`typed-${i}`);
+    const benefits = [{ benefitKey: "typed", code, amountMinor: 100n }, { benefitKey: "sale", budget: p.id, amountMinor: 200n }];
+    const offer = await p.checkout.setCart(p.intent.id, { orderId: p.id, totalMinor: 1000n, currency: "USD", ttl: { seconds: 900n }, benefits });
+    assert.deepEqual(Object.keys(offer.dropped), ["typed"]);
+    assert.equal(offer.dueMinor, 800n);
+  });
+}

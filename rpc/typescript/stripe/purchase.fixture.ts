@@ -33,6 +33,8 @@ export class Purchase {
 
   private revision = 0n;
   private readonly intents = new Map<string, Intent>();
+  /** Every object as its latest event has it. */
+  private readonly objects = new Map<string, Record<string, unknown>>();
   private readonly events: string[] = [];
   private readonly unacknowledged = new Set<string>();
 
@@ -67,7 +69,12 @@ export class Purchase {
   }
 
   private answer(url: URL, fields: URLSearchParams): Response {
-    const [id = "", action] = url.pathname.split("/").slice(3);
+    const [kind, id = "", action] = url.pathname.split("/").slice(2);
+    if (!id) {
+      const ofIntent = [...this.objects.values()].filter((o) => o.payment_intent === url.searchParams.get("payment_intent"));
+      return Response.json({ object: "list", has_more: false, data: ofIntent.filter((o) => `${o.object}s` === kind) });
+    }
+
     const intent = this.intents.get(id)!;
     const refuse = (message: string) => Response.json({ error: { type: "invalid_request_error", message } }, { status: 400 });
 
@@ -163,7 +170,8 @@ export class Purchase {
     }
   }
 
-  private emit(type: string, object: object): void {
+  private emit<T extends { id: string }>(type: string, object: T): void {
+    this.objects.set(object.id, object);
     const payload = JSON.stringify({ object: "event", id: `evt_${this.events.length}`, type, data: { object } });
     this.events.push(payload);
     this.unacknowledged.add(payload);

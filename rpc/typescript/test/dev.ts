@@ -49,6 +49,7 @@ export class Dev {
       return execFileSync(coffer, ["token", "new", ...flags], { encoding: "utf8", stdio: "pipe" }).trim();
     };
     const [operator, checkout] = [token("operator", "*"), token("checkout", "default")];
+    token("approver", "default"); // an approval rule needs a second person
     const args = ["dev", "--temp", "--listen", "127.0.0.1:0", "--tokens", tokens, ...(faults ? ["--faults", String(seed)] : [])];
     const server = spawn(coffer, args, { stdio: ["ignore", "ignore", "pipe"] });
     const exit = once(server, "close");

@@ -16,6 +16,8 @@ export class Link {
   calls: string[] = [];
   /** The calls that are rejected as if their order were archived. */
   gone?: RegExp;
+  /** The calls that reach Coffer with a token that it does not know. */
+  revoked?: RegExp;
 
   private outage?: { from: number; loss: Loss };
   private lost?: RegExp;
@@ -43,6 +45,7 @@ export class Link {
   restore(): void {
     this.outage = undefined;
     this.gone = undefined;
+    this.revoked = undefined;
   }
 
   /** Runs a story without an outage, and then with one from each of its calls on. Returns those calls. */
@@ -101,6 +104,9 @@ export class Link {
     if (this.gone?.test(url)) {
       rejectAsGone(outgoing);
       return;
+    }
+    if (this.revoked?.test(url)) {
+      headers.authorization = "Bearer revoked";
     }
 
     const forwarded = request(this.target + url, { method, headers }, (response) => {

@@ -1,0 +1,84 @@
+/** Orders that have more than one PaymentIntent. */
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+
+import { Coffer } from "@coffer-ledger/client";
+
+import { Dev } from "../test/dev.js";
+import { Purchase } from "./purchase.fixture.js";
+
+let dev: Dev;
+before(async () => {
+  dev = await Dev.start({ faults: false });
+});
+after(() => dev.stop());
+
+/** Authorizes the payment of three socks, and delivers no webhook yet. */
+async function authorized(id: string): Promise<Purchase> {
+  const p = await Purchase.start(dev, new Coffer({ baseUrl: dev.baseUrl, token: dev.token }), id);
+  await p.cart(3n);
+  p.authorize();
+  return p;
+}
+
+for (const end of ["cancellation", "refund"]) {
+  for (const when of ["before", "after"]) {
+    test(`the webhook of a ${end} arrives ${when} the next intent's payment`, async () => {
+      const p = await authorized(`${end}-${when}`);
+      await p.deliver();
+      if (end === "refund") {
+        p.capture(2100);
+        p.refund("re_1", 2100, 3, "succeeded");
+      } else {
+        p.payment("canceled");
+      }
+
+      p.newIntent();
+      await p.cart(3n);
+      if (when === "before") {
+        await p.deliver();
+      }
+      p.payment("succeeded");
+      await p.deliver();
+      await p.expect({ spent: 3 });
+      assert.equal(p.decision?.action, "ship");
+
+      p.refund("re_2", 700, 1, "succeeded");
+      await p.expect({ spent: 2 });
+      assert.equal(p.decision?.action, "ship");
+    });
+  }
+}
+
+test("no cart is offered while another payment stands", async () => {
+  const p = await authorized("stands");
+  await p.deliver();
+  p.newIntent();
+  await assert.rejects(p.cart(3n), /the cart cannot change/);
+});
+
+for (const socks of [2, 3, 5]) {
+  for (const steps of ["cancel deliver pay", "cancel pay", "pay deliver cancel", "authorize deliver withdraw"]) {
+    test(`${socks} socks are offered before Coffer hears of the first intent: ${steps}`, async () => {
+      const p = await authorized(`${socks}-${steps.replaceAll(" ", "-")}`);
+      const first = p.intent;
+      p.newIntent();
+      const second = p.intent;
+      await p.cart(BigInt(socks));
+      await p.deliver();
+
+      const statuses: Record<string, string> = { cancel: "canceled", pay: "succeeded", authorize: "requires_capture", withdraw: "canceled" };
+      for (const step of steps.split(" ")) {
+        p.intent = step === "cancel" ? first : second;
+        await (step === "deliver" ? p.deliver() : p.payment(statuses[step]!));
+      }
+      await p.deliver();
+
+      const [intent, price] = second.status === "canceled" ? [first, 3000] : [second, 1000 * socks];
+      await p.checkout.settle(intent.id);
+      const [coupon, card] = await p.balances();
+      const paid = coupon.spent + card.spent + intent.amount;
+      assert.ok(paid >= price || p.decisions.get(intent.id)?.action === "do-not-ship", `it ships for ${paid} of ${price}`);
+    });
+  }
+}
