@@ -1,10 +1,12 @@
-/** Keeps the work that Coffer has not answered in Vendure's job queue. */
+/** Keeps the work that Coffer cannot do yet in Vendure's job queue. */
 import { CofferError } from "@coffer-ledger/client";
 import { Inject, Injectable } from "@nestjs/common";
 import {
-  type CurrencyCode, type ID, type JobQueue, JobQueueService, type LanguageCode, Logger, type Order, type OrderState,
-  type RequestContext,
+  type CurrencyCode, type ID, type JobQueue, JobQueueService, type LanguageCode, Logger, type Order, OrderService,
+  type OrderState, type RequestContext,
 } from "@vendure/core";
+
+import { PendingRefund } from "./ledger.js";
 
 /** An order to bring up to date. It has no amounts, so tasks may repeat and run in any order. */
 export type Task = {
@@ -26,7 +28,10 @@ const retries = 1_000_000_000;
 export class Backlog {
   private queue!: JobQueue<Task>;
 
-  constructor(@Inject(JobQueueService) private readonly queues: JobQueueService) {}
+  constructor(
+    @Inject(JobQueueService) private readonly queues: JobQueueService,
+    @Inject(OrderService) private readonly orders: OrderService,
+  ) {}
 
   /** Creates the queue. A task is repeated until `run` returns. */
   async open(run: (task: Task) => Promise<void>): Promise<void> {
@@ -41,19 +46,29 @@ export class Backlog {
     Logger.warn(`Order ${code} waits for Coffer in the job queue`, "CofferPlugin");
   }
 
-  /** Awaits work that only returns money. Vendure need not wait for that, so in an outage it becomes a task. */
+  /** Awaits work that only returns money. Vendure need not wait for an outage or an approval, so then it becomes a task. */
   async nowOrLater(ctx: RequestContext, order: Order, work: Promise<void>): Promise<void> {
     try {
       await work;
     } catch (error) {
-      if (!isOutage(error)) {
-        throw error;
-      }
-      await this.add(ctx, order);
+      await this.postpone(ctx, order, error);
     }
+  }
+
+  /** Adds a task for the work that has failed with the error, or throws the error if it is final. */
+  async postpone(ctx: RequestContext, order: Order, error: unknown): Promise<void> {
+    // The approval runs the refund. If Vendure recorded it as failed, the staff would pay it a second time.
+    if (error instanceof PendingRefund) {
+      await this.orders.addNoteToOrder(ctx, { id: order.id, isPublic: false, note: error.message });
+    } else if (!isOutage(error)) {
+      throw error;
+    }
+
+    await this.add(ctx, order);
   }
 }
 
+/** A refused token, or a proxy's rejection without a reason, says nothing about the order, and so counts as an outage. */
 export function isOutage(error: unknown): boolean {
-  return error instanceof CofferError && error.unanswered;
+  return error instanceof CofferError && (error.unanswered || ["", "UNAUTHENTICATED", "PERMISSION_DENIED"].includes(error.reason));
 }

@@ -100,14 +100,11 @@ export class Checkout {
     try {
       await this.ledger.commit(order, benefits);
     } catch (error) {
-      if (!isOutage(error)) {
-        throw error;
-      }
-      if (needConsent(benefits)) {
+      if (isOutage(error) && needConsent(benefits)) {
         await this.backlog.add(ctx, order, { transition: { to, summary: summaryOf(order) } });
         throw error;
       }
-      await this.backlog.add(ctx, order);
+      await this.backlog.postpone(ctx, order, error);
     }
 
     await this.eraseCodes(ctx, giftCardsOf(order));

@@ -21,6 +21,9 @@ interface Recorded {
   refunds: number;
 }
 
+/** A refund that takes effect once it is approved in Coffer. */
+export class PendingRefund extends Error {}
+
 export class Ledger {
   private readonly coffer: Coffer;
   private readonly ttl: { seconds: bigint };
@@ -124,7 +127,7 @@ export class Ledger {
     if (Object.keys(amountsMinor).length > 0) {
       // Refunds computed from the same state share an ID, so at most one of them takes effect.
       const refundId = `vendure-${refunds + 1}`;
-      await this.coffer.reservations.refundOrder({ orderId: order.code, refundId, amountsMinor });
+      await this.coffer.reservations.refundOrder({ orderId: order.code, refundId, amountsMinor }).catch(markPending);
     }
   }
 
@@ -145,6 +148,13 @@ export class Ledger {
 /** Returns the benefits that Coffer has rejected, if that is the error. */
 export function rejectedKeys(error: unknown): string[] {
   return error instanceof CofferError && !error.unanswered ? error.detail.benefits.map((b) => b.benefitKey) : [];
+}
+
+function markPending(error: unknown): never {
+  if (error instanceof CofferError && error.reason === "APPROVAL_REQUIRED") {
+    throw new PendingRefund(`A refund awaits approval ${error.approvalId} in Coffer. Do not pay it in another way`);
+  }
+  throw error;
 }
 
 function customerOf({ customerId }: Order): Record<string, string> {

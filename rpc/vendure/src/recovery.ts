@@ -6,7 +6,7 @@ import {
   RequestContextService, TransactionalConnection,
 } from "@vendure/core";
 
-import { Backlog, type Task } from "./backlog.js";
+import { Backlog, isOutage, type Task } from "./backlog.js";
 import { benefitsOf, couponsOf, isGiftCard, keptOnRelease } from "./benefits.js";
 import { Checkout, summaryOf, usesCoffer } from "./checkout.js";
 import { Ledger } from "./ledger.js";
@@ -56,6 +56,8 @@ export class Recovery implements OnModuleInit {
 
     const order = await this.checkout.lock(ctx, id);
     if (summaryOf(order) === transition.summary) {
+      // With a token that can only read, the task must fail here, or each transition would add a note and a task.
+      await this.ledger.hold(order, benefitsOf(order)).catch((error) => isOutage(error) && Promise.reject(error));
       await this.orders.transitionToState(ctx, id, transition.to);
     }
   }
@@ -72,11 +74,11 @@ export class Recovery implements OnModuleInit {
         await this.ledger.lowerTo(order, benefitsOf(order));
       }
     } catch (error) {
-      // Nothing comes back from the archive. Any other error may pass.
-      if (!(error instanceof CofferError && error.reason === "GONE")) {
+      // Nothing comes back from the archive, or against a reviewer's decision. Any other error may pass.
+      if (!(error instanceof CofferError && ["GONE", "APPROVAL_REJECTED"].includes(error.reason))) {
         throw error;
       }
-      await this.orders.addNoteToOrder(ctx, { id, isPublic: false, note: "Coffer could not refund this order: GONE" });
+      await this.orders.addNoteToOrder(ctx, { id, isPublic: false, note: `Coffer could not refund this order: ${error.reason}` });
     }
   }
 

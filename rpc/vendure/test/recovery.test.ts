@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 
+import { ApprovalOperation, ApprovalState } from "@coffer-ledger/client";
 import { OrderService, RequestContextService } from "@vendure/core";
 
 import { Shop, type Shopper } from "./shop.js";
@@ -209,4 +210,38 @@ test("a deleted order frees its holds, wherever Coffer is cut off", async () => 
     await recover();
     assert.deepEqual(await shop.dev.balance("MERGED"), { held: 0, spent: 0 });
   });
+});
+
+test("an order that is paid while the token is refused is placed afterwards", async () => {
+  for (const calls of [/./, /HoldOrder|CommitOrder/]) {
+    const { ann, amounts } = await paying();
+    link.revoked = calls;
+    assert.equal((await ann.payByBank()).state, "ArrangingPayment");
+
+    await recover();
+    await ann.expect("PaymentSettled", amounts);
+    assert.deepEqual(await ann.notes(), ["Coffer prevented PaymentSettled: UNAUTHENTICATED"]);
+  }
+});
+
+// This test is the last, because removing its rule would need approval too.
+test("a refund that awaits approval is recorded, so that nobody pays it again", async () => {
+  const { approvals } = shop.dev.coffer;
+  await approvals.setApprovalPolicy({ policy: { rules: [{ operation: ApprovalOperation.REFUND }] } });
+
+  for (const [verdict, gift, note] of [["approve", 1200, /awaits approval/], ["reject", 2000, /APPROVAL_REJECTED/]] as const) {
+    const { ann } = await paying();
+    await ann.payByBank();
+    assert.equal(await ann.refund("gift", "amount: 500"), "Settled");
+    assert.equal(await ann.refund("gift", "amount: 300"), "Settled");
+    assert.equal(await shop.jobs.run(), 2);
+    assert.equal((await ann.ledger()).gift, 2000);
+
+    const open = (await approvals.listApprovals({})).approvals.filter(({ state }) => state === ApprovalState.OPEN);
+    assert.equal(open.length, 1);
+    await approvals[verdict]({ approvalId: open[0]!.approvalId, version: open[0]!.version, reason: "checked" });
+    await recover();
+    assert.equal((await ann.ledger()).gift, gift);
+    assert.match((await ann.notes()).at(-1)!, note);
+  }
 });
