@@ -21,6 +21,9 @@ HOLD_TTL = "15m"  # longer than your longest call
 RETRY_SECONDS = 30
 BATCH = 50  # concurrent settlements
 
+# The rejections of a settlement that may concern only what it takes beyond its hold.
+TOO_MUCH = {"DEBT_CAP", "INSUFFICIENT_BUDGET", "LIMIT_REACHED", "OVER_COMMIT"}
+
 log = logging.getLogger(__name__)
 
 
@@ -40,6 +43,7 @@ class Meter:
         # due is the time of the next try to settle, or NULL while the call runs.
         self._db.execute("CREATE TABLE IF NOT EXISTS charges (id TEXT PRIMARY KEY, cost INTEGER NOT NULL, due REAL)")
         self._db.execute("CREATE INDEX IF NOT EXISTS by_due ON charges (due)")
+        self._db.execute("CREATE TABLE IF NOT EXISTS overruns (id TEXT PRIMARY KEY, wallet TEXT NOT NULL, cost INTEGER NOT NULL)")
         self._db.execute("UPDATE charges SET due = 0")  # the calls of the previous process have ended
 
     @contextlib.asynccontextmanager
@@ -88,8 +92,17 @@ class Meter:
             await asyncio.gather(*(self._finish(charge_id, cost) for charge_id, cost in due))
 
     def unsettled(self) -> dict[str, int]:
-        """Returns the costs of the calls that have ended and are not paid yet, by charge ID."""
-        return dict(self._db.execute("SELECT id, cost FROM charges WHERE due IS NOT NULL AND cost > 0"))
+        """Returns what the calls that have ended still owe, including overruns, by charge ID."""
+        owed = "SELECT id, cost FROM charges WHERE due IS NOT NULL AND cost > 0 UNION ALL SELECT id, cost FROM overruns"
+        return dict(self._db.execute(f"SELECT id, SUM(cost) FROM ({owed}) GROUP BY id"))
+
+    def overruns(self) -> list[tuple[str, str, int]]:
+        """Returns the charge ID, wallet and amount of each cost beyond a hold that Coffer has rejected."""
+        return self._db.execute("SELECT id, wallet, cost FROM overruns ORDER BY rowid").fetchall()
+
+    def close_overrun(self, charge_id: str) -> None:
+        """Forgets an overrun that you have billed or written off."""
+        self._db.execute("DELETE FROM overruns WHERE id = ?", [charge_id])
 
     def close(self) -> None:
         """Closes the file. The next process settles what is left in it."""
@@ -106,17 +119,36 @@ class Meter:
                 self._db.execute("UPDATE charges SET due = ? WHERE id = ?", [time.time() + RETRY_SECONDS, charge_id])
                 return
 
-        # If the cost has changed, a late success arrived during the release, and is still to be settled.
+        # If the cost has changed, by a late success or an overrun, the new one is still to be settled.
         self._db.execute("DELETE FROM charges WHERE id = ? AND cost = ?", [charge_id, cost])
 
     async def _send(self, charge_id: str, cost: int) -> None:
         if cost > 0:
-            await self._credits.settle(job_id=charge_id, amount_minor=cost)
+            await self._settle(charge_id, cost)
             return
 
         # Settling at 0 would be final. After a release, a late success can still be billed.
         with contextlib.suppress(CofferError):  # the hold was rejected, or it will expire
             await self._credits.release_hold(job_id=charge_id)
+
+    async def _settle(self, charge_id: str, cost: int) -> None:
+        """Settles the cost, or lowers it to the hold: while it waited for room, the hold would expire and pay nothing."""
+        try:
+            await self._credits.settle(job_id=charge_id, amount_minor=cost)
+        except CofferError as error:
+            if error.unanswered or error.reason not in TOO_MUCH:
+                raise
+
+            hold = (await self._credits.get_job(job_id=charge_id))["attempts"][0]
+            overrun = cost - hold["amount_minor"]
+            if overrun <= 0:
+                raise
+
+            log.warning("charge %s owes %d beyond its hold: %s", charge_id, overrun, error)
+            with self._db:
+                self._db.execute("BEGIN")
+                self._db.execute("INSERT OR REPLACE INTO overruns VALUES (?, ?, ?)", [charge_id, hold["wallet"], overrun])
+                self._db.execute("UPDATE charges SET cost = ? WHERE id = ?", [hold["amount_minor"], charge_id])
 
 
 def _check_cost(cost: int) -> None:

@@ -154,13 +154,31 @@ class Metering(unittest.IsolatedAsyncioTestCase):
         await self.grant(100)
         await self.assert_spent(130)
 
-    async def test_a_cost_far_above_the_hold_is_collected_once_the_wallet_allows_it(self):
+    async def assert_only_the_hold_is_billed(self, cost, held):
         with self.assertLogs("meter"):
-            charge = await self.use(30, at_most=10)
-        self.assertEqual(self.meter.unsettled(), {charge: 30})
+            charge = await self.use(cost, at_most=held)
+        wallet = (await self.coffer.credits.get_wallet(wallet=self.wallet))["wallet"]
+        self.assertEqual(wallet["spent_minor"], held)
 
-        await self.coffer.credits.update_wallet(wallet=self.wallet, idempotency_key=charge, over_commit={"percent": 200})
-        await self.assert_spent(30)
+        self.meter.close()
+        self.meter = Meter(self.coffer, self.path)
+        await self.meter.flush()
+        self.assertEqual(self.meter.unsettled(), {charge: cost - held})
+        self.assertEqual(self.meter.overruns(), [(charge, self.wallet, cost - held)])
+
+        self.meter.close_overrun(charge)
+        await self.assert_spent(held)
+
+    async def test_a_cost_far_above_the_hold_bills_the_hold(self):
+        await self.assert_only_the_hold_is_billed(30, held=10)
+
+    async def test_a_cost_beyond_the_debt_cap_bills_the_hold(self):
+        await self.assert_only_the_hold_is_billed(130, held=100)
+
+    async def test_a_cost_beyond_a_limit_bills_the_hold(self):
+        await self.coffer.limits.create_limit(limit={"limit": self.wallet, "currency": "CREDIT", "max": 12})
+        await self.coffer.credits.update_wallet(wallet=self.wallet, idempotency_key="limit", limits={"names": [self.wallet]})
+        await self.assert_only_the_hold_is_billed(15, held=10)
 
     async def test_mistakes_are_reported(self):
         with self.assertRaisesRegex(sqlite3.OperationalError, "locked"):
