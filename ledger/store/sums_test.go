@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -210,4 +211,25 @@ func TestSumsDeclineWhatTheyCannotKnow(t *testing.T) {
 		b.Set(block.Key, block.Value)
 		b.wantLiabilities(b.query("", ""), "2026-03 WALLET 1 69")
 	})
+}
+
+// A block can reach the sums twice, as when its lost event is restored.
+func TestSumsAddABlockOnce(t *testing.T) {
+	t.Parallel()
+	s := storetest.New(t)
+	s.Must(storetest.Create("B", 1, ledger.Policy{}))
+	s.Must(storetest.OnBudget(ledger.OpFund, "B", "fund", 1000))
+	indexAll(s)
+
+	blocks := s.Rows(s.Keys.Table(schema.TableBlock).All())
+	row := blocks[len(blocks)-1]
+	funding, err := s.Keys.ReadBlock(row.Key, row.Value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Lists.Reindex(t.Context(), funding); err != nil {
+		t.Fatal(err)
+	}
+
+	s.Audit() // which recomputes the sums
 }
