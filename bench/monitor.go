@@ -32,7 +32,7 @@ type follower struct {
 }
 
 var followers = []follower{
-	{"index", "entries", "coffer_lists_behind_seconds", "coffer_lists_entries_total", time.Second},
+	{"index", "entries", indexLagMetric, "coffer_lists_entries_total", time.Second},
 	{"integrity", "entries", "coffer_integrity_last_pass_seconds", "coffer_integrity_entries_total", scannerPeriod},
 	{"reconcile", "orders", "coffer_reconcile_behind_seconds", "coffer_reconcile_orders_total", scannerPeriod},
 	{"relay", "events", "coffer_sink_lag_seconds", "coffer_sink_delivered_total", time.Second},

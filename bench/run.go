@@ -84,6 +84,13 @@ func Open(ctx context.Context, cfg Config, deps Deps) (*Bench, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	nodes, monitored := t.(monitoredTarget)
+	if monitored && cfg.startsNodes() && cfg.Warmup > 0 {
+		if err := awaitIndex(ctx, nodes); err != nil {
+			return nil, errors.Join(err, t.Close())
+		}
+	}
 	return &Bench{cfg: cfg, deps: deps, target: t, cond: conditions(cfg, deps, t)}, nil
 }
 
