@@ -108,7 +108,7 @@ func (s *Signals) run(ctx context.Context, partition uint64) {
 // Each wakeup costs several transactions, and one batch of checkouts writes to most partitions. So after a wakeup, a
 // partition rests for restPerPartition for each other one that has changed within maxRest, and at most that long.
 const (
-	restPerPartition = 25 * time.Millisecond
+	restPerPartition = 50 * time.Millisecond
 	maxRest          = 200 * time.Millisecond
 )
 
