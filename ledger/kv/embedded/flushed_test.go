@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -410,7 +411,10 @@ func TestRowsOfAnUnflushedStore(t *testing.T) {
 }
 
 // Idle iterators do not pin files that a compaction has replaced.
-func TestCompactedTablesGo(t *testing.T) {
+func TestCompactedTablesGo(t *testing.T) { synctest.Test(t, compactedTablesGo) }
+
+// Pebble's background jobs also pin files while they run, so each step waits until they are idle.
+func compactedTablesGo(t *testing.T) {
 	s := mustOpen(t, memOptions(vfs.NewMem()))
 	for range 3 {
 		for i := range 10 {
@@ -422,11 +426,14 @@ func TestCompactedTablesGo(t *testing.T) {
 	if err := s.db.Compact(t.Context(), []byte("a"), []byte("z"), false); err != nil {
 		t.Fatal(err)
 	}
+	synctest.Wait()
 	if n := s.db.Metrics().Table.ZombieCount; n == 0 {
 		t.Fatal("nothing was replaced: the test shows nothing")
 	}
 	set(t, s, "k", nil)
+	synctest.Wait()
 	set(t, s, "k", nil) // the first commit may start a flush instead
+	synctest.Wait()
 	want(t, tx, "k1", string(make([]byte, 1000)))
 	if n := s.db.Metrics().Table.ZombieCount; n != 0 {
 		t.Fatalf("%d replaced files are kept", n)
