@@ -48,7 +48,10 @@ func (o *Order) Summarize() (*Summary, error) {
 		if !p.Anonymous && p.Pays() {
 			s.Payments = append(s.Payments, p.ID)
 		}
-		if p.Outcome == revision.Succeeded && p.Settled {
+
+		// Any other unsettled payment is being spent, or is one of several parts.
+		lacksRevision := p.Revision > h.Decided
+		if p.Outcome == revision.Succeeded && (p.Settled || lacksRevision) {
 			s.Order.Note = cmp.Or(h.Problem(p, o.Benefits).Note(), s.Order.Note)
 		}
 	}

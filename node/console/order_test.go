@@ -143,6 +143,19 @@ func TestOrderSaysWhetherToShip(t *testing.T) {
 	b.open("order?id=edited").has(t, "Ship only revision 1.")
 }
 
+func TestBannerAwaitsThePaidRevision(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.must(s.hold("early", 1, "bo@example.com", discount("coupon", 100)))
+	s.must(s.api.CommitOrder(t.Context(), &cofferv1.CommitOrderRequest{OrderId: "early", Revision: 2, PaymentId: "pi_early", Paid: true}))
+	b.open("order?id=early").has(t, "Do not ship.", "is for revision 2, which has not arrived yet", ">needs review<")
+
+	s.must(s.hold("early", 2, "bo@example.com", discount("coupon", 200)))
+	p := b.open("order?id=early")
+	p.has(t, ">paid<")
+	p.omits(t, "Do not ship")
+}
+
 func TestBannerGoesWithItsCause(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
