@@ -87,8 +87,9 @@ func Open(ctx context.Context, cfg Config, deps Deps) (*Bench, error) {
 
 	nodes, monitored := t.(monitoredTarget)
 	if monitored && cfg.startsNodes() && cfg.Warmup > 0 {
-		if err := awaitIndex(ctx, nodes); err != nil {
-			return nil, errors.Join(err, t.Close())
+		// The run goes ahead anyway, because an existing store may take hours, or be indexed by other nodes.
+		if err := awaitIndex(ctx, nodes); err != nil && deps.Note != nil {
+			deps.Note(err.Error())
 		}
 	}
 	return &Bench{cfg: cfg, deps: deps, target: t, cond: conditions(cfg, deps, t)}, nil
