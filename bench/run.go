@@ -88,8 +88,8 @@ func Open(ctx context.Context, cfg Config, deps Deps) (*Bench, error) {
 	nodes, monitored := t.(monitoredTarget)
 	if monitored && cfg.startsNodes() && cfg.Warmup > 0 {
 		// The run goes ahead anyway, because an existing store may take hours, or be indexed by other nodes.
-		if err := awaitIndex(ctx, nodes); err != nil && deps.Note != nil {
-			deps.Note(err.Error())
+		if err := awaitIndex(ctx, nodes); err != nil {
+			deps.note(err.Error())
 		}
 	}
 	return &Bench{cfg: cfg, deps: deps, target: t, cond: conditions(cfg, deps, t)}, nil
