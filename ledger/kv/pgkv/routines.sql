@@ -2,9 +2,11 @@
 -- keep "pg_restore --clean" of an older dump from dropping the schema. After a change, raise the revision in the last
 -- line and in schema.go.
 
--- server changes with a restart, and whenever origin does. It is cheap enough for every transaction.
+-- server changes with a restart, and whenever origin does. It also changes with the table's file, because a restore of
+-- only the rows begins with TRUNCATE. It is cheap enough for every transaction.
 CREATE OR REPLACE FUNCTION coffer.server() RETURNS text LANGUAGE sql STABLE RETURN
-  concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), current_database(), 'coffer.head'::regclass::oid);
+  concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), current_database(),
+    pg_relation_filenode('coffer.head'), 'coffer.head'::regclass::oid);
 
 -- origin changes with a promotion, a point-in-time recovery, and the restore of a dump. A part that the server refuses
 -- to tell is "?". Managed services refuse with various error codes.
@@ -221,4 +223,4 @@ BEGIN
   COMMIT;
 END $$;
 
-COMMENT ON FUNCTION coffer.adopt IS 'revision 002';
+COMMENT ON FUNCTION coffer.adopt IS 'revision 003';

@@ -20,7 +20,7 @@ const (
 	layout = "1"
 
 	// routinesAreCurrent tests the revision that the last line of routines.sql records. Release 0.4.0 recorded none.
-	routinesAreCurrent = `coalesce(obj_description('coffer.adopt'::regproc, 'pg_proc') >= 'revision 002', false)`
+	routinesAreCurrent = `coalesce(obj_description('coffer.adopt'::regproc, 'pg_proc') >= 'revision 003', false)`
 )
 
 // createSchema needs no privilege on the database if the schema exists. The lock orders nodes that start together.

@@ -48,6 +48,27 @@ func TestHalfRestoredStoreDoesNotOpen(t *testing.T) {
 	}
 }
 
+// This process has seen no version beyond the dump's. Its write would make the store look whole to those that have.
+func TestNothingCommitsIntoTruncatedTables(t *testing.T) {
+	t.Parallel()
+	opt := newOptions(t)
+	s := open(t, opt)
+	set(t.Context(), t, s, "a")
+	s.hadRows.Store(true)
+
+	execute(t, opt, `DO $$ DECLARE dumped coffer.head; BEGIN
+		SELECT * INTO dumped FROM coffer.head;
+		TRUNCATE coffer.head, coffer.gap, coffer.log, coffer.kv;
+		INSERT INTO coffer.head VALUES (dumped.*);
+	END $$`)
+
+	tx, _ := s.Begin(t.Context())
+	tx.Set([]byte("heartbeat"), nil)
+	if _, err := tx.Commit(t.Context()); !errors.Is(err, ErrRestoring) {
+		t.Errorf("commit: got %v, want %v", err, ErrRestoring)
+	}
+}
+
 func TestGrantOfAFunctionIsNoRestore(t *testing.T) {
 	t.Parallel()
 	opt := newOptions(t)
