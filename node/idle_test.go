@@ -57,8 +57,12 @@ func TestIdleCost(t *testing.T) {
 		start(t, n, nil)
 		time.Sleep(25 * time.Second) // the first passes verify and index the budgets
 		const seconds = 30
+
+		// Timers fire at both ends of the window, and their work must count at only one.
+		synctest.Wait()
 		before := counter.Counts()
 		time.Sleep(seconds * time.Second)
+		synctest.Wait()
 		idle := counter.Counts().Sub(before)
 		t.Logf("per second: %.1f transactions, %d reads, %.1f writes", float64(idle.Begins)/seconds, idle.Reads()/seconds, float64(idle.Writes())/seconds)
 		if idle.Begins > 12*seconds {

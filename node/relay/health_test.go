@@ -36,7 +36,7 @@ func TestHealth(t *testing.T) {
 		if c.healthy || c.lastErr != "connection refused" || time.Until(c.until) > firstBackoff {
 			t.Fatalf("three keys failed for a second: %+v", c)
 		}
-		began := time.Now()
+		longest := firstBackoff
 		for range 20 {
 			h.recordFailure("late", c.until.Add(-1), down) // sent before the backoff ended, so it does not extend it
 			if got := h.snapshot(time.Now()); got.until != c.until {
@@ -45,9 +45,11 @@ func TestHealth(t *testing.T) {
 			time.Sleep(time.Until(c.until))
 			h.recordFailure("a", time.Now(), down)
 			c = h.snapshot(time.Now())
-		}
-		if d := time.Since(began); d < 50*time.Second || d > 120*time.Second || time.Until(c.until) > 10*time.Second {
-			t.Errorf("20 tries took %s, the next is in %s (longest rest: 10 s)", d, time.Until(c.until))
+
+			longest = min(2*longest, 10*time.Second)
+			if rest := time.Until(c.until); rest < longest/2 || rest > longest {
+				t.Errorf("the next try is in %s, want %s to %s", rest, longest/2, longest)
+			}
 		}
 		h.recordSuccess()
 		select {
