@@ -50,8 +50,7 @@ func (o *Order) Summarize() (*Summary, error) {
 		}
 
 		// Any other unsettled payment is being spent, or is one of several parts.
-		lacksRevision := p.Revision > h.Decided
-		if p.Outcome == revision.Succeeded && (p.Settled || lacksRevision) {
+		if p.Outcome == revision.Succeeded && (p.Settled || h.LacksRevisionOf(p)) {
 			s.Order.Note = cmp.Or(h.Problem(p, o.Benefits).Note(), s.Order.Note)
 		}
 	}

@@ -47,7 +47,7 @@ func (h *History) Problem(p *Payment, benefits Benefits) *Problem {
 		return nil
 	case !p.Bound:
 		return &Problem{Waits: true, Reason: "the order has no revision yet"}
-	case !p.Settled && p.Revision > h.Decided:
+	case !p.Settled && h.LacksRevisionOf(p):
 		return &Problem{Waits: true, Reason: p.describe("which has not arrived yet or was rejected")}
 	case !p.Settled:
 		return &Problem{Waits: true, Reason: p.describe("whose other parts are not paid yet")}
@@ -59,6 +59,9 @@ func (h *History) Problem(p *Payment, benefits Benefits) *Problem {
 		return h.boughtNothing(p)
 	}
 }
+
+// LacksRevisionOf reports whether a payment names a revision that the order has not decided yet.
+func (h *History) LacksRevisionOf(p *Payment) bool { return p.Revision > h.Decided }
 
 func (p *Payment) describe(clause string) string {
 	return fmt.Sprintf("payment %s is for revision %d, %s", ledger.Excerpt(p.ID), p.Revision, clause)
