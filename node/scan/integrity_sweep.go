@@ -32,7 +32,7 @@ type sweep struct {
 // walletCursor is a position among the changed wallets of a partition.
 type walletCursor struct {
 	partition uint64
-	after     ledger.BucketID
+	from      []byte
 }
 
 func (s *sweep) betweenRounds() bool { return s.next == nil && len(s.changed) == 0 }

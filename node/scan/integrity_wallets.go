@@ -111,7 +111,7 @@ func (g *Integrity) nextChanged(ctx context.Context, s *sweep) (all audit.Wallet
 
 	pages := make([]audit.WalletPage, min(len(s.changed), db.ScanWidth(ctx)))
 	err = db.Overlap(ctx, len(pages), len(pages), func(i int) error {
-		page, err := g.wallets.VerifyChanged(ctx, s.changed[i].partition, s.changed[i].after)
+		page, err := g.wallets.VerifyChanged(ctx, s.changed[i].partition, s.changed[i].from)
 		if err == nil {
 			pages[i] = page
 		}
@@ -120,9 +120,8 @@ func (g *Integrity) nextChanged(ctx context.Context, s *sweep) (all audit.Wallet
 
 	for i, page := range pages {
 		all.Steps = append(all.Steps, page.Steps...)
-		if page.More && len(page.Steps) > 0 {
-			last := page.Steps[len(page.Steps)-1].Bucket
-			s.changed = append(s.changed, walletCursor{s.changed[i].partition, last})
+		if page.More {
+			s.changed = append(s.changed, walletCursor{s.changed[i].partition, page.Next})
 		}
 	}
 	s.changed = s.changed[len(pages):]

@@ -17,10 +17,12 @@ const walletsPerTx = 128
 
 // WalletPage is the result of verifying several wallets together.
 type WalletPage struct {
-	// Steps has an element for each bucket, in key order.
+	// Steps has an element for each bucket.
 	Steps []Verification
 	// More reports whether further wallets follow.
 	More bool
+	// Next is where VerifyChanged continues if More is set.
+	Next []byte
 }
 
 func (s *Auditor) sums() *sums.Store { return sums.New(s.db, s.Views) }
@@ -41,30 +43,32 @@ func (s *Auditor) ChangedPartitions(ctx context.Context) (partitions []uint64, e
 	return partitions, err
 }
 
-// VerifyChanged is [Auditor.VerifyNext] for a partition's next wallets after the given one that have new blocks. A wallet
-// with a problem or with more blocks stays marked as changed.
-func (s *Auditor) VerifyChanged(ctx context.Context, partition uint64, after ledger.BucketID) (page WalletPage, err error) {
+// VerifyChanged is [Auditor.VerifyNext] for a partition's next wallets that have new blocks. from is nil, or the previous
+// page's Next. A wallet with a problem or with more blocks stays marked as changed.
+func (s *Auditor) VerifyChanged(ctx context.Context, partition uint64, from []byte) (page WalletPage, err error) {
 	marks := s.sums()
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		ids, more, err := marks.Changed(tx, partition, after, db.BatchSize(ctx, walletsPerTx))
+		ids, next, err := marks.TakeChanged(tx, partition, from, db.BatchSize(ctx, walletsPerTx))
 		if err != nil {
 			return err
 		}
 
-		page.More = more
+		page.Next, page.More = next, next != nil
 		page.Steps, err = db.Gather(tx.Snapshot(), ids, func(r kv.Reader, id ledger.BucketID) (Verification, error) {
 			checkpoint, err := s.verifiedUpTo(r, schema.RoundNew, id)
 			if err != nil {
 				return Verification{}, err
 			}
 			step, err := s.verifyWallet(r, id, &checkpoint)
-			if err != nil || step.Problem != "" {
+			if err != nil {
 				return step, err
 			}
 
-			tx.Set(s.keys.VerifiedKey(schema.RoundNew, id), schema.EncodeVerified(&checkpoint))
-			if !step.More {
-				marks.Unmark(tx, id)
+			if step.Problem == "" {
+				tx.Set(s.keys.VerifiedKey(schema.RoundNew, id), schema.EncodeVerified(&checkpoint))
+			}
+			if step.Problem != "" || step.More {
+				marks.Mark(tx, id)
 			}
 			return step, nil
 		})

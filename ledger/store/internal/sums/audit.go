@@ -147,14 +147,7 @@ func (a *audit) run(ctx context.Context) (err error) {
 func (a *audit) readRows(ctx context.Context) (prints, error) {
 	stored := prints{}
 	return stored, a.s.db.Scan(ctx, a.s.key(subRows).Str(a.tenant).All(), func(rows []kv.KeyValue) error {
-		for _, row := range rows {
-			id, f, err := a.s.decodeRow(row)
-			if err != nil {
-				return err
-			}
-			a.add(stored, &id, a.fingerprintOf(&id.group, &f))
-		}
-		return nil
+		return a.s.decodeRows(rows, func(id rowID, f figures) { a.add(stored, &id, a.fingerprintOf(&id.group, &f)) })
 	})
 }
 

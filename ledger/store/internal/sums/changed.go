@@ -1,9 +1,24 @@
 package sums
 
 import (
+	"bytes"
+	"slices"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// A mark tells the integrity scanner that a bucket has changed. The wallets of one transaction and partition share a mark,
+// whose value lists all but the first.
+
+const (
+	// maxListed is the number of wallets in a full list.
+	maxListed = 128
+	// maxWaiting is the number of a partition's marks from which no list is added. Single marks replace each other, so
+	// they stay bounded even if the scanner is off.
+	maxWaiting = 64
 )
 
 func (s *Store) marks(partition uint64) schema.Key { return s.key(queueChanged).Uint(partition) }
@@ -12,36 +27,105 @@ func (s *Store) mark(id ledger.BucketID) schema.Key {
 	return s.marks(schema.PartitionOf(id)).Bucket(id)
 }
 
-// HasChanged reports whether Changed would return a bucket.
+// Mark marks one bucket.
+func (s *Store) Mark(tx kv.Tx, id ledger.BucketID) { tx.Set(s.mark(id), nil) }
+
+func (s *Store) markAll(tx kv.Tx, ids []ledger.BucketID) error {
+	var byPartition [schema.Partitions][]ledger.BucketID
+	for _, id := range ids {
+		p := schema.PartitionOf(id)
+		byPartition[p] = append(byPartition[p], id)
+	}
+
+	return db.Interleave(tx.Snapshot(), len(byPartition), func(r kv.Reader, p int) error {
+		size, err := s.listSize(r, uint64(p), len(byPartition[p]))
+		for list := range slices.Chunk(byPartition[p], size) {
+			s.markList(tx, list)
+		}
+		return err
+	})
+}
+
+// listSize returns how many of a partition's n changed wallets share a mark.
+func (s *Store) listSize(r kv.Reader, partition uint64, n int) (int, error) {
+	const worthARead = 4
+	if n < worthARead {
+		return 1, nil
+	}
+
+	_, full, err := r.Range(s.marks(partition).All(), kv.RangeOptions{Limit: maxWaiting}).Wait()
+	if full {
+		return 1, err
+	}
+	return maxListed, err
+}
+
+func (s *Store) markList(tx kv.Tx, ids []ledger.BucketID) {
+	if len(ids) == 1 {
+		s.Mark(tx, ids[0])
+		return
+	}
+
+	var others schema.Key
+	for _, id := range ids[1:] {
+		others = others.Bucket(id)
+	}
+	tx.Set(s.mark(ids[0]).Uint(uint64(newSerial())), others)
+}
+
+// HasChanged reports whether a partition has a mark.
 func (s *Store) HasChanged(r kv.Reader, partition uint64) (bool, error) {
 	entries, _, err := r.Range(s.marks(partition).All(), kv.RangeOptions{Limit: 1}).Wait()
 	return len(entries) > 0, err
 }
 
-// Changed returns up to limit of a partition's buckets with blocks that the follower has seen since [Store.Unmark], in key
-// order after the given one. Every such wallet is among them, but a campaign only by exception.
-func (s *Store) Changed(tx kv.Tx, partition uint64, after ledger.BucketID, limit int) (ids []ledger.BucketID, more bool, err error) {
+// TakeChanged removes a partition's next marks, and returns about limit of their buckets. Every wallet with new blocks is
+// marked, but a campaign only by exception. from is nil or the previous call's next, which is nil at the end.
+func (s *Store) TakeChanged(tx kv.Tx, partition uint64, from []byte, limit int) (ids []ledger.BucketID, next []byte, err error) {
 	prefix := s.marks(partition)
-	queue := kv.Range{Begin: kv.After(s.marks(partition).Bucket(after)), End: prefix.All().End}
-	entries, more, err := tx.Snapshot().Range(queue, kv.RangeOptions{Limit: limit}).Wait()
-	for _, entry := range entries {
-		key := schema.KeyReader{B: entry.Key[len(prefix):]}
-		id := key.Bucket()
-		if key.End() != nil {
-			tx.Clear(entry.Key)
-			continue
+	queue := prefix.All()
+	if from != nil {
+		queue.Begin = from
+	}
+	marks, more, err := tx.Snapshot().Range(queue, kv.RangeOptions{Limit: limit}).Wait()
+
+	taken := map[ledger.BucketID]bool{}
+	for _, mark := range marks {
+		if len(ids) >= limit {
+			return ids, next, nil
+		}
+
+		tx.AddReadConflict(kv.KeyRange(mark.Key)) // the follower may set it again
+		tx.Clear(mark.Key)
+		next = kv.After(bytes.Clone(mark.Key))
+
+		for _, id := range markedBuckets(mark.Key[len(prefix):], mark.Value) {
+			if !taken[id] {
+				taken[id] = true
+				ids = append(ids, id)
+			}
+		}
+	}
+
+	if !more {
+		next = nil
+	}
+	return ids, next, err
+}
+
+// markedBuckets returns the buckets of a mark, up to any damage. The full replay visits the others.
+func markedBuckets(key, value []byte) (ids []ledger.BucketID) {
+	first, others := schema.KeyReader{B: key}, schema.KeyReader{B: value}
+	if id := first.Bucket(); first.Err == nil {
+		ids = append(ids, id)
+	}
+
+	for len(others.B) > 0 {
+		id := others.Bucket()
+		if others.Err != nil {
+			break
 		}
 		ids = append(ids, id)
 	}
-	return ids, more, err
-}
-
-// Mark adds a bucket to the result of Changed.
-func (s *Store) Mark(tx kv.Tx, id ledger.BucketID) { tx.Set(s.mark(id), nil) }
-
-// Unmark removes a bucket from the result of Changed. The transaction conflicts with the follower's next block of it.
-func (s *Store) Unmark(tx kv.Tx, id ledger.BucketID) {
-	key := s.mark(id)
-	tx.AddReadConflict(kv.KeyRange(key))
-	tx.Clear(key)
+	return ids
 }

@@ -11,7 +11,8 @@
 // A row holds what the blocks of one span of time have changed in one group: a campaign, a funder's wallets or gift cards
 // in one currency, or a funder's share of their payments. Each block is added to spans of five lengths, from a millisecond
 // to 32 days, so a few hundred rows cover any period. The days of every time zone begin on a quarter of an hour, so
-// shorter spans are deleted after [FineRetention]. Rows change by atomic adds, and partitions never conflict.
+// shorter spans are deleted after [FineRetention]. Milliseconds are appended in runs, and other rows change by atomic adds,
+// so partitions never conflict.
 //
 // # Cursors
 //

@@ -1,7 +1,7 @@
 package sums
 
 import (
-	"cmp"
+	"math/rand/v2"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -15,10 +15,12 @@ import (
 //	1, tenant, funder, key, bucket           queued because blocks are missing from the sums
 //	2, tenant, funder, key, bucket           queued because it could not be read; only reports try again
 //	3, partition, tenant, funder, key, bucket  a wallet with blocks that the integrity scanner has not seen
+//	3, partition, tenant, funder, key, bucket, serial  the same for a list of wallets
 //	4                                        the state
 //	5                                        the next bucket of the backfill; absent once it is complete
 //	6, tenant, funder, key, bucket           cursor
 //	7, tenant, level, start, since, group    figures
+//	7, tenant, 0, start, serial, group       a run: the figures of several milliseconds
 //	8, tenant, until, from                   times at which sums and a replay may differ
 //	9, tenant                                moves between wallets and gift cards: steps taken, and unfinished moves
 const (
@@ -97,25 +99,5 @@ func (s *Store) rowKey(id *rowID) schema.Key {
 	return k.Uint(uint64(id.class)).Str(id.funder).Str(id.key).Str(id.currency).Str(id.payer)
 }
 
-func (id *rowID) encode(f *figures) []byte {
-	if id.level == pairLevel {
-		return schema.Plus(f[emptied])
-	}
-	return f.encode(id.class.width())
-}
-
-func (s *Store) decodeRow(row kv.KeyValue) (id rowID, f figures, err error) {
-	k := schema.KeyReader{B: row.Key[len(s.key(subRows)):]}
-	id = rowID{tenant: k.Str(), level: int(k.Uint()), start: int64(k.Uint()), since: int64(k.Uint())}
-	id.group = group{class: class(k.Uint()), funder: k.Str(), key: k.Str(), currency: k.Str(), payer: k.Str()}
-
-	switch {
-	case id.level < 0 || id.level > pairLevel:
-		err = schema.ErrKey
-	case id.level == pairLevel:
-		f[emptied] = schema.DecodeCount(row.Value)
-	default:
-		f, err = decodeFigures(row.Value, id.class.width())
-	}
-	return id, f, schema.CorruptIf("row of the report sums", cmp.Or(k.End(), err))
-}
+// newSerial returns a number that makes a key unique.
+func newSerial() int64 { return 1 + rand.Int64N(1<<62) } //nolint:gosec // not a secret

@@ -115,45 +115,60 @@ func (s *Store) readRows(ctx context.Context, totals *Totals, pruned int64) erro
 	tenant, ends := totals.scope.Tenant, totals.ends
 
 	// A boundary can divide a quarter of an hour whose shorter spans are deleted only if nothing happened in it.
-	var ranges []kv.Range
+	var parts []part
 	for _, end := range ends {
 		if end < pruned && end%quarter != 0 {
-			ranges = append(ranges, s.rowRange(tenant, quarterLevel, floor(end, quarter), end))
+			parts = append(parts, part{quarterLevel, floor(end, quarter), end})
 		}
 	}
-	mustBeEmpty := len(ranges)
+	mustBeEmpty := len(parts)
 
 	from := int64(0)
 	for _, end := range ends {
-		ranges = append(ranges, s.cover(tenant, 0, from, end)...)
+		parts = append(parts, cover(0, from, end)...)
 		from = end
 	}
-	ranges = append(ranges, s.rowRange(tenant, pairLevel, ends[0], from))
+	parts = append(parts, part{pairLevel, ends[0], from})
 
+	ranges := make([]kv.Range, len(parts))
+	for i, p := range parts {
+		ranges[i] = s.rangeOf(tenant, p)
+	}
 	return s.db.ScanEach(ctx, ranges, func(i int, scan db.Scanner) error {
 		return scan(func(rows []kv.KeyValue) error {
 			if i < mustBeEmpty || totals.tooLarge() {
 				return errUnanswerable
 			}
-			return s.addRows(totals, rows)
+			return s.addRows(totals, parts[i], rows)
 		})
 	})
 }
 
-func (s *Store) addRows(totals *Totals, rows []kv.KeyValue) error {
-	for _, row := range rows {
-		id, f, err := s.decodeRow(row)
-		if err != nil {
-			return err
-		}
-		totals.add(&change{group: id.group, figures: f, at: id.start, since: id.since})
+// part is the figures of one level that start in [from, until).
+type part struct {
+	level       int
+	from, until int64
+}
+
+// rangeOf returns the rows that may have figures of p.
+func (s *Store) rangeOf(tenant string, p part) kv.Range {
+	if p.level == runLevel {
+		p.from = runSpan(p.from)
 	}
-	return nil
+	return s.rowRange(tenant, p.level, p.from, p.until)
+}
+
+func (s *Store) addRows(totals *Totals, p part, rows []kv.KeyValue) error {
+	return s.decodeRows(rows, func(id rowID, f figures) {
+		if p.from <= id.start && id.start < p.until {
+			totals.add(&change{group: id.group, figures: f, at: id.start, since: id.since})
+		}
+	})
 }
 
 // cover returns the fewest rows that make up the times in [from, until), which are multiples of the level's span.
-func (s *Store) cover(tenant string, level int, from, until int64) []kv.Range {
-	whole := []kv.Range{s.rowRange(tenant, level, from, until)}
+func cover(level int, from, until int64) []part {
+	whole := []part{{level, from, until}}
 	if level+1 == len(spans) {
 		return whole
 	}
@@ -164,11 +179,11 @@ func (s *Store) cover(tenant string, level int, from, until int64) []kv.Range {
 		return whole
 	}
 
-	ranges := s.cover(tenant, level+1, innerFrom, innerUntil)
-	for _, edge := range []interval{{from, innerFrom}, {innerUntil, until}} {
-		if edge[0] < edge[1] {
-			ranges = append(ranges, s.rowRange(tenant, level, edge[0], edge[1]))
+	parts := cover(level+1, innerFrom, innerUntil)
+	for _, edge := range []part{{level, from, innerFrom}, {level, innerUntil, until}} {
+		if edge.from < edge.until {
+			parts = append(parts, edge)
 		}
 	}
-	return ranges
+	return parts
 }

@@ -2,7 +2,6 @@ package sums
 
 import (
 	"context"
-	"math/rand/v2"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -53,7 +52,7 @@ func (s *Store) start(ctx context.Context, seen state) error {
 			return err
 		}
 
-		st = state{build: 1 + rand.Int64N(1<<62), pruned: s.pruneTime()} //nolint:gosec // not a secret
+		st = state{build: newSerial(), pruned: s.pruneTime()}
 		tx.ClearRange(s.keys.Sums().All())
 		tx.Set(s.key(subState), st.encode())
 		tx.Set(s.key(subBackfill), s.keys.Relative(s.keys.Table(schema.TableBucket)))

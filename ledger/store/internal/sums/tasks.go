@@ -177,7 +177,9 @@ func (u *update) runTasks(tasks []task, blocks []*ledger.Block, known effects) (
 	for _, b := range blocks {
 		u.add(b, known)
 	}
-	u.flush()
+	if err := u.flush(); err != nil {
+		return nil, err
+	}
 
 	for i, t := range slices.Backward(tasks) {
 		value, _, err := entries[i].Wait()

@@ -41,7 +41,7 @@ func (s *Store) Follow(tx kv.Tx, blocks []*ledger.Block) error {
 	if len(u.changes) > maxFollowedRows {
 		refused = entries
 	} else {
-		u.flush()
+		err = u.flush()
 	}
 
 	for _, b := range refused {
@@ -49,7 +49,7 @@ func (s *Store) Follow(tx kv.Tx, blocks []*ledger.Block) error {
 		tx.Set(s.key(queueBehind).Bucket(b.Bucket), schema.Plus(int64(b.First)))
 		s.Mark(tx, b.Bucket)
 	}
-	return nil
+	return err
 }
 
 // An update collects one transaction's changes.
@@ -198,26 +198,24 @@ func (u *update) add(b *ledger.Block, known effects) bool {
 	return true
 }
 
-func (u *update) flush() {
+func (u *update) flush() error {
 	rows := map[rowID]*figures{}
 	for id, f := range u.changes {
 		c := change{group: id.group, at: id.start, since: id.since}
 		c.eachRow(id.tenant, u.state.pruned, func(row rowID) { addTo(rows, row, f) })
 	}
-	for id, f := range rows {
-		if *f != (figures{}) {
-			u.tx.Add(u.s.rowKey(&id), id.encode(f))
-		}
-	}
+	u.s.putRows(u.tx, rows)
 	for tenant, f := range u.moves {
 		u.tx.Add(u.s.key(subMoves).Str(tenant), f.encode(numMoveFigures))
 	}
 
+	var changed []ledger.BucketID
 	for id := range u.modified {
 		c := u.cursors[id]
 		u.tx.Set(u.s.key(subCursors).Bucket(id), c.encode())
 		if c.class != campaigns { // the integrity scanner visits every campaign anyway
-			u.s.Mark(u.tx, id)
+			changed = append(changed, id)
 		}
 	}
+	return u.s.markAll(u.tx, changed)
 }
