@@ -154,8 +154,12 @@ func (x indexer) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNe
 		}
 	}
 	for i := range a.Receipts {
-		if clearState(a.Receipts[i].Outcome.State); a.Receipts[i].Adjustment != nil {
-			clearState(ledger.StateReleased) // an adjustment's receipt may have overwritten an earlier RELEASED receipt
+		rc := &a.Receipts[i]
+		clearState(rc.Outcome.State)
+
+		// Consecutive adjustments share a receipt, so an earlier one may have released the attempt without a trace.
+		if rc.Adjustment != nil && rc.Adjustment.Entries > 1 {
+			clearState(ledger.StateReleased)
 		}
 	}
 }
