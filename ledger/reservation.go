@@ -93,6 +93,8 @@ type Reservation struct {
 	// that change into its revision. It is set only together with InCart.
 	Amended  bool
 	Attempts []Attempt
+	// InlineOrder is the encoded row of the whole order, if this row carries it. Only the store uses it.
+	InlineOrder string
 }
 
 // Attempt returns the attempt with number n, or nil.

@@ -29,7 +29,7 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) (err e
 		leader = b.tx.Get(b.s.keys.Leader())
 	}
 	b.rows.Prefetch(cmds)
-	b.predictHistories()
+	b.rows.PrefetchPlaces(b.rememberedPlacement)
 	b.review.Prefetch(cmds)
 	b.usage.Expected = 2 * b.rows.Len()
 	b.predictLimits(cmds)
@@ -131,13 +131,8 @@ func (b *batch) storedCart(k ledger.OrderKey) openCart {
 	return describeCart(b.rows.Order(wholeOrder(k)))
 }
 
-// predictHistories issues the reads of the histories that are not known to be inline.
-func (b *batch) predictHistories() {
-	for _, o := range b.rows.Orders() {
-		if !b.rememberedCart(ledger.OrderKey{Tenant: o.Tenant, Order: o.ID}).inlineHistory {
-			b.rows.PrefetchHistory(o)
-		}
-	}
+func (b *batch) rememberedPlacement(o *rows.Order) rows.Placement {
+	return b.rememberedCart(ledger.OrderKey{Tenant: o.Tenant, Order: o.ID}).placement
 }
 
 // predictCodes issues the reads of the codes of reserves, and returns the reserves whose code is new to their cart. Only

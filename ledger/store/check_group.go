@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 )
 
@@ -110,7 +111,7 @@ type checkGroup struct {
 	distant bool
 }
 
-// decide runs the trial of a check. Most orders are new, which one read shows, so it tries without the order first.
+// decide runs the trial of a check. Most orders hold nothing yet, which one read shows, so it tries without the order first.
 // That costs other orders a round of reads, which is too much if the store is distant.
 func (g *checkGroup) decide(c *check) error {
 	key := c.trial.Key
@@ -121,21 +122,15 @@ func (g *checkGroup) decide(c *check) error {
 		return g.try(c, key.Order != "")
 	}
 
-	orderRow := g.tx.reads.Get(g.s.keys.Order(key.Tenant, key.Order))
+	reservations := history.ReadReservations(g.s.keys, g.tx.reads, key.Tenant, key.Order)
 	if err := g.try(c, false); err != nil {
 		return err
 	}
-	_, hasRevisions, err := orderRow.Wait()
-	if err != nil {
+	rows, _, err := reservations.Wait()
+	if err != nil || len(rows) == 0 {
 		return err
 	}
-
-	// Even an order without revisions can hold an earlier code with the same text.
-	textReused := c.result.Code != nil && c.result.Code.ID != c.trial.CodeID
-	if hasRevisions || textReused {
-		return g.try(c, true)
-	}
-	return nil
+	return g.try(c, true)
 }
 
 // coverShares reads the shares of a shared code and their total as one range.

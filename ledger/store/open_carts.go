@@ -27,8 +27,8 @@ type openCart struct {
 	buckets []ledger.BucketID
 	codes   []redemption
 	// expires is the end of the first hold.
-	expires       time.Time
-	inlineHistory bool
+	expires   time.Time
+	placement rows.Placement
 }
 
 // redemption is the hash of a benefit's key and code, and of the attributes that select the code's counters.
@@ -65,7 +65,7 @@ func describeCart(o *rows.Order) (cart openCart) {
 		}
 	}
 
-	cart.inlineHistory = o.InlineHistory != ""
+	cart.placement = o.Placement()
 	return cart
 }
 

@@ -64,7 +64,7 @@ func TestArchiveTakesTheOrderRow(t *testing.T) {
 	s.must(hold("open", 0, from("A", 20))) // its receipt now covers archived entries too
 	for i, budget := range []string{"A", "B"} {
 		s.ArchiveBudget(budget, 24*time.Hour)
-		if got := len(s.Rows(schema.Orders.Prefix(s.Keys).All())); got != 2-i {
+		if got := len(s.places("old")) + len(s.places("open")); got != 2-i {
 			t.Errorf("%d order rows remain after budget %s, want %d", got, budget, 2-i)
 		}
 		s.Audit()

@@ -41,9 +41,9 @@ func TestCostOfCheckouts(t *testing.T) {
 		reads, writes float64
 		command       func(id string) ledger.Command
 	}{
-		{"hold", 7.4, 7.4, func(id string) ledger.Command { return own(id, 1, code, card(id, 10)) }},
-		{"revision", 4.3, 6.3, func(id string) ledger.Command { return own(id, 2, more, card(id, 9)) }},
-		{"commit", 4.3, 6.4, func(id string) ledger.Command {
+		{"hold", 7.4, 5.4, func(id string) ledger.Command { return own(id, 1, code, card(id, 10)) }},
+		{"revision", 3.3, 4.3, func(id string) ledger.Command { return own(id, 2, more, card(id, 9)) }},
+		{"commit", 3.3, 4.4, func(id string) ledger.Command {
 			c := whole(ledger.OpCommitOrder, id, 2)
 			c.ID, c.Cart.Paid = "pay-"+id, true
 			return c
@@ -62,7 +62,7 @@ func TestCostOfCheckouts(t *testing.T) {
 		}
 	}
 
-	engine.expect(t, "index and sums", checkouts, 5.1, 11.2, s.follow)
+	engine.expect(t, "index and sums", checkouts, 5.0, 8.8, s.follow)
 	s.want("o0", "o0 0+9, sale 0+6")
 	s.Audit()
 }

@@ -47,7 +47,11 @@ func TestNewAddressKeepsTheHoldAndItsUse(t *testing.T) {
 	s := newShop(t)
 	s.limit(ledger.Limit{Name: "once", By: []string{"customer"}, Max: 1})
 	s.budget("A", 1, 100, "once")
-	size := func() int { return len(schema.AppendReservation(nil, &s.rows("o")[0])) }
+	size := func() int {
+		res := s.rows("o")[0]
+		res.InlineOrder = "" // the order's history has each recent revision
+		return len(schema.AppendReservation(nil, &res))
+	}
 	s.must(shippedTo("o", ""))
 	s.must(shippedTo("o", "street 10"))
 	early := size()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -75,25 +76,39 @@ func TestLongHistoryLeavesTheRow(t *testing.T) {
 
 func TestAuditFindsADamagedInlineHistory(t *testing.T) {
 	t.Parallel()
-	s := openShop(t, storetest.New(t))
-	s.budget("A", 1, 100)
-	s.must(hold("o", 1, from("A", 5)))
+	for _, ownKey := range []bool{false, true} {
+		s := openShop(t, storetest.New(t))
+		s.budget("A", 1, 100)
+		s.must(hold("o", 1, from("A", 5)))
 
-	stored := s.Rows(s.Keys.Table(schema.TableOrder).All())[0]
-	row, err := schema.Orders.Decode(s.Keys, stored)
-	if err != nil {
-		t.Fatal(err)
-	}
-	row.InlineHistory = row.InlineHistory[:4]
-	s.Set(stored.Key, schema.EncodeOrderRow(row))
+		carrier := s.rows("o")[0]
+		row, err := schema.DecodeInlineOrder(&carrier)
+		s.check(err)
+		row.InlineHistory = row.InlineHistory[:4]
+		carrier.InlineOrder = string(schema.EncodeOrderRow(row))
+		if ownKey {
+			s.Tamper(func(tx kv.Tx) { s.Keys.MoveOrderOut(tx, &carrier) })
+		}
+		s.store(carrier)
 
-	s.refused(ledger.Corrupt, paidFor("o", 1))
-	report, err := s.Auditor().Audit(t.Context(), nil)
-	if err != nil {
-		t.Fatal(err)
+		s.refused(ledger.Corrupt, paidFor("o", 1))
+		s.wantFinding("the history of order o")
 	}
-	if got := storetest.Failures(report); !strings.Contains(got, "the history of order o") {
-		t.Errorf("the audit reports %q", got)
+}
+
+func (s *shop) check(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(storetest.Causes(err))
+	}
+}
+
+func (s *shop) wantFinding(text string) {
+	s.t.Helper()
+	report, err := s.Auditor().Audit(s.t.Context(), nil)
+	s.check(err)
+	if got := storetest.Failures(report); !strings.Contains(got, text) {
+		s.t.Errorf("the audit reports %q, want %q", got, text)
 	}
 }
 

@@ -110,6 +110,7 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 					sum.Committed, sum.Reversed = sum.Committed+leg.Committed, sum.Reversed+leg.Reversed
 					archived[leg.Bucket] = sum
 				}
+				a.keys.MoveOrderOut(tx, cand.Reservation) // it is deleted with the last benefit
 				tx.Set(a.keys.Reservation(keys[i]), schema.EncodeArchived(f.Number))
 				for _, row := range cand.More { // clear each key, because ClearRange would slow down readers for a while
 					if k := a.keys.Absolute(row.Key); a.keys.IsAllocation(k) {

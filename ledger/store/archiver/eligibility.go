@@ -89,7 +89,7 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 			return nil //nolint:nilerr // the audit reports an unreadable row, which stays in the store for inspection
 		}
 		cand.Reservation, cand.Order.Reservation = res, res
-		cand.Row = archive.Row{Key: a.keys.Relative(a.keys.Reservation(k)), Value: slices.Clone(raw)}
+		cand.Row = archive.Row{Key: a.keys.Relative(a.keys.Reservation(k)), Value: archivedValue(res, raw)}
 		if cand.eligibility = ledgerEligibility(f, res); cand.eligibility != eligible {
 			return nil
 		}
@@ -109,6 +109,17 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 		}
 		return nil
 	})
+}
+
+// archivedValue returns the value that a file keeps of a stored reservation. An order's row is not archived.
+func archivedValue(res *ledger.Reservation, stored []byte) []byte {
+	if res.InlineOrder == "" {
+		return slices.Clone(stored)
+	}
+
+	alone := *res
+	alone.InlineOrder = ""
+	return schema.AppendReservation(nil, &alone)
 }
 
 // fileScope is an archive file together with the state needed to decide which orders belong in it.

@@ -6,9 +6,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/difference"
-	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -30,7 +30,7 @@ func (a *Archiver) readOrderRows(r kv.Reader, keys []ledger.OrderKey, payments, 
 			return nil, err
 		}
 		if len(rows) > 0 {
-			orders[i].Reservations = r.Range(a.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: fact.MaxLines})
+			orders[i].Reservations = r.Range(a.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: history.MaxReservations})
 			orders[i].Carts = r.Range(a.keys.CartsOf(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
 			orders[i].Row = r.Get(a.keys.Order(k.Tenant, k.Order))
 			orders[i].History = r.Range(a.keys.HistoryOf(k.Tenant, k.Order).All(), kv.RangeOptions{})

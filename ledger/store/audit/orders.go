@@ -67,6 +67,26 @@ func (a *audit) checkFence(r kv.Reader, k ledger.OrderKey, f *findings) error {
 	return nil
 }
 
+// checkInlineOrder checks the order's row that a reservation carries, if any.
+func (a *audit) checkInlineOrder(res *ledger.Reservation) {
+	if res.InlineOrder == "" {
+		return
+	}
+	a.count(1, checkOrders)
+
+	o, err := schema.DecodeInlineOrder(res)
+	if err == nil {
+		_, err = schema.ReadInlineHistory(o)
+	}
+
+	switch k := res.Key; {
+	case err != nil:
+		a.report(checkReadable, "the history of order %s of tenant %s cannot be read: %v", k.Order, k.Tenant, schema.Unwrapped(err))
+	case !schema.FitsInline(o):
+		a.report(checkOrders, "order %s of tenant %s is stored in reservation %s, where no scanner finds it", k.Order, k.Tenant, k)
+	}
+}
+
 func checkInlineHistory(o *order.Row, f *findings) {
 	if o.InlineHistory == "" {
 		return

@@ -8,12 +8,31 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/bundles"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // readOutbox matches outbox pointers with the blocks of the round.
 func (a *audit) readOutbox(ctx context.Context) error {
-	return a.scan(ctx, "outbox", a.s.keys.Table(schema.TableOutbox).All(), func(row kv.KeyValue) error { return a.visitPointer(ctx, row) })
+	bundled, err := a.openBundles(ctx)
+	if err != nil {
+		return err
+	}
+
+	outbox := a.s.keys.Table(schema.TableOutbox).All()
+	err = a.scan(ctx, "outbox", outbox, func(row kv.KeyValue) error {
+		if p, ok := a.s.parsePointerPartition(row.Key); ok && p < uint64(len(bundled)) {
+			if err := bundled[p].visitBefore(ctx, row.Key); err != nil {
+				return err
+			}
+		}
+		return a.visitPointer(ctx, row)
+	})
+
+	for p := 0; err == nil && p < len(bundled); p++ {
+		err = bundled[p].visitBefore(ctx, outbox.End)
+	}
+	return err
 }
 
 func (a *audit) blockFingerprint(bucketHash, first uint64) fingerprint {
@@ -28,6 +47,9 @@ func (a *audit) visitPointer(ctx context.Context, row kv.KeyValue) error {
 		return nil
 	}
 	id, first, err := schema.DecodePointer(row.Value)
+	if err == nil && bundles.IsFiller(id, first) {
+		return nil
+	}
 	if err == nil && first == 0 {
 		if _, _, err = schema.DecodeMilestones(row.Value); err == nil {
 			return nil

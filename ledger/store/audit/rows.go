@@ -62,6 +62,7 @@ func (a *audit) recordReservation(res *ledger.Reservation) {
 	}
 
 	a.rep.Reservations++
+	a.checkInlineOrder(res)
 	a.collectHolds(res)
 	a.addLimitUsage(res)
 }

@@ -18,19 +18,14 @@ type listener struct {
 	store   *Store
 	tx      kv.Tx
 	format4 db.Gate
-	orders  map[string]*heardOrder
+	orders  map[string]*history.Order
 	// registered holds the reads that show whether the payments are registered, by payment ID.
 	registered map[string]kv.Value
 }
 
-type heardOrder struct {
-	*history.Order
-	firstBenefit kv.Rows
-}
-
 // listen starts the reads for the given facts, which belong to one tenant.
 func (s *Store) listen(tx kv.Tx, facts []fact.Fact) *listener {
-	l := &listener{store: s, tx: tx, orders: map[string]*heardOrder{}, registered: map[string]kv.Value{}}
+	l := &listener{store: s, tx: tx, orders: map[string]*history.Order{}, registered: map[string]kv.Value{}}
 	l.format4 = s.db.AtLeast(tx, schema.Format4)
 	for i := range facts {
 		f := &facts[i]
@@ -38,8 +33,7 @@ func (s *Store) listen(tx kv.Tx, facts []fact.Fact) *listener {
 			continue
 		}
 		if l.orders[f.Order] == nil {
-			benefits := tx.Snapshot().Range(s.keys.OrderPrefix(f.Tenant, f.Order).All(), kv.RangeOptions{Limit: 1})
-			l.orders[f.Order] = &heardOrder{history.ReadOrder(s.keys, tx, f.Tenant, f.Order), benefits}
+			l.orders[f.Order] = history.ReadOrder(s.keys, tx, f.Tenant, f.Order)
 		}
 		if f.Ref != "" {
 			l.registered[f.Ref] = tx.Get(s.keys.PaymentName(f.Tenant, f.Ref))
@@ -81,7 +75,7 @@ func (l *listener) hear(now time.Time, f *fact.Fact) error {
 }
 
 // binds reports whether a fact binds a payment that its order has not heard of.
-func (l *listener) binds(o *heardOrder, f *fact.Fact) (bool, error) {
+func (l *listener) binds(o *history.Order, f *fact.Fact) (bool, error) {
 	if f.Ref != "" { // a registered payment without a binding began before the format was raised
 		if _, registered, err := l.registered[f.Ref].Wait(); err != nil || registered {
 			return false, err
@@ -90,7 +84,7 @@ func (l *listener) binds(o *heardOrder, f *fact.Fact) (bool, error) {
 	if o.History.Started() || o.Unrecorded() {
 		return o.History.Started(), nil
 	}
-	rows, _, err := o.firstBenefit.Wait()
+	rows, _, err := o.Reservations().Wait()
 	if len(rows) == 0 || err != nil {
 		return err == nil, err
 	}

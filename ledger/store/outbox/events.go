@@ -3,6 +3,7 @@ package outbox
 import (
 	"context"
 	"fmt"
+	"math"
 	"sync"
 	"time"
 
@@ -144,91 +145,6 @@ func EndOfBlock(p event.Position) event.Position {
 	return p
 }
 
-// pointer is an outbox row, which maps a position to a block.
-type pointer struct {
-	at     event.Position
-	bucket ledger.BucketID
-	first  uint64 // the sequence number of the block's first entry
-	value  []byte // the encoded row; valid only until the transaction ends
-}
-
-// pointersAfter reads up to limit pointers that follow the page's cursor, all from one incarnation, and advances the
-// cursor past them. current is the store's incarnation. If the cursor is at the end of an older incarnation,
-// pointersAfter moves on to the next one. That is safe because commits add pointers only to the current incarnation.
-func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, limit int) ([]pointer, error) {
-	for range maxIncarnations {
-		rng := s.keys.PointersFrom(page.Next)
-		if page.Next.Index == schema.WholeBlock {
-			rng.Begin = append(rng.Begin, 0)
-		}
-		rows, more, err := r.Range(rng, kv.RangeOptions{Limit: limit}).Wait()
-		if err != nil {
-			return nil, err
-		}
-		if len(rows) > 0 {
-			out := make([]pointer, len(rows))
-			for i, row := range rows {
-				if out[i], err = s.decodePointerRow(row); err != nil {
-					return nil, err
-				}
-			}
-			page.Next = EndOfBlock(out[len(out)-1].at)
-			page.More = more || page.Next.Incarnation < current
-			return out, nil
-		}
-		if page.Next.Incarnation >= current {
-			return nil, nil
-		}
-		next, ok, err := s.nextIncarnation(r, page.Next.Incarnation+1, page.Next.Partition)
-		if err != nil {
-			return nil, err
-		}
-		if !ok {
-			next = current
-		}
-		page.Next = event.Position{Incarnation: next, Partition: page.Next.Partition}
-	}
-	page.More = true
-	return nil, nil
-}
-
-// nextIncarnation returns the lowest incarnation in which the partition has pointers, ignoring incarnations below
-// the parameter from.
-func (s *Outbox) nextIncarnation(r kv.Reader, from, partition uint64) (inc uint64, ok bool, err error) {
-	table := s.keys.Table(schema.TableOutbox).All()
-	for range maxIncarnations {
-		rng := kv.Range{Begin: s.keys.PointersOf(from, partition), End: table.End}
-		rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
-		if err != nil || len(rows) == 0 {
-			return 0, false, err
-		}
-		at, err := s.keys.ReadPointer(rows[0].Key)
-		if err != nil {
-			return 0, false, schema.Corrupt("outbox key", err)
-		}
-		switch {
-		case at.Partition == partition:
-			return at.Incarnation, true, nil
-		case at.Partition > partition:
-			from = at.Incarnation + 1
-		default:
-			from = at.Incarnation
-		}
-	}
-	return from, true, nil // search limit reached; the caller continues from here
-}
-
-func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
-	if p.at, err = s.keys.ReadPointer(row.Key); err != nil {
-		return p, schema.Corrupt("outbox key", err)
-	}
-	if p.bucket, p.first, err = schema.DecodePointer(row.Value); err != nil {
-		return p, schema.Corrupt("outbox pointer", err)
-	}
-	p.value = row.Value
-	return p, nil
-}
-
 // appendEvents reads the blocks that may match f, in batches, and appends their events to page. It stops early once
 // the page has TargetPageEvents events.
 func (s *Outbox) appendEvents(r kv.Reader, pointers []pointer, after event.Position, f *event.Filter, page *EventPage) error {
@@ -351,26 +267,16 @@ func (s *Outbox) partitionEnd(r kv.Reader, partition uint64) (event.Position, er
 	if err != nil {
 		return event.Position{}, err
 	}
-	rows, _, err := r.Range(s.keys.PointersOf(inc, partition).All(), kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
-	if err != nil || len(rows) == 0 {
-		trimPoint, trimErr := s.keys.AwaitPosition(trimPointRead, partition)
-		if err == nil && trimErr == nil && trimPoint.Incarnation == inc {
-			return trimPoint, nil
-		}
-		return event.Position{Incarnation: inc, Partition: partition}, firstError(err, trimErr)
-	}
-	at, err := s.keys.ReadPointer(rows[0].Key)
-	if err != nil {
-		return event.Position{}, schema.Corrupt("outbox key", err)
-	}
-	return EndOfBlock(at), nil
-}
 
-func firstError(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
+	start := event.Position{Incarnation: inc, Partition: partition}
+	last, ok, err := s.lastPointer(r, start, math.MaxUint64)
+	if err != nil || ok {
+		return EndOfBlock(last), err
 	}
-	return nil
+
+	trimPoint, err := s.keys.AwaitPosition(trimPointRead, partition)
+	if trimPoint.Incarnation == inc {
+		return trimPoint, err
+	}
+	return start, err
 }

@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"math"
@@ -92,20 +91,11 @@ func (s *Outbox) lastPointerBeforeTime(ctx context.Context, start event.Position
 	return best, err == nil, err
 }
 
-// lastPointerBelowVersion returns the last pointer whose commit version is below version. It searches only the
-// partition and incarnation of start.
+// lastPointerBelowVersion is lastPointer in a transaction of its own.
 func (s *Outbox) lastPointerBelowVersion(ctx context.Context, start event.Position, version uint64) (at event.Position, ok bool, err error) {
-	start.Stamp = stampFrom(version)
-	rng := kv.Range{Begin: s.keys.PointersOf(start.Incarnation, start.Partition), End: s.keys.PointersFrom(start).Begin}
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
-		if ok = len(rows) > 0; !ok {
-			return err
-		}
-		if at, err = s.keys.ReadPointer(rows[0].Key); err != nil {
-			return schema.Corrupt("outbox key", err)
-		}
-		return nil
+	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
+		at, ok, err = s.lastPointer(r, start, version)
+		return err
 	})
 	return at, ok, err
 }
@@ -122,19 +112,17 @@ func stampFrom(version uint64) (st [event.StampSize]byte) {
 // missing or corrupt.
 func (s *Outbox) firstPointerFrom(r kv.Reader, start event.Position, version uint64) (p event.Position, at time.Time, ok bool, err error) {
 	start.Stamp = stampFrom(version)
-	for rng := s.keys.PointersFrom(start); ; {
-		rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
-		if err != nil || len(rows) == 0 {
+	for {
+		pointers, err := s.readPointers(r, start, 1)
+		if err != nil || len(pointers) == 0 {
 			return p, at, false, err
 		}
-		rng.Begin = kv.After(bytes.Clone(rows[0].Key))
-		ptr, err := s.decodePointerRow(rows[0])
-		if err != nil {
-			return p, at, false, err
+
+		at, err = s.blockTime(r, &pointers[0])
+		if !schema.IsCorrupt(err) {
+			return pointers[0].at, at, err == nil, err
 		}
-		if at, err = s.blockTime(r, &ptr); !schema.IsCorrupt(err) {
-			return ptr.at, at, err == nil, err
-		}
+		start = EndOfBlock(pointers[0].at)
 	}
 }
 

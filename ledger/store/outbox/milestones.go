@@ -5,6 +5,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/bundles"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -12,7 +13,7 @@ import (
 func (p *pointer) hasMilestones() bool { return p.first == 0 }
 
 func (p *pointer) hasMilestonesFor(f *event.Filter) bool {
-	return p.hasMilestones() && f.WantsMilestones(p.bucket.Budget.Tenant)
+	return p.hasMilestones() && !bundles.IsFiller(p.bucket, p.first) && f.WantsMilestones(p.bucket.Budget.Tenant)
 }
 
 func (p *pointer) milestoneTime() (time.Time, error) {

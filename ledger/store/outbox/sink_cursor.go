@@ -55,7 +55,7 @@ func (s *Outbox) Cursor(ctx context.Context, id schema.SinkID, partition uint64)
 
 // SinkLag is a sink's backlog in one partition.
 type SinkLag struct {
-	// Blocks counts the blocks after the cursor, including those of other tenants, up to a limit.
+	// Blocks counts the blocks after the cursor, including those of other tenants and the fillers of bundles, up to a limit.
 	Blocks int
 	// Oldest is the time of the first such block.
 	Oldest time.Time

@@ -9,6 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/bundles"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -32,6 +33,8 @@ func (s *Outbox) KeepFor(cursorKey func(partition uint64) schema.Key) {
 func (s *Outbox) TrimOutbox(ctx context.Context, f Fence, before time.Time) (trimmed int, err error) {
 	err = s.relayTx(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		trimmed = 0
+
+		db.Prefetch(tx.Snapshot(), s.keys.Trimmed(f.Partition))
 
 		// A follower's cursor only moves forward, so a snapshot read suffices.
 		var followers []kv.Value
@@ -69,9 +72,8 @@ func (s *Outbox) TrimOutbox(ctx context.Context, f Fence, before time.Time) (tri
 		if err != nil || !at.Before(before) {
 			return err
 		}
-		s.trim(tx, pointers)
 		trimmed = len(pointers)
-		return nil
+		return s.trim(tx, pointers)
 	})
 	return trimmed, err
 }
@@ -98,7 +100,7 @@ func (s *Outbox) slowestCursor(tx kv.Tx, partition uint64) (slowest event.Positi
 }
 
 // trim deletes pointers, which must be the oldest of their incarnation, and records the trim point.
-func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
+func (s *Outbox) trim(tx kv.Tx, pointers []pointer) error {
 	last := EndOfBlock(pointers[len(pointers)-1].at)
 	tx.AddReadConflict(kv.KeyRange(s.keys.Trimmed(last.Partition))) // a relay and the archiver may trim concurrently
 
@@ -115,6 +117,7 @@ func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
 	for b, first := range lastBlock {
 		tx.Set(s.keys.TrimmedBlock(b), schema.EncodeTrimmedBlock(first))
 	}
+	return bundles.Trim(s.keys, tx)
 }
 
 // TrimConsumed deletes a page of outbox pointers that all sinks and internal consumers have read and whose blocks were
@@ -154,9 +157,8 @@ func (s *Outbox) TrimConsumed(ctx context.Context, partition uint64, before time
 		if err != nil || n == 0 {
 			return err
 		}
-		s.trim(tx, pointers[:n])
 		trimmed = n
-		return nil
+		return s.trim(tx, pointers[:n])
 	})
 	return trimmed, err
 }

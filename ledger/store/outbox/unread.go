@@ -3,6 +3,7 @@ package outbox
 import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/bundles"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -12,12 +13,11 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 	r := tx.Snapshot()
 	trimPointReads, pointerReads := make([]kv.Value, len(cursors)), make([]kv.Rows, len(cursors))
 	for i, at := range cursors {
-		rng := s.keys.PointersFrom(at)
-		if at.Index == schema.WholeBlock {
-			rng.Begin = kv.After(rng.Begin)
-		}
-		trimPointReads[i], pointerReads[i] = r.Get(s.keys.Trimmed(at.Partition)), r.Range(rng, kv.RangeOptions{Limit: 1})
+		trimPointReads[i] = r.Get(s.keys.Trimmed(at.Partition))
+		pointerReads[i] = r.Range(bundles.Unread(s.keys, at), kv.RangeOptions{Limit: 1})
 	}
+	lastBundle := r.Range(s.keys.Bundles().All(), lastRow)
+
 	incarnation, err := s.db.Incarnation(r)
 	if err != nil {
 		return nil, err
@@ -32,9 +32,13 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 		if err != nil {
 			return nil, err
 		}
-		trimPoint, err := s.keys.AwaitPosition(trimPointReads[i], at.Partition)
-		// A corrupt trim point counts as unread, so that ReadBlocks reports it.
-		unread[i] = err != nil || len(rows) > 0 || at.Incarnation != incarnation || kv.Stamp(at.Stamp).Version() > version || EndOfBlock(at).Before(trimPoint)
+		bundled, bundleErr := s.awaitUnread(lastBundle, at)
+		trimPoint, trimErr := s.keys.AwaitPosition(trimPointReads[i], at.Partition)
+
+		// Damage and a bad cursor count as unread, so that ReadBlocks reports them.
+		damaged := bundleErr != nil || trimErr != nil
+		badCursor := kv.Stamp(at.Stamp).Version() > version || EndOfBlock(at).Before(trimPoint)
+		unread[i] = len(rows) > 0 || len(bundled) > 0 || at.Incarnation != incarnation || damaged || badCursor
 	}
 	return unread, nil
 }

@@ -34,7 +34,8 @@ func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey)
 	holds = slices.DeleteFunc(slices.Clone(holds), func(h schema.DueKey) bool { return h.IsJob() })
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		pending = nil
-		holds, err := s.mayWait(r, holds)
+		histories := s.readHistories(r, holds)
+		holds, err := s.mayWait(r, holds, histories)
 		if err != nil {
 			return err
 		}
@@ -44,7 +45,7 @@ func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey)
 				payments:    s.keys.OrderPayments(r, h.Tenant, h.Order),
 				facts:       s.facts.ReadFacts(r, h.Tenant, h.Order),
 				reservation: r.Get(s.keys.Reservation(h.OrderKey)),
-				history:     history.Read(s.keys, r, h.Tenant, h.Order),
+				history:     histories[orderOf(h)],
 			}
 		}
 		for i, h := range holds {
@@ -61,19 +62,32 @@ func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey)
 	return pending, err
 }
 
+// historyReads holds a function for each order that waits for its history.
+type historyReads map[ledger.OrderKey]func() (*revision.History, error)
+
+func orderOf(h schema.DueKey) ledger.OrderKey {
+	return ledger.OrderKey{Tenant: h.Tenant, Order: h.Order}
+}
+
+func (s *Store) readHistories(r kv.Reader, holds []schema.DueKey) historyReads {
+	histories := historyReads{}
+	for _, h := range holds {
+		if histories[orderOf(h)] == nil {
+			histories[orderOf(h)] = history.Read(s.keys, r, h.Tenant, h.Order)
+		}
+	}
+	return histories
+}
+
 // mayWait returns the holds that may be waiting for a payment. While no payment is scheduled for a check and no fact is
 // pending, only the paid part of a split payment can keep a hold, and then its order has bindings.
-func (s *Store) mayWait(r kv.Reader, holds []schema.DueKey) (candidates []schema.DueKey, err error) {
-	histories := make([]func() (*revision.History, error), len(holds))
-	for i, h := range holds {
-		histories[i] = history.Read(s.keys, r, h.Tenant, h.Order)
-	}
+func (s *Store) mayWait(r kv.Reader, holds []schema.DueKey, histories historyReads) (candidates []schema.DueKey, err error) {
 	occupied, err := db.OccupiedLanes(s.keys, r, []uint64{schema.LanePayment, schema.LaneFact})
 	if err != nil || len(occupied) > 0 {
 		return holds, err
 	}
-	for i, h := range holds {
-		revisions, err := histories[i]()
+	for _, h := range holds {
+		revisions, err := histories[orderOf(h)]()
 		if err != nil && !schema.IsCorrupt(err) {
 			return nil, err
 		}

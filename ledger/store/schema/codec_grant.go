@@ -56,10 +56,11 @@ func (d *dec) repayments() (list []ledger.Repayment) {
 	return list
 }
 
-// Tags of a reservation. Each has a value for every attempt.
+// Tags of a reservation. The first two have a value for every attempt.
 const (
 	reservationOverdrawn tag = iota + 1
 	reservationCharges
+	reservationOrder
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {

@@ -1,7 +1,9 @@
 package schema
 
 import (
+	"math"
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
@@ -129,4 +131,45 @@ func DecodePointerAttributes(v []byte) ([]EntryAttributes, error) {
 		return nil, d.err
 	}
 	return entries, nil
+}
+
+// Bundle holds outbox pointers of one transaction, in commit order.
+type Bundle struct {
+	Time     time.Time
+	Pointers []BundledPointer
+}
+
+// BundledPointer is an encoded outbox pointer, with the parts of its key that the bundle's key lacks.
+type BundledPointer struct {
+	Partition   uint64
+	UserVersion uint16
+	Value       []byte
+}
+
+// EncodeBundle encodes a bundle.
+func EncodeBundle(b *Bundle) []byte {
+	e := make(enc, 0, 16+48*len(b.Pointers))
+	e.uvarint(CodecVersion)
+	e.time(b.Time)
+	e.uvarint(uint64(len(b.Pointers)))
+	for _, p := range b.Pointers {
+		e.uvarint(p.Partition)
+		e.uvarint(uint64(p.UserVersion))
+		e.raw(p.Value)
+	}
+	return e
+}
+
+// DecodeBundle decodes a bundle with only the pointers of one partition. They alias v.
+func DecodeBundle(partition uint64, v []byte) (Bundle, error) {
+	d := newDec(v)
+	b := Bundle{Time: d.time()}
+	for range d.bounded(uint64(len(v))) {
+		p := BundledPointer{Partition: d.bounded(Partitions - 1), UserVersion: uint16(d.bounded(math.MaxUint16))}
+		p.Value = d.take(d.uvarint())
+		if p.Partition == partition {
+			b.Pointers = append(b.Pointers, p)
+		}
+	}
+	return b, d.end()
 }

@@ -43,7 +43,7 @@ func EncodeArchived(number uint64) []byte {
 
 // AppendReservation appends the encoding of a reservation and its receipts.
 func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
-	e := enc(slices.Grow(dst, 128+96*len(r.Attempts)))
+	e := enc(slices.Grow(dst, 128+96*len(r.Attempts)+len(r.InlineOrder)))
 	e.cartPrefix(r)
 	version := uint64(reservationCompact)
 	if paidByGrants(r) {
@@ -60,6 +60,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	}
 	e.overdrawn(r)
 	e.charges(r)
+	e.tagged(reservationOrder, r.InlineOrder != "", func() { e.str(r.InlineOrder) })
 	return e
 }
 
@@ -154,7 +155,8 @@ func DecodeReservation(k ledger.OrderKey, v []byte) (*ledger.Reservation, error)
 func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error {
 	d, version := newVersionedDec(readCartPrefix(v, r), reservationArchived)
 	d.interned, d.legacyEncoding = interned, version < reservationCompact
-	if r.Archive = 0; version == reservationArchived {
+	r.Archive, r.InlineOrder = 0, ""
+	if version == reservationArchived {
 		r.Archive, r.EventSeq, r.Attempts = d.uvarint(), 0, r.Attempts[:0]
 		return d.end()
 	}
@@ -170,6 +172,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	}
 	d.overdrawn(r)
 	d.charges(r)
+	d.tagged(reservationOrder, func() { r.InlineOrder = d.str() })
 	return d.end()
 }
 

@@ -72,6 +72,7 @@ var rowTypes = map[string]rowType{
 	"EncodeBacklog": row(EncodeBacklog, func(v []byte) (*payment.Backlog, error) {
 		return ref(goldenKeys.DecodeBacklogRow(at(goldenKeys.PaymentBacklog("t", "p"), v)))
 	}),
+	"EncodeBundle":        bundleRow(),
 	"EncodeBegin":         row(EncodeBegin, func(v []byte) (*Begin, error) { return ref(DecodeBegin(v)) }),
 	"EncodeBindings":      row(EncodeBindings, func(v []byte) (*revision.Bindings, error) { return ref(DecodeBindings(v)) }),
 	"EncodeRevision":      row(EncodeRevision, func(v []byte) (*revision.Revision, error) { return ref(DecodeRevision(1, v)) }),
@@ -204,6 +205,15 @@ func attributePointerRow() rowType {
 	}, func(p *pointer, _ filler) {
 		for i := range p.Entries {
 			p.Entries[i].Seq = p.First + 2*uint64(i)
+		}
+	})
+}
+
+func bundleRow() rowType {
+	const partition = 5
+	return row(EncodeBundle, func(v []byte) (*Bundle, error) { return ref(DecodeBundle(partition, v)) }, func(b *Bundle, _ filler) {
+		for i := range b.Pointers {
+			b.Pointers[i].Partition = partition
 		}
 	})
 }

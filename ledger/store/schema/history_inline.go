@@ -75,26 +75,21 @@ func ReadInlineHistory(o *order.Row) (*revision.History, error) {
 	return h, nil
 }
 
-// AwaitHistory returns an order's history, given the reads of the order's row and of its range in TableHistory.
-func (s *Keys) AwaitHistory(tenant, id string, row kv.Value, table kv.Rows) (*revision.History, error) {
-	rows, _, err := table.Wait()
+// AwaitHistory returns an order's history, wherever it is stored.
+func (s *Keys) AwaitHistory(tenant, id string, from OrderRows) (*revision.History, error) {
+	rows, _, err := from.History.Wait()
 	if err != nil {
 		return nil, err
 	}
-	if len(rows) > 0 || row == nil {
+	if len(rows) > 0 || from.Row == nil {
 		return s.DecodeHistory(rows)
 	}
 
-	raw, exists, err := row.Wait()
-	if err != nil || !exists {
-		return &revision.History{}, err
+	o, _, err := s.AwaitOrder(tenant, id, from)
+	if err != nil {
+		return nil, err
 	}
-
-	o, err := DecodeOrderRow(tenant, id, raw)
-	switch {
-	case err != nil:
-		return nil, Corrupt("order "+ledger.Excerpt(id), err)
-	case o.InlineHistory == "":
+	if o == nil || o.InlineHistory == "" {
 		return &revision.History{}, nil
 	}
 	return ReadInlineHistory(o)

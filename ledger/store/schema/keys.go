@@ -18,7 +18,7 @@ import (
 //	B, tenant, funder, key                              budget
 //	K, tenant, funder, key, bucket                      bucket balances
 //	R, h(order), tenant, order, benefit                 reservation with receipts
-//	o, h(order), tenant, order                          revision and pending change of an order
+//	o, h(order), tenant, order                          revision and pending change of an order, unless they are inline
 //	h, h(order), tenant, order, 0                       payments of an order, with the revisions that they buy
 //	h, h(order), tenant, order, 1, revision             revision of an order
 //	L, tenant, funder, key, bucket, first seq           ledger block

@@ -15,6 +15,7 @@ import (
 //	T, 1, token                                 relay heartbeat
 //	T, 2, partition                             last trimmed pointer
 //	T, 3, tenant, funder, key, bucket           last trimmed block of a bucket
+//	T, 4, incarnation, stamp                    bundle of outbox pointers (format 5)
 //	Z, tenant, sink, 0, partition, key                             parked key
 //	Z, tenant, sink, 1, partition, key, incarnation, stamp, index  event of a parked key
 //	Z, tenant, sink, 2, partition, key                             parked key marked for retry
@@ -34,6 +35,7 @@ const (
 	relayMembers = 1
 	trimmedTo    = 2
 	trimmedBlock = 3
+	relayBundles = 4
 	ParkedKeys   = 0
 	parkedEvents = 1
 	parkedRetry  = 2
@@ -72,6 +74,20 @@ func (s *Keys) PointersFrom(p event.Position) kv.Range {
 func (s *Keys) ReadPointer(k []byte) (event.Position, error) {
 	r := s.Read(k, TableOutbox)
 	p := event.Position{Incarnation: r.Uint(), Partition: r.Uint(), Stamp: r.stamp()}
+	return p, r.End()
+}
+
+// Bundles returns the key prefix of the rows that hold the outbox pointers of several partitions.
+func (s *Keys) Bundles() Key { return s.Table(tableRelay).Uint(relayBundles) }
+
+// Bundle returns the key of a bundle whose last pointer is at p, in any partition. The key ends with the stamp.
+func (s *Keys) Bundle(p event.Position) Key { return s.Bundles().Uint(p.Incarnation).stamp(p.Stamp) }
+
+// ReadBundle parses a key built by Bundle.
+func (s *Keys) ReadBundle(k []byte) (event.Position, error) {
+	r := s.Read(k, tableRelay)
+	r.expect(relayBundles)
+	p := event.Position{Incarnation: r.Uint(), Stamp: r.stamp()}
 	return p, r.End()
 }
 

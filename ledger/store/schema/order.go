@@ -10,7 +10,7 @@ import (
 // and Carts may be nil too. History is optional.
 type OrderRows struct {
 	Reservations, Payments, Facts, Carts, History kv.Rows
-	// Row is the order's row, which holds a short history.
+	// Row is the read of the order's key in TableOrder.
 	Row kv.Value
 }
 
@@ -36,7 +36,7 @@ func (s *Keys) DecodeOrder(o *difference.Order, from OrderRows) (err error) {
 	if o.Carts, err = s.DecodeCartRows(from.Carts); err != nil || from.History == nil {
 		return err
 	}
-	o.History, err = s.AwaitHistory(o.Tenant, o.ID, from.Row, from.History)
+	o.History, err = s.AwaitHistory(o.Tenant, o.ID, from)
 	return err
 }
 

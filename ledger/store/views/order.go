@@ -7,7 +7,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
-	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
 )
 
 // OrderSummary describes a whole order from one snapshot. It reads archived benefits from their files.
@@ -33,11 +32,11 @@ func (s *Views) OrderSummary(ctx context.Context, tenant, id string) (*order.Sum
 
 func (s *Views) readOrder(r kv.Reader, tenant, id string) (*order.Order, error) {
 	record := history.ReadOrder(s.keys, r, tenant, id)
-	stored, _, err := r.Range(s.keys.OrderPrefix(tenant, id).All(), kv.RangeOptions{Limit: rows.MaxOrderRows + 1}).Wait()
+	stored, _, err := record.Reservations().Wait()
 	if err != nil {
 		return nil, err
 	}
-	if len(stored) > rows.MaxOrderRows {
+	if len(stored) > history.MaxReservations {
 		return nil, &ledger.Rejection{
 			Code: ledger.OperationLimit, Field: "order_id", Value: ledger.Excerpt(id),
 			Message: "has too many benefits", Instead: "read single benefits",

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -89,4 +90,22 @@ func reviseCodeAndCredit(s *solo) {
 	s.expectUses(keptID, 1)
 	must(s.agent, (*api).Reverse, s.refundRequest("r", 50)) // the shop does not know that the second attempt was paid
 	s.received[vouchers], s.received[wallet] = 250, 100
+}
+
+// payWithManyCards changes so many wallets at once that their events are bundled, between events that are not.
+func payWithManyCards(s *solo) {
+	var cards []*cofferv1.CartBenefit
+	for i := range 9 {
+		name := fmt.Sprint("card", i)
+		wallet := s.ownWalletNamed(name, nil)
+		s.give(wallet, name, &cofferv1.GrantRequest{AmountMinor: 100})
+		cards = append(cards, &cofferv1.CartBenefit{BenefitKey: name, Wallet: wallet, AmountMinor: 60})
+	}
+
+	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, cards...))
+	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, cards[1:]...))
+	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, PaymentId: s.id + "-p", Paid: true})
+	for _, card := range cards[1:] {
+		s.received[card.GetWallet()] = 60
+	}
 }

@@ -2,9 +2,11 @@ package books
 
 import (
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/bundles"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -36,6 +38,7 @@ func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
 	b.flushLots()
 	commitTime := b.commitTimestamp()
 	signals := map[uint64][]byte{}
+	pointers := make([]schema.BundledPointer, 0, len(b.modified))
 	for _, k := range b.modified {
 		k.Value.Time = commitTime
 		blocks := b.seal(k)
@@ -49,27 +52,45 @@ func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
 		partition := schema.PartitionOf(k.Value.ID)
 		for i, block := range blocks {
 			b.tx.Set(block.Key, block.value)
-			key, offset := b.keys.Outbox(incarnation, partition, uint16(len(written)))
-			b.tx.SetStampedKey(key, offset, b.pointerTo(k, blocks, i, format))
+			pointers = append(pointers, schema.BundledPointer{
+				Partition: partition, UserVersion: uint16(len(written)), Value: b.pointerTo(k, blocks, i, format),
+			})
 			written = append(written, block.BlockRef)
 		}
 		signals[partition] = k.Value.Hash[:8] // a new value each time, so that watches fire
 	}
-	b.signal(signals, format)
+
+	// The wallets of a busy batch reach most partitions. One row then holds their pointers, and one wakes all readers.
+	if len(signals) > schema.Partitions/4 && format >= schema.Format5 {
+		b.bundlePointers(incarnation, commitTime, pointers)
+		b.tx.Set(b.keys.SignalToAll(), b.modified[0].Value.Hash[:8])
+		return written
+	}
+
+	for _, p := range pointers {
+		b.putPointer(incarnation, p)
+	}
+	for partition, value := range signals {
+		b.tx.Set(b.keys.Signal(partition), value)
+	}
 	return written
 }
 
-// signal wakes the readers of the partitions that have new blocks. The wallets of a busy batch reach most partitions, and
-// one row then wakes all.
-func (b *Books) signal(byPartition map[uint64][]byte, format uint64) {
-	if len(byPartition) > schema.Partitions/4 && format >= schema.Format5 {
-		b.tx.Set(b.keys.SignalToAll(), b.modified[0].Value.Hash[:8])
-		return
-	}
+func (b *Books) putPointer(incarnation uint64, p schema.BundledPointer) {
+	key, offset := b.keys.Outbox(incarnation, p.Partition, p.UserVersion)
+	b.tx.SetStampedKey(key, offset, p.Value)
+}
 
-	for partition, value := range byPartition {
-		b.tx.Set(b.keys.Signal(partition), value)
+func (b *Books) bundlePointers(incarnation uint64, at time.Time, pointers []schema.BundledPointer) {
+	bundled := make([]schema.BundledPointer, 0, len(pointers))
+	for _, p := range pointers {
+		if schema.HasAttributes(p.Value) {
+			b.putPointer(incarnation, p)
+		} else {
+			bundled = append(bundled, p)
+		}
 	}
+	bundles.Put(b.keys, b.tx, incarnation, at, bundled)
 }
 
 // seal encodes the bucket's new blocks and extends its hash chain.

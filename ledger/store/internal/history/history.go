@@ -13,11 +13,28 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
+// MaxReservations is the maximum number of reservations of an order that is used as a whole: its benefits, the
+// placeholder rows of a pending revision, and one wallet charge that has the same ID as the order.
+const MaxReservations = order.MaxBenefits + ledger.MaxCartBenefits + 1
+
+// ReadReservations starts reading an order's reservations, and one more if it has too many.
+func ReadReservations(keys *schema.Keys, r kv.Reader, tenant, id string) kv.Rows {
+	return r.Range(keys.OrderPrefix(tenant, id).All(), kv.RangeOptions{Limit: MaxReservations + 1})
+}
+
+// readPlaces starts reading every place in which an order's row or history can be.
+func readPlaces(keys *schema.Keys, r kv.Reader, tenant, id string) schema.OrderRows {
+	return schema.OrderRows{
+		Row:          r.Get(keys.Order(tenant, id)),
+		Reservations: ReadReservations(keys, r, tenant, id),
+		History:      r.Range(keys.HistoryOf(tenant, id).All(), kv.RangeOptions{}),
+	}
+}
+
 // Read starts reading an order's history, and returns a function that waits for it.
 func Read(keys *schema.Keys, r kv.Reader, tenant, id string) func() (*revision.History, error) {
-	row := r.Get(keys.Order(tenant, id))
-	table := r.Range(keys.HistoryOf(tenant, id).All(), kv.RangeOptions{})
-	return func() (*revision.History, error) { return keys.AwaitHistory(tenant, id, row, table) }
+	places := readPlaces(keys, r, tenant, id)
+	return func() (*revision.History, error) { return keys.AwaitHistory(tenant, id, places) }
 }
 
 // Rows is the stored history of one order, for a transaction that may change it.
@@ -101,28 +118,30 @@ type Order struct {
 	// History is set by Wait.
 	History *revision.History
 
+	places  schema.OrderRows
 	rows    Rows
-	rowRead kv.Value
-	row     *order.Row // nil if the order has none
+	row     *order.Row          // nil if the order has none
+	carrier *ledger.Reservation // nil unless the row is inline
 }
 
 // ReadOrder starts reading an order's row and history.
 func ReadOrder(keys *schema.Keys, r kv.Reader, tenant, id string) *Order {
-	o := &Order{rowRead: r.Get(keys.Order(tenant, id)), rows: Of(keys, tenant, id)}
-	o.rows.Prefetch(r)
+	o := &Order{places: readPlaces(keys, r, tenant, id), rows: Of(keys, tenant, id)}
+	o.rows.read = o.places.History
 	return o
 }
 
+// Reservations returns the order's read of [ReadReservations].
+func (o *Order) Reservations() kv.Rows { return o.places.Reservations }
+
 // Wait waits for the reads.
-func (o *Order) Wait() error {
+func (o *Order) Wait() (err error) {
 	s := &o.rows
-	raw, ok, err := o.rowRead.Wait()
-	if ok {
-		o.row, err = schema.Orders.Decode(s.keys, kv.KeyValue{Key: s.keys.Order(s.tenant, s.id), Value: raw})
-	}
+	o.row, o.carrier, err = s.keys.AwaitOrder(s.tenant, s.id, o.places)
 	if err != nil {
 		return err
 	}
+
 	o.History, err = s.Wait(o.row)
 	return err
 }
@@ -177,7 +196,18 @@ func (o *Order) Hear(tx kv.Tx, now time.Time, m revision.Message) {
 	}
 
 	if changed {
-		schema.Orders.Put(o.rows.keys, tx, o.row, &next)
-		o.row = &next
+		o.put(tx, &next)
 	}
+}
+
+// put stores the order's row under its own key.
+func (o *Order) put(tx kv.Tx, next *order.Row) {
+	keys := o.rows.keys
+	if o.carrier != nil {
+		o.carrier.InlineOrder = ""
+		tx.Set(keys.Reservation(o.carrier.Key), schema.AppendReservation(nil, o.carrier))
+	}
+
+	schema.Orders.Put(keys, tx, o.row, next)
+	o.row, o.carrier = next, nil
 }

@@ -23,16 +23,14 @@ type Order struct {
 	Unusable *ledger.Rejection
 
 	// stored is the order's row as it was read from the store. Its value is nil if there is none.
-	stored       cell.Cell[*order.Row]
+	stored cell.Cell[*order.Row]
+	// carrier is the reservation that holds the row, if that is inline.
+	carrier      *Row
 	reservations kv.Rows
 	history      history.Rows
 	// firstBenefits saves an allocation for Order.Benefits.
 	firstBenefits [2]*ledger.Reservation
 }
-
-// MaxOrderRows is the maximum number of reservations that a whole-order command reads: the order's benefits, the
-// placeholder rows of a pending revision, and one wallet charge that has the same ID as the order.
-const MaxOrderRows = order.MaxBenefits + ledger.MaxCartBenefits + 1
 
 // Order returns the order of a whole-order command.
 func (s *Rows) Order(k ledger.OrderKey) *Order { return s.orders[k] }
@@ -54,8 +52,8 @@ func (s *Rows) Milestones() (byTenant map[string][]event.Milestone) {
 	return byTenant
 }
 
-// prefetchOrders issues the reads of the row and the reservations of each order that has a whole-order command. It
-// reads one table after the other, in key order, which lets the embedded engine reuse its position.
+// prefetchOrders issues the read of the reservations of each order that has a whole-order command. It reads in key
+// order, which lets the embedded engine reuse its position.
 func (s *Rows) prefetchOrders(cmds []*ledger.Command) {
 	for i, c := range cmds {
 		if !c.Op.OnOrder() || s.orders[c.Key] != nil {
@@ -71,18 +69,12 @@ func (s *Rows) prefetchOrders(cmds []*ledger.Command) {
 	}
 	slices.SortFunc(s.sortedOrders, func(x, y *Order) int { return bytes.Compare(x.stored.Key, y.stored.Key) })
 	for _, o := range s.sortedOrders {
-		o.stored.Prefetch(s.tx, cell.Serializable)
-	}
-	for _, o := range s.sortedOrders {
-		o.reservations = s.tx.Range(s.keys.OrderPrefix(o.Tenant, o.ID).All(), kv.RangeOptions{Limit: MaxOrderRows + 1})
+		o.reservations = history.ReadReservations(s.keys, s.tx, o.Tenant, o.ID)
 	}
 }
 
 // Orders returns the orders of all whole-order commands.
 func (s *Rows) Orders() []*Order { return s.sortedOrders }
-
-// PrefetchHistory issues the read of a history that may not be inline. Otherwise Load takes another round trip for it.
-func (s *Rows) PrefetchHistory(o *Order) { o.history.Prefetch(s.tx) }
 
 // loadOrders waits for the reads that prefetchOrders issued. The reservations of single-benefit commands must be
 // loaded, so that whole-order commands share the same cached rows.
@@ -95,7 +87,7 @@ func (s *Rows) loadOrders(cmds []*ledger.Command) error {
 			o.attach(&row.Value)
 		}
 	}
-	for _, load := range [...]func(*Order) error{s.loadOrder, s.loadHistory} {
+	for _, load := range [...]func(*Order) error{s.loadReservations, s.loadRow, s.loadHistory} {
 		for _, o := range s.sortedOrders {
 			if o.Unusable != nil {
 				continue
@@ -122,12 +114,12 @@ func (o *Order) attach(res *ledger.Reservation) {
 	}
 }
 
-func (s *Rows) loadOrder(o *Order) error {
+func (s *Rows) loadReservations(o *Order) error {
 	stored, _, err := o.reservations.Wait()
 	if err != nil {
 		return err
 	}
-	if len(stored) > MaxOrderRows {
+	if len(stored) > history.MaxReservations {
 		return &ledger.Rejection{
 			Code: ledger.OperationLimit, Field: "order_id", Value: ledger.Excerpt(o.ID),
 			Message: fmt.Sprintf("has more than %d benefits", order.MaxBenefits), Instead: "use the commands on single benefits",
@@ -142,14 +134,15 @@ func (s *Rows) loadOrder(o *Order) error {
 			row.Fill(*res, cell.Serializable)
 			o.attach(&row.Value)
 		}
+		if res.InlineOrder != "" {
+			o.carrier = s.rows[res.Key]
+		}
 	}
-	err = o.stored.Load(s.tx, cell.Serializable, func(raw []byte) (*order.Row, error) {
-		return schema.Orders.Decode(s.keys, kv.KeyValue{Key: o.stored.Key, Value: raw})
-	})
-	if !history.IsInline(o.stored.Value) {
-		s.PrefetchHistory(o)
+
+	if o.carrier == nil { // in case the prediction was wrong
+		o.stored.Prefetch(s.tx, cell.Serializable)
 	}
-	return err
+	return nil
 }
 
 // loadHistory completes an order whose row and reservations are loaded.
@@ -198,7 +191,7 @@ func (s *Rows) flushOrders() {
 			changed = changed || rowChanged
 		}
 		if changed {
-			schema.Orders.Put(s.keys, s.tx, before, &o.Row)
+			s.putRow(o)
 		}
 	}
 }

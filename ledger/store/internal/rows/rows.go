@@ -168,6 +168,8 @@ func (s *Rows) Apply(c *ledger.Command, d *ledger.Decision, row *Row) {
 
 // Flush writes the changed rows. If record is set, it returns the reservations that it stored.
 func (s *Rows) Flush(record bool) (written []kv.KeyValue) {
+	s.flushOrders()
+
 	var buf []byte
 	for _, row := range s.sorted {
 		res := &row.Value
@@ -178,14 +180,13 @@ func (s *Rows) Flush(record bool) (written []kv.KeyValue) {
 			s.tx.Clear(row.Key)
 			continue
 		}
-		buf = schema.AppendReservation(buf[:0], res)
+		buf = s.encode(buf, res)
 		s.tx.Set(row.Key, buf)
 		if record {
 			written = append(written, kv.KeyValue{Key: row.Key, Value: buf})
 			buf = nil // written keeps the buffer, so the next row needs a new one
 		}
 	}
-	s.flushOrders()
 	for _, r := range s.receipts {
 		r.Flush(s.tx, schema.EncodeBudgetReceipt)
 	}
