@@ -37,8 +37,9 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 
 	c.urgent = c.e.ordinary.mayBePassedBy(cmds)
 	if !c.urgent {
-		c.e.ordinary.add(cmds, 1)
-		defer c.e.ordinary.add(cmds, -1)
+		orders := ordersOf(cmds)
+		c.e.ordinary.add(orders, 1)
+		defer c.e.ordinary.add(orders, -1)
 	}
 
 	c.unanswered.Store(int64(len(tasks)))

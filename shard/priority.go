@@ -24,15 +24,26 @@ type ordinaryOrders struct {
 	commands map[orderID]int
 }
 
-type orderID struct{ tenant, order string }
+// orderID is the hash of a tenant and an order, which is cheaper to count than their names. A collision only costs a call
+// its urgency.
+type orderID uint64
 
-// add counts cmds, or removes them if sign is -1.
-func (o *ordinaryOrders) add(cmds []ledger.Command, sign int) {
+func orderOf(c *ledger.Command) orderID { return orderID(ledger.Hash64(0, c.Key.Tenant, c.Key.Order)) }
+
+func ordersOf(cmds []ledger.Command) []orderID {
+	ids := make([]orderID, len(cmds))
+	for i := range cmds {
+		ids[i] = orderOf(&cmds[i])
+	}
+	return ids
+}
+
+// add counts a command of each order, or removes one if sign is -1.
+func (o *ordinaryOrders) add(orders []orderID, sign int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	for i := range cmds {
-		id := orderID{cmds[i].Key.Tenant, cmds[i].Key.Order}
+	for _, id := range orders {
 		if n := o.commands[id] + sign; n > 0 {
 			o.commands[id] = n
 		} else {
@@ -48,7 +59,7 @@ func (o *ordinaryOrders) mayBePassedBy(cmds []ledger.Command) bool {
 
 	for i := range cmds {
 		c := &cmds[i]
-		if !finishes(c) || o.commands[orderID{c.Key.Tenant, c.Key.Order}] > 0 {
+		if !finishes(c) || o.commands[orderOf(c)] > 0 {
 			return false
 		}
 	}

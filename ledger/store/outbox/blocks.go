@@ -95,20 +95,27 @@ func (p *pageBuilder) ahead() int {
 	return min(maxBlocksAhead, max(n, 1+min(BlockReadAhead*n, fitting)))
 }
 
-// add appends a block, and reports whether it fits. The first always does.
-func (p *pageBuilder) add(from *pointer, b *ledger.Block) bool {
+// fits reports whether the page has room for a block, without decoding its entries. The first always fits. So does one
+// that cannot be read, which awaitBlock reports.
+func (p *pageBuilder) fits(block kv.Value) bool {
+	if block == nil || len(p.Blocks) == 0 {
+		return true
+	}
+
+	raw, _, _ := block.Wait()
+	header, err := schema.ReadHeader(raw)
+	return err != nil || p.entries+int(header.Count) <= p.limit
+}
+
+func (p *pageBuilder) add(from *pointer, b *ledger.Block) {
 	p.entries += len(b.Entries)
 	late := !p.until.IsZero() && b.Time.After(p.until)
 	p.full = late || p.entries >= p.limit
-	if p.entries > p.limit && len(p.Blocks) > 0 {
-		return false
-	}
 
 	p.Blocks = append(p.Blocks, b)
 	p.Ends = append(p.Ends, EndOfBlock(from.at))
 	p.Plain = append(p.Plain, schema.IsPlainPointer(from.value))
 	p.Pointers = append(p.Pointers, bytes.Clone(from.value))
-	return true
 }
 
 // addBlocks adds the blocks of pointers to a page until it is full, and returns their number.
@@ -120,6 +127,11 @@ func (s *Outbox) addBlocks(r kv.Reader, page *pageBuilder, pointers []pointer) (
 			reads = append(reads, s.readBlocks(r, ahead, anyBucket)...)
 		}
 
+		if !page.fits(reads[i]) {
+			page.full = true
+			break
+		}
+
 		b, err := s.awaitBlock(&pointers[i], reads[i])
 		switch {
 		case schema.IsCorrupt(err):
@@ -127,9 +139,8 @@ func (s *Outbox) addBlocks(r kv.Reader, page *pageBuilder, pointers []pointer) (
 		case err != nil:
 			return 0, err
 		}
-		if page.add(&pointers[i], b) {
-			added++
-		}
+		page.add(&pointers[i], b)
+		added++
 	}
 	return added, nil
 }
