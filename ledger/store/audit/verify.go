@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"time"
@@ -113,19 +114,11 @@ func (s *Auditor) verifyStep(r kv.Reader, bucketRead kv.Value, floor int64, v *s
 			out.Problem = fmt.Sprintf(format, args...)
 		}
 	}
-	begin, err := s.Begin(r, id)
+	blocks, more, err := s.nextBlocks(r, id, v)
 	if err != nil {
 		return err
 	}
-	if v.Seq < begin.Seq {
-		v.Seq, v.Hash, v.Time, v.Sum = begin.Seq, begin.Hash, schema.UnixMilli(begin.Time), begin.Balances
-	}
-	blocksRead := r.Range(s.keys.BlocksAfter(id, v.Seq), kv.RangeOptions{Limit: VerifyBlocks})
 	raw, ok, err := bucketRead.Wait()
-	if err != nil {
-		return err
-	}
-	blocks, more, err := blocksRead.Wait()
 	if err != nil {
 		return err
 	}
@@ -160,6 +153,24 @@ func (s *Auditor) verifyStep(r kv.Reader, bucketRead kv.Value, floor int64, v *s
 	}
 	v.Seq, v.Hash, v.Time, v.Sum = w.seq, w.hash, w.time, w.sum
 	return nil
+}
+
+// nextBlocks returns the first stored blocks after checkpoint v. It advances v over those that have been archived.
+func (s *Auditor) nextBlocks(r kv.Reader, id ledger.BucketID, v *schema.Verified) (blocks []kv.KeyValue, more bool, err error) {
+	page := kv.RangeOptions{Limit: VerifyBlocks}
+	blocks, more, err = r.Range(s.keys.BlocksAfter(id, v.Seq), page).Wait()
+	continues := len(blocks) > 0 && bytes.Equal(blocks[0].Key, s.keys.Block(id, v.Seq+1))
+	if err != nil || continues {
+		return blocks, more, err
+	}
+
+	begin, err := s.Begin(r, id)
+	if err != nil || begin.Seq <= v.Seq {
+		return blocks, more, err
+	}
+
+	v.Seq, v.Hash, v.Time, v.Sum = begin.Seq, begin.Hash, schema.UnixMilli(begin.Time), begin.Balances
+	return r.Range(s.keys.BlocksAfter(id, v.Seq), page).Wait()
 }
 
 // PassOver skips the verification of a bucket's existing entries by moving its checkpoints to its head. Use it after

@@ -59,7 +59,7 @@ func (s *Auditor) VerifyChanged(ctx context.Context, partition uint64, from []by
 			if err != nil {
 				return Verification{}, err
 			}
-			step, err := s.verifyWallet(r, id, &checkpoint)
+			step, err := s.continueWallet(r, id, &checkpoint)
 			if err != nil {
 				return step, err
 			}
@@ -75,6 +75,24 @@ func (s *Auditor) VerifyChanged(ctx context.Context, partition uint64, from []by
 		return err
 	})
 	return page, err
+}
+
+// continueWallet is like verifyWallet, but saves the read of the budget if an earlier step has seen it and the wallet is
+// consistent even if its current policy allows no debt.
+func (s *Auditor) continueWallet(r kv.Reader, id ledger.BucketID, checkpoint *schema.Verified) (Verification, error) {
+	if checkpoint.Seq == 0 {
+		return s.verifyWallet(r, id, checkpoint)
+	}
+
+	const noDebt = 0
+	step, next := Verification{Bucket: id}, *checkpoint
+	err := s.verifyStep(r, r.Get(s.keys.Bucket(id)), noDebt, &next, &step)
+	if step.Problem != "" || schema.IsCorrupt(err) {
+		return s.verifyWallet(r, id, checkpoint)
+	}
+
+	*checkpoint = next
+	return step, err
 }
 
 // verifyWallet is verifyStep for a bucket whose budget has not been read. A damaged row is a problem, not an error.
