@@ -116,6 +116,7 @@ type checkGroup struct {
 func (g *checkGroup) decide(c *check) error {
 	key := c.trial.Key
 	g.tx.reads.assumeAbsent(g.s.keys.Reservation(key))
+	g.tx.reads.assumeAbsent(g.s.keys.TenantCutoff(key.Tenant)) // it only dates blocks
 	g.coverShares(&c.trial)
 
 	if key.Order == "" || g.distant {

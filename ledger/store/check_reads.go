@@ -25,7 +25,7 @@ func newSharedReads() *sharedReads {
 	return &sharedReads{values: map[string]kv.Value{}, ranges: map[rangeRead]kv.Rows{}}
 }
 
-// assumeAbsent saves the read of a key that is never stored.
+// assumeAbsent saves the read of a key that is never stored, or cannot change the result.
 func (s *sharedReads) assumeAbsent(key []byte) { s.values[string(key)] = absent{} }
 
 // cover reads a short range, so that later reads within it cost nothing.

@@ -322,6 +322,12 @@ func TestLargestBatchOfLongestNames(t *testing.T) {
 // The rows of a multi-block page must fit in a transaction, although the page is larger than any single block.
 func TestPagesOfLongestNames(t *testing.T) {
 	t.Parallel()
+	indexLongestNames(t.Context(), t)
+	indexLongestNames(db.WithRemoteStore(t.Context()), t)
+}
+
+func indexLongestNames(ctx context.Context, t *testing.T) {
+	t.Helper()
 	const blocks, each = 40, 16
 	long := strings.Repeat("x", ledger.MaxIDBytes)
 	budget := ledger.BudgetID{Tenant: long, Funder: long, Key: long}
@@ -339,7 +345,9 @@ func TestPagesOfLongestNames(t *testing.T) {
 		}
 		s.Batch(ledger.BucketID{Budget: budget}, cmds...)
 	}
-	indexAll(s)
+	if _, _, err := s.Lists.Follow(ctx); err != nil {
+		t.Fatal(storetest.Causes(err))
+	}
 	if n := len(listOrders(s, lists.Query{Budget: budget}, 0)); n != blocks*each {
 		t.Errorf("the index has %d of %d orders", n, blocks*each)
 	}

@@ -112,7 +112,7 @@ func arriveEvery(gap time.Duration, n int, call func(i int)) {
 }
 
 const (
-	readsOfGroup    = 7 // incarnation, cutoff, code, budget, buckets, shares and their counter
+	readsOfGroup    = 6 // incarnation, code, budget, buckets, shares and their counter
 	readsOfCustomer = 3 // order, guesses and uses
 )
 

@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -33,6 +34,7 @@ func TestCostOfCheckouts(t *testing.T) {
 	}
 	s.must(own("warm", 1, code))
 	s.follow()
+	s.verifyWallets()
 
 	more := code
 	more.Amount++
@@ -62,7 +64,8 @@ func TestCostOfCheckouts(t *testing.T) {
 		}
 	}
 
-	engine.expect(t, "index and sums", checkouts, 5.0, 8.8, s.follow)
+	engine.expect(t, "index and sums", checkouts, 3.8, 8.3, s.follow)
+	engine.expect(t, "integrity", checkouts, 3.1, 1.1, s.verifyWallets)
 	s.want("o0", "o0 0+9, sale 0+6")
 	s.Audit()
 }
@@ -102,10 +105,18 @@ func (s *shop) applyTogether(budget string, cmds []ledger.Command) {
 func (s *shop) follow() {
 	for more := true; more; {
 		var err error
-		_, more, err = s.Lists.Follow(s.t.Context())
+		_, more, err = s.Lists.Follow(db.WithRemoteStore(s.t.Context()))
 		if err != nil {
 			s.t.Fatal(err)
 		}
+	}
+}
+
+func (s *shop) verifyWallets() {
+	for partition := range uint64(schema.Partitions) {
+		page, err := s.Auditor().VerifyChanged(s.t.Context(), partition, nil)
+		s.check(err)
+		wantValue(s.t, "more wallets", page.More, false)
 	}
 }
 

@@ -2,6 +2,7 @@ package lists
 
 import (
 	"context"
+	"errors"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
@@ -30,7 +31,20 @@ func (p *blockPage) entries() (n int) {
 // Other nodes follow other partitions meanwhile, so a row that two partitions derive from snapshot reads needs a conflict
 // of its own.
 func (x *Lists) followPartitions(ctx context.Context, cursors []event.Position, width int) (entries int, more bool, err error) {
-	limit := db.BatchSize(ctx, pageEntries)
+	if isRemote := db.ScanWidth(ctx) > 1; isRemote {
+		entries, more, err = x.followPages(ctx, cursors, width, db.BatchSize(ctx, remotePageEntries))
+		if !errors.Is(err, kv.ErrTxTooLarge) {
+			return entries, more, err
+		}
+		more = true // the cursors that have moved wait for the next call
+	}
+
+	n, pagesLeft, err := x.followPages(ctx, cursors, width, db.BatchSize(ctx, pageEntries))
+	return entries + n, more || pagesLeft, err
+}
+
+// followPages implements followPartitions with pages of limit entries.
+func (x *Lists) followPages(ctx context.Context, cursors []event.Position, width, limit int) (entries int, more bool, err error) {
 	for round := 0; round < maxPagesPerCall && len(cursors) > 0; round++ {
 		pages := make([]blockPage, len(cursors))
 		err := db.Overlap(ctx, len(pages), width, func(i int) (err error) {
@@ -112,10 +126,11 @@ func (x *Lists) advance(ctx context.Context, pages []*blockPage) error {
 		}
 
 		// Snapshot reads suffice, because a concurrent change produces a later event.
-		if _, err := x.indexBlocks(tx, tx.Snapshot(), blocks, pointers); err != nil {
+		reads := newReservationReads(tx.Snapshot())
+		if _, err := x.indexBlocks(tx, reads, blocks, pointers); err != nil {
 			return err
 		}
-		return x.sums.Follow(tx, blocks)
+		return x.sums.Follow(tx, reads, blocks)
 	})
 }
 

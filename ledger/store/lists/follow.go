@@ -20,6 +20,9 @@ const (
 	// fields of the maximum size, 485 entries would fill a transaction. The limit also bounds how long other commits
 	// wait for this one.
 	pageEntries = 400
+	// remotePageEntries replaces it on a remote store, where each read and write counts. An order whose entries are in
+	// several transactions is read in each, and changes its rows again.
+	remotePageEntries = 8 * pageEntries
 	// maxPagesPerCall is the maximum number of transactions per partition in one Follow call.
 	maxPagesPerCall = 16
 	// backfillBlocks is the number of blocks, of up to 64 KiB each, per backfill transaction.
@@ -144,7 +147,7 @@ func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool
 		}
 		// The blocks' outbox pointers are unknown here, so every reservation is read. A concurrent change to one of
 		// the reservations makes the transaction retry.
-		entries, err = x.indexBlocks(tx, tx, blocks, make([][]byte, len(blocks)))
+		entries, err = x.indexBlocks(tx, newReservationReads(tx), blocks, make([][]byte, len(blocks)))
 		return err
 	})
 	if errors.Is(err, kv.ErrTxTooLarge) && limit > 1 {
@@ -164,9 +167,9 @@ func (x *Lists) Reindex(ctx context.Context, b *ledger.Block) error {
 		if err != nil || !exists {
 			return err
 		}
-		if _, err = x.indexBlocks(tx, tx, []*ledger.Block{b}, [][]byte{nil}); err != nil {
+		if _, err = x.indexBlocks(tx, newReservationReads(tx), []*ledger.Block{b}, [][]byte{nil}); err != nil {
 			return err
 		}
-		return x.sums.Follow(tx, []*ledger.Block{b})
+		return x.sums.Follow(tx, tx.Snapshot(), []*ledger.Block{b})
 	})
 }

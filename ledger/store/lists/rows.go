@@ -59,16 +59,14 @@ func groupEntries(blocks []*ledger.Block, pointers [][]byte, entries int) []entr
 }
 
 // indexBlocks writes the index rows for blocks, reading reservations with r.
-func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, pointers [][]byte) (entries int, err error) {
+func (x *Lists) indexBlocks(tx kv.Tx, r *reservationReads, blocks []*ledger.Block, pointers [][]byte) (entries int, err error) {
 	for _, b := range blocks {
 		entries += len(b.Entries)
 	}
 	dayRow := tx.Get(x.keys.HintsByDay())
 	groups := groupEntries(blocks, pointers, entries)
-	for i := range groups {
-		if group := &groups[i]; group.describedBlock == nil {
-			group.stored = r.Get(x.keys.Reservation(group.key))
-		}
+	if err := x.readReservations(r, groups); err != nil {
+		return 0, err
 	}
 
 	_, byDay, err := dayRow.Wait()
@@ -92,7 +90,7 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 			index.put(tx, &res, group.entries)
 		}
 	}
-	return entries, tally.Update(tx, r, x.keys, codesIn(blocks))
+	return entries, tally.Update(tx, r.Reader, x.keys, codesIn(blocks))
 }
 
 // openedAttempt derives the indexed fields of the attempt that the group's only entry opens.

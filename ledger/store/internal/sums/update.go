@@ -9,12 +9,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxFollowedRows limits the rows that Follow adds to its caller's transaction. Only thousands of different funders in
-// one page reach it.
-const maxFollowedRows = 2000
+// Follow adds up to maxFollowedRows rows to its caller's transaction, or rowsPerBlock for each block if that is more. Only
+// thousands of different funders in one page exceed that.
+const (
+	maxFollowedRows = 2000
+	rowsPerBlock    = 3
+)
 
-// Follow adds new blocks from the outbox to the sums. It queues the buckets whose blocks it cannot add.
-func (s *Store) Follow(tx kv.Tx, blocks []*ledger.Block) error {
+// Follow adds new blocks from the outbox to the sums, reading their receipts with r. It queues the buckets whose blocks
+// it cannot add.
+func (s *Store) Follow(tx kv.Tx, r kv.Reader, blocks []*ledger.Block) error {
 	var ids []ledger.BucketID
 	var entries []*ledger.Block
 	for _, b := range blocks {
@@ -28,7 +32,7 @@ func (s *Store) Follow(tx kv.Tx, blocks []*ledger.Block) error {
 	if err != nil || u.state.build == 0 {
 		return err
 	}
-	if err := s.readEffects(tx.Snapshot(), lookupsIn(entries), known); err != nil {
+	if err := s.readEffects(r, lookupsIn(entries), known); err != nil {
 		return err
 	}
 
@@ -38,7 +42,7 @@ func (s *Store) Follow(tx kv.Tx, blocks []*ledger.Block) error {
 			refused = append(refused, b)
 		}
 	}
-	if len(u.changes) > maxFollowedRows {
+	if len(u.changes) > max(maxFollowedRows, rowsPerBlock*len(entries)) {
 		refused = entries
 	} else {
 		err = u.flush()
