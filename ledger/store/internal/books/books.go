@@ -112,10 +112,14 @@ func (b *Books) Budget(id ledger.BudgetID) (_ *ledger.Budget, err error) {
 
 // Cached is like Budget, but reads nothing. It reports whether the budget has been loaded.
 func (b *Books) Cached(id ledger.BudgetID) (budget *ledger.Budget, loaded bool) {
-	if row := b.budgets[id]; row != nil {
-		return row.Value, row.Loaded()
+	row := b.lastBudget
+	if row == nil || row.id != id {
+		row = b.budgets[id]
 	}
-	return nil, false
+	if row == nil {
+		return nil, false
+	}
+	return row.Value, row.Loaded()
 }
 
 // Issued reports whether the read of a budget has been issued.

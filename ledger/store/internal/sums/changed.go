@@ -37,9 +37,11 @@ func (s *Store) markAll(tx kv.Tx, ids []ledger.BucketID) error {
 		byPartition[p] = append(byPartition[p], id)
 	}
 
-	return db.Interleave(tx.Snapshot(), len(byPartition), func(r kv.Reader, p int) error {
-		size, err := s.listSize(r, uint64(p), len(byPartition[p]))
-		for list := range slices.Chunk(byPartition[p], size) {
+	changed := slices.DeleteFunc(byPartition[:], func(ids []ledger.BucketID) bool { return len(ids) == 0 })
+	return db.Interleave(tx.Snapshot(), len(changed), func(r kv.Reader, i int) error {
+		ids := changed[i]
+		size, err := s.listSize(r, schema.PartitionOf(ids[0]), len(ids))
+		for list := range slices.Chunk(ids, size) {
 			s.markList(tx, list)
 		}
 		return err
