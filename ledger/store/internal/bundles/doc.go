@@ -7,5 +7,6 @@
 // A bundle without a pointer for a partition gives it a filler: a pointer without events. So n bundles always yield n
 // pointers, which bounds every read, and the cursors and trim points of all partitions pass every bundle.
 //
-// Bundles never change. Readers skip what their partition has trimmed, and the last partition to trim a bundle deletes it.
+// Bundles never change. Readers skip what their partition has trimmed, and a bundle is deleted once all trim points
+// have reached its last pointer.
 package bundles
