@@ -24,8 +24,8 @@ type View struct {
 	Archived []ledger.Reservation
 	// Payments are the order's registered payments.
 	Payments []Payment
-	// History holds the order's revisions and what its payments buy. It is nil below store format 4. Unsettled is set while
-	// the order has work left.
+	// History holds the order's revisions and what its payments buy. It is nil below store format 4, and for an order
+	// with too many benefits to be used as a whole. Unsettled is set while the order has work left.
 	History   *revision.History
 	Unsettled bool
 	// Budgets holds at least the budgets of the attempts whose holds were released or expired.

@@ -43,6 +43,7 @@
 //	The shares of benefits with one total never exceed a line.               divideTogether
 //	An undo adds its amount and its lines to an unpaid edit.                 draft.record
 //	A zero-cost use returns with the whole order.                            addFree
+//	An overfull order only finishes what it has begun.                       leaveOutExcess
 //	Of concurrent duplicates, one response is the first.                     complete
 //
 // # Fencing

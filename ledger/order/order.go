@@ -33,6 +33,8 @@ type Order struct {
 
 	// folded is set once the current Run has folded the commands on single benefits into History.
 	folded bool
+	// overfull is set once Benefits lacks reservations; see MaxReservations.
+	overfull bool
 	// allocations is the result of readAllocations for the revision that is being accepted.
 	allocations map[string]*ledger.Allocation
 }

@@ -20,6 +20,8 @@ type call struct {
 // tx. Even if c is rejected, the caller must store o.Row and o.History, and call [Order.Mark] for each reservation.
 func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 	o.folded = false
+	o.leaveOutExcess()
+
 	return call{Order: o, command: c, digest: c.CartDigest(), tx: tx}.run()
 }
 
@@ -44,6 +46,9 @@ func (c call) run() (ledger.Result, error) {
 		return c.result(false), nil
 	}
 
+	if c.overfull {
+		return ledger.Result{}, Overfull(c.ID)
+	}
 	if r := checkArchived(c.Benefits); r != nil {
 		return ledger.Result{}, r
 	}

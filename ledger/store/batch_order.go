@@ -13,7 +13,30 @@ import (
 )
 
 // runWholeOrder runs the next phase of a whole-order command.
-func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) (err error) {
+func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) error {
+	err := b.runOrderPhase(c, out)
+	if err == nil || !c.Cart.Paid || !isOverfull(err) {
+		return err
+	}
+
+	// The customer has paid, so the rejection also opens a case.
+	if b.format >= schema.Format4 && !b.dryRun {
+		report := fact.OfPaidCommit(c.Key.Tenant, c.Key.Order, c.ID, 0)
+		if reportErr := b.s.Jobs.SubmitPlanned(b.tx, &fact.View{Now: b.now}, []fact.Fact{report}); reportErr != nil {
+			b.applying = true // the order may have changed, so the attempt must abort
+			return reportErr
+		}
+	}
+	return err
+}
+
+// isOverfull reports whether err is that of [order.Overfull].
+func isOverfull(err error) bool {
+	var r *ledger.Rejection
+	return errors.As(err, &r) && r.Code == ledger.OperationLimit && r.Field == "order_id"
+}
+
+func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 	if err := b.require(schema.Format3, "a command on a whole order"); err != nil {
 		return err
 	}

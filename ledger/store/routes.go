@@ -6,7 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
+	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -63,7 +63,7 @@ func (s *Store) Routes(ctx context.Context, cmds []*ledger.Command) ([]ledger.Bu
 			switch {
 			case routes[i] != ledger.BucketID{}:
 			case c.Op.OnOrder():
-				orders[i] = r.Range(s.keys.OrderPrefix(c.Key.Tenant, c.Key.Order).All(), kv.RangeOptions{Limit: history.MaxReservations})
+				orders[i] = r.Range(s.keys.OrderPrefix(c.Key.Tenant, c.Key.Order).All(), kv.RangeOptions{Limit: order.MaxReservations})
 			default:
 				benefits[i] = r.Get(s.keys.Reservation(c.Key))
 			}

@@ -30,7 +30,7 @@ func (a *Archiver) readOrderRows(r kv.Reader, keys []ledger.OrderKey, payments, 
 			return nil, err
 		}
 		if len(rows) > 0 {
-			orders[i].Reservations = r.Range(a.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: history.MaxReservations})
+			orders[i].Reservations = history.ReadReservations(a.keys, r, k.Tenant, k.Order)
 			orders[i].Carts = r.Range(a.keys.CartsOf(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
 			orders[i].Row = r.Get(a.keys.Order(k.Tenant, k.Order))
 			orders[i].History = r.Range(a.keys.HistoryOf(k.Tenant, k.Order).All(), kv.RangeOptions{})

@@ -86,18 +86,22 @@ func (a *audit) hasReceipt(r kv.Reader, c *ledger.Command) (bool, error) {
 // are archived.
 func (a *audit) hasRefund(r kv.Reader, c *ledger.Command) (bool, error) {
 	keys := a.s.keys
-	firstBenefit := r.Range(keys.OrderPrefix(c.Key.Tenant, c.Key.Order).All(), kv.RangeOptions{Limit: 1})
-	h, err := history.Read(keys, r, c.Key.Tenant, c.Key.Order)()
+	o := history.ReadOrder(keys, r, c.Key.Tenant, c.Key.Order)
+	err := o.Wait()
 	if schema.IsCorrupt(err) {
 		return true, nil // other checks report unreadable rows
 	}
 	if err != nil {
 		return false, err
 	}
-	if refund := h.Refund(c.ID); refund != nil {
+	if refund := o.History.Refund(c.ID); refund != nil {
 		return refund.Undone || c.Op == ledger.OpRefundOrder && (refund.Priced || refund.Postponed), nil
 	}
-	rows, _, err := firstBenefit.Wait()
+	if o.Overfull {
+		return true, nil // its history may not have been found
+	}
+
+	rows, _, err := o.Reservations().Wait()
 	if err != nil || len(rows) == 0 {
 		return false, err
 	}

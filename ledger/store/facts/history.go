@@ -61,7 +61,7 @@ func (l *listener) hear(now time.Time, f *fact.Fact) error {
 	}
 	o := l.orders[f.Order]
 	if o.History == nil {
-		if err := o.Adopt(l.tx); err != nil {
+		if err := o.Adopt(); err != nil {
 			return err
 		}
 	}

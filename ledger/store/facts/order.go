@@ -26,8 +26,8 @@ func (s *Store) OrderFacts(ctx context.Context, tenant, order string) (v *fact.V
 }
 
 func (s *Store) orderFactsIn(r kv.Reader, tenant, order string) (*fact.View, error) {
-	awaitView := s.ReadOrder(r, tenant, order)
 	revisions := history.ReadOrder(s.keys, r, tenant, order)
+	awaitView := s.readView(r, tenant, order, revisions.Reservations())
 	cartsRead := r.Range(s.keys.CartsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
 	payments, err := schema.Payments.DecodeAll(s.keys, s.keys.OrderPayments(r, tenant, order))
 	if err != nil {
@@ -44,7 +44,13 @@ func (s *Store) orderFactsIn(r kv.Reader, tenant, order string) (*fact.View, err
 	if err := revisions.Wait(); err != nil {
 		return nil, err
 	}
-	v.Payments, v.History, v.Unsettled = payment.Summaries(payments, carts), revisions.History, revisions.Unsettled()
+
+	v.Payments = payment.Summaries(payments, carts)
+	v.Unsettled = revisions.Unsettled()
+	if !revisions.Overfull {
+		v.History = revisions.History
+	}
+
 	// Planning needs a budget only for its late_commit policy, so most orders need no further reads.
 	return v, s.loadBudgets(r, v, func(a *ledger.Attempt) bool { return a.State == ledger.StateReleased || a.Returned() > 0 })
 }
@@ -79,9 +85,13 @@ func (s *Store) ReadFacts(r kv.Reader, tenant, order string) kv.Rows {
 
 // ReadOrder starts reading an order's facts and reservations and returns a function that waits for the result.
 func (s *Store) ReadOrder(r kv.Reader, tenant, order string) func() (*fact.View, error) {
+	return s.readView(r, tenant, order, history.ReadReservations(s.keys, r, tenant, order))
+}
+
+// readView is like ReadOrder for a caller that has started [history.ReadReservations].
+func (s *Store) readView(r kv.Reader, tenant, order string, reservationsRead kv.Rows) func() (*fact.View, error) {
 	now := s.db.Now()
 	factsRead := s.ReadFacts(r, tenant, order)
-	reservationsRead := r.Range(s.keys.OrderPrefix(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxLines + 1})
 	return func() (*fact.View, error) {
 		facts, err := schema.Facts.DecodeAll(s.keys, factsRead)
 		if err != nil {

@@ -29,7 +29,7 @@ func (d *paymentTxn) readOrder(tx kv.Tx, view *payment.View, order string) (err 
 	case !format4:
 		return nil
 	}
-	if err := d.history.Adopt(tx); err != nil {
+	if err := d.history.Adopt(); err != nil {
 		return err
 	}
 	view.History = d.history.History

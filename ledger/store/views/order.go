@@ -36,7 +36,7 @@ func (s *Views) readOrder(r kv.Reader, tenant, id string) (*order.Order, error) 
 	if err != nil {
 		return nil, err
 	}
-	if len(stored) > history.MaxReservations {
+	if len(stored) > order.MaxReservations {
 		return nil, &ledger.Rejection{
 			Code: ledger.OperationLimit, Field: "order_id", Value: ledger.Excerpt(id),
 			Message: "has too many benefits", Instead: "read single benefits",

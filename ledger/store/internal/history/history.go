@@ -13,13 +13,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// MaxReservations is the maximum number of reservations of an order that is used as a whole: its benefits, the
-// placeholder rows of a pending revision, and one wallet charge that has the same ID as the order.
-const MaxReservations = order.MaxBenefits + ledger.MaxCartBenefits + 1
-
 // ReadReservations starts reading an order's reservations, and one more if it has too many.
 func ReadReservations(keys *schema.Keys, r kv.Reader, tenant, id string) kv.Rows {
-	return r.Range(keys.OrderPrefix(tenant, id).All(), kv.RangeOptions{Limit: MaxReservations + 1})
+	return r.Range(keys.OrderPrefix(tenant, id).All(), kv.RangeOptions{Limit: order.MaxReservations + 1})
 }
 
 // readPlaces starts reading every place in which an order's row or history can be.
@@ -117,6 +113,9 @@ func (s *Rows) replace(tx kv.Tx, rows []kv.KeyValue) {
 type Order struct {
 	// History is set by Wait.
 	History *revision.History
+	// Overfull is set by Wait if the order has more than [order.MaxReservations]. Its row and history may then be
+	// missing, since their carrier may not have been read.
+	Overfull bool
 
 	places  schema.OrderRows
 	rows    Rows
@@ -135,7 +134,13 @@ func ReadOrder(keys *schema.Keys, r kv.Reader, tenant, id string) *Order {
 func (o *Order) Reservations() kv.Rows { return o.places.Reservations }
 
 // Wait waits for the reads.
-func (o *Order) Wait() (err error) {
+func (o *Order) Wait() error {
+	reservations, _, err := o.places.Reservations.Wait()
+	if err != nil {
+		return err
+	}
+	o.Overfull = len(reservations) > order.MaxReservations
+
 	s := &o.rows
 	o.row, o.carrier, err = s.keys.AwaitOrder(s.tenant, s.id, o.places)
 	if err != nil {
@@ -146,25 +151,29 @@ func (o *Order) Wait() (err error) {
 	return err
 }
 
-// Adopt is like Wait, and also starts the history of an order that has revisions from store format 3. That takes another
-// round trip, and is left for later while a change is pending.
-func (o *Order) Adopt(r kv.Reader) error {
-	s := &o.rows
-	if err := o.Wait(); err != nil || !o.Unrecorded() || o.row.Pending != nil {
+// Adopt is like Wait, and also starts the history of an order that has revisions from store format 3. That is left for
+// later while a change is pending.
+func (o *Order) Adopt() error {
+	if err := o.Wait(); err != nil {
 		return err
 	}
-	rows, _, err := r.Range(s.keys.OrderPrefix(s.tenant, s.id).All(), kv.RangeOptions{}).Wait()
+	if !o.Unrecorded() || o.row.Pending != nil || o.Overfull {
+		return nil
+	}
+
+	rows, _, err := o.places.Reservations.Wait()
 	if err != nil {
 		return err
 	}
 	reservations := make([]ledger.Reservation, len(rows))
 	for i, row := range rows {
-		res, err := s.keys.DecodeReservationRow(row)
+		res, err := o.rows.keys.DecodeReservationRow(row)
 		if err != nil {
 			return err
 		}
 		reservations[i] = *res
 	}
+
 	o.History.Adopt(revision.BenefitsOf(reservations), o.row.Released)
 	return nil
 }
@@ -184,8 +193,13 @@ func (o *Order) Unrecorded() bool { return o.History.Accepted > 0 && !o.History.
 func (o *Order) Unsettled() bool { return o.row != nil && !o.row.Due.IsZero() }
 
 // Hear records a message about a payment. If that leaves work for the order, it makes the order due, so that the scanner
-// does the work if nobody else has.
+// does the work if nobody else has. An overfull order hears nothing, which leaves the payment to the rules for single
+// benefits.
 func (o *Order) Hear(tx kv.Tx, now time.Time, m revision.Message) {
+	if o.Overfull {
+		return
+	}
+
 	_, work := o.History.Hear(m)
 
 	next := o.Row()

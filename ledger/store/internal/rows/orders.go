@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -119,12 +118,13 @@ func (s *Rows) loadReservations(o *Order) error {
 	if err != nil {
 		return err
 	}
-	if len(stored) > history.MaxReservations {
-		return &ledger.Rejection{
-			Code: ledger.OperationLimit, Field: "order_id", Value: ledger.Excerpt(o.ID),
-			Message: fmt.Sprintf("has more than %d benefits", order.MaxBenefits), Instead: "use the commands on single benefits",
+	if len(stored) > order.MaxReservations {
+		stored, err = s.readOverfull(o)
+		if err != nil {
+			return err
 		}
 	}
+
 	for _, pair := range stored {
 		res, err := s.keys.DecodeReservationRow(pair)
 		if err != nil {
@@ -143,6 +143,21 @@ func (s *Rows) loadReservations(o *Order) error {
 		o.stored.Prefetch(s.tx, cell.Serializable)
 	}
 	return nil
+}
+
+// readOverfull returns all reservations of an overfull order that has work to finish. It rejects any other, so that
+// callers cannot repeat a read of unlimited size.
+func (s *Rows) readOverfull(o *Order) ([]kv.KeyValue, error) {
+	row, err := schema.Orders.Get(s.keys, s.tx, o.stored.Key) // a row with work is never inline
+	if err != nil {
+		return nil, err
+	}
+	if row == nil || row.Due.IsZero() {
+		return nil, order.Overfull(o.ID)
+	}
+
+	stored, _, err := s.tx.Range(s.keys.OrderPrefix(o.Tenant, o.ID).All(), kv.RangeOptions{}).Wait()
+	return stored, err
 }
 
 // loadHistory completes an order whose row and reservations are loaded.
