@@ -162,3 +162,28 @@ func TestDamagedCarrierStartsNoSecondHistory(t *testing.T) {
 	s.check(err)
 	s.wantRows(schema.TableHistory, 0)
 }
+
+func TestAuditFindsAnOrderInTwoPlaces(t *testing.T) {
+	t.Parallel()
+	for name, duplicate := range map[string]func(s *shop, carrier, other ledger.Reservation){
+		"its own key": func(s *shop, carrier, _ ledger.Reservation) {
+			s.Set(s.Keys.Order(tenant, "o"), []byte(carrier.InlineOrder))
+		},
+		"another reservation": func(s *shop, carrier, other ledger.Reservation) {
+			other.InlineOrder = carrier.InlineOrder
+			s.store(other)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newCartShop(t)
+			rows := s.rows("o")
+			duplicate(s, rows[0], rows[1])
+
+			report, err := s.Auditor().Audit(t.Context(), nil)
+			s.check(err)
+			if got, want := storetest.Failures(report), "order o of tenant t1 is stored twice"; !strings.Contains(got, want) {
+				t.Errorf("the audit reports %q, want %q", got, want)
+			}
+		})
+	}
+}

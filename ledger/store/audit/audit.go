@@ -153,6 +153,8 @@ type audit struct {
 	cases map[caseID]bool // attempts that should have a case; true once the case is found
 	// archived counts the archived reservations.
 	archived uint64
+	// lastCarrier is the last reservation that held the row of its order.
+	lastCarrier ledger.OrderKey
 	// limits compares limit counters with the usage of reservations.
 	limits limitSums
 }

@@ -9,22 +9,47 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readOrders checks that each order with a pending change is in the due index.
+// readOrders checks the orders that have their own key, and that each with a pending change is in the due index.
 func (a *audit) readOrders(ctx context.Context) error {
 	if err := a.readHistories(ctx); err != nil {
 		return err
 	}
 	return tableAudit[order.Row]{
 		Table: schema.Orders, phase: "orders", check: checkOrders,
-		state: func(o *order.Row) fmt.Stringer { return orderState{o} },
-		related: func(_ kv.Reader, o *order.Row, f *findings) error {
-			checkInlineHistory(o, f)
-			return nil
-		},
+		state:   func(o *order.Row) fmt.Stringer { return orderState{o} },
+		related: a.checkOrderRow,
 	}.run(ctx, a)
+}
+
+// Findings about an order, by its ID and tenant.
+const (
+	unreadableHistory = "the history of order %s of tenant %s cannot be read: %v"
+	storedTwice       = "order %s of tenant %s is stored twice, once in reservation %s"
+)
+
+// checkOrderRow checks an order's row that has its own key.
+func (a *audit) checkOrderRow(r kv.Reader, o *order.Row, f *findings) error {
+	if history.IsInline(o) {
+		if _, err := schema.ReadInlineHistory(o); err != nil {
+			f.add(checkReadable, unreadableHistory, o.ID, o.Tenant, schema.Unwrapped(err))
+		}
+	}
+
+	rows, _, err := history.ReadReservations(a.s.keys, r, o.Tenant, o.ID).Wait()
+	if err != nil {
+		return err
+	}
+	for _, row := range rows {
+		res, err := a.s.keys.DecodeReservationRow(row) // readReservations reports an error
+		if err == nil && res.InlineOrder != "" {
+			f.add(checkOrders, storedTwice, o.ID, o.Tenant, res.Key)
+		}
+	}
+	return nil
 }
 
 // checkFences checks that reservations are fenced (locked) only by the pending change of their order. A change may have
@@ -74,25 +99,23 @@ func (a *audit) checkInlineOrder(res *ledger.Reservation) {
 	}
 	a.count(1, checkOrders)
 
+	// The reservations of an order are scanned one after the other.
+	k := res.Key
+	if k.Tenant == a.lastCarrier.Tenant && k.Order == a.lastCarrier.Order {
+		a.report(checkOrders, storedTwice, k.Order, k.Tenant, k)
+	}
+	a.lastCarrier = k
+
 	o, err := schema.DecodeInlineOrder(res)
 	if err == nil {
 		_, err = schema.ReadInlineHistory(o)
 	}
 
-	switch k := res.Key; {
+	switch {
 	case err != nil:
-		a.report(checkReadable, "the history of order %s of tenant %s cannot be read: %v", k.Order, k.Tenant, schema.Unwrapped(err))
+		a.report(checkReadable, unreadableHistory, k.Order, k.Tenant, schema.Unwrapped(err))
 	case !schema.FitsInline(o):
 		a.report(checkOrders, "order %s of tenant %s is stored in reservation %s, where no scanner finds it", k.Order, k.Tenant, k)
-	}
-}
-
-func checkInlineHistory(o *order.Row, f *findings) {
-	if o.InlineHistory == "" {
-		return
-	}
-	if _, err := schema.ReadInlineHistory(o); err != nil {
-		f.add(checkReadable, "the history of order %s of tenant %s cannot be read: %v", o.ID, o.Tenant, schema.Unwrapped(err))
 	}
 }
 
