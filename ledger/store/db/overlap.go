@@ -56,10 +56,13 @@ func WithRemoteStore(ctx context.Context) context.Context {
 	return context.WithValue(ctx, remoteKey{}, true)
 }
 
+// IsRemote reports whether ctx is from [WithRemoteStore].
+func IsRemote(ctx context.Context) bool { return ctx.Value(remoteKey{}) != nil }
+
 // ScanWidth returns the width for an [Overlap] of calls that decode many rows. It is 1 unless ctx is from
 // [WithRemoteStore]: without round trips to share, concurrent calls would only take processors from commands.
 func ScanWidth(ctx context.Context) int {
-	if ctx.Value(remoteKey{}) == nil {
+	if !IsRemote(ctx) {
 		return 1
 	}
 	return BatchSize(ctx, MaxParallel)

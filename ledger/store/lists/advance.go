@@ -31,7 +31,7 @@ func (p *blockPage) entries() (n int) {
 // Other nodes follow other partitions meanwhile, so a row that two partitions derive from snapshot reads needs a conflict
 // of its own.
 func (x *Lists) followPartitions(ctx context.Context, cursors []event.Position, width int) (entries int, more bool, err error) {
-	if isRemote := db.ScanWidth(ctx) > 1; isRemote {
+	if db.IsRemote(ctx) {
 		entries, more, err = x.followPages(ctx, cursors, width, db.BatchSize(ctx, remotePageEntries))
 		if !errors.Is(err, kv.ErrTxTooLarge) {
 			return entries, more, err

@@ -108,12 +108,16 @@ func (s *Outbox) nextOwnIncarnation(r kv.Reader, from, partition uint64) (inc ui
 }
 
 func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
-	if p.at, err = s.keys.ReadPointer(row.Key); err != nil {
+	p.at, err = s.keys.ReadPointer(row.Key)
+	if err != nil {
 		return p, schema.Corrupt("outbox key", err)
 	}
-	if p.bucket, p.first, err = schema.DecodePointer(row.Value); err != nil {
+
+	p.bucket, p.first, err = schema.DecodePointer(row.Value)
+	if err != nil {
 		return p, schema.Corrupt("outbox pointer", err)
 	}
+
 	p.value = row.Value
 	return p, nil
 }

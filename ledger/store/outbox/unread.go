@@ -26,6 +26,7 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	unread := make([]bool, len(cursors))
 	for i, at := range cursors {
 		rows, _, err := pointerReads[i].Wait()
@@ -38,7 +39,10 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 		// Damage and a bad cursor count as unread, so that ReadBlocks reports them.
 		damaged := bundleErr != nil || trimErr != nil
 		badCursor := kv.Stamp(at.Stamp).Version() > version || EndOfBlock(at).Before(trimPoint)
-		unread[i] = len(rows) > 0 || len(bundled) > 0 || at.Incarnation != incarnation || damaged || badCursor
+
+		hasPointers := len(rows) > 0 || len(bundled) > 0
+		restored := at.Incarnation != incarnation
+		unread[i] = hasPointers || restored || damaged || badCursor
 	}
 	return unread, nil
 }
