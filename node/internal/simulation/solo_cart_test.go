@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -108,4 +109,35 @@ func payWithManyCards(s *solo) {
 	for _, card := range cards[1:] {
 		s.received[card.GetWallet()] = 60
 	}
+}
+
+// overfillCart adds so many single benefits to a cart that its payment opens a case, and then commits them one by one.
+func overfillCart(s *solo) {
+	const coupon, extras = 500, 150
+	budget := s.ownBudget("budget", coupon+extras, &cofferv1.CreateBudgetRequest{})
+	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, benefit(s.benefit, budget, coupon)))
+
+	forEachExtra := func(template *cofferv1.Command) {
+		request := &cofferv1.ExecuteBulkRequest{Template: template}
+		for i := range extras {
+			request.OrderIds = append(request.OrderIds, s.id)
+			request.BenefitKeys = append(request.BenefitKeys, fmt.Sprint("bonus", i))
+		}
+		sendRows(s.agent, request, nil, "")
+	}
+	reserve := &cofferv1.ReserveRequest{Budget: budget, AmountMinor: 1, Currency: currency, Ttl: durationpb.New(longHold)}
+	forEachExtra(&cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: reserve}})
+
+	payment := s.paymentOf(1)
+	mustFail(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, PaymentId: payment, Paid: true}, ledger.OperationLimit)
+	s.until("the case of the payment", func() bool {
+		return slices.ContainsFunc(s.operator.openCases(), func(c *cofferv1.Case) bool { return c.GetOrderId() == s.id })
+	})
+	s.suffer(incident{name: "too many benefits", kinds: []string{"FACT_EXCEPTION"}, required: anyAmount})
+	s.byHand = true
+	s.expectFunds(budget, 0, coupon+extras)
+
+	must(s.agent, (*api).Commit, s.commitRequest(payment, 0))
+	forEachExtra(&cofferv1.Command{Command: &cofferv1.Command_Commit{Commit: &cofferv1.CommitRequest{PaymentId: payment}}})
+	s.received[budget], s.ended = coupon+extras, true
 }

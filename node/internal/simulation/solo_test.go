@@ -61,6 +61,7 @@ var solos = map[string]func(*solo){
 	"edits charged back":     chargeBackEdit,
 	"edits after returns":    editAfterReturn,
 	"lines paid together":    shareLines,
+	"overfull carts":         overfillCart,
 	"wide carts":             payWithManyCards,
 	"withdrawn keys":         checkOutWithKey,
 }
