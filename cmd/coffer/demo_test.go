@@ -8,7 +8,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/demo"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/internal/long"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // The demo succeeds and is deterministic for a given seed.

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/internal/long"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // programs maps each language to the executable that it requires.
