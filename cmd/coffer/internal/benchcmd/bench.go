@@ -31,7 +31,7 @@ type benchLoad struct {
 	Workload   string        `help:"Workload (see: coffer bench list)." default:"hot" placeholder:"NAME"`
 	Rate       string        `help:"Tasks per second; max for a closed loop in which each caller waits for its response; or a percentage of the max rate, such as 50% or 300%." default:"max"`
 	Arrivals   string        `help:"Arrival process for a fixed rate: poisson or constant." default:"poisson"`
-	Callers    int           `help:"Number of callers with --rate max; otherwise the limit on tasks in flight (default 64, or 4096 with a rate)." placeholder:"N"`
+	Callers    int           `help:"Number of callers with --rate max, and of those that measure the peak for a percentage (default 64). With a rate per second, the limit on tasks in flight (default 4096)." placeholder:"N"`
 	Warmup     time.Duration `help:"Warm-up time before measuring starts." default:"2s"`
 	Duration   time.Duration `help:"Measurement time." default:"10s"`
 	Tasks      int           `help:"Stop after this many tasks and measure all of them; --duration still applies." placeholder:"N"`

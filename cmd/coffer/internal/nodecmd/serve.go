@@ -190,7 +190,10 @@ type Dev struct {
 
 // Help returns the extended help text.
 func (Dev) Help() string {
-	return `With --faults the server injects network and server failures, so that you can test your
+	return `The server reads no configuration file and no COFFER_… variables. To change a setting, use
+coffer serve.
+
+With --faults the server injects network and server failures, so that you can test your
 client's retries before going live. One call in four is lost before it takes effect, loses
 its response afterwards, is delayed by up to 3 seconds, or is rejected as OVERLOADED. Event
 streams break, and events are duplicated.
