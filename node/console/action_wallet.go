@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -29,28 +30,69 @@ func (v *visit) otherWallet() string {
 	return cmp.Or(res.GetWallet().GetWallet(), v.arg("into"))
 }
 
+// postedGrant is the form field that carries a grant's name in the body of a request.
+const postedGrant = "grant_name"
+
+// chosenGrant returns the name of the grant of w that the request is about. A name may be free text about a person, so
+// links identify a grant by the entry that created it.
+func (v *visit) chosenGrant(w *cofferv1.Wallet) (string, error) {
+	for _, g := range w.GetGrants() {
+		if strconv.FormatUint(g.GetEntrySeq(), 10) == v.arg("entry") {
+			return g.GetGrant(), nil
+		}
+	}
+
+	// A form can be repeated when the wallet no longer lists its grant. Older links have the name as a parameter.
+	name := cmp.Or(v.arg(postedGrant), v.arg("grant"))
+	if name == "" {
+		return "", notFoundError("The wallet no longer lists this grant. It may have expired.")
+	}
+	return name, nil
+}
+
 func (v *visit) confirmTakeBack() (*confirmation, error) {
 	w, form, err := v.walletForm("Take back credits", "Take back", "coffer wallet void %s GRANT --amount AMOUNT")
 	if err != nil {
 		return nil, err
 	}
-	form.Text = "The amount is taken from the unspent credits of the grant " + displayReason(v.arg("grant")) + "."
-	form.Danger, form.Fields = true, []field{v.amountField(w.GetCurrency()), reasonField(v, "Shown in the wallet's statement")}
+
+	grant, err := v.chosenGrant(w)
+	if err != nil {
+		return nil, err
+	}
+
+	form.Text = "The amount is taken from the unspent credits of the grant " + displayReason(grant) + "."
+	form.Danger = true
+	form.Fields = []field{
+		v.amountField(w.GetCurrency()),
+		reasonField(v, "Shown in the wallet's statement"),
+		{Name: postedGrant, Value: grant, Hidden: true},
+	}
 	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
-		m, err := v.takeBackRequest()
+		m, err := v.takeBackRequest(grant)
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_VoidGrant{VoidGrant: m}}, err
 	}), nil
 }
 
-func (v *visit) takeBackRequest() (*cofferv1.VoidGrantRequest, error) {
+func (v *visit) takeBackRequest(grant string) (*cofferv1.VoidGrantRequest, error) {
 	m, err := v.fundRequest()
 	return &cofferv1.VoidGrantRequest{
-		Wallet: m.GetBudget(), Grant: v.arg("grant"), AmountMinor: m.GetAmountMinor(), IdempotencyKey: m.GetIdempotencyKey(),
+		Wallet: m.GetBudget(), Grant: grant, AmountMinor: m.GetAmountMinor(), IdempotencyKey: m.GetIdempotencyKey(),
 	}, err
 }
 
 func (v *visit) takeBack() (string, error) {
-	m, err := v.takeBackRequest()
+	w, err := v.namedWallet()
+	if err != nil {
+		return "", err
+	}
+
+	grant, err := v.chosenGrant(w)
+	if err != nil {
+		return "", err
+	}
+
+	m, err := v.takeBackRequest(grant)
 	if err == nil {
 		_, err = v.credits.VoidGrant(v.ctx, m)
 	}
