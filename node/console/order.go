@@ -162,6 +162,7 @@ func (v *visit) order() (*page, error) {
 	}
 
 	d.Summary, err = v.orderSummary(id)
+	d.Summary.timeline = res.GetTimeline()
 	return p, err
 }
 
