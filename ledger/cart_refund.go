@@ -37,6 +37,8 @@ type OrderRefund struct {
 	Unmatched []string
 	// Note says why the refund or its undo has moved less than was asked.
 	Note string
+	// SparePayment is the payment that the refund returns, if the order did not need it.
+	SparePayment string
 }
 
 // BenefitAmount is an amount of one benefit of an order, in minor units.

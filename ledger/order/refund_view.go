@@ -13,6 +13,9 @@ import (
 // refundView describes a refund to the caller.
 func refundView(o *Order, r *revision.Refund) *ledger.OrderRefund {
 	view := &ledger.OrderRefund{ID: r.ID, State: refundState(o, r), Shares: amountsOf(r.Shares)}
+	if r.Spare {
+		view.SparePayment = r.Request.Payment
+	}
 
 	notes := expiryNotes(o, r)
 	if note := refundNote(o, r); note != "" {

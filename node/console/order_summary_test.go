@@ -38,13 +38,12 @@ func TestRefundedDuplicateSaysSo(t *testing.T) {
 		kept, refunded string
 		keptIsFirst    bool
 		secondDiscount int64
-		want           string
 	}{
-		"the second":                {"pi_1", "pi_2", true, 1000, "refunded"},
-		"the first":                 {"pi_2", "pi_1", false, 1000, "refunded"},
-		"the first, which got more": {"pi_2", "pi_1", false, 800, "refunded"},
-		"a long ID":                 {"pi_1", long + "2", true, 1000, "refunded"},
-		"long IDs that begin alike": {long + "1", long + "2", true, 1000, "succeeded"},
+		"the second":                {"pi_1", "pi_2", true, 1000},
+		"the first":                 {"pi_2", "pi_1", false, 1000},
+		"the first, which got more": {"pi_2", "pi_1", false, 800},
+		"a long ID":                 {"pi_1", long + "2", true, 1000},
+		"long IDs that begin alike": {long + "1", long + "2", true, 1000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -70,7 +69,7 @@ func TestRefundedDuplicateSaysSo(t *testing.T) {
 			s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{
 				OrderId: "twice", RefundId: "re_1", PaymentId: c.refunded, Everything: true,
 			}))
-			p := expectStates(c.want)
+			p := expectStates("refunded")
 			p.has(t, "Ship the revision of the payment that you kept.")
 			p.omits(t, "Do not ship", "Ship only")
 

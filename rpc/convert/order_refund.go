@@ -42,6 +42,7 @@ func orderRefundMessage(r *ledger.OrderRefund) *cofferv1.OrderRefund {
 	}
 	m := &cofferv1.OrderRefund{
 		RefundId: r.ID, State: orderRefundStates.To(r.State), UnmatchedLineIds: r.Unmatched, Note: Text(r.Note),
+		SparePaymentId: r.SparePayment,
 	}
 	for _, s := range r.Shares {
 		m.Shares = append(m.Shares, &cofferv1.RefundShare{
@@ -58,7 +59,7 @@ func readOrderRefund(tenant string, m *cofferv1.OrderRefund) *ledger.OrderRefund
 	}
 	r := &ledger.OrderRefund{
 		ID: m.GetRefundId(), State: orderRefundStates.From(m.GetState()),
-		Unmatched: m.GetUnmatchedLineIds(), Note: m.GetNote(),
+		Unmatched: m.GetUnmatchedLineIds(), Note: m.GetNote(), SparePayment: m.GetSparePaymentId(),
 	}
 	for _, s := range m.GetShares() {
 		r.Shares = append(r.Shares, ledger.BenefitAmount{

@@ -5436,6 +5436,9 @@ components:
           items:
             $ref: '#/components/schemas/RefundShare'
           type: array
+        spare_payment_id:
+          description: 'The payment that this refund returns in full, if the order did not need it: another one has paid for the same cart, or this one has bought nothing. Empty otherwise.'
+          type: string
         state:
           enum:
             - ORDER_REFUND_STATE_UNSPECIFIED

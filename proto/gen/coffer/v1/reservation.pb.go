@@ -971,9 +971,12 @@ type OrderRefund struct {
 	// The requested lines that no quote lists. They returned nothing.
 	UnmatchedLineIds []string `protobuf:"bytes,4,rep,name=unmatched_line_ids,json=unmatchedLineIds,proto3" json:"unmatched_line_ids,omitempty"`
 	// Why the refund or its undo has moved less than was asked. Empty otherwise.
-	Note          string `protobuf:"bytes,5,opt,name=note,proto3" json:"note,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Note string `protobuf:"bytes,5,opt,name=note,proto3" json:"note,omitempty"`
+	// The payment that this refund returns in full, if the order did not need it: another one has paid for the same cart,
+	// or this one has bought nothing. Empty otherwise.
+	SparePaymentId string `protobuf:"bytes,6,opt,name=spare_payment_id,json=sparePaymentId,proto3" json:"spare_payment_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OrderRefund) Reset() {
@@ -1037,6 +1040,13 @@ func (x *OrderRefund) GetUnmatchedLineIds() []string {
 func (x *OrderRefund) GetNote() string {
 	if x != nil {
 		return x.Note
+	}
+	return ""
+}
+
+func (x *OrderRefund) GetSparePaymentId() string {
+	if x != nil {
+		return x.SparePaymentId
 	}
 	return ""
 }
@@ -4807,13 +4817,14 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"=\n" +
 	"\x13RefundOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xcf\x01\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xf9\x01\n" +
 	"\vOrderRefund\x12\x1b\n" +
 	"\trefund_id\x18\x01 \x01(\tR\brefundId\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.coffer.v1.OrderRefundStateR\x05state\x12.\n" +
 	"\x06shares\x18\x03 \x03(\v2\x16.coffer.v1.RefundShareR\x06shares\x12,\n" +
 	"\x12unmatched_line_ids\x18\x04 \x03(\tR\x10unmatchedLineIds\x12\x12\n" +
-	"\x04note\x18\x05 \x01(\tR\x04note\"\x85\x01\n" +
+	"\x04note\x18\x05 \x01(\tR\x04note\x12(\n" +
+	"\x10spare_payment_id\x18\x06 \x01(\tR\x0esparePaymentId\"\x85\x01\n" +
 	"\vRefundShare\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12\x16\n" +

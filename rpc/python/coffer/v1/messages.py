@@ -1370,6 +1370,9 @@ class OrderRefund(TypedDict):
     unmatched_line_ids: List[str]
     #: Why the refund or its undo has moved less than was asked. Empty otherwise.
     note: str
+    #: The payment that this refund returns in full, if the order did not need it: another one has paid for the same
+    #: cart, or this one has bought nothing. Empty otherwise.
+    spare_payment_id: str
 
 
 class Order(TypedDict):
