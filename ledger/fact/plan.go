@@ -182,7 +182,7 @@ func (p *planner) planLines(f *Row) Verdict {
 	}
 	if p.view.More && (len(f.Lines) == 0 && !f.Kind.isJob() || !p.allLoaded(lines)) {
 		v.State, v.Reason = Exception, fmt.Sprintf(
-			"the order has more than %d benefits, and this fact concerns some that were not read; apply it manually", MaxLines)
+			"the order has more than %d benefits, too many for this fact; commit, release or refund them one by one, and then resolve it", MaxLines)
 		return v
 	}
 	switch {
