@@ -81,8 +81,12 @@ func refund(v *View, c *Command, a *Attempt) Decision {
 
 // reclaimCharge marks a charge as delivered. If the charge was refunded, released or expired, it takes the amount
 // again, which may put the wallet in debt. If the charge is still committed, it writes only a receipt, which blocks
-// later refunds.
+// later refunds. A rejected settlement has stated the cost, so that is collected instead of the hold.
 func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
+	if a.Owed() > 0 {
+		return collectUnpaid(v, c, a)
+	}
+
 	failure := a.receipt(OpRefund, "")
 	switch a.State {
 	case StateCommitted, StatePartlyReversed:
@@ -126,12 +130,19 @@ func acceptWithoutEntry(v *View, c *Command, a *Attempt) Decision {
 	if r := checkReceiptLimit(v.Row, c, &n); r != nil {
 		return reject(r)
 	}
+
+	result := addReceiptWithoutEntry(v, c, &n)
+	return Decision{Result: result, Attempt: &n}
+}
+
+// addReceiptWithoutEntry adds the receipt of c to next, the caller's copy of the attempt.
+func addReceiptWithoutEntry(v *View, c *Command, next *Attempt) Result {
 	o := Outcome{
-		State: n.State, Held: n.Leg.Held, Committed: n.Leg.Committed, Reversed: n.Leg.Reversed,
-		Expires: n.Expires, At: Later(v.Now, v.Bucket.Time), Bucket: v.Bucket.ID,
+		State: next.State, Held: next.Leg.Held, Committed: next.Leg.Committed, Reversed: next.Leg.Reversed,
+		Expires: next.Expires, At: Later(v.Now, v.Bucket.Time), Bucket: v.Bucket.ID,
 	}
-	n.Receipts = append(slices.Clip(n.Receipts), Receipt{Op: c.Op, ID: c.ID, Request: c.Canonical(), Outcome: o})
-	return Decision{Result: resultOf(c, o, false), Attempt: &n}
+	next.Receipts = append(slices.Clip(next.Receipts), Receipt{Op: c.Op, ID: c.ID, Request: c.Canonical(), Outcome: o})
+	return resultOf(c, o, false)
 }
 
 // checkDebtCap rejects an amount that would exceed the wallet's allowed debt. The first rejection opens a case so

@@ -100,10 +100,20 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 	if amount == 0 && c.Op == OpCommit {
 		amount = a.Leg.Lapsed
 	}
-	if v.Budget.Policy.LateCommit != LateReclaim {
-		return refuseLate(v, a, true)
+
+	if v.Budget.Policy.LateCommit == LateReclaim {
+		return recordUnpaid(v, c, a, spendLate(v, c, a, amount))
 	}
 
+	d := refuseLate(v, a, true)
+	if checkLateAmount(v, c, a, amount) != nil { // no repair could collect it
+		return d
+	}
+	return recordUnpaid(v, c, a, d)
+}
+
+// checkLateAmount rejects a late commit or settlement of more than its hold allowed.
+func checkLateAmount(v *View, c *Command, a *Attempt, amount int64) *Rejection {
 	limit, message := a.Leg.Lapsed, "exceeds the amount that expired"
 	if limit == 0 && c.Op == OpSettle {
 		limit, message = a.Returned(), "exceeds the amount that was released"
@@ -111,11 +121,20 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 	if settlesIntoDebt(v, c) {
 		limit = addCapped(limit, v.Budget.Policy.OverCommit.Limit(a.Leg.Amount))
 	}
-	if amount > limit {
-		return reject(&Rejection{
-			Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(limit),
-			State: a.State.String(), Attempt: a.Number, Message: message,
-		})
+
+	if amount <= limit {
+		return nil
+	}
+	return &Rejection{
+		Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(limit),
+		State: a.State.String(), Attempt: a.Number, Message: message,
+	}
+}
+
+// spendLate runs a commit or settlement whose hold has ended.
+func spendLate(v *View, c *Command, a *Attempt, amount int64) Decision {
+	if r := checkLateAmount(v, c, a, amount); r != nil {
+		return reject(r)
 	}
 
 	next := *a

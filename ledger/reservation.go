@@ -69,6 +69,8 @@ type Attempt struct {
 	CommitSeq uint64
 	// Overdrawn is the part of the held and spent amounts that took a wallet into debt. It requires store format 4.
 	Overdrawn int64
+	// Unpaid is the last late settlement that was rejected with a case, or nil. It requires store format 5.
+	Unpaid *UnpaidSettlement
 	// Charge records which of a wallet's credits pay for the attempt, or is nil. It requires store format 5.
 	Charge      *lots.Charge
 	Correlation string
@@ -123,6 +125,9 @@ func (r *Reservation) receipts() int {
 func (r *Reservation) size() (n int) {
 	for i := range r.Attempts {
 		a := &r.Attempts[i]
+		if a.Unpaid != nil {
+			n += len(a.Unpaid.ID) + 16
+		}
 		n += len(a.Correlation) + len(canonicalAttributes(a.Attributes)) + a.Charge.Size() + 64
 		for j := range a.Uses {
 			n += len(a.Uses[j].Limit) + 16

@@ -34,10 +34,12 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	format := "the order was paid after its hold of %s had expired, and the budget requires manual review"
 	if k.IsJob() {
 		c.Kind, format = UnpaidWork, "work was delivered, and its cost of %s exceeds the wallet's debt limit"
-		switch a.State {
-		case ledger.StateReversed:
+		switch {
+		case a.Unpaid != nil:
+			c.Amount = a.Owed()
+		case a.State == ledger.StateReversed:
 			c.Amount = a.Leg.Reversed
-		case ledger.StateReleased:
+		case a.State == ledger.StateReleased:
 			c.Amount = a.Leg.Amount
 		}
 	}

@@ -59,7 +59,8 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 		}
 	case UnpaidWork:
 		cmd.Op, cmd.ID = ledger.OpReclaimCharge, ""
-		return cmd, fmt.Sprintf("charge %s for job %s", money.Text(c.Amount, currency), key.Order), true
+		wouldReplay := slices.ContainsFunc(a.Receipts, func(r ledger.Receipt) bool { return r.Op == cmd.Op })
+		return cmd, fmt.Sprintf("charge %s for job %s", money.Text(c.Amount, currency), key.Order), !wouldReplay
 	}
 	return cmd, "", false
 }

@@ -56,11 +56,12 @@ func (d *dec) repayments() (list []ledger.Repayment) {
 	return list
 }
 
-// Tags of a reservation. The first two have a value for every attempt.
+// Tags of a reservation. All but reservationOrder have a value for every attempt.
 const (
 	reservationOverdrawn tag = iota + 1
 	reservationCharges
 	reservationOrder
+	reservationUnpaid
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {
@@ -79,6 +80,35 @@ func (d *dec) overdrawn(r *ledger.Reservation) {
 	d.tagged(reservationOverdrawn, func() {
 		for i := range r.Attempts {
 			r.Attempts[i].Overdrawn = d.svarint()
+		}
+	})
+}
+
+func (e *enc) unpaid(r *ledger.Reservation) {
+	present := false
+	for i := range r.Attempts {
+		present = present || r.Attempts[i].Unpaid != nil
+	}
+
+	e.tagged(reservationUnpaid, present, func() {
+		for i := range r.Attempts {
+			s := r.Attempts[i].Unpaid
+			e.flag(s != nil)
+			if s != nil {
+				e.str(s.ID)
+				e.svarint(s.Amount)
+				e.flag(s.Partial)
+			}
+		}
+	})
+}
+
+func (d *dec) unpaid(r *ledger.Reservation) {
+	d.tagged(reservationUnpaid, func() {
+		for i := range r.Attempts {
+			if d.flag() {
+				r.Attempts[i].Unpaid = &ledger.UnpaidSettlement{ID: d.str(), Amount: d.svarint(), Partial: d.flag()}
+			}
 		}
 	})
 }

@@ -61,6 +61,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	e.overdrawn(r)
 	e.charges(r)
 	e.tagged(reservationOrder, r.InlineOrder != "", func() { e.str(r.InlineOrder) })
+	e.unpaid(r)
 	return e
 }
 
@@ -173,6 +174,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	d.overdrawn(r)
 	d.charges(r)
 	d.tagged(reservationOrder, func() { r.InlineOrder = d.str() })
+	d.unpaid(r)
 	return d.end()
 }
 

@@ -48,6 +48,7 @@ var solos = map[string]func(*solo){
 	"shared credits":         redeemAndShare,
 	"held work":              holdForWork,
 	"work beyond a balance":  settleBeyondBalance,
+	"work left unpaid":       settleUnpaidWork,
 	"work after a void":      succeedAfterVoid,
 	"wallets moved in":       moveIn,
 	"unused plans":           leavePlansUnused,

@@ -205,6 +205,24 @@ func settleBeyondBalance(s *solo) {
 	}
 }
 
+// settleUnpaidWork settles late and beyond the debt cap. After a top-up, both a reclaim and a retry arrive.
+func settleUnpaidWork(s *solo) {
+	wallet, other := s.ownWallet(nil), s.another("other")
+	s.give(wallet, "own", &cofferv1.GrantRequest{AmountMinor: 100})
+	must(s.agent, (*api).Hold, &cofferv1.HoldRequest{JobId: s.id, Wallet: wallet, AmountMinor: 80, Currency: currency, Ttl: durationpb.New(longHold)})
+	must(s.agent, (*api).ReleaseHold, &cofferv1.ReleaseHoldRequest{JobId: s.id})
+	must(s.agent, (*api).Charge, other.chargeRequest(wallet, "cpu", 100))
+
+	settlement := &cofferv1.SettleRequest{JobId: s.id, AmountMinor: 5}
+	mustFail(s.agent, (*api).Settle, settlement, ledger.DebtCapReached)
+
+	s.give(wallet, "more", &cofferv1.GrantRequest{AmountMinor: 100})
+	approved(s.agent, (*api).ReclaimCharge, &cofferv1.CreditServiceReclaimRequest{JobId: s.id})
+	must(s.agent, (*api).Settle, settlement)
+	s.received[wallet], other.received[wallet] = 5, 100
+	s.expectCredits(wallet, 95, nil)
+}
+
 // redeemAndShare has a campaign pay for credits, part of which a team spends before the grant is voided.
 func redeemAndShare(s *solo) {
 	campaign, wallet := s.ownBudget("campaign", 1000, &cofferv1.CreateBudgetRequest{}), s.ownWallet(nil)

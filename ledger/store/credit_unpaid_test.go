@@ -1,0 +1,152 @@
+package store_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+func partialSettlement(id string, amount int64) ledger.Command {
+	c := job(ledger.OpSettle, "j", amount)
+	c.ID, c.Partial = id, true
+	return c
+}
+
+// endHold ends the hold of job j with a release or an expiry, and spends all of the wallet's credits on another job.
+func (b *bench) endHold(op ledger.Op) {
+	b.Clock.Advance(time.Hour)
+	b.Must(job(op, "j", 0))
+	b.Must(job(ledger.OpCharge, "other", b.Totals(budgetID("acme")).Available))
+}
+
+// wantUnpaid checks the case of job j and returns it. An amount of 0 requires it to be closed.
+func (b *bench) wantUnpaid(t *testing.T, amount int64) *casefile.Case {
+	t.Helper()
+	c, err := b.Cases.Case(t.Context(), "t1", "UNPAID_WORK/j")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	unpaid := c.Amount
+	if c.State != casefile.Open {
+		unpaid = 0
+	}
+	if unpaid != amount {
+		t.Errorf("the case has %d unpaid, want %d", unpaid, amount)
+	}
+	b.Audit()
+	return c
+}
+
+func (b *bench) wantCost(t *testing.T, want int64) {
+	t.Helper()
+	res, err := b.Job(t.Context(), "t1", "j")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := res.Attempts[0].Leg.Committed; got != want {
+		t.Errorf("the job has cost %d, want %d", got, want)
+	}
+}
+
+// A hold of 80 ends, and the work then costs 60. Whoever collects that first, the customer pays it once.
+func TestRejectedSettlementIsCollectedOnce(t *testing.T) {
+	t.Parallel()
+	final, reclaim := job(ledger.OpSettle, "j", 60), job(ledger.OpReclaimCharge, "j", 0)
+	for _, tc := range []struct {
+		name       string
+		end        ledger.Op
+		earlier    int64
+		settlement ledger.Command
+	}{
+		{"released", ledger.OpRelease, 0, final},
+		{"expired", ledger.OpExpire, 0, final},
+		{"partial, released", ledger.OpRelease, 0, partialSettlement("s", 60)},
+		{"partial, expired", ledger.OpExpire, 0, partialSettlement("s", 60)},
+		{"after a part", ledger.OpExpire, 10, final},
+	} {
+		for _, first := range []string{"repair", "settlement"} {
+			t.Run(tc.name+", "+first, func(t *testing.T) {
+				b := newAcme(t)
+				b.Must(job(ledger.OpHold, "j", 80))
+				if tc.earlier > 0 {
+					b.Must(partialSettlement("earlier", tc.earlier))
+				}
+				b.endHold(tc.end)
+
+				b.Refused(ledger.DebtCapReached, tc.settlement)
+				b.Refused(ledger.DebtCapReached, reclaim)
+				c := b.wantUnpaid(t, 60)
+
+				b.Must(onBudget(ledger.OpFund, "acme", "more", 100))
+				collect := tc.settlement
+				if first == "repair" {
+					res, err := b.Job(t.Context(), "t1", "j")
+					if err != nil {
+						t.Fatal(err)
+					}
+					collect, _, _ = c.Repair([]ledger.Reservation{*res})
+				}
+				b.Must(collect)
+				b.wantCost(t, tc.earlier+60)
+				b.wantUnpaid(t, 0)
+
+				b.Must(tc.settlement, reclaim, collect)
+				b.wantCost(t, tc.earlier+60)
+				b.wantUnpaid(t, 0)
+			})
+		}
+	}
+}
+
+func TestCorrectedSettlementChangesItsCase(t *testing.T) {
+	t.Parallel()
+	b := newAcme(t)
+	b.Must(job(ledger.OpHold, "j", 80))
+	b.endHold(ledger.OpExpire)
+
+	b.Refused(ledger.DebtCapReached, job(ledger.OpReclaimCharge, "j", 0))
+	b.wantUnpaid(t, 80)
+	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 70))
+	b.wantUnpaid(t, 70)
+
+	smaller := job(ledger.OpSettle, "j", 20)
+	smaller.ID = "corrected"
+	b.Must(smaller, job(ledger.OpReclaimCharge, "j", 0))
+	b.wantCost(t, 20)
+	b.wantUnpaid(t, 0)
+}
+
+func TestReviewedSettlementIsCollectedAtItsCost(t *testing.T) {
+	t.Parallel()
+	b := newAcme(t)
+	review := onBudget(ledger.OpUpdate, "acme", "review", 0)
+	review.Policy.LateCommit, review.Changes = ledger.LateCase, ledger.ChangeLateCommit
+	b.Must(review, job(ledger.OpHold, "j", 80))
+	b.endHold(ledger.OpExpire)
+
+	b.Refused(ledger.LateCommitCase, job(ledger.OpSettle, "j", 5))
+	b.wantUnpaid(t, 5)
+
+	b.Must(job(ledger.OpReclaimCharge, "j", 0))
+	b.wantCost(t, 5)
+	b.wantUnpaid(t, 0)
+}
+
+// Nodes of the previous release could not read the settlement.
+func TestFormat4RecordsNoRejectedSettlement(t *testing.T) {
+	t.Parallel()
+	b := newAcmeAt(t, schema.Format4)
+	b.Must(job(ledger.OpHold, "j", 80))
+	b.endHold(ledger.OpExpire)
+
+	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 60))
+	b.wantUnpaid(t, 80)
+
+	b.RaiseFormat()
+	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 60))
+	b.wantUnpaid(t, 60)
+}
