@@ -68,6 +68,8 @@ type View struct {
 	// formerDebt, whatever the policy allows: that is what it owes now, or owed before that return.
 	retaken    *lots.Cause
 	formerDebt int64
+	// reclaiming is set while a ReclaimCharge runs an unpaid settlement.
+	reclaiming bool
 }
 
 // Scratch is memory for a decision; see [View].

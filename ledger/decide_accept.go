@@ -35,7 +35,8 @@ func accept(v *View, c *Command, ch change) Decision {
 		return Decision{Need: NeedLimits, Counts: counts}
 	}
 	// ReclaimCharge skips the check, because delivered work is charged even if a limit is exhausted.
-	if increased && !c.Op.Opens() && c.Op != OpReclaimCharge {
+	reclaims := c.Op == OpReclaimCharge || v.reclaiming
+	if increased && !c.Op.Opens() && !reclaims {
 		if r := checkUsage(v.Limits, counts, a.Attributes, v.Now); r != nil {
 			r.State, r.Attempt = v.Row.Attempt(a.Number).State.String(), a.Number
 			r.Instead = "request less, or retry the command once the limit has room"

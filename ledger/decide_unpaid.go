@@ -41,9 +41,25 @@ func recordUnpaid(v *View, c *Command, a *Attempt, d Decision) Decision {
 	return d
 }
 
-// collectUnpaid runs an attempt's unpaid settlement for the ReclaimCharge c, whatever the LateCommit policy. The
-// settlement gets its own receipt, so that its caller's retry is a replay. c itself then moves no money.
-func collectUnpaid(v *View, c *Command, a *Attempt) Decision {
+// unpaidSettlement returns the settlement that the ReclaimCharge c must collect. It returns nil if there is none, or if
+// what is left of the hold no longer allows it.
+func unpaidSettlement(v *View, c *Command, a *Attempt) *Command {
+	if a.Owed() == 0 {
+		return nil
+	}
+
+	settle := *c
+	settle.Op, settle.ID = OpSettle, a.Unpaid.ID
+	settle.Amount, settle.Partial = a.Unpaid.Amount, a.Unpaid.Partial
+	if checkLateAmount(v, &settle, a, settle.Amount) != nil {
+		return nil
+	}
+	return &settle
+}
+
+// collectUnpaid runs a settlement for the ReclaimCharge c, whatever the limits and the LateCommit policy. The settlement
+// gets its own receipt, so that its caller's retry is a replay. c itself then moves no money.
+func collectUnpaid(v *View, c, settle *Command, a *Attempt) Decision {
 	if v.Row.receipts()+2 > MaxRowReceipts {
 		return reject(&Rejection{
 			Code: OperationLimit, Field: "operation", Value: c.Op.String(), State: a.State.String(), Attempt: a.Number,
@@ -51,11 +67,10 @@ func collectUnpaid(v *View, c *Command, a *Attempt) Decision {
 		})
 	}
 
-	settle := *c
-	settle.Op, settle.ID = OpSettle, a.Unpaid.ID
-	settle.Amount, settle.Partial = a.Unpaid.Amount, a.Unpaid.Partial
+	reclaiming := *v
+	reclaiming.reclaiming = true
 
-	d := spendLate(v, &settle, a, settle.Amount)
+	d := spendLate(&reclaiming, settle, a, settle.Amount)
 	if d.Entry != nil {
 		d.Result = addReceiptWithoutEntry(v, c, d.Attempt)
 	}

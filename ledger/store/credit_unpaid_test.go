@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -134,6 +135,69 @@ func TestReviewedSettlementIsCollectedAtItsCost(t *testing.T) {
 	b.Must(job(ledger.OpReclaimCharge, "j", 0))
 	b.wantCost(t, 5)
 	b.wantUnpaid(t, 0)
+}
+
+func TestProposedReclaimShowsTheSettlement(t *testing.T) {
+	t.Parallel()
+	b := newAcme(t)
+	b.Must(job(ledger.OpHold, "j", 80))
+	b.endHold(ledger.OpExpire)
+	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 60))
+	b.Must(onBudget(ledger.OpFund, "acme", "more", 100))
+
+	reclaim := job(ledger.OpReclaimCharge, "j", 0)
+	reclaim.By = ledger.Caller{Person: "assistant", Proposes: true}
+	b.Refused(ledger.ApprovalRequired, reclaim)
+
+	reclaim = reclaim.Normalize()
+	request, err := b.Approvals.Get(t.Context(), "t1", approval.IDOf(&reclaim))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if request.Amount != 60 {
+		t.Errorf("the request is for %d, want 60", request.Amount)
+	}
+	b.wantCost(t, 0)
+	b.wantUnpaid(t, 60)
+}
+
+func TestReclaimCollectsASettlementAboveALimit(t *testing.T) {
+	t.Parallel()
+	w := withLimits(t, ledger.Limit{Name: "each", By: []string{"customer"}, Currency: "BRL", Max: 200})
+	acme := wallet("acme", ledger.Policy{LateCommit: ledger.LateReclaim})
+	acme.Limits = []string{"each"}
+	forAnn := func(op ledger.Op, id string, amount int64) ledger.Command {
+		c := job(op, id, amount)
+		c.Attributes = []ledger.Attribute{{Name: "customer", Value: "ann"}}
+		return c
+	}
+
+	b := &bench{Store: w.Store}
+	b.Must(acme, onBudget(ledger.OpFund, "acme", "grant", 100))
+	b.Must(forAnn(ledger.OpHold, "j", 80), job(ledger.OpRelease, "j", 0), forAnn(ledger.OpCharge, "second", 100))
+	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 60))
+
+	b.Must(onBudget(ledger.OpFund, "acme", "more", 200), forAnn(ledger.OpCharge, "third", 100))
+	b.Refused(ledger.LimitReachedCode, job(ledger.OpSettle, "j", 60))
+
+	b.Must(job(ledger.OpReclaimCharge, "j", 0))
+	if got := w.taken("each", "ann"); got != 260 {
+		t.Errorf("%d of the limit are taken, want 260", got)
+	}
+	b.wantUnpaid(t, 0)
+}
+
+// A later part has left less than the rejected settlement asks for.
+func TestReclaimPassesOverASettlementThatNoLongerFits(t *testing.T) {
+	t.Parallel()
+	b := newAcme(t)
+	b.Must(job(ledger.OpHold, "j", 80))
+	b.endHold(ledger.OpExpire)
+	b.Refused(ledger.DebtCapReached, partialSettlement("large", 60))
+
+	b.Must(partialSettlement("small", 30), job(ledger.OpReclaimCharge, "j", 0))
+	b.wantCost(t, 30)
+	b.wantUnpaid(t, 60)
 }
 
 // Nodes of the previous release could not read the settlement.

@@ -74,7 +74,11 @@ func (s *Desk) AdmitBenefit(c *ledger.Command, v *ledger.View, d *ledger.Decisio
 		return s.closeRequest(c, d.Rejection, d.Result.Void)
 	}
 	outcome := &d.Result.Outcome
-	return s.admit(c, v.Budget, approvalVersion(v.Row, d), outcome.Amount, cumulativeAmount(c, v.Row, outcome), 0)
+	amount := outcome.Amount
+	if c.Op == ledger.OpReclaimCharge && d.Entry != nil { // its outcome omits a settlement that it collects
+		amount = -d.Entry.Delta.Available
+	}
+	return s.admit(c, v.Budget, approvalVersion(v.Row, d), amount, cumulativeAmount(c, v.Row, outcome), 0)
 }
 
 // AdmitBudget is like AdmitBenefit for a budget command.
