@@ -16,8 +16,10 @@ const (
 	Format4 = 4
 	// Format5 is the format of release 0.5.0.
 	Format5 = 5
+	// Format6 is the format of release 0.6.0.
+	Format6 = 6
 	// MaxFormat is the highest format that this binary reads.
-	MaxFormat = Format5
+	MaxFormat = Format6
 )
 
 // FormatSealed replaces the format in the incarnation row of a store that no node of any release may use.
