@@ -10,6 +10,9 @@ import (
 
 // The checks of a tenant that arrive during one transaction share the next. A group is complete before its transaction
 // begins, so each check sees every commit that was acknowledged before it arrived.
+//
+// A group costs a commit and the reads of its campaigns, whatever its size. So the busier the node or the store, the
+// further apart groups begin: see [Store.checkSpacing].
 
 const (
 	// maxGroupChecks is the number of checks at which a group is full, and begins without waiting.
@@ -18,6 +21,15 @@ const (
 	maxCheckGroups = 16
 	// slowCheckGroup is how long a group on a nearby store can delay the next.
 	slowCheckGroup = 50 * time.Millisecond
+
+	// ampleGroupChecks is the number of checks at which a larger group would save too little to wait for.
+	ampleGroupChecks = 32
+	// Without load, a group takes less than idleGroupTime and idleGroupTrips together, even if it is retried once.
+	idleGroupTime  = 10 * time.Millisecond
+	idleGroupTrips = 6
+	// Groups begin spacingFactor times the rest of their time apart, up to maxCheckSpacing.
+	spacingFactor   = 4
+	maxCheckSpacing = 250 * time.Millisecond
 )
 
 // checkCall holds the checks of one caller, who may read them once done is closed.
@@ -39,8 +51,10 @@ type checkQueue struct {
 	calls   []*checkCall
 	waiting int  // checks in calls
 	running int  // groups, each with its goroutine
-	awaited int  // running groups for which the next one waits
+	awaited int  // groups, running or finished, for which the next one waits
 	forming bool // a running group has not taken its calls yet
+
+	spacing time.Duration // as of the last group that finished
 }
 
 // awaitChecks runs checks in their tenant's next group. After an error they may still be running.
@@ -73,8 +87,7 @@ func (s *Store) queueChecks(tenant string, call *checkCall) {
 
 // startCheckGroup starts a group if one is due. The caller must hold the lock.
 func (s *Store) startCheckGroup(q *checkQueue) {
-	due := q.waiting > 0 && q.awaited == 0 || q.waiting >= maxGroupChecks
-	if !due || q.forming || q.running == maxCheckGroups {
+	if !q.due() || q.forming || q.running == maxCheckGroups {
 		return
 	}
 
@@ -82,6 +95,18 @@ func (s *Store) startCheckGroup(q *checkQueue) {
 	q.running++
 	q.awaited++
 	go s.runCheckGroup(q)
+}
+
+// due reports whether the checks that wait should begin now.
+func (q *checkQueue) due() bool {
+	switch {
+	case q.awaited == 0:
+		return q.waiting > 0
+	case q.running == 0:
+		return q.waiting >= ampleGroupChecks
+	default:
+		return q.waiting >= maxGroupChecks
+	}
 }
 
 // updateChecks changes a queue, and starts its next group or removes it.
@@ -101,29 +126,57 @@ func (s *Store) runCheckGroup(q *checkQueue) {
 
 	var calls []*checkCall
 	var checks []*check
-	s.updateChecks(q, func() { calls, checks = q.take() })
+	patience := s.checkPatience()
+	s.updateChecks(q, func() {
+		calls, checks = q.take()
+		patience += q.spacing
+	})
 
-	patience := time.AfterFunc(s.checkPatience(), func() {
+	began := time.Now()
+	next := time.AfterFunc(patience, func() {
 		s.updateChecks(q, func() { q.awaited-- })
 	})
 	if len(calls) > 0 {
 		whileAwaited(calls, func(ctx context.Context) { s.runChecks(ctx, checks) })
 	}
-	inTime := patience.Stop()
+	stillAwaited := next.Stop()
+	took := time.Since(began)
+	spacing := s.checkSpacing(took)
+
+	// This precedes the answers, or a lone caller's next check would look like a second caller.
+	s.updateChecks(q, func() {
+		q.running--
+		q.spacing = spacing
+		if !stillAwaited {
+			return
+		}
+
+		hasCompany := len(calls)+len(q.calls) > 1
+		if hasCompany && spacing > took {
+			next.Reset(spacing - took)
+		} else {
+			q.awaited--
+		}
+	})
 
 	for _, call := range calls {
 		close(call.done)
 	}
-	s.updateChecks(q, func() {
-		q.running--
-		if inTime {
-			q.awaited--
-		}
-	})
 }
 
-// checkPatience returns how long a group delays the next. Waiting for a distant store's three round trips would double
-// the time of a check.
+// checkSpacing returns how far apart groups begin, given how long the last one took. Time that the distance does not
+// explain was spent waiting for a processor or the store, which more transactions would only make worse.
+func (s *Store) checkSpacing(took time.Duration) time.Duration {
+	if !s.hints.remote() { // a transaction costs next to nothing
+		return 0
+	}
+
+	queueing := took - idleGroupTime - idleGroupTrips*s.hints.distance()
+	return min(max(spacingFactor*queueing, 0), maxCheckSpacing)
+}
+
+// checkPatience returns how long a group delays the next without load. Waiting for a distant store's three round trips
+// would double the time of a check.
 func (s *Store) checkPatience() time.Duration {
 	if distance := s.hints.distance(); distance >= distantFrom {
 		return max(distance/4, distantFrom)

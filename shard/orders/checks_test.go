@@ -138,6 +138,66 @@ func TestChecksShareReadsAndCommits(t *testing.T) {
 	}
 }
 
+func TestFullGroupOfChecks(t *testing.T) {
+	const buckets, checks = 12, 128
+	onSale(t, nearby, func(s *shop, m *readMeter) {
+		s.budget("wide", buckets, 1200)
+		s.must(own("first", 1, s.code("WIDE20", "wide", coupon.Shared, coupon.Terms{Uses: coupon.Unlimited, PerCustomer: 1})))
+		m.reads.Store(0)
+
+		var queries []store.CodeQuery
+		for i := range checks {
+			queries = append(queries, queryOf(fmt.Sprint("buyer", i), "WIDE20"))
+		}
+		counts := m.Measure(func() {
+			results, errs := s.CheckCodes(s.t.Context(), queries)
+			for i := range results {
+				wantValue(s.t, "verdict", verdict(results[i], errs[i]), "")
+				wantValue(s.t, "available", results[i].Available, 1195)
+				wantValue(s.t, "uses", results[i].Used, 1)
+			}
+		})
+
+		const furtherCounters = buckets - 1
+		const sharedRows = 1 // two of these customers have the same row of guesses
+		wantValue(s.t, "commits", counts.Commits, 1)
+		wantValue(s.t, "round trips", counts.Trips(), 3)
+		wantValue(s.t, "reads", m.reads.Load(), readsOfGroup+furtherCounters+checks*readsOfCustomer-sharedRows)
+	})
+}
+
+// busyTrip is a round trip to a nearby store under load.
+const busyTrip = 20 * time.Millisecond
+
+func TestLoadMakesGroupsOfChecksLarger(t *testing.T) {
+	const checks = 300
+	for _, distance := range []time.Duration{nearby, 3 * nearby} {
+		t.Run(distance.String(), func(t *testing.T) {
+			onSale(t, distance, func(s *shop, m *readMeter) {
+				m.SetRoundTrip(busyTrip)
+				counts := m.Measure(func() {
+					arriveEvery(7*time.Millisecond, checks, func(i int) { s.checks("", fmt.Sprint("c", i)) })
+				})
+
+				if counts.Commits >= checks/10 {
+					s.t.Errorf("commits: got %d, want under %d", counts.Commits, checks/10)
+				}
+			})
+		})
+	}
+}
+
+func TestLoneCheckWaitsForNoGroup(t *testing.T) {
+	onSale(t, nearby, func(s *shop, m *readMeter) {
+		m.SetRoundTrip(15 * nearby)
+		for range 5 {
+			began := time.Now()
+			s.checks("", "ann")
+			wantValue(s.t, "round trips", float64(time.Since(began))/float64(15*nearby), 3)
+		}
+	})
+}
+
 func TestDistantChecksDoNotWaitForEachOther(t *testing.T) {
 	const far = 100 * time.Millisecond
 	onSale(t, far, func(s *shop, m *readMeter) {
