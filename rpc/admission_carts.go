@@ -22,19 +22,22 @@ const (
 // cartGates holds back each tenant's new carts during an overload. They wait on the node that was called, before their
 // first step, so a cart that has entered is not refused between its steps or after forwarding.
 type cartGates struct {
-	shed *prometheus.CounterVec
+	shed          *prometheus.CounterVec
+	maxCheckCalls int
 
 	mu       sync.Mutex
 	byTenant capped.Map[string, *shedding.Gate]
 }
 
-func newCartGates(reg prometheus.Registerer) *cartGates {
+func newCartGates(cfg Config, reg prometheus.Registerer) *cartGates {
 	shed := promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
 		Name: "coffer_rpc_shed_total", Help: "Holds of carts and checks of codes refused during an overload, by kind.",
 	}, []string{"kind"})
 	shed.WithLabelValues(shedding.Hold.String())
 	shed.WithLabelValues(shedding.Check.String())
-	return &cartGates{shed: shed}
+
+	// A tenant may use half of MaxCalls. Its waiting checks leave a quarter of that to reads and reports of payments.
+	return &cartGates{shed: shed, maxCheckCalls: cfg.MaxCalls * 3 / 8}
 }
 
 func (g *cartGates) of(tenant string) *shedding.Gate {
@@ -42,7 +45,7 @@ func (g *cartGates) of(tenant string) *shedding.Gate {
 	defer g.mu.Unlock()
 
 	if g.byTenant[tenant] == nil {
-		g.byTenant.Put(tenant, shedding.New(), maxCartGates)
+		g.byTenant.Put(tenant, shedding.New(g.maxCheckCalls), maxCartGates)
 	}
 	return g.byTenant[tenant]
 }

@@ -41,7 +41,7 @@ func wantBad(t *testing.T, err error, field, value, limit string) {
 	}
 }
 
-var long = strings.Repeat("x", 129)
+var longID = strings.Repeat("x", 129)
 
 const (
 	idLimit       = "1 to 128 bytes"
@@ -61,7 +61,7 @@ func TestBadReserves(t *testing.T) {
 		{"budget without key", func(m *cofferv1.ReserveRequest) { m.Budget = "acme/" }, "budget", "acme/", "at most one slash, between funder and key"},
 		{"two slashes", func(m *cofferv1.ReserveRequest) { m.Budget = "a/b/c" }, "budget", "a/b/c", "at most one slash, between funder and key"},
 		{
-			"long order", func(m *cofferv1.ReserveRequest) { m.OrderId = long },
+			"long order", func(m *cofferv1.ReserveRequest) { m.OrderId = longID },
 			"order_id", `"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"… (129 bytes)`, "128 bytes",
 		},
 		{"NUL", func(m *cofferv1.ReserveRequest) { m.BenefitKey = "a\x00b" }, "benefit_key", `"a\x00b"`, "no control characters"},
@@ -84,7 +84,7 @@ func TestBadReserves(t *testing.T) {
 			"ttl", "1s -5ns", "up to 9600h0m0s",
 		},
 		{
-			"long correlation", func(m *cofferv1.ReserveRequest) { m.CorrelationId = long },
+			"long correlation", func(m *cofferv1.ReserveRequest) { m.CorrelationId = longID },
 			"correlation_id", `"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"… (129 bytes)`, "128 bytes",
 		},
 	}
@@ -177,7 +177,7 @@ func TestBadInputElsewhere(t *testing.T) {
 	try("read with NUL", err, "order_id", `"a\x00"`, "no control characters")
 	_, err = c.GetBudget(ctx, "a/b/c")
 	try("read of a misnamed budget", err, "budget", "a/b/c", "at most one slash, between funder and key")
-	_, err = c.ExplainOrder(ctx, long, "")
+	_, err = c.ExplainOrder(ctx, longID, "")
 	try("explain", err, "order_id", `"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"… (129 bytes)`, "128 bytes")
 	_, err = c.Replay(ctx, &cofferv1.ReplayRequest{Budget: "b", CutoffTime: &timestamppb.Timestamp{Seconds: -62135596800}})
 	try("cutoff in the year 1", err, "cutoff_time", "-62135596800s 0ns after 1970-01-01", "1970-01-01T00:00:00Z to now")
@@ -214,7 +214,7 @@ func TestTenantHeader(t *testing.T) {
 	if got := w.store.tenants; len(got) != 2 || got[0] != "default" || got[1] != "other" {
 		t.Errorf("tenants are %v", got)
 	}
-	for name, bad := range map[string][]string{"empty": {""}, "long": {long}, "not UTF-8": {"a\xff"}, "two": {"a", "b"}, "control": {"a\tb"}} {
+	for name, bad := range map[string][]string{"empty": {""}, "long": {longID}, "not UTF-8": {"a\xff"}, "two": {"a", "b"}, "control": {"a\tb"}} {
 		status, answer := post(t, w.url+path, body, http.Header{client.TenantHeader: bad})
 		details, _ := answer["details"].([]any)
 		if status != http.StatusBadRequest || len(details) != 1 {

@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -61,8 +62,8 @@ func onSale(t *testing.T, funds int64, test func(*testing.T, *sale), opts ...cli
 		})
 		must(err)
 
-		opts = append(opts, client.WithHTTPClient(&http.Client{Transport: s}), client.WithTenant(budget.Tenant), client.WithMaxAttempts(1))
-		s.Client = client.New("http://127.0.0.1", opts...)
+		defaults := []client.Option{client.WithHTTPClient(&http.Client{Transport: s}), client.WithTenant(budget.Tenant), client.WithMaxAttempts(1)}
+		s.Client = client.New("http://127.0.0.1", append(defaults, opts...)...)
 		test(t, s)
 	})
 }
@@ -101,6 +102,7 @@ func (s *sale) work(items int) {
 }
 
 func (s *sale) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+	s.count("commands", len(cmds))
 	s.work(len(cmds))
 	return s.exec.DoAll(ctx, cmds)
 }
@@ -156,8 +158,31 @@ func TestSaleAtThreeTimesTheCapacity(t *testing.T) {
 		customers.Wait()
 		s.want(t, "commit refused", 0, 0)
 		s.want(t, "hold OVERLOADED", 0, 0)
-		s.want(t, "check OVERLOADED", offered/3, offered)
+		s.want(t, "check OVERLOADED", offered/4, offered) // the others wait, and find it sold out
 	})
+}
+
+// The callers make a queue of six seconds, which is longer than one attempt may wait.
+func TestCrowdWithDefaultRetriesIsServed(t *testing.T) {
+	long.Test(t)
+	const callers, carts = 3000, 15000
+	onSale(t, carts, func(t *testing.T, s *sale) {
+		var crowd sync.WaitGroup
+		for range callers {
+			crowd.Go(func() {
+				for order := s.count("begun", 1); order <= carts; order = s.count("begun", 1) {
+					_, err := s.HoldOrder(t.Context(), saleCart(order))
+					if err != nil {
+						s.count("failed", 1)
+					}
+				}
+			})
+		}
+		crowd.Wait()
+
+		s.want(t, "failed", 0, 0)
+		s.want(t, "commands", carts, carts) // none ran for a caller who had given up
+	}, client.WithMaxAttempts(client.DefaultMaxAttempts))
 }
 
 func TestBulkHoldsAreNotShed(t *testing.T) {

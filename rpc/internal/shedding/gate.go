@@ -4,7 +4,8 @@
 // therefore lets only as many checks and holds run as keep the node busy. The others wait at the gate, where they cost
 // nothing. Commits, releases and refunds do not pass it.
 //
-// Holds enter before checks, so a cart is refused at its first call and not half way.
+// Work is refused if it cannot start in time. Holds enter before checks, so a cart is refused at its first call and not
+// half way.
 package shedding
 
 import (
@@ -31,161 +32,159 @@ const (
 func (k Kind) String() string { return [kinds]string{"hold", "check"}[k] }
 
 const (
-	// overloadAfter is how long work must have been waiting, without a break, before any is refused. A shorter queue is
-	// only a burst.
-	overloadAfter = time.Second
-	// maxGap is the most that the time between two results adds to that. A stalled store is no overload.
-	maxGap = 100 * time.Millisecond
 	// maxWait bounds every wait, also for a stalled store.
 	maxWait = 5 * time.Second
-	// retryAfter is long, so that retries add little to the overload.
-	retryAfter = time.Second
+	// minRetryAfter is long, so that retries add little to the overload.
+	minRetryAfter = time.Second
 )
-
-// overloadWait is how long each kind may wait during an overload.
-var overloadWait = [kinds]time.Duration{Hold: 2 * time.Second, Check: 500 * time.Millisecond}
 
 // Gate admits the new work of one tenant. It is safe for concurrent use.
 type Gate struct {
+	maxCheckCalls int
+
 	mu      sync.Mutex
 	window  window
 	queues  [kinds]list.List // of *waiter; the node's limits on calls bound them
 	waiting [kinds]int       // items in each queue
-	// standing is how long work has been waiting without a break, as of lastResult.
-	standing   time.Duration
-	lastResult time.Time
+	// overloaded is set from when a wait runs out until the queues are empty. Only then is work refused on an estimate,
+	// which is too high while the window opens for a burst, and after a stall.
+	overloaded bool
 }
 
-// New returns an open gate.
-func New() *Gate { return &Gate{window: window{size: firstSize}} }
+// New returns an open gate at which up to maxCheckCalls calls with checks may wait.
+func New(maxCheckCalls int) *Gate {
+	return &Gate{maxCheckCalls: maxCheckCalls, window: window{size: minSize}}
+}
 
 type waiter struct {
-	kind  Kind
-	items int
-	since time.Time
-	place *list.Element // nil once it is decided
+	kind     Kind
+	items    int
+	patience time.Duration
 
-	decided chan struct{}
-	pass    pass
-	refusal *ledger.Rejection
+	place    *list.Element // nil unless it is queued
+	admitted chan struct{} // nil if it was never queued
 }
 
 // Do calls work, which has the given number of items, when there is room for it. After a rejection, work has not run.
 func (g *Gate) Do(ctx context.Context, kind Kind, items int, work func()) *ledger.Rejection {
 	w := &waiter{kind: kind, items: items}
-	g.arrive(w)
-	if w.decided != nil {
-		g.await(ctx, w)
+	refusal := g.arrive(ctx, w)
+	if w.admitted != nil {
+		refusal = g.await(ctx, w)
 	}
-	if w.refusal != nil {
-		return w.refusal
+	if refusal != nil {
+		return refusal
 	}
 
-	defer g.leave(w.pass)
+	defer g.leave(items, time.Now())
 	work()
 	return nil
 }
 
 // arrive admits, refuses or queues w.
-func (g *Gate) arrive(w *waiter) {
+func (g *Gate) arrive(ctx context.Context, w *waiter) *ledger.Rejection {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	ahead := g.waiting[Hold]
-	if w.kind == Check {
-		ahead += 2 * g.waiting[Check] // the hold that follows each goes first too
+	if g.window.hasRoom() { // so nobody waits
+		g.window.running += w.items
+		return nil
 	}
 
-	switch {
-	case g.window.hasRoom(): // so nobody waits
-		w.pass = g.window.enter(w.kind, w.items)
-	case g.overloaded() && g.window.timeFor(ahead) > g.patience(w.kind):
-		w.refusal = g.refusal()
-	default:
-		w.since, w.decided = time.Now(), make(chan struct{})
-		w.place = g.queues[w.kind].PushBack(w)
-		g.waiting[w.kind] += w.items
+	w.patience = g.patience(ctx)
+	tooLate := g.overloaded && g.expectedWait(w.kind) > w.patience
+	full := w.kind == Check && g.queues[Check].Len() >= g.maxCheckCalls
+	if tooLate || full {
+		return g.refusal(w.kind)
 	}
+
+	w.admitted = make(chan struct{})
+	w.place = g.queues[w.kind].PushBack(w)
+	g.waiting[w.kind] += w.items
+	return nil
+}
+
+// patience returns how long a call may wait. It leaves time for the work and the response: in a standing queue every
+// call starts at its last moment, and the node would otherwise work only for callers who have given up.
+func (g *Gate) patience(ctx context.Context) time.Duration {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return maxWait
+	}
+
+	left := time.Until(deadline)
+	toFinish := max(left/5, g.window.target())
+	return min(left-min(toFinish, left/2), maxWait)
+}
+
+// expectedWait estimates the wait of work that arrives now.
+func (g *Gate) expectedWait(kind Kind) time.Duration {
+	ahead := g.waiting[Hold]
+	if kind == Check {
+		ahead += 2 * g.waiting[Check] // the hold that follows each goes first too
+	}
+	return g.window.timeFor(ahead)
 }
 
 // await returns when w is admitted or refused.
-func (g *Gate) await(ctx context.Context, w *waiter) {
-	timeout := time.NewTimer(maxWait)
+func (g *Gate) await(ctx context.Context, w *waiter) *ledger.Rejection {
+	timeout := time.NewTimer(w.patience)
 	defer timeout.Stop()
 
 	select {
-	case <-w.decided:
-		return
+	case <-w.admitted:
+		return nil
 	case <-ctx.Done():
 	case <-timeout.C:
 	}
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if w.place == nil {
-		return
+	if w.place == nil { // admitted meanwhile
+		return nil
 	}
 
-	w.refusal = g.refusal()
+	defer g.dequeue(w)
 	if ctx.Err() != nil {
-		w.refusal = &ledger.Rejection{Code: ledger.Unavailable, Message: "the call ended before it started", Cause: context.Cause(ctx)}
+		return &ledger.Rejection{Code: ledger.Unavailable, Message: "the call ended before it started", Cause: context.Cause(ctx)}
 	}
-	g.dismiss(w)
+
+	g.overloaded = true
+	return g.refusal(w.kind)
 }
 
 // leave passes the room of finished work on.
-func (g *Gate) leave(p pass) {
+func (g *Gate) leave(items int, began time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	g.window.leave(p)
-
-	g.standing += min(time.Since(g.lastResult), maxGap)
-	g.lastResult = time.Now()
-	if g.overloaded() {
-		g.window.probe()
-	}
+	g.window.leave(items, time.Since(began))
 
 	for kind := range kinds {
-		g.serve(kind)
-	}
-	if g.waiting == [kinds]int{} || g.window.opening() {
-		g.standing = 0
-	}
-}
-
-// serve refuses the waiters of a queue who are overdue, and admits those who fit.
-func (g *Gate) serve(kind Kind) {
-	for g.queues[kind].Len() > 0 {
-		w, _ := g.queues[kind].Front().Value.(*waiter)
-
-		switch {
-		case g.window.hasRoom():
-			w.pass = g.window.enter(w.kind, w.items)
-		case g.overloaded() && time.Since(w.since) > g.patience(kind):
-			w.refusal = g.refusal()
-		default:
-			return
+		for g.queues[kind].Len() > 0 && g.window.hasRoom() {
+			w, _ := g.queues[kind].Front().Value.(*waiter)
+			g.dequeue(w)
+			g.window.running += w.items
+			close(w.admitted)
 		}
-		g.dismiss(w)
 	}
 }
 
-func (g *Gate) dismiss(w *waiter) {
+func (g *Gate) dequeue(w *waiter) {
 	g.queues[w.kind].Remove(w.place)
 	g.waiting[w.kind] -= w.items
 	w.place = nil
-	close(w.decided)
+
+	if g.waiting == [kinds]int{} {
+		g.overloaded = false
+	}
 }
 
-func (g *Gate) overloaded() bool { return g.standing >= overloadAfter }
-
-// patience returns how long work may wait during an overload. With a slow store, room comes only that seldom.
-func (g *Gate) patience(kind Kind) time.Duration { return max(overloadWait[kind], g.window.target()) }
-
-func (g *Gate) refusal() *ledger.Rejection {
+// refusal asks the caller to return when the present queue has been served. A sooner retry would only use up its attempts.
+func (g *Gate) refusal(kind Kind) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.Overloaded, Field: "queue", Value: fmt.Sprint(g.waiting[Hold] + g.waiting[Check]),
-		Message: "new holds and checks are waiting while this node serves paid orders first", RetryAfter: retryAfter,
+		Message:    "more holds and checks are waiting than this node can start in time",
+		RetryAfter: min(max(g.expectedWait(kind), minRetryAfter), maxWait),
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
+const unbounded = 1 << 20
+
 // node is a model of a node. Each call waits for one processor, and then for the store.
 type node struct {
 	gate           *Gate
@@ -79,15 +81,15 @@ func within(t *testing.T, what string, got, least, most int) {
 
 func TestThreeTimesTheCapacity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &node{gate: New(), cost: time.Millisecond}      // 333 checkouts a second
+		n := &node{gate: New(unbounded), cost: time.Millisecond}      // 333 checkouts a second
 		n.busyUntil = time.Now().Add(200 * time.Millisecond) // a cold start
-		paid := n.offer(1000, 15)
+		paid := n.offer(1000, 30)
 
 		afterOnset := n.ahead[len(n.ahead)/4:]
-		within(t, "paid checkouts", paid, 4700, 5000)
+		within(t, "paid checkouts", paid, 9700, 10000)
 		within(t, "refused holds", n.refused[Hold], 0, 0)
-		within(t, "refused checks", n.refused[Check], 9000, 10000)
-		within(t, "refusals without a wait", n.atOnce, n.refused[Check]/2, 10000)
+		within(t, "refused checks", n.refused[Check], 17000, 19000) // the last five seconds of the queue are served too
+		within(t, "refusals without a wait", n.atOnce, n.refused[Check]/2, 19000)
 		within(t, "calls ahead of a commit", slices.Max(afterOnset), 0, 256)
 
 		n.refused[Check] = 0
@@ -99,7 +101,7 @@ func TestThreeTimesTheCapacity(t *testing.T) {
 
 func TestDistanceIsNoOverload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &node{gate: New(), cost: 50 * time.Microsecond, distance: 300 * time.Millisecond}
+		n := &node{gate: New(unbounded), cost: 50 * time.Microsecond, distance: 300 * time.Millisecond}
 		n.offer(2000, 5)
 		within(t, "paid checkouts", len(n.ahead), 10000, 10000)
 	})
@@ -107,7 +109,7 @@ func TestDistanceIsNoOverload(t *testing.T) {
 
 func TestStallIsNoOverload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &node{gate: New(), cost: 200 * time.Microsecond}
+		n := &node{gate: New(unbounded), cost: 200 * time.Microsecond}
 		time.AfterFunc(time.Second, func() {
 			n.locked(func() { n.busyUntil = time.Now().Add(2 * time.Second) })
 		})
@@ -118,11 +120,11 @@ func TestStallIsNoOverload(t *testing.T) {
 
 func TestWaitsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := New()
-		impatient, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
+		g := New(unbounded)
+		impatient, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(time.Second, cancel)
 
-		_ = g.Do(t.Context(), Hold, firstSize, func() {
+		_ = g.Do(t.Context(), Hold, minSize, func() {
 			for want, ctx := range map[ledger.Code]context.Context{ledger.Unavailable: impatient, ledger.Overloaded: t.Context()} {
 				r := g.Do(ctx, Hold, 1, func() { t.Error("the work ran") })
 				if r.Code != want {
@@ -137,7 +139,7 @@ func TestWaitsEnd(t *testing.T) {
 
 func TestStoreMovesAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &node{gate: New(), cost: 50 * time.Microsecond}
+		n := &node{gate: New(unbounded), cost: 50 * time.Microsecond}
 		n.offer(500, 2)
 		n.distance = 300 * time.Millisecond
 		n.offer(500, 15)
@@ -152,19 +154,78 @@ func TestStoreMovesAway(t *testing.T) {
 func TestLoadOfOtherNodesIsNoBaseline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const unloaded = 20 * time.Millisecond
-		w := window{size: minSize, unloaded: unloaded}
+		w := window{size: minSize, best: unloaded}
 
 		for batch := range 200 {
-			var running []pass
-			for w.hasRoom() {
-				running = append(running, w.enter(Hold, 1))
-			}
+			took := unloaded * time.Duration(1+3*(batch%4))
+			time.Sleep(took)
 
-			time.Sleep(unloaded * time.Duration(1+3*(batch%4)))
-			for _, p := range running {
-				w.leave(p)
-			}
-			within(t, "size of the window", w.size, minSize, minSize)
+			w.running = int(w.size)
+			w.leave(w.running, took)
+			within(t, "size of the window", int(w.size), minSize, 2*minSize)
+			within(t, "target in milliseconds", int(w.target().Milliseconds()), 50, 50)
 		}
+	})
+}
+
+// However slow a node becomes, 64 callers find room, and so can share a batch.
+func TestSlowNodeKeepsItsBatches(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := New(unbounded)
+
+		var callers sync.WaitGroup
+		for range 64 {
+			callers.Go(func() {
+				for batch := range 100 {
+					arrived, admitted := time.Now(), false
+					_ = g.Do(t.Context(), Hold, 1, func() {
+						admitted = time.Since(arrived) == 0
+						time.Sleep(time.Duration(1+batch) * 5 * time.Millisecond)
+					})
+					if !admitted {
+						t.Errorf("a hold missed batch %d", batch)
+					}
+				}
+			})
+		}
+		callers.Wait()
+	})
+}
+
+func TestBurstThatCanStartInTimeWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := &node{gate: New(unbounded), cost: time.Millisecond}
+		n.offer(900, 2)
+		within(t, "paid checkouts", len(n.ahead), 1800, 1800)
+	})
+}
+
+func TestRefusalPrecedesTheDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := New(unbounded)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+
+		_ = g.Do(t.Context(), Hold, minSize, func() {
+			r := g.Do(ctx, Hold, 1, func() { t.Error("the work ran") })
+			if r.Code != ledger.Overloaded || ctx.Err() != nil {
+				t.Errorf("got %s, and the context's error %v; want OVERLOADED and none", r.Code, ctx.Err())
+			}
+		})
+	})
+}
+
+func TestWaitingChecksAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := &node{gate: New(10), cost: time.Millisecond}
+
+		var customers sync.WaitGroup
+		for range minSize + 13 {
+			customers.Go(n.checkout)
+		}
+		customers.Wait()
+
+		within(t, "refusals without a wait", n.atOnce, 3, 3)
+		within(t, "paid checkouts", len(n.ahead), minSize+10, minSize+10)
 	})
 }

@@ -6,148 +6,80 @@ import (
 )
 
 const (
-	// minSize is small, because every node of a cluster runs that many. The followers of the outbox keep up only while
-	// round trips to the store stay short.
-	minSize = 8
-	// firstSize lets a burst into a quiet node.
-	firstSize = 64
-	maxSize   = 16384
-
-	// minRound is enough items for a mean over both checks and holds.
-	minRound = 32
-	// A probe divides the window, which takes three rounds to grow back.
-	probeDivisor   = 8
-	roundsPerProbe = 16
+	// minSize leaves enough to batch, however slow the node is. Smaller batches would make it slower still.
+	minSize = 64
+	maxSize = 16384
 
 	// Latency below minTarget is not worth any throughput.
 	minTarget = 50 * time.Millisecond
 	maxTarget = 2 * time.Second
 
-	// relearnAfter is long enough for some hold to find little work ahead of it.
-	relearnAfter = 2 * time.Second
+	// sampleItems is enough for a mean over both checks and holds.
+	sampleItems = 64
+	// relearnAfter is long enough for a window to shrink, and for some sample to find little of other nodes' work ahead.
+	relearnAfter = 5 * time.Second
 )
 
-// window is the number of items that may run at once. It is resized in rounds, so that they take twice as long as they
-// do when few run. With a distant store, more items take no longer, so it grows. On a saturated node, twice as
-// many take twice as long, so it stays small.
+// window is the number of items that may run at once. It settles where they take twice as long as at best. With a
+// distant store, more items take no longer, so it grows. On a saturated node, twice as many take twice as long, so it
+// stays small.
 type window struct {
-	size, running int
-	// unloaded is the lowest mean latency of a round since the last quiet one; see also relearn.
-	unloaded time.Duration
-	// perItem is the mean time between two results of the last round.
-	perItem time.Duration
-	// growing is set if the last round was well below the target.
-	growing bool
-	// settling is set during the first round of a probe, which still competes with the work of the larger window.
-	settling  bool
-	round     round
-	nextProbe int // the number of a round
+	size    float64
+	running int
 
-	// fastest is the lowest latency of each kind since smallSince. The window has had minSize for that long.
-	fastest    [kinds]time.Duration
-	smallSince time.Time
+	// The sample in progress.
+	sampled int
+	total   time.Duration
+
+	// These are mean latencies of samples, or 0 before the first.
+	latest, best time.Duration
+	recentBest   time.Duration
+	recentSince  time.Time
 }
 
-// round measures the items that have entered since the last resize.
-type round struct {
-	number   int
-	peak     int // of running items
-	finished int
-	total    time.Duration
-}
-
-// pass stands for items that are running.
-type pass struct {
-	kind         Kind
-	items, round int
-	began        time.Time
-}
-
-func (w *window) hasRoom() bool { return w.running < w.size }
+func (w *window) hasRoom() bool { return w.running < int(w.size) }
 
 // timeFor estimates how long it takes to make room for a number of items.
 func (w *window) timeFor(items int) time.Duration {
-	return w.perItem * time.Duration(items)
+	return w.latest * time.Duration(items) / time.Duration(w.size)
 }
 
-func (w *window) target() time.Duration { return min(max(2*w.unloaded, minTarget), maxTarget) }
+func (w *window) target() time.Duration { return min(max(2*w.best, minTarget), maxTarget) }
 
-func (w *window) enter(kind Kind, items int) pass {
-	w.running += items
-	w.round.peak = max(w.round.peak, w.running)
-	return pass{kind: kind, items: items, round: w.round.number, began: time.Now()}
+// leave removes finished items. Each widens the window if it beat the target, and narrows it otherwise, so one turnover
+// of the window can at most double or halve it.
+func (w *window) leave(items int, took time.Duration) {
+	step := 2 * (1 - float64(took)/float64(w.target()))
+	step = min(max(step, -0.5), 1)
+
+	// A window that is mostly empty says nothing about a wider one.
+	inUse := 2*w.running >= int(w.size)
+	if inUse || step < 0 {
+		w.size = min(max(w.size+step*float64(items), minSize), maxSize)
+	}
+	w.running -= items
+
+	w.sampled += items
+	w.total += took * time.Duration(items)
+	if w.sampled >= sampleItems {
+		w.endSample()
+	}
 }
 
-func (w *window) leave(p pass) {
-	w.running -= p.items
-	if p.round != w.round.number {
+func (w *window) endSample() {
+	w.latest = max(w.total/time.Duration(w.sampled), 1)
+	w.sampled, w.total = 0, 0
+
+	w.best = min(cmp.Or(w.best, w.latest), w.latest)
+	w.recentBest = min(cmp.Or(w.recentBest, w.latest), w.latest)
+	if time.Since(w.recentSince) < relearnAfter {
 		return
 	}
 
-	took := max(time.Since(p.began), 1)
-	w.unloaded = cmp.Or(w.unloaded, took)
-	w.relearn(p.kind, took)
-
-	w.round.finished += p.items
-	w.round.total += took * time.Duration(p.items)
-
-	if w.round.finished >= max(w.size, minRound) {
-		w.resize()
-		w.round = round{number: w.round.number + 1}
+	// If no sample has met the target, narrowing does not help, as when the store has moved away. Otherwise the best
+	// latency must stand, or nodes that wait behind each other's work would raise their targets in turn.
+	if w.recentBest > w.target() {
+		w.best = w.recentBest
 	}
-}
-
-// relearn raises the unloaded latency if even the fastest hold of the smallest window takes longer, as when the store has
-// moved away. The mean would not do: it includes the wait behind other nodes' work, so the nodes would raise each other's
-// targets without end.
-func (w *window) relearn(kind Kind, took time.Duration) {
-	if w.size == minSize {
-		w.fastest[kind] = min(cmp.Or(w.fastest[kind], took), took)
-		if time.Since(w.smallSince) < relearnAfter {
-			return
-		}
-		w.unloaded = max(w.unloaded, w.fastest[Hold], w.fastest[Check])
-	}
-
-	w.fastest, w.smallSince = [kinds]time.Duration{}, time.Now()
-}
-
-// probe measures the unloaded latency again, which a cold start or a stall may have inflated. It does nothing while the
-// window grows quickly, or soon after the last probe.
-func (w *window) probe() {
-	if w.growing || w.round.number < w.nextProbe {
-		return
-	}
-
-	w.size, w.settling = max(w.size/probeDivisor, minSize), true
-	w.round = round{number: w.round.number + 1}
-	w.nextProbe = w.round.number + roundsPerProbe
-}
-
-// opening reports whether the node can do much more, and soon will.
-func (w *window) opening() bool { return w.growing && w.size > firstSize }
-
-func (w *window) resize() {
-	filled := w.round.peak >= w.size
-	quiet := w.round.peak < minSize
-
-	latency := w.round.total / time.Duration(w.round.finished)
-	if !w.settling {
-		w.perItem = latency / time.Duration(w.size)
-	}
-	if quiet || latency < w.unloaded {
-		w.unloaded = min(latency, w.target()) // one stalled round can only double it
-	}
-
-	factor := min(max(float64(w.target())/float64(latency), 0.5), 2)
-	w.growing = factor > 1.5 && w.size < maxSize
-
-	switch {
-	case w.settling:
-		w.settling = false
-	case quiet:
-		w.size = firstSize
-	case filled || factor < 1:
-		w.size = min(max(int(float64(w.size)*factor), minSize), maxSize)
-	}
+	w.recentBest, w.recentSince = 0, time.Now()
 }
