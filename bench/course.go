@@ -36,6 +36,18 @@ type trend struct {
 	From  float64 `json:"from"`
 	To    float64 `json:"to"`
 	Grows bool    `json:"grows"`
+	// NoWork marks the lag of a follower that did nothing during the run, and so has not shown that it keeps up.
+	NoWork bool `json:"no_work,omitempty"`
+}
+
+func (t trend) verdict() string {
+	switch {
+	case t.Grows:
+		return "GROWS"
+	case t.NoWork:
+		return "no work"
+	}
+	return "steady"
 }
 
 // newCourse judges a run's samples, of which the first is from the start of the measured window.
@@ -63,7 +75,7 @@ func newCourse(cfg Config, samples []sample) *course {
 func (c *course) judge(cfg Config) {
 	first, _, last := c.thirds(func(s *sample) float64 { return 1000 * s.Latency.P99 })
 	if first > 0 && last > 0 { // a third in which little was served has no latency to compare
-		c.Latency = []trend{{"p99", "ms", first, last, last > latencyFactor*first+latencySlack}}
+		c.Latency = []trend{{Name: "p99", Unit: "ms", From: first, To: last, Grows: last > latencyFactor*first+latencySlack}}
 	}
 
 	nodes := len(c.Samples[0].Memory)
@@ -78,13 +90,16 @@ func (c *course) judge(cfg Config) {
 		}
 
 		first, _, last := c.thirds(func(s *sample) float64 { return s.Lag[f.name] })
-		c.Backlogs = append(c.Backlogs, trend{f.name + " lag", "s", first, last, last > first+period.Seconds()+lagSlack})
+		grows := last > first+period.Seconds()+lagSlack
+		work, _ := sharesOf(c.Work[f.name])
+		c.Backlogs = append(c.Backlogs, trend{Name: f.name + " lag", Unit: "s", From: first, To: last, Grows: grows, NoWork: work == 0})
 	}
 
 	// Caches fill at first, so memory is compared with the middle of the run.
 	for i := range nodes {
 		_, middle, last := c.thirds(func(s *sample) float64 { return s.Memory[i] })
-		c.Memory = append(c.Memory, trend{fmt.Sprint("memory of node ", i+1), "MiB", middle, last, last > memoryFactor*middle+memorySlack})
+		grows := last > memoryFactor*middle+memorySlack
+		c.Memory = append(c.Memory, trend{Name: fmt.Sprint("memory of node ", i+1), Unit: "MiB", From: middle, To: last, Grows: grows})
 	}
 }
 
@@ -119,11 +134,7 @@ func (c *course) rows() (rows []tableRow) {
 
 	trends := slices.Concat(c.Latency, c.Backlogs, c.Memory)
 	for _, t := range trends {
-		verdict := "steady"
-		if t.Grows {
-			verdict = "GROWS"
-		}
-		rows = append(rows, tableRow{t.Name, fmt.Sprintf("%s: %.1f, then %.1f %s", verdict, t.From, t.To, t.Unit)})
+		rows = append(rows, tableRow{t.Name, fmt.Sprintf("%s: %.1f, then %.1f %s", t.verdict(), t.From, t.To, t.Unit)})
 	}
 
 	rows = append(rows, tableRow{"what grows", c.verdict(trends)})

@@ -112,3 +112,24 @@ func TestCourseSurvivesAFailedSample(t *testing.T) {
 		wantEqual(t, "samples", len(r.Course.Samples), 5)
 	})
 }
+
+// A scanner that did nothing has not shown that it keeps up.
+func TestScannerWithoutWorkIsNotSteady(t *testing.T) {
+	var samples []sample
+	for i := range minSamples + 1 {
+		samples = append(samples, sample{
+			Memory: []float64{100},
+			Lag:    map[string]float64{"expiry": float64(10 * i)},
+			work:   map[string][]float64{"index": {float64(i)}, "reconcile": {7}, "expiry": {0}},
+		})
+	}
+
+	rows := map[string]string{}
+	for _, row := range newCourse(Config{}, samples).rows() {
+		rows[row.Name] = row.Value
+	}
+
+	wantEqual(t, "working scanner", rows["index lag"], "steady: 0.0, then 0.0 s")
+	wantEqual(t, "idle scanner", rows["reconcile lag"], "no work: 0.0, then 0.0 s")
+	wantEqual(t, "stuck scanner", rows["expiry lag"], "GROWS: 10.0, then 30.0 s")
+}
