@@ -22,7 +22,7 @@ type Cluster interface {
 
 // StoreCost is the work that a run caused in FoundationDB.
 type StoreCost struct {
-	// Orders is the number of accepted reserves or carts, including those of the warm-up.
+	// Orders is the number of accepted reserves, carts or metered calls, including those of the warm-up.
 	Orders uint64 `json:"orders"`
 	// PerOrder is the work per order, excluding idle work. It is measured from the start of the load until every
 	// background scanner has made another pass.

@@ -57,7 +57,7 @@ type Config struct {
 	// Buckets is the number of buckets per budget, or 0 for the workload's default.
 	Buckets int `json:"buckets"`
 	// Budgets and Exponent configure the zipf workload: P(k) ∝ 1/(1+k)^Exponent. Exponent must exceed 1. Budgets is
-	// also the number of wallets in the checkout workload.
+	// also the number of wallets in the workloads that have them.
 	Budgets  int     `json:"budgets"`
 	Exponent float64 `json:"exponent"`
 	// Preload is the number of items stored before the load: reservations for the workload "grown", coupon codes for
@@ -162,7 +162,7 @@ var storeTargets = []string{"node", "http", "executor", "raw", "rmw"}
 // targetWorkloads maps a target to the only workloads that it supports. Unlisted targets are not restricted here.
 var targetWorkloads = map[string][]string{
 	"noop":        {"hot", "spread", "batch", "zipf"},
-	"tigerbeetle": {"hot", "spread", "batch", "zipf"},
+	"tigerbeetle": {"hot", "spread", "batch", "zipf", "meter"},
 	"http":        {"hot", "spread", "zipf"},
 	"redis":       {"hot", "zipf"},
 	"rmw":         {"hot", "zipf"},
@@ -195,6 +195,9 @@ func (c Config) combinationErrors() (errs []error) {
 	}
 	if strings.HasPrefix(c.Workload, "cart") && (c.Target == "postgres" || c.Target == "raw") {
 		errs = append(errs, fmt.Errorf("workload %s does not run on the target %s: it has no orders", c.Workload, c.Target))
+	}
+	if c.Workload == "stacked" && c.Target == "postgres" {
+		errs = append(errs, errors.New("workload stacked does not run on postgres: its carts have one campaign"))
 	}
 	if c.Workload == "limits" && c.Target == "postgres" {
 		errs = append(errs, errors.New("workload limits does not run on postgres: its schema has no limits"))
@@ -229,8 +232,10 @@ func (c Config) monitorErrors() []error {
 // startsNodes reports whether the target consists of nodes that the run configures.
 func (c Config) startsNodes() bool { return c.Target == "node" || c.Target == "http" }
 
-// hasShoppers reports whether each task is a customer's checkout.
-func (c Config) hasShoppers() bool { return c.Workload == "checkout" || c.Workload == "flash-sale" }
+// hasShoppers reports whether each task is a customer's checkout or metered call.
+func (c Config) hasShoppers() bool {
+	return slices.Contains([]string{"checkout", "stacked", "meter", "flash-sale"}, c.Workload)
+}
 
 // rateName formats the rate for display.
 func (c Config) rateName() string {

@@ -36,6 +36,7 @@ func TestCombinationsAreRefused(t *testing.T) {
 		"does not run on the target noop":           func(c *Config) { c.Target, c.Workload = "noop", "lifecycle" },
 		"does not run on postgres":                  func(c *Config) { c.Target, c.Workload = "postgres", "expiry-storm" },
 		"does not support a percentage as its rate": func(c *Config) { c.Workload, c.PeakShare = "exhaust", 0.5 },
+		"its carts have one campaign":               func(c *Config) { c.Target, c.Workload = "postgres", "stacked" },
 		"does not support --customers":              func(c *Config) { c.Target, c.Customers = "redis", true },
 		"the server's base URL":                     func(c *Config) { c.Target = "server" },
 		"a CSV file for the file workload,":         func(c *Config) { c.Workload = "file" },

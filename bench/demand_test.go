@@ -100,7 +100,7 @@ func (s *shedding) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 
 func TestRefusedShoppersLeaveAndCommitsAreRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := openCheckout(t)
+		b := openWorkload(t, "checkout", "executor")
 		b.cfg.Rate = 100
 		b.target = &shedding{executor: b.target.(*executor)}
 

@@ -10,7 +10,7 @@ import (
 )
 
 // expectations derives each budget's balances from the responses that callers received. It supports workloads that
-// send each reserve and commit once. The zero value is ready for use, and it is safe for concurrent use.
+// send each command once. The zero value is ready for use, and it is safe for concurrent use.
 type expectations struct {
 	mu      sync.Mutex
 	budgets map[ledger.BudgetID]*expectedBalances
@@ -53,9 +53,12 @@ func (e *expectations) record(cmds []ledger.Command, replies []Reply) {
 		case replies[i].Code != "":
 		case replies[i].Replayed:
 			e.replays++
-		case cmds[i].Op == ledger.OpReserve:
+		case cmds[i].Op == ledger.OpReserve, cmds[i].Op == ledger.OpHold:
 			t.taken += cmds[i].Amount
 			t.reserves++
+		case cmds[i].Op == ledger.OpSettle:
+			t.taken -= meterEstimate - cmds[i].Amount
+			t.commits++
 		default:
 			t.commits++
 		}

@@ -41,7 +41,7 @@ CREATE INDEX hold_due ON hold USING brin (due);
 CREATE TABLE entry (
   id     bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
   hold   bigint NOT NULL,
-  kind   "char" NOT NULL,                    -- R, C, L, E, or V for a refund
+  kind   "char" NOT NULL,                    -- R, C, L, E, S for a metered cost, or V for a refund
   ref    text   NOT NULL DEFAULT '',         -- refund id
   budget int    NOT NULL,
   bucket int    NOT NULL,
@@ -99,6 +99,22 @@ BEGIN
   RETURN 'done';
 END $$;
 
+-- Spends the cost of a metered call and frees the rest of its hold, with one entry.
+CREATE FUNCTION charge(k text, a bigint) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE x record;
+BEGIN
+  UPDATE coffer_bench.hold SET state = 'C', spent = a
+    WHERE key = k AND state = 'R' AND amount >= a RETURNING id, budget, bucket, amount INTO x;
+  IF NOT FOUND THEN
+    RETURN coalesce((SELECT CASE WHEN state <> 'C' THEN 'ILLEGAL_STATE' WHEN spent = a THEN 'replayed'
+      ELSE 'IDEMPOTENCY_CONFLICT' END FROM coffer_bench.hold WHERE key = k), 'RESERVATION_NOT_FOUND');
+  END IF;
+  PERFORM coffer_bench.note(x.id, 'S', '', x.budget, x.bucket, a, 'settled');
+  UPDATE coffer_bench.balance SET held = held - x.amount, spent = spent + a, available = available + x.amount - a
+    WHERE budget = x.budget AND bucket = x.bucket;
+  RETURN 'done';
+END $$;
+
 CREATE FUNCTION refund(k text, r text, a bigint) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE x record;
 BEGIN
@@ -136,8 +152,9 @@ CREATE FUNCTION audit() RETURNS TABLE (problem text) LANGUAGE sql AS $$
   UNION ALL
   SELECT format('budget %s bucket %s differs from its entries', b.budget, b.bucket) FROM coffer_bench.balance b LEFT JOIN (
     SELECT budget, bucket,
-      sum(CASE kind WHEN 'R' THEN amount WHEN 'V' THEN 0 ELSE -amount END) AS held,
-      sum(CASE kind WHEN 'C' THEN amount ELSE 0 END) AS spent,
+      sum(CASE kind WHEN 'R' THEN amount WHEN 'V' THEN 0
+        WHEN 'S' THEN -(SELECT h.amount FROM coffer_bench.hold h WHERE h.id = entry.hold) ELSE -amount END) AS held,
+      sum(CASE WHEN kind IN ('C', 'S') THEN amount ELSE 0 END) AS spent,
       sum(CASE kind WHEN 'V' THEN amount ELSE 0 END) AS refunded
     FROM coffer_bench.entry GROUP BY budget, bucket) e USING (budget, bucket)
     WHERE (b.held, b.spent, b.refunded) IS DISTINCT FROM (coalesce(e.held, 0), coalesce(e.spent, 0), coalesce(e.refunded, 0))

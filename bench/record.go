@@ -126,7 +126,7 @@ func (t *tally) add(c *ledger.Command, r *Reply) {
 	if c.Op == ledger.OpHoldOrder && c.Cart.Revision == 1 && r.Code == "" {
 		t.budget(c.Cart.Benefits[0].Budget).granted++
 	}
-	if c.Op != ledger.OpReserve {
+	if c.Op != ledger.OpReserve && c.Op != ledger.OpHold {
 		return
 	}
 	b := t.budget(c.Budget)

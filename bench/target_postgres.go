@@ -47,6 +47,7 @@ const (
 	pgReserve = "SELECT coffer_bench.reserve($1, $2, $3, $4, $5, $6::bigint * interval '1 ms')"
 	pgBuy     = "SELECT coffer_bench.buy($1, $2, $3, $4, $5, $6::bigint * interval '1 ms')"
 	pgSettle  = "SELECT coffer_bench.settle($1, $2::text::\"char\", '')"
+	pgCharge  = "SELECT coffer_bench.charge($1, $2)"
 	pgRefund  = "SELECT coffer_bench.refund($1, $2, $3)"
 	pgExpire  = "SELECT coffer_bench.lapse(1000)"
 )
@@ -226,6 +227,8 @@ func (p *postgres) statement(c *ledger.Command, reserveSQL string) (sql string, 
 		return pgSettle, []any{key, "C"}, bucket
 	case ledger.OpRelease:
 		return pgSettle, []any{key, "L"}, bucket
+	case ledger.OpSettle:
+		return pgCharge, []any{key, c.Amount}, bucket
 	case ledger.OpReverse:
 		return pgRefund, []any{key, c.ID, c.Amount}, bucket
 	default:

@@ -171,6 +171,10 @@ func (r *remote) doOne(ctx context.Context, c *ledger.Command) Reply {
 		o, err = r.client.Release(ctx, m.Release)
 	case *cofferv1.Command_Reverse:
 		o, err = r.client.Reverse(ctx, m.Reverse)
+	case *cofferv1.Command_Hold:
+		o, err = r.client.Hold(ctx, m.Hold)
+	case *cofferv1.Command_Settle:
+		o, err = r.client.Settle(ctx, m.Settle)
 	default:
 		err = fmt.Errorf("%s is not a benchmark command", c.Op)
 	}

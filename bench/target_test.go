@@ -122,7 +122,7 @@ func TestPostgres(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	for _, workload := range []string{"checkout", "lifecycle", "hot", "limits", "spread", "zipf", "batch", "exhaust", "grown"} {
+	for _, workload := range []string{"checkout", "meter", "lifecycle", "hot", "limits", "spread", "zipf", "batch", "exhaust", "grown"} {
 		b.cfg.Workload, b.cfg.Pipeline = workload, workload == "batch"
 		r, err := b.Drive(context.Background())
 		if err != nil {
@@ -137,6 +137,7 @@ func TestPostgres(t *testing.T) {
 		}
 	}
 	checkCheckoutRules(t, b)
+	checkMeterRules(t, b)
 	// The schema rejects invalid commands, and its audit detects corruption.
 	p := b.target.(*postgres)
 	w, err := newWorkload(b.cfg, 99)

@@ -40,7 +40,7 @@ type step struct {
 	// If duplicate is set, the call is sent twice concurrently. If lost is set, the response is dropped and the call is
 	// retried. Each command must still take effect only once.
 	duplicate, lost bool
-	// settles marks the commit, release or refund of a checkout, which a shop retries if it is refused.
+	// settles marks a commit, release, refund or settle, which an application retries if it is refused.
 	settles bool
 	// effects lists what the call does to balances if it is accepted. It is set if the workload's check needs it.
 	effects []effect
@@ -88,6 +88,8 @@ var workloadTable = []struct {
 	make       func(Config, int) (workload, error)
 }{
 	{"checkout", "check a shared code, hold it with a wallet, revise, commit; 10 % are released, 5 % refunded", newCheckout},
+	{"stacked", "like checkout, with free shipping from a second campaign in each cart", newStacked},
+	{"meter", "metered calls on --budgets wallets: hold an estimate, then settle the cost", newMeter},
 	{"flash-sale", "checkouts until a budget for --orders orders is spent; 10 % of the carts expire and are resold", newFlashSale},
 	{"hot", "one budget, one bucket: reserves", newHot},
 	{"cart", "like hot, with HoldOrder of one benefit", newCart(1)},

@@ -3,11 +3,7 @@ package bench
 import (
 	"context"
 	"fmt"
-	"strconv"
-	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
@@ -25,8 +21,8 @@ const checkStep = "check"
 const (
 	// creditBenefit is the key of the benefit that a wallet pays.
 	creditBenefit = "credit"
-	// walletFunds is more than a run takes from one wallet, and small enough to be summed over all of them.
-	walletFunds = ampleFunds / 1024
+	// shippingBenefit is the key of the benefit that a second campaign pays, and shippingCost its amount in minor units.
+	shippingBenefit, shippingCost = "shipping", 500
 )
 
 // checkoutTarget is a target that has wallets, coupon codes and commands on whole orders.
@@ -40,16 +36,31 @@ type checkoutTarget interface {
 // checkout is the path that the manual teaches. A new customer checks a shared code, holds it together with store
 // credit, changes the cart once, and pays. The code's budget is hot. Orders take turns at Config.Budgets wallets,
 // because creating one for every customer would take as long as the load.
-type checkout struct{ baseWorkload }
+type checkout struct {
+	baseWorkload
+	wallets  []budgetSpec
+	shipping *ledger.BudgetID // the campaign that pays for shipping, or nil
+}
 
 func newCheckout(cfg Config, round int) (workload, error) { return checkoutOf(cfg, round), nil }
 
+// newStacked returns a checkout whose carts also get free shipping from a second campaign.
+func newStacked(cfg Config, round int) (workload, error) {
+	w := checkoutOf(cfg, round)
+
+	shipping := w.specs[0]
+	shipping.id = w.names.budget(shippingBenefit)
+	w.specs = append(w.specs, shipping)
+	w.shipping = &shipping.id
+
+	return w, nil
+}
+
 func checkoutOf(cfg Config, round int) *checkout {
-	w := &checkout{newBaseWorkload(cfg, round, 1, ledger.Policy{})}
-	for i := range cfg.Budgets {
-		id := w.names.budget("wallet" + strconv.Itoa(i))
-		w.specs = append(w.specs, budgetSpec{id: id, buckets: 1, funded: walletFunds, wallet: true})
-	}
+	w := &checkout{baseWorkload: newBaseWorkload(cfg, round, 1, ledger.Policy{})}
+	w.wallets = w.newWallets()
+	w.specs = append(w.specs, w.wallets...)
+
 	return w
 }
 
@@ -59,7 +70,7 @@ func (w *checkout) preload(ctx context.Context, t Target, _ func(done, total int
 	target, ok := t.(checkoutTarget)
 	if !ok {
 		const allowed = "node, server, executor, postgres"
-		return fmt.Errorf("workload checkout does not run on the target %s (allowed: %s)", w.cfg.Target, allowed)
+		return fmt.Errorf("workload %s does not run on the target %s (allowed: %s)", w.cfg.Workload, w.cfg.Target, allowed)
 	}
 	return target.createOncePerCustomer(ctx, w.specs[0].id, w.code())
 }
@@ -82,13 +93,13 @@ func (w *checkout) task(i uint64) task {
 
 // order returns an empty order that uses the wallet of task i.
 func (w *checkout) order(name, customer string, i uint64) *checkoutOrder {
-	wallets := w.specs[1:]
 	return &checkoutOrder{
 		key:        ledger.OrderKey{Tenant: tenant, Order: name},
 		attributes: []ledger.Attribute{{Name: "customer", Value: customer}},
 		code:       w.code(),
 		budget:     w.specs[0].id,
-		wallet:     wallets[i%uint64(len(wallets))].id,
+		wallet:     w.wallets[i%uint64(len(w.wallets))].id,
+		shipping:   w.shipping,
 		ttl:        holdTTL,
 	}
 }
@@ -100,31 +111,6 @@ func (w *checkout) check(ctx context.Context, t Target, tally *tally) ([]Check, 
 	}
 
 	return []Check{balances, w.checkOncePerCustomer(ctx, t)}, nil
-}
-
-// checkBalances compares the budget and every wallet with the responses.
-func (w *checkout) checkBalances(ctx context.Context, t Target, tally *tally, explains func(*budgetTally, ledger.Balances) bool) (Check, error) {
-	var wrong atomic.Int64
-	g, gctx := errgroup.WithContext(ctx)
-	g.SetLimit(prepareCallers)
-	for _, spec := range w.specs {
-		want := tally.budget(spec.id)
-		g.Go(func() error {
-			got, err := t.Balances(gctx, spec.id)
-			if err != nil {
-				return fmt.Errorf("balances of %s: %w", spec.id, err)
-			}
-			if got.Funded != spec.funded || !explains(want, got) {
-				wrong.Add(1)
-			}
-			return nil
-		})
-	}
-	if err := g.Wait(); err != nil {
-		return Check{}, err
-	}
-	return checkf("balances match the responses", wrong.Load() == 0,
-		"%d of %d budgets and wallets differ", wrong.Load(), len(w.specs)), nil
 }
 
 // checkOncePerCustomer verifies that the target enforces the code's limit, which the load itself never reaches.
@@ -147,10 +133,17 @@ type checkoutOrder struct {
 	attributes     []ledger.Attribute
 	code           string
 	budget, wallet ledger.BudgetID
+	shipping       *ledger.BudgetID
 	ttl            time.Duration
 
-	revision         uint64
-	discount, credit int64 // of that revision, in minor units
+	revision uint64
+	benefits []orderBenefit // of that revision
+}
+
+// orderBenefit is a benefit as the shop sends it, and the budget that pays for it, which a code does not reveal.
+type orderBenefit struct {
+	ledger.CartBenefit
+	payer ledger.BudgetID
 }
 
 func (o *checkoutOrder) check() step {
@@ -159,46 +152,66 @@ func (o *checkoutOrder) check() step {
 
 // hold returns the step that holds the next revision.
 func (o *checkoutOrder) hold(op string, discount, credit int64) step {
-	effects := []effect{{budget: o.budget, held: discount - o.discount}, {budget: o.wallet, held: credit - o.credit}}
+	previous := o.benefits
+
 	o.revision++
-	o.discount, o.credit = discount, credit
+	o.benefits = []orderBenefit{
+		{ledger.CartBenefit{Key: benefit, Code: o.code, Amount: discount, Currency: currency}, o.budget},
+		{ledger.CartBenefit{Key: creditBenefit, Budget: o.wallet, Wallet: true, Amount: credit, Currency: currency}, o.wallet},
+	}
+	if o.shipping != nil {
+		free := ledger.CartBenefit{Key: shippingBenefit, Budget: *o.shipping, Amount: shippingCost, Currency: currency}
+		o.benefits = append(o.benefits, orderBenefit{free, free.Budget})
+	}
+
 	c := o.command(ledger.OpHoldOrder)
 	c.TTL, c.Attributes = o.ttl, o.attributes
-	c.Cart.Benefits = []ledger.CartBenefit{
-		{Key: benefit, Code: o.code, Amount: discount, Currency: currency},
-		{Key: creditBenefit, Budget: o.wallet, Wallet: true, Amount: credit, Currency: currency},
+	c.Cart.Benefits = make([]ledger.CartBenefit, len(o.benefits))
+	effects := make([]effect, len(o.benefits))
+	for i := range o.benefits {
+		b := &o.benefits[i]
+		c.Cart.Benefits[i] = b.CartBenefit
+		effects[i] = effect{budget: b.payer, held: b.Amount}
 	}
+	for i := range previous {
+		effects[i].held -= previous[i].Amount
+	}
+
 	return step{op: op, commands: []ledger.Command{c}, effects: effects}
 }
 
 func (o *checkoutOrder) commit() step {
 	c := o.command(ledger.OpCommitOrder)
 	c.ID, c.Cart.Paid = "pay-"+o.key.Order, true
-	return step{op: "commit", settles: true, commands: []ledger.Command{c}, effects: []effect{
-		{budget: o.budget, held: -o.discount, spent: o.discount},
-		{budget: o.wallet, held: -o.credit, spent: o.credit},
-	}}
+
+	s := step{op: "commit", settles: true, commands: []ledger.Command{c}}
+	for i := range o.benefits {
+		b := &o.benefits[i]
+		s.effects = append(s.effects, effect{budget: b.payer, held: -b.Amount, spent: b.Amount})
+	}
+	return s
 }
 
 func (o *checkoutOrder) release() step {
-	return step{op: "release", settles: true, commands: []ledger.Command{o.command(ledger.OpReleaseOrder)}, effects: []effect{
-		{budget: o.budget, held: -o.discount},
-		{budget: o.wallet, held: -o.credit},
-	}}
+	s := step{op: "release", settles: true, commands: []ledger.Command{o.command(ledger.OpReleaseOrder)}}
+	for i := range o.benefits {
+		b := &o.benefits[i]
+		s.effects = append(s.effects, effect{budget: b.payer, held: -b.Amount})
+	}
+	return s
 }
 
-// refund returns a step that refunds both benefits in one call. It uses Reverse, which the older binary of a
+// refund returns a step that refunds all benefits in one call. It uses Reverse, which the older binary of a
 // comparison also has.
 func (o *checkoutOrder) refund() step {
 	s := step{op: "refund", settles: true}
-	add := func(benefit string, budget ledger.BudgetID, minor int64) {
-		c := ledger.Command{Op: ledger.OpReverse, Key: o.key, ID: "refund", Amount: minor}
-		c.Key.Benefit = benefit
+	for i := range o.benefits {
+		b := &o.benefits[i]
+		c := ledger.Command{Op: ledger.OpReverse, Key: o.key, ID: "refund", Amount: b.Amount}
+		c.Key.Benefit = b.Key
 		s.commands = append(s.commands, c)
-		s.effects = append(s.effects, effect{budget: budget, spent: -minor})
+		s.effects = append(s.effects, effect{budget: b.payer, spent: -b.Amount})
 	}
-	add(benefit, o.budget, o.discount)
-	add(creditBenefit, o.wallet, o.credit)
 	return s
 }
 

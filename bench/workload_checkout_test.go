@@ -22,9 +22,9 @@ func (f forgetful) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	return f.executor.Do(ctx, cmds)
 }
 
-func openCheckout(t *testing.T) *Bench {
+func openWorkload(t *testing.T, workload, target string) *Bench {
 	t.Helper()
-	cfg := testConfig(t, "checkout", "executor")
+	cfg := testConfig(t, workload, target)
 	cfg.Tasks = 100
 	b, err := Open(t.Context(), cfg, memDeps())
 	if err != nil {
@@ -37,7 +37,7 @@ func openCheckout(t *testing.T) *Bench {
 // A ledger that loses acknowledged calls is still consistent, so only the workload's checks can notice.
 func TestCheckoutNoticesLostCalls(t *testing.T) {
 	t.Parallel()
-	b := openCheckout(t)
+	b := openWorkload(t, "checkout", "executor")
 	exec := b.target.(*executor)
 	for _, tc := range []struct {
 		want string
@@ -56,9 +56,28 @@ func TestCheckoutNoticesLostCalls(t *testing.T) {
 	}
 }
 
+func TestStackedCartsSpendOnTheSecondCampaign(t *testing.T) {
+	t.Parallel()
+	b := openWorkload(t, "stacked", "executor")
+	r, err := b.Drive(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got, err := b.target.Balances(t.Context(), ledger.BudgetID{Tenant: tenant, Key: "t-0-shipping"})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	wantEqual(t, "served", r.Demand.Served, 100)
+	wantEqual(t, "held by the order of checkOncePerCustomer", got.Reserved, shippingCost)
+	wantEqual(t, "spent", got.Committed, shippingCost*int64(r.Operations["commit"].Count))
+	wantEqual(t, "refunded", got.Reversed, shippingCost*int64(r.Operations["refund"].Count))
+}
+
 func TestCheckoutRules(t *testing.T) {
 	t.Parallel()
-	checkCheckoutRules(t, openCheckout(t))
+	checkCheckoutRules(t, openWorkload(t, "checkout", "executor"))
 }
 
 // checkCheckoutRules holds Coffer and its baseline to the same responses.

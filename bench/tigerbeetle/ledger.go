@@ -110,7 +110,8 @@ func amountOf(v tb.Uint128) int64 {
 
 func accountOf(id ledger.BudgetID) tb.Uint128 { return uint128(hash(id.Key), 0) }
 
-// transferOf converts a reserve to a pending transfer, and a commit to a transfer that posts the full pending amount.
+// transferOf converts a reserve or a hold to a pending transfer. A commit posts all of it, and a settle a part, which
+// frees the rest.
 func transferOf(c *ledger.Command) tb.Transfer {
 	// TigerBeetle is fastest with increasing IDs, so build the ID from the last ten digits of the order's name. They
 	// are the order's index within the round.
@@ -118,14 +119,20 @@ func transferOf(c *ledger.Command) tb.Transfer {
 	n, _ := strconv.ParseUint(c.Key.Order[prefixLen:], 10, 64) // cannot fail: every order name ends in ten digits
 	round := hash(c.Key.Order[:prefixLen])
 	reserveID := uint128(round, 2*n)
+
+	amount := tb.ToUint128(uint64(c.Amount)) //nolint:gosec // amounts are not negative
 	if c.Op == ledger.OpCommit {
+		amount = tb.AmountMax
+	}
+
+	if c.Op == ledger.OpCommit || c.Op == ledger.OpSettle {
 		return tb.Transfer{
-			ID: uint128(round, 2*n+1), PendingID: reserveID, Amount: tb.AmountMax, Ledger: ledgerID, Code: ledgerID,
+			ID: uint128(round, 2*n+1), PendingID: reserveID, Amount: amount, Ledger: ledgerID, Code: ledgerID,
 			Flags: tb.TransferFlags{PostPendingTransfer: true}.ToUint16(),
 		}
 	}
 	return tb.Transfer{
-		ID: reserveID, DebitAccountID: accountOf(c.Budget), CreditAccountID: externalAccount, Amount: tb.ToUint128(uint64(c.Amount)), //nolint:gosec // amounts are positive
+		ID: reserveID, DebitAccountID: accountOf(c.Budget), CreditAccountID: externalAccount, Amount: amount,
 		Timeout: uint32(c.TTL / time.Second), Ledger: ledgerID, Code: ledgerID, Flags: tb.TransferFlags{Pending: true}.ToUint16(), //nolint:gosec // the TTL is one hour
 	}
 }
