@@ -86,7 +86,7 @@ type Config struct {
 	// Distance is the simulated network latency added to each round trip to FoundationDB during the load. It requires
 	// Deps.Cluster.
 	Distance time.Duration `json:"distance_ns,omitempty"`
-	// Nodes, if not 0, runs the target "node" as that many processes. It requires Deps.Cluster.
+	// Nodes, if not 0, runs the target "node" or "http" as that many processes. It requires Deps.Cluster.
 	Nodes int `json:"nodes,omitempty"`
 	// Binary, if set, is a coffer binary that runs the target "node" or "http" in a separate process.
 	Binary string `json:"binary,omitempty"`
@@ -163,7 +163,7 @@ var storeTargets = []string{"node", "http", "executor", "raw", "rmw"}
 var targetWorkloads = map[string][]string{
 	"noop":        {"hot", "spread", "batch", "zipf"},
 	"tigerbeetle": {"hot", "spread", "batch", "zipf", "meter"},
-	"http":        {"hot", "spread", "zipf"},
+	"http":        {"hot", "spread", "zipf", "checkout", "stacked", "meter", "flash-sale"},
 	"redis":       {"hot", "zipf"},
 	"rmw":         {"hot", "zipf"},
 }
@@ -176,8 +176,8 @@ func (c Config) combinationErrors() (errs []error) {
 	if c.Binary != "" && c.Target != "node" && c.Target != "http" {
 		errs = append(errs, fmt.Errorf("target %s cannot run in another binary (allowed: node, http)", c.Target))
 	}
-	if c.Nodes > 0 && c.Target != "node" {
-		errs = append(errs, fmt.Errorf("target %s does not support --nodes (allowed: node)", c.Target))
+	if c.Nodes > 0 && !c.startsNodes() {
+		errs = append(errs, fmt.Errorf("target %s does not support --nodes (allowed: node, http)", c.Target))
 	}
 	if c.Target == "raw" {
 		if !slices.Contains([]string{"hot", "spread", "batch", "zipf"}, c.Workload) {

@@ -61,10 +61,10 @@ func (r *recorder) demand(seconds float64) demand {
 // shed returns the number of tasks for which the target had no capacity.
 func (d *demand) shed() uint64 { return d.Refused + d.Dropped + d.Unfinished }
 
-// demandRows formats the demand for a table. A closed loop that was served in full has no rows.
+// demandRows formats the demand for a table. A closed loop that was served in full at once has no rows.
 func (r *Result) demandRows() []tableRow {
 	d := &r.Demand
-	if r.Config.Rate == 0 && d.Served == d.Offered {
+	if r.Config.Rate == 0 && d.Served == d.Offered && len(d.RefusedCalls) == 0 {
 		return nil
 	}
 

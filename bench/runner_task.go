@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -11,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// The backoff of a step that settles an order matches that of the Go client.
+// The backoff of a refused step matches that of the Go client.
 const (
 	firstRetryDelay = 20 * time.Millisecond
 	maxRetryDelay   = 2 * time.Second
@@ -96,24 +97,37 @@ func (r *runner) phase(due time.Time) string {
 }
 
 // sendWithRetries sends a step, and reports whether its first attempt was refused. A refused shopper leaves, but a
-// shop must settle its orders, so the runner retries those steps in the client's place.
+// shop must settle its orders, so the runner retries those steps in the client's place. In a closed loop it
+// retries every step, as the client would.
 func (r *runner) sendWithRetries(ctx context.Context, s *step) (responses [][]Reply, refused bool) {
 	for attempt := 1; ; attempt++ {
 		responses = r.send(ctx, s)
-		if fateOf(responses[len(responses)-1]) != taskRefused {
+		last := responses[len(responses)-1]
+		if fateOf(last) != taskRefused {
 			return responses, attempt > 1
 		}
 
-		mayRetry := r.retries && s.settles && attempt < client.DefaultMaxAttempts
+		insists := s.settles || r.cfg.Rate == 0
+		mayRetry := r.retries && insists && attempt < client.DefaultMaxAttempts
 		if !mayRetry {
 			return responses, true
 		}
 
-		live := pause.For(ctx, pause.Backoff(firstRetryDelay, maxRetryDelay, attempt-1))
+		live := pause.For(ctx, retryDelay(attempt, last))
 		if !live {
 			return responses, true
 		}
 	}
+}
+
+// retryDelay returns the backoff after a refused attempt, or the longer pause that a reply asks for.
+func retryDelay(attempt int, replies []Reply) time.Duration {
+	delay := pause.Backoff(firstRetryDelay, maxRetryDelay, attempt-1)
+	for _, r := range replies {
+		jitter := rand.N(r.retryAfter/4 + 1)
+		delay = max(delay, r.retryAfter+jitter)
+	}
+	return delay
 }
 
 // send sends a step's call, duplicating or retrying it as the step specifies. It returns all responses; the caller

@@ -31,6 +31,8 @@ type Reply struct {
 
 	// short is set if a paid commit did not spend its whole revision, as when its holds had expired.
 	short bool
+	// retryAfter is the pause that a refusal asks for. Only the target http reports it.
+	retryAfter time.Duration
 }
 
 func (r Reply) err() error {

@@ -28,12 +28,17 @@ func (r *remote) createOncePerCustomer(ctx context.Context, budget ledger.Budget
 	return err
 }
 
-func (r *remote) checkCode(ctx context.Context, c *ledger.Command) Reply {
+// checkRequestOf converts the command of a checkStep.
+func checkRequestOf(c *ledger.Command) *cofferv1.CheckCodeRequest {
 	req := &cofferv1.CheckCodeRequest{Code: c.Code, OrderId: c.Key.Order, Attributes: map[string]string{}}
 	for _, a := range c.Attributes {
 		req.Attributes[a.Name] = a.Value
 	}
-	res, err := r.client.CheckCode(ctx, req)
+	return req
+}
+
+func (r *remote) checkCode(ctx context.Context, c *ledger.Command) Reply {
+	res, err := r.client.CheckCode(ctx, checkRequestOf(c))
 	switch {
 	case err != nil:
 		return failureOf(err)

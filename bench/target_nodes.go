@@ -26,7 +26,7 @@ type nodeGroup struct {
 	remove  func() error // deletes the Raft logs
 }
 
-func openNodeGroup(ctx context.Context, cfg Config, deps Deps) (Target, error) {
+func openNodeGroup(ctx context.Context, cfg Config, deps Deps) (startedNodes, error) {
 	if deps.Cluster == nil || deps.Store == nil {
 		return nil, errors.New("a number of nodes requires a private FoundationDB cluster")
 	}
@@ -93,6 +93,13 @@ func (r *remote) hasJoined(ctx context.Context, nodes int) bool {
 		}
 	}
 	return err == nil && cluster.GetLeader() != "" && live == nodes
+}
+
+func (g *nodeGroup) urls() (urls []string) {
+	for _, n := range g.nodes {
+		urls = append(urls, n.url)
+	}
+	return urls
 }
 
 func (g *nodeGroup) next() *remote { return g.nodes[g.turn.Add(1)%uint64(len(g.nodes))] }

@@ -57,6 +57,8 @@ func newRemote(url string, cfg Config, tlsConfig *tls.Config, token string) *rem
 
 func (r *remote) withoutRetries() Target { return &remote{client: r.once} }
 
+func (r *remote) urls() []string { return []string{r.url} }
+
 func openServer(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	token := ""
 	if deps.Token != nil {
@@ -76,6 +78,10 @@ func openServer(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 }
 
 func openNode(ctx context.Context, cfg Config, deps Deps) (Target, error) {
+	return startNodes(ctx, cfg, deps)
+}
+
+func startNodes(ctx context.Context, cfg Config, deps Deps) (startedNodes, error) {
 	if cfg.Nodes > 0 {
 		return openNodeGroup(ctx, cfg, deps)
 	}

@@ -69,7 +69,7 @@ func (w *checkout) code() string { return w.names.prefix + ".WELCOME" }
 func (w *checkout) preload(ctx context.Context, t Target, _ func(done, total int)) error {
 	target, ok := t.(checkoutTarget)
 	if !ok {
-		const allowed = "node, server, executor, postgres"
+		const allowed = "node, http, server, executor, postgres"
 		return fmt.Errorf("workload %s does not run on the target %s (allowed: %s)", w.cfg.Workload, w.cfg.Target, allowed)
 	}
 	return target.createOncePerCustomer(ctx, w.specs[0].id, w.code())
