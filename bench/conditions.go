@@ -38,6 +38,9 @@ func conditions(cfg Config, deps Deps, t Target) Conditions {
 	if cfg.Distance > 0 {
 		c.Engine += fmt.Sprintf(", %s added to each round trip to the store", cfg.Distance)
 	}
+	if cfg.Cores > 0 {
+		c.Engine += fmt.Sprintf(", cores per node: %g", cfg.Cores)
+	}
 	if cfg.Binary != "" {
 		c.Coffer = cfg.Binary
 	}

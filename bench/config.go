@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coffer-ledger/coffer/bench/internal/cpucap"
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/paste"
 )
@@ -88,6 +89,8 @@ type Config struct {
 	Distance time.Duration `json:"distance_ns,omitempty"`
 	// Nodes, if not 0, runs the target "node" or "http" as that many processes. It requires Deps.Cluster.
 	Nodes int `json:"nodes,omitempty"`
+	// Cores, if not 0, caps the CPU time of each of the Nodes during the load. It requires Linux control groups.
+	Cores float64 `json:"cores,omitempty"`
 	// Binary, if set, is a coffer binary that runs the target "node" or "http" in a separate process.
 	Binary string `json:"binary,omitempty"`
 	// Dir is the directory for the target's store, or empty for a temporary one.
@@ -107,6 +110,7 @@ const (
 	maxRate      = 10_000_000
 	maxPeakShare = 10
 	maxNodes     = 15 // the most that can vote
+	maxCores     = 1024
 	maxBatch     = 1000
 	maxPreload   = 100_000_000
 	maxOrders    = 10_000_000
@@ -138,6 +142,7 @@ func (c Config) Validate() error {
 		bounds.Must(c.Rate >= 0 && c.Rate <= maxRate, "rate", c.Rate, fmt.Sprintf("max, or up to %d a second", maxRate)),
 		bounds.Check("callers", c.Callers, 1, maxCallers),
 		bounds.Check("nodes", c.Nodes, 0, maxNodes),
+		bounds.Must(c.Cores == 0 || c.Cores >= cpucap.MinCores && c.Cores <= maxCores, "cores", c.Cores, fmt.Sprintf("%g to %d, or 0 for no cap", cpucap.MinCores, maxCores)),
 		bounds.Check("batch", c.Batch, 1, maxBatch),
 		bounds.Check("buckets", c.Buckets, 0, 256),
 		bounds.Check("budgets", c.Budgets, 1, 100_000),
@@ -178,6 +183,9 @@ func (c Config) combinationErrors() (errs []error) {
 	}
 	if c.Nodes > 0 && !c.startsNodes() {
 		errs = append(errs, fmt.Errorf("target %s does not support --nodes (allowed: node, http)", c.Target))
+	}
+	if c.Cores > 0 && c.Nodes == 0 {
+		errs = append(errs, errors.New("--cores requires --nodes, whose processes it caps"))
 	}
 	if c.Target == "raw" {
 		if !slices.Contains([]string{"hot", "spread", "batch", "zipf"}, c.Workload) {
@@ -330,10 +338,12 @@ func (c *Config) set(name, v string) (err error) {
 		err = c.ParseRate(v)
 	case name == "distance":
 		c.Distance, err = time.ParseDuration(v)
+	case name == "cores":
+		c.Cores, err = strconv.ParseFloat(v, 64)
 	case name == "exponent":
 		c.Exponent, err = strconv.ParseFloat(v, 64)
 	default:
-		return fmt.Errorf("setting %.40q is unknown (allowed: apart, batch, buckets, budgets, callers, customers, distance, exponent, file, nodes, orders, pipeline, preload, protocol, rate, target, unary, url, workload)", name)
+		return fmt.Errorf("setting %.40q is unknown (allowed: apart, batch, buckets, budgets, callers, cores, customers, distance, exponent, file, nodes, orders, pipeline, preload, protocol, rate, target, unary, url, workload)", name)
 	}
 	if err != nil {
 		return fmt.Errorf("setting %s is %.40q: %w", name, v, err)

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/coffer-ledger/coffer/bench/internal/cpucap"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
@@ -80,9 +81,18 @@ func Open(ctx context.Context, cfg Config, deps Deps) (*Bench, error) {
 	if err := prepareCluster(ctx, cfg, deps); err != nil {
 		return nil, err
 	}
+
+	if cfg.Cores > 0 {
+		caps, err := cpucap.New(cfg.Nodes)
+		if err != nil {
+			return nil, fmt.Errorf("--cores: %w", err)
+		}
+		deps.caps = caps
+	}
+
 	t, err := openTarget(ctx, cfg, deps)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, deps.caps.Close())
 	}
 
 	nodes, monitored := t.(monitoredTarget)
@@ -97,7 +107,7 @@ func Open(ctx context.Context, cfg Config, deps Deps) (*Bench, error) {
 
 // Close closes the target.
 func (b *Bench) Close() error {
-	if err := b.target.Close(); err != nil {
+	if err := errors.Join(b.target.Close(), b.deps.caps.Close()); err != nil {
 		return fmt.Errorf("close target %s: %w", b.cfg.Target, err)
 	}
 	return nil
@@ -152,7 +162,7 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 	stop := b.watch(ctx, r)
 	cpuTime := cpuTimeUsed()
 	b.setDistance(b.cfg.Distance)
-	rec, err := r.run(ctx)
+	rec, err := b.runCapped(ctx, r)
 	b.setDistance(0)
 	cpuTime = cpuTimeUsed() - cpuTime
 	stop()
@@ -184,6 +194,20 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 		res.ProcessorMicros = float64(cpuTime.Microseconds()) / float64(max(r.completed.Load(), 1))
 	}
 	return res, nil
+}
+
+// runCapped runs the load under Config.Cores. Setup, checks and the audit have no cap, so that they end sooner.
+func (b *Bench) runCapped(ctx context.Context, r *runner) (*recorder, error) {
+	if b.deps.caps == nil {
+		return r.run(ctx)
+	}
+
+	if err := b.deps.caps.Limit(b.cfg.Cores); err != nil {
+		return nil, fmt.Errorf("cap each node at %g cores, which must be within this process's own limit: %w", b.cfg.Cores, err)
+	}
+	rec, err := r.run(ctx)
+
+	return rec, errors.Join(err, b.deps.caps.Lift())
 }
 
 // prepareCallers is the number of budgets created concurrently.

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/coffer-ledger/coffer/bench/internal/cpucap"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store"
@@ -115,6 +116,9 @@ type Deps struct {
 	Progress func(Progress)
 	// Note, if not nil, receives a line for each interval of a run, step of a ramp and round of a long comparison.
 	Note func(line string)
+
+	// caps has a control group for each node. Open sets it if Config.Cores asks for it.
+	caps *cpucap.Groups
 }
 
 // Progress is a progress update.

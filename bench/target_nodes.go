@@ -58,18 +58,24 @@ func (g *nodeGroup) start(ctx context.Context, cfg Config, deps Deps, dir string
 		ids = append(ids, id)
 		peers = append(peers, fmt.Sprintf("%s=127.0.0.1:%d", id, port))
 	}
-	for _, id := range ids {
+	for i, id := range ids {
 		env := append(cfg.nodeEnv(),
 			"COFFER_CLUSTER_PEERS="+strings.Join(peers, ","),
 			"COFFER_CLUSTER_DATA_DIR="+filepath.Join(dir, id),
 			"COFFER_CLUSTER_ADVERTISE=auto")
-		url, stop, err := startProcess(ctx, cmp.Or(cfg.Binary, deps.Executable), deps.Store(dir), id, env...)
+		p, err := startProcess(ctx, cmp.Or(cfg.Binary, deps.Executable), deps.Store(dir), id, env...)
 		if err != nil {
 			return err
 		}
-		n := newRemote(url, cfg, nil, "")
-		n.stop = stop
+		n := newRemote(p.url, cfg, nil, "")
+		n.stop = p.stop
 		g.nodes = append(g.nodes, n)
+
+		if deps.caps != nil {
+			if err := deps.caps.Add(i, p.pid); err != nil {
+				return fmt.Errorf("cap node %s: %w", id, err)
+			}
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, processStartTimeout)
 	defer cancel()

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -18,9 +20,16 @@ import (
 // processStartTimeout bounds the start of a node in another process.
 const processStartTimeout = time.Minute
 
+// nodeProcess is a node that serves in another process.
+type nodeProcess struct {
+	url  string // the base URL
+	pid  int
+	stop func() error
+}
+
 // startProcess runs the serve command of a coffer binary with the given --store argument and node ID. Settings
-// that env does not name keep their defaults. It returns the node's base URL once the node is serving.
-func startProcess(ctx context.Context, binary, store, id string, env ...string) (url string, stop func() error, err error) {
+// that env does not name keep their defaults. It returns once the node is serving.
+func startProcess(ctx context.Context, binary, store, id string, env ...string) (nodeProcess, error) {
 	// Ignore cancellation of ctx so that in-flight calls complete. Only the returned function ends the node.
 	processCtx, terminate := context.WithCancel(context.WithoutCancel(ctx))
 	cmd := exec.CommandContext(processCtx, binary, "serve", "--listen", "127.0.0.1:0", "--store", store, "--node-id", id, "--log-format", "json")
@@ -36,11 +45,11 @@ func startProcess(ctx context.Context, binary, store, id string, env ...string) 
 	}
 	if err != nil {
 		terminate()
-		return "", nil, fmt.Errorf("start node: %w", err)
+		return nodeProcess{}, fmt.Errorf("start node: %w", err)
 	}
 	serving, lastLine := make(chan string, 1), make(chan string, 1)
 	go func() { lastLine <- followLog(log, serving) }()
-	stop = func() error {
+	stop := func() error {
 		terminate()
 		last := <-lastLine
 		if err := cmd.Wait(); !cmd.ProcessState.Success() {
@@ -51,7 +60,7 @@ func startProcess(ctx context.Context, binary, store, id string, env ...string) 
 	select {
 	case url, ok := <-serving:
 		if ok {
-			return url, stop, nil
+			return nodeProcess{url: url, pid: cmd.Process.Pid, stop: stop}, nil
 		}
 		err = fmt.Errorf("%s exited before serving", binary)
 	case <-time.After(processStartTimeout):
@@ -59,7 +68,7 @@ func startProcess(ctx context.Context, binary, store, id string, env ...string) 
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
-	return "", nil, errors.Join(err, stop())
+	return nodeProcess{}, errors.Join(err, stop())
 }
 
 // followLog reads a node's log to its end and returns the last line. It sends the node's URL on the channel when
@@ -86,6 +95,9 @@ func (c Config) nodeEnv() (env []string) {
 	}
 	if c.Webhook {
 		env = append(env, "COFFER_RELAY_PRIVATE_WEBHOOKS=true")
+	}
+	if c.Cores > 0 { // what Go chooses in a container with that limit
+		env = append(env, fmt.Sprint("GOMAXPROCS=", min(max(2, int(math.Ceil(c.Cores))), runtime.NumCPU())))
 	}
 
 	return env

@@ -88,7 +88,8 @@ func startNodes(ctx context.Context, cfg Config, deps Deps) (startedNodes, error
 	start := deps.StartNode
 	if cfg.Binary != "" && deps.Store != nil {
 		start = func(ctx context.Context, dir string) (string, func() error, error) {
-			return startProcess(ctx, cfg.Binary, deps.Store(dir), "bench", cfg.nodeEnv()...)
+			p, err := startProcess(ctx, cfg.Binary, deps.Store(dir), "bench", cfg.nodeEnv()...)
+			return p.url, p.stop, err
 		}
 	} else if cfg.Binary != "" || start == nil {
 		return nil, errors.New("cannot start a node: Deps.StartNode or Deps.Store is not set")

@@ -104,6 +104,8 @@ func TestBenchFaults(t *testing.T) {
 		`workload is "none"`:                "--workload none",
 		"rate is \"fast\"":                  "--rate fast",
 		"a ramp requires a load that lasts": "--ramp 1s --workload flash-sale",
+		"--cores requires --nodes":          "--cores 0.5",
+		"cores is 0.01":                     "compare node node,cores=0.01 --store fdb --nodes 2",
 		"interval is 1ms":                   "--interval 1ms",
 		"--webhook has no effect":           "--webhook --target executor",
 		"--duration has no effect":          "--workload flash-sale --duration 1m",

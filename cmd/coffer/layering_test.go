@@ -15,8 +15,9 @@ const module = "github.com/coffer-ledger/coffer/"
 // directory wins, and a name ending in "/..." includes all subdirectories. Any directory may import the packages in
 // everywhere. Only tests import ledger/long, ledger/kv/testengine and ledger/store/storetest.
 const layering = `
-bench: bench/fdbserver bench/internal/loopback bench/internal/redisserver bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard shard/executors shard/orders
+bench: bench/fdbserver bench/internal/cpucap bench/internal/loopback bench/internal/redisserver bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard shard/executors shard/orders
 bench/fdbserver:
+bench/internal/cpucap:
 bench/internal/loopback:
 bench/internal/redisserver: bench/internal/loopback
 bench/pgserver: bench/internal/loopback

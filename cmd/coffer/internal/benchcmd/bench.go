@@ -52,6 +52,7 @@ type benchLoad struct {
 	Store      string        `help:"Storage engine of in-process targets: embedded, fdb or postgres for a private server, fdb:FILE, or a PostgreSQL URL. On the last two, every target except node deletes its data afterwards." default:"embedded" placeholder:"STORE"`
 	Distance   time.Duration `help:"Add this time to each round trip to the store, such as 10ms. Implies --store fdb."`
 	Nodes      int           `help:"Run this many nodes as separate processes, and call them in turn. Requires --store fdb." placeholder:"N"`
+	Cores      float64       `help:"Cap the CPU time of each node process at this many cores during the load, such as 0.25. Requires Linux cgroups." placeholder:"N"`
 	Scanners   bool          `help:"Lower the grace and interval of the nodes' reconciler to 2s, so that it works during the run, and report whether the scanners keep up."`
 	Webhook    bool          `help:"Have the nodes deliver every event to a webhook on loopback."`
 	Interval   time.Duration `help:"Sample latency, backlogs and memory this often, and report whether they grow (default with --scanners or --ramp: a twelfth of --duration)."`
@@ -76,7 +77,7 @@ func (l *benchLoad) config(target string) (bench.Config, error) {
 		Duration: l.Duration, Seed: l.Seed, Tasks: l.Tasks, Batch: l.Batch, Buckets: l.Buckets, Budgets: l.Budgets, Exponent: l.Exponent,
 		Preload: l.Preload, Orders: l.Orders, Duplicates: l.Duplicates, Lost: l.Lost, Apart: l.Apart, Customers: l.Customers, File: l.File,
 		Protocol: l.Protocol, Unary: l.Unary, Dir: l.Dir, DSN: l.PgDsn, Pipeline: l.Pipeline, URL: l.Server, Distance: l.Distance,
-		Nodes: l.Nodes, Webhook: l.Webhook, Interval: l.Interval,
+		Nodes: l.Nodes, Cores: l.Cores, Webhook: l.Webhook, Interval: l.Interval,
 	}
 	if l.Scanners {
 		cfg.Reconcile = reconcileAfter
@@ -123,6 +124,7 @@ about half a minute longer.
 Examples:
   coffer bench --workload checkout
   coffer bench --workload checkout --store fdb --nodes 3
+  coffer bench --workload stacked --target http --store fdb --nodes 3 --cores 0.5
   coffer bench --workload flash-sale --rate 300%
   coffer bench --workload checkout --ramp 250ms --duration 30s --report ramp.html
   coffer bench --workload checkout --scanners --webhook --rate 200 --duration 20m

@@ -34,11 +34,12 @@ process under the same load, and the ratios compare the two. On a private Founda
 cluster (--store fdb, or a distance), every run starts empty and has its own audit. With
 --scanners, so does every run on a temporary store.
 
-Settings of a side: apart, batch, buckets, budgets, callers, customers, distance, exponent, file,
-nodes, orders, pipeline, preload, protocol, rate, target, unary, url, workload.
+Settings of a side: apart, batch, buckets, budgets, callers, cores, customers, distance, exponent,
+file, nodes, orders, pipeline, preload, protocol, rate, target, unary, url, workload.
 
 Examples:
   coffer bench compare --workload checkout --vs postgres
+  coffer bench compare --workload meter --vs postgres --vs tigerbeetle
   coffer bench compare http --vs redis --workload hot
   coffer bench compare node noop --workload hot --unary
   coffer bench compare executor raw --workload batch --callers 64
