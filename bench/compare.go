@@ -49,6 +49,8 @@ type Side struct {
 	// group is the common name of PostgreSQL sides that differ only in their number of callers. The fastest side of a
 	// group gets its own ratio. group is empty for other targets.
 	group string
+	// against is CompareConfig.Against if the side runs that binary.
+	against string
 }
 
 // Spread returns the lowest and highest throughput of all rounds, in commands per second.
@@ -95,7 +97,7 @@ func (c CompareConfig) sides() ([]Config, []Side, error) {
 		if c.Against != "" {
 			other := cfg
 			other.Binary = c.Against
-			cfgs, out = append(cfgs, cfg, other), append(out, Side{Name: name}, Side{Name: name + " of " + filepath.Base(c.Against)})
+			cfgs, out = append(cfgs, cfg, other), append(out, Side{Name: name}, Side{Name: name + " of " + filepath.Base(c.Against), against: c.Against})
 			continue
 		}
 		if cfg.Target != "postgres" {

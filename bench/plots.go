@@ -142,6 +142,14 @@ func (f *figure) curve(name, color string, points ...xy) {
 	f.Keys = append(f.Keys, legendEntry{name, color})
 }
 
+// dots marks data points.
+func (f *figure) dots(color string, points ...xy) {
+	for _, p := range points {
+		at := f.place(p)
+		fmt.Fprintf(&f.body, "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"2.5\" fill=%q/>\n", at.x, at.y, color)
+	}
+}
+
 // SVG returns the plot as an SVG element.
 func (f *figure) SVG() template.HTML {
 	const element = `<svg role="img" aria-label="%s by %s" viewBox="0 0 %d %d" font-size="%d" fill="%s">` + "\n%s</svg>"
@@ -230,10 +238,7 @@ func rampPlot(r *Result) *figure {
 		f.curve("capacity", plotInk, xy{capacity, f.y.low}, xy{capacity, f.y.high})
 	}
 
-	for _, p := range points {
-		at := f.place(p)
-		fmt.Fprintf(&f.body, "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"2.5\" fill=%q/>\n", at.x, at.y, plotBlue)
-	}
+	f.dots(plotBlue, points...)
 
 	return f
 }

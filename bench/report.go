@@ -1,7 +1,7 @@
 package bench
 
 import (
-	_ "embed" // the page
+	_ "embed" // the pages
 	"errors"
 	"fmt"
 	"html/template"
@@ -18,6 +18,9 @@ import (
 
 //go:embed report.html
 var reportPage string
+
+//go:embed sweep.html
+var sweepDefinition string
 
 // tableRow is a name-value row of a report table.
 type tableRow struct{ Name, Value string }
@@ -42,7 +45,7 @@ type page struct {
 var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{
 	"ms":     func(seconds float64) string { return strconv.FormatFloat(seconds*1000, 'f', 3, 64) },
 	"number": formatThousands,
-}).Parse(reportPage))
+}).Parse(reportPage + sweepDefinition))
 
 // formatThousands formats an integer with thousands separators: 12,345.
 func formatThousands(v any) string {

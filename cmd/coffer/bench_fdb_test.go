@@ -34,3 +34,24 @@ func TestBenchAgainstAnotherBinaryAtADistance(t *testing.T) {
 	}
 	contains(t, c.Sides[1].Results[0].Conditions.Engine, "FoundationDB", "10ms added")
 }
+
+func TestBenchSweep(t *testing.T) {
+	needFoundationDB(t)
+	t.Setenv(childEnv, "1")
+	type sweep struct {
+		SpeedUps   []bench.SpeedUp `json:"speed_ups"`
+		Comparison bench.Comparison
+	}
+
+	s := decode[sweep](t, must(t, "bench", "sweep", "2", "1", "--workload", "stacked", "--budgets", "10", "--callers", "2",
+		"--rounds", "1", "--tasks", "20", "--warmup", "0s", "--duration", "1m", "--json"))
+
+	if len(s.SpeedUps) != 2 || s.SpeedUps[1].Linear != 2 {
+		t.Fatalf("the speed-ups are %+v, want those of 1 and 2 nodes", s.SpeedUps)
+	}
+	side := s.Comparison.Sides[1]
+	contains(t, side.Name, "http,nodes=2,buckets=8,callers=4")
+	if served := side.Results[0].Demand.Served; served != 20 {
+		t.Errorf("two nodes served %d carts, want 20", served)
+	}
+}

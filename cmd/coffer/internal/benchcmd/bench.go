@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"runtime/pprof"
@@ -22,6 +23,7 @@ import (
 type Bench struct {
 	Run     benchRun     `cmd:"" default:"withargs" help:"Run one workload against one target."`
 	Compare benchCompare `cmd:"" help:"Run several targets in turn and print ratios."`
+	Sweep   benchSweep   `cmd:"" help:"Run a workload on 1, 2 and 4 nodes and print the speed-up."`
 	Model   benchModel   `cmd:"" help:"Estimate the performance of a multi-region budget."`
 	List    benchList    `cmd:"" help:"List workloads and targets."`
 }
@@ -162,7 +164,7 @@ func (b *benchRun) Run(c *cli.Context) (err error) {
 		return BenchFailed(c, err)
 	}
 	if b.Report != "" {
-		if err := writeBenchReport(b.Report, res); err != nil {
+		if err := writeBenchReport(b.Report, func(w io.Writer) error { return bench.WriteReport(w, res) }); err != nil {
 			return err
 		}
 	}
@@ -192,13 +194,13 @@ func profile(path string) (stop func() error, err error) {
 	}, nil
 }
 
-func writeBenchReport(path string, res *bench.Result) (err error) {
+func writeBenchReport(path string, write func(io.Writer) error) (err error) {
 	f, err := os.Create(path)
 	if err != nil {
 		return fmt.Errorf("write report: %w", err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	return bench.WriteReport(f, res)
+	return write(f)
 }
 
 // BenchFailed handles the error of a failed run and returns the error for the command. If the run is void because a

@@ -57,33 +57,45 @@ func (b *benchCompare) allSides() []string {
 }
 
 // Run executes "coffer bench compare".
-func (b *benchCompare) Run(c *cli.Context) (err error) {
-	cfg, err := b.config("node")
+func (b *benchCompare) Run(c *cli.Context) error {
+	res, err := b.compare(c, "bench compare")
 	if err != nil {
 		return err
+	}
+
+	return c.Show(res, func() {
+		sidesTable(c, res)
+		ratiosTable(c, res)
+		conditionLines(c, res)
+	})
+}
+
+// compare runs the sides for the named command.
+func (b *benchCompare) compare(c *cli.Context, command string) (_ *bench.Comparison, err error) {
+	cfg, err := b.config("node")
+	if err != nil {
+		return nil, err
 	}
 	comparison := bench.CompareConfig{Base: cfg, Sides: b.allSides(), Rounds: b.Rounds, Against: b.Against, PostgresCallers: b.PgCallers}
 	if b.Against != "" {
 		if comparison.Base.Binary, err = b.currentBinary(); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if err := comparison.Validate(); err != nil {
-		return cli.Usagef("bench compare: %w", err)
+		return nil, cli.Usagef("%s: %w", command, err)
 	}
 	deps, stopStore, err := benchDeps(c, &b.benchLoad, comparison.Distant())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer func() { err = errors.Join(err, stopStore()) }()
 	res, err := bench.Compare(c.Ctx, comparison, deps)
 	clearProgress(c)
 	if err != nil {
-		return BenchFailed(c, err)
+		return nil, BenchFailed(c, err)
 	}
-	return c.Show(res, func() {
-		compareTables(c, res)
-	})
+	return res, nil
 }
 
 // currentBinary checks that --against can be used, and returns the path of this binary.
@@ -97,10 +109,12 @@ func (b *benchCompare) currentBinary() (string, error) {
 	return os.Executable()
 }
 
-func compareTables(c *cli.Context, res *bench.Comparison) {
+func noDecimals(v float64) string  { return strconv.FormatFloat(v, 'f', 0, 64) }
+func twoDecimals(v float64) string { return strconv.FormatFloat(v, 'f', 2, 64) }
+
+func sidesTable(c *cli.Context, res *bench.Comparison) {
 	numbers := []string{"commands/s", "lowest", "highest", "tasks/s", "p50 ms", "p99 ms", "batch"}
 	t := c.Table(slices.Concat([]string{"side"}, numbers, []string{"audit"}), numbers...)
-	noDecimals := func(v float64) string { return strconv.FormatFloat(v, 'f', 0, 64) }
 	for i := range res.Sides {
 		s := &res.Sides[i]
 		low, high := s.Spread()
@@ -119,13 +133,18 @@ func compareTables(c *cli.Context, res *bench.Comparison) {
 	}
 	t.Print()
 	c.Printf("\n")
+}
+
+func ratiosTable(c *cli.Context, res *bench.Comparison) {
 	r := c.Table([]string{"commands/s of", "divided by", "ratio", "lowest", "highest", "p99 ratio"}, "ratio", "lowest", "highest", "p99 ratio")
-	twoDecimals := func(v float64) string { return strconv.FormatFloat(v, 'f', 2, 64) }
 	for _, q := range res.Ratios {
 		r.Row(q.Of, q.To, twoDecimals(q.Median), twoDecimals(q.Low), twoDecimals(q.High), twoDecimals(q.P99))
 	}
 	r.Print()
 	c.Printf("\nA higher ratio and a lower p99 ratio favor the first side.\n")
+}
+
+func conditionLines(c *cli.Context, res *bench.Comparison) {
 	var engines []string
 	for i := range res.Sides {
 		if engine := res.Sides[i].Results[0].Conditions.Engine; !slices.Contains(engines, engine) {
