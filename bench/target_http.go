@@ -3,6 +3,9 @@ package bench
 import (
 	"cmp"
 	"context"
+	"errors"
+	"io"
+	"net"
 	"strings"
 	"sync/atomic"
 
@@ -81,11 +84,19 @@ func (t *httpTarget) call(ctx context.Context, request func(*httpConn, *ledger.C
 		reply, err = request(c, cmd)
 		return err
 	})
-	if err != nil {
-		return Reply{Code: ledger.Internal, Err: err}
-	}
 
-	return reply
+	switch {
+	case err == nil:
+		return reply
+	case isDisconnect(err) && !t.sentOnce: // as when a node at its limit of connections closes an idle one
+		return Reply{Code: ledger.OutcomeUnknown, Err: err}
+	}
+	return Reply{Code: ledger.Internal, Err: err}
+}
+
+func isDisconnect(err error) bool {
+	var network *net.OpError
+	return errors.Is(err, io.EOF) || errors.As(err, &network)
 }
 
 // Audit implements Target. It runs the node's audit and compares the balances with the responses.

@@ -93,3 +93,15 @@ func TestClosedLoopOverHTTPWaitsAsAskedAndRetries(t *testing.T) {
 		wantEqual(t, "shows the refusal", len(r.demandRows()) > 0, true)
 	})
 }
+
+func TestHTTPMayRetryAfterADisconnect(t *testing.T) {
+	t.Parallel()
+	node := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer node.Close()
+	target := &httpTarget{pools: []*connPool[*httpConn]{newHTTPPool(node.Listener.Addr().String())}}
+
+	reply := target.Do(t.Context(), []ledger.Command{{Op: ledger.OpSettle}})[0]
+
+	wantEqual(t, "code", reply.Code, ledger.OutcomeUnknown)
+	wantEqual(t, "retryable", reply.retryable(), true)
+}
