@@ -56,6 +56,10 @@ type Store struct {
 	responses responses
 	health    healthCache
 
+	// polled has each open *watch as a key.
+	polled       sync.Map
+	startPolling sync.Once
+
 	// nativeObjects counts the client library objects released since the last forced garbage collection.
 	nativeObjects atomic.Int64
 	collecting    atomic.Bool // set while a forced garbage collection runs

@@ -5,7 +5,6 @@ package fdbkv
 import (
 	"bytes"
 	"context"
-	"sync"
 	"time"
 
 	"github.com/apple/foundationdb/bindings/go/src/fdb"
@@ -20,18 +19,16 @@ const maxWatches = 10_000
 type watch struct {
 	done   chan struct{}
 	cancel context.CancelFunc
-	once   sync.Once
-	future fdb.FutureNil
+	// initial is nil if the key was absent.
+	key, initial []byte
 }
 
 func (w *watch) Done() <-chan struct{} { return w.done }
 
 func (w *watch) Cancel() { w.cancel() }
 
-func (w *watch) fire() { w.once.Do(func() { close(w.done) }) }
-
 // Watch implements kv.Store. It creates the watch in a separate read-only transaction. A watch can be lost when its
-// storage server changes, so the key is also polled every Options.WatchPoll.
+// storage server changes, so all watched keys are also polled together every Options.WatchPoll.
 func (s *Store) Watch(ctx context.Context, key []byte) (kv.Watch, error) {
 	if e := checkKey("watch", key); e != nil {
 		return nil, e
@@ -45,20 +42,26 @@ func (s *Store) Watch(ctx context.Context, key []byte) (kv.Watch, error) {
 		s.watches.Add(-1)
 		return nil, err
 	}
-	wctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, cancel)
-	w := &watch{done: make(chan struct{}), cancel: cancel, future: future}
+
+	watching, cancel := context.WithCancel(ctx)
+	w := &watch{done: make(chan struct{}), cancel: cancel, key: bytes.Clone(key), initial: initial}
+	s.polled.Store(w, nil)
+	s.startPolling.Do(func() { go s.pollWatches() })
+
 	go func() {
 		future.BlockUntilReady()
 		cancel()
 	}()
 	go func() {
-		defer s.watches.Add(-1)
-		defer stop()
-		s.poll(wctx, key, initial)
-		cancel()
+		select {
+		case <-watching.Done():
+		case <-s.closed:
+		}
+
 		future.Cancel()
-		w.fire()
+		s.polled.Delete(w)
+		s.watches.Add(-1)
+		close(w.done)
 	}()
 	return w, nil
 }
@@ -83,30 +86,47 @@ func (s *Store) setWatch(ctx context.Context, key []byte) (fdb.FutureNil, []byte
 	return future, initial, nil
 }
 
-// poll returns when the key's value differs from its initial value, the watch fires or is canceled, or the store is
-// closed.
-func (s *Store) poll(ctx context.Context, key, initial []byte) {
+// pollWatches runs until the store is closed.
+func (s *Store) pollWatches() {
 	tick := time.NewTicker(s.opt.WatchPoll)
 	defer tick.Stop()
 	for {
 		select {
-		case <-ctx.Done():
-			return
 		case <-s.closed:
 			return
 		case <-tick.C:
 		}
-		var current []byte
-		err := kv.Read(ctx, s, kv.Options{}, func(r kv.Reader) error {
-			v, ok, err := r.Get(key).Wait()
-			current = nil
-			if ok {
-				current = append([]byte{}, v...)
-			}
+
+		// The list precedes the read version, so no watch is compared with a value that is older than its own.
+		var watches []*watch
+		for w := range s.polled.Range {
+			watches = append(watches, w.(*watch))
+		}
+		if len(watches) == 0 {
+			continue
+		}
+
+		// After a failure, the next poll finds the changes.
+		_ = kv.Read(context.Background(), s, kv.Options{}, func(r kv.Reader) error { return fireChanged(r, watches) })
+	}
+}
+
+func fireChanged(r kv.Reader, watches []*watch) error {
+	reads := make([]kv.Value, len(watches))
+	for i, w := range watches {
+		reads[i] = r.Get(w.key)
+	}
+
+	for i, w := range watches {
+		value, exists, err := reads[i].Wait()
+		if err != nil {
 			return err
-		})
-		if err == nil && (!bytes.Equal(current, initial) || (current == nil) != (initial == nil)) {
-			return
+		}
+
+		existed := w.initial != nil
+		if exists != existed || !bytes.Equal(value, w.initial) {
+			w.cancel()
 		}
 	}
+	return nil
 }
