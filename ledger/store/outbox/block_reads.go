@@ -31,7 +31,7 @@ func (s *Outbox) readBlocks(r kv.Reader, pointers []pointer, wanted func(ledger.
 		span := kv.Range{Begin: s.keys.Block(bucket, first), End: s.keys.Block(bucket, last+1)}
 		rows := r.Range(span, kv.RangeOptions{Limit: len(run)})
 		for _, i := range run {
-			reads[i] = &sharedRead{r: r, rows: rows, key: s.keys.Block(bucket, pointers[i].first)}
+			reads[i] = &sharedRead{r, rowIn{rows, s.keys.Block(bucket, pointers[i].first)}}
 		}
 	}
 	return reads
@@ -39,22 +39,58 @@ func (s *Outbox) readBlocks(r kv.Reader, pointers []pointer, wanted func(ledger.
 
 func anyBucket(ledger.BucketID) bool { return true }
 
-// sharedRead is the read of a key that a range read is expected to return.
-type sharedRead struct {
-	r    kv.Reader
+// nearEntries is how far beyond a bucket's block readAhead also reads the next ones.
+const nearEntries = 16
+
+// readAhead fills in the missing reads of the first n pointers' blocks. It includes the blocks that closely follow those in
+// their buckets, so that a wallet's hold and settlement share a read however far apart their pointers are.
+func (s *Outbox) readAhead(r kv.Reader, pointers []pointer, reads []kv.Value, n int) {
+	var chosen []pointer
+	var indexes []int
+	reach := map[ledger.BucketID]uint64{}
+	for i, p := range pointers {
+		if reads[i] != nil {
+			continue
+		}
+
+		if i < n {
+			reach[p.bucket] = p.first + nearEntries
+		}
+		if i < n || p.first < reach[p.bucket] {
+			chosen, indexes = append(chosen, p), append(indexes, i)
+		}
+	}
+
+	for i, read := range s.readBlocks(r, chosen, anyBucket) {
+		reads[indexes[i]] = read
+	}
+}
+
+// rowIn is the read of a key that a range read covers.
+type rowIn struct {
 	rows kv.Rows
 	key  []byte
 }
 
-func (v *sharedRead) Wait() ([]byte, bool, error) {
+func (v rowIn) Wait() ([]byte, bool, error) {
 	rows, _, err := v.rows.Wait()
-	if err != nil {
+	i, found := slices.BinarySearchFunc(rows, v.key, func(row kv.KeyValue, key []byte) int { return bytes.Compare(row.Key, key) })
+	if err != nil || !found {
 		return nil, false, err
 	}
-
-	i, found := slices.BinarySearchFunc(rows, v.key, func(row kv.KeyValue, key []byte) int { return bytes.Compare(row.Key, key) })
-	if !found { // the outbox or the ledger is damaged
-		return v.r.Get(v.key).Wait()
-	}
 	return rows[i].Value, true, nil
+}
+
+// sharedRead is the read of a key that a limited range read is expected to return.
+type sharedRead struct {
+	r        kv.Reader
+	expected rowIn
+}
+
+func (v *sharedRead) Wait() ([]byte, bool, error) {
+	value, found, err := v.expected.Wait()
+	if err == nil && !found { // the outbox or the ledger is damaged
+		return v.r.Get(v.expected.key).Wait()
+	}
+	return value, found, err
 }

@@ -39,6 +39,9 @@ type Outbox struct {
 	currencies currencyCache
 	indexer    Indexer
 	followers  []func(partition uint64) schema.Key // see KeepFor
+
+	// reads and advances gather the calls of WithSharing.
+	reads, advances gatherer
 }
 
 // New returns the outbox of a store. Events carry the given source, or event.DefaultSource if it is empty.
@@ -46,7 +49,7 @@ func New(d *db.DB, c *cases.Cases, source string) *Outbox {
 	if source == event.DefaultSource {
 		source = ""
 	}
-	return &Outbox{db: d, keys: &d.Keys, cases: c, source: source}
+	return &Outbox{db: d, keys: &d.Keys, cases: c, source: source, reads: gatherer{snapshot: true}}
 }
 
 // Now returns the ledger's current time.
@@ -76,22 +79,24 @@ func (s *Outbox) ReadEvents(ctx context.Context, after event.Position, f *event.
 	if after.Partition >= schema.Partitions {
 		return page, badCursor(after, fmt.Sprintf("names an unknown partition (allowed: 0 to %d)", schema.Partitions-1))
 	}
-	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		r := tx.Snapshot()
-		incarnation, from, err := s.checkCursor(tx, r, after)
+
+	err := s.reads.run(ctx, s.db, func(in share) error {
+		incarnation, from, err := s.checkCursor(in.tx, in.reader, after)
 		if err != nil {
 			return err
 		}
 		page = EventPage{Next: from}
-		pointers, err := s.pointersAfter(r, &page, incarnation, maxBlocks)
+		pointers, err := s.pointersThrough(in.bundles, in.reader, &page, incarnation, maxBlocks)
 		if err != nil {
 			return err
 		}
-		return s.appendEvents(r, pointers, after, f, &page)
+		return s.appendEvents(in.reader, pointers, after, f, &page)
 	})
-	if err == nil {
-		err = s.revealReasons(ctx, page.Events)
+	if err != nil {
+		return page, db.Rejection(err)
 	}
+
+	err = s.revealReasons(ctx, page.Events)
 	if err == nil && f.Attributes {
 		err = s.AddAttributes(ctx, page.Events)
 	}

@@ -113,7 +113,7 @@ func stampFrom(version uint64) (st [event.StampSize]byte) {
 func (s *Outbox) firstPointerFrom(r kv.Reader, start event.Position, version uint64) (p event.Position, at time.Time, ok bool, err error) {
 	start.Stamp = stampFrom(version)
 	for {
-		pointers, err := s.readPointers(r, start, 1)
+		pointers, err := s.readPointers(nil, r, start, 1)
 		if err != nil || len(pointers) == 0 {
 			return p, at, false, err
 		}

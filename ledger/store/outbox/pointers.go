@@ -3,6 +3,7 @@ package outbox
 import (
 	"bytes"
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
@@ -20,12 +21,19 @@ type pointer struct {
 	bucket ledger.BucketID
 	first  uint64 // the sequence number of the block's first entry
 	value  []byte // the encoded row; valid only until the transaction ends
+	// time is the block's time if the pointer is from a bundle, and otherwise zero.
+	time time.Time
 }
 
 // pointersAfter reads up to limit pointers that follow the page's cursor, all from one incarnation, and advances the
 // cursor past them. current is the store's incarnation. If the cursor is at the end of an older incarnation,
 // pointersAfter moves on to the next one. That is safe because commits add pointers only to the current incarnation.
-func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, limit int) (_ []pointer, err error) {
+func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, limit int) ([]pointer, error) {
+	return s.pointersThrough(nil, r, page, current, limit)
+}
+
+// pointersThrough is pointersAfter for a reader that shares its bundles with those of other partitions.
+func (s *Outbox) pointersThrough(w *bundles.Window, r kv.Reader, page *EventPage, current uint64, limit int) (_ []pointer, err error) {
 	if page.Next.Incarnation == 0 { // bundles keep pointers that this partition has trimmed
 		page.Next, err = bundles.Untrimmed(s.keys, r, page.Next)
 		if err != nil {
@@ -34,7 +42,7 @@ func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, lim
 	}
 
 	for range maxIncarnations {
-		pointers, err := s.readPointers(r, page.Next, limit)
+		pointers, err := s.readPointers(w, r, page.Next, limit)
 		if err != nil {
 			return nil, err
 		}
@@ -62,9 +70,9 @@ func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, lim
 // nextIncarnation returns the lowest incarnation in which the partition has pointers, ignoring incarnations below
 // the parameter from.
 func (s *Outbox) nextIncarnation(r kv.Reader, from, partition uint64) (inc uint64, ok bool, err error) {
-	var bundled []kv.KeyValue
+	var bundled []bundles.Row
 	inBundles := func(r kv.Reader) (err error) {
-		bundled, err = bundles.After(s.keys, r, event.Position{Incarnation: from, Partition: partition}, 1)
+		bundled, err = bundles.After(s.keys, nil, r, event.Position{Incarnation: from, Partition: partition}, 1)
 		return err
 	}
 	inOwnRows := func(r kv.Reader) (err error) {
@@ -123,10 +131,10 @@ func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
 }
 
 // readPointers returns up to limit of the pointers that a cursor has not passed, in its partition and incarnation.
-func (s *Outbox) readPointers(r kv.Reader, cursor event.Position, limit int) ([]pointer, error) {
+func (s *Outbox) readPointers(w *bundles.Window, r kv.Reader, cursor event.Position, limit int) ([]pointer, error) {
 	unread := bundles.Unread(s.keys, cursor)
 	ownRead := r.Range(unread, kv.RangeOptions{Limit: limit})
-	rows, err := bundles.After(s.keys, r, cursor, limit)
+	rows, err := bundles.After(s.keys, w, r, cursor, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -135,16 +143,19 @@ func (s *Outbox) readPointers(r kv.Reader, cursor event.Position, limit int) ([]
 		return nil, err
 	}
 
-	rows = slices.DeleteFunc(rows, func(row kv.KeyValue) bool { return bytes.Compare(row.Key, unread.End) >= 0 })
-	rows = append(rows, own...)
-	slices.SortFunc(rows, byKey)
+	rows = slices.DeleteFunc(rows, func(row bundles.Row) bool { return bytes.Compare(row.Key, unread.End) >= 0 })
+	for _, row := range own {
+		rows = append(rows, bundles.Row{KeyValue: row})
+	}
+	slices.SortFunc(rows, func(a, b bundles.Row) int { return bytes.Compare(a.Key, b.Key) })
 
 	pointers := make([]pointer, min(limit, len(rows)))
 	for i := range pointers {
-		pointers[i], err = s.decodePointerRow(rows[i])
+		pointers[i], err = s.decodePointerRow(rows[i].KeyValue)
 		if err != nil {
 			return nil, err
 		}
+		pointers[i].time = rows[i].Time
 	}
 	return pointers, nil
 }

@@ -55,10 +55,15 @@ type Advance struct {
 // AdvanceSink moves a cursor, parks events and records the sink's error in one transaction that also verifies the
 // relay's lease. It returns ErrLeaseLost, ErrCursorMoved, ErrParkedChanged, ErrParkedFull or a store error.
 func (s *Outbox) AdvanceSink(ctx context.Context, f Fence, id schema.SinkID, a Advance) (c schema.Cursor, err error) {
-	err = s.relayTx(ctx, func(tx kv.Tx, attempt kv.Attempt) error {
-		cursorRead := tx.Get(s.keys.Cursor(id, f.Partition))
+	if len(a.Park) > 0 { // parking is large, and changes a case that all partitions have in common
+		ctx = context.WithValue(ctx, sharingKey{}, nil)
+	}
+
+	err = s.advances.run(ctx, s.db, func(in share) (err error) {
+		tx := in.tx
+		cursorRead := in.reader.Get(s.keys.Cursor(id, f.Partition))
 		s.prefetchParked(tx, id, a.Park)
-		if err := s.checkLease(tx, f); err != nil {
+		if err := s.checkLease(in.reader, f); err != nil {
 			return err
 		}
 		var ok bool
@@ -68,7 +73,7 @@ func (s *Outbox) AdvanceSink(ctx context.Context, f Fence, id schema.SinkID, a A
 		if !ok || c.Moves != a.From.Moves {
 			return ErrCursorMoved
 		}
-		if attempt.MayHaveCommitted && c.At == a.To && a.To != a.From.At {
+		if in.attempt.MayHaveCommitted && c.At == a.To && a.To != a.From.At {
 			return nil // an earlier attempt committed
 		}
 		if c.At != a.From.At {
@@ -83,7 +88,7 @@ func (s *Outbox) AdvanceSink(ctx context.Context, f Fence, id schema.SinkID, a A
 		tx.Set(s.keys.Cursor(id, f.Partition), schema.EncodeCursor(&c))
 		return nil
 	})
-	return c, err
+	return c, relayError(err)
 }
 
 // recordError stores the sink's current error and the time at which it began failing.
@@ -99,7 +104,10 @@ func (s *Outbox) recordError(c *schema.Cursor, errText string) {
 
 // relayTx runs a transaction and returns this package's sentinel errors unwrapped.
 func (s *Outbox) relayTx(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
-	err := s.db.Run(ctx, fn)
+	return relayError(s.db.Run(ctx, fn))
+}
+
+func relayError(err error) error {
 	for _, sentinel := range []error{ErrLeaseLost, ErrCursorMoved, ErrParkedChanged, ErrParkedFull} {
 		if errors.Is(err, sentinel) {
 			return sentinel

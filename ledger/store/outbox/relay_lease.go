@@ -33,12 +33,10 @@ func (s *Outbox) RelayView(ctx context.Context) (v RelayView, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		v = RelayView{}
 		membersRead := r.Range(s.keys.RelayMembersAll().All(), kv.RangeOptions{Limit: maxMembers})
-		var leaseReads [schema.Partitions]kv.Value
-		for p := range leaseReads {
-			leaseReads[p] = r.Get(s.keys.RelayLease(uint64(p)))
-		}
-		for p, value := range leaseReads {
-			l, err := s.awaitRelayLease(uint64(p), value)
+		last := s.keys.RelayLease(schema.Partitions - 1)
+		leases := r.Range(kv.Range{Begin: s.keys.RelayLease(0), End: kv.After(last)}, kv.RangeOptions{})
+		for p := range uint64(schema.Partitions) {
+			l, err := s.awaitRelayLease(p, rowIn{leases, s.keys.RelayLease(p)})
 			if err != nil {
 				return err
 			}
@@ -197,7 +195,7 @@ type Fence struct {
 }
 
 // checkLease returns ErrLeaseLost unless f holds the lease. A concurrent takeover makes the transaction conflict.
-func (s *Outbox) checkLease(tx kv.Tx, f Fence) error {
+func (s *Outbox) checkLease(tx kv.Reader, f Fence) error {
 	l, err := s.awaitRelayLease(f.Partition, tx.Get(s.keys.RelayLease(f.Partition)))
 	if err != nil {
 		return err

@@ -9,6 +9,58 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
+// The signal of a partition has that partition's number. These follow.
+const (
+	// SignalToAll changes instead of the partitions' own signals if a batch reaches many of them.
+	SignalToAll = schema.Partitions + iota
+	// SignalOfSinks is the signal of [Outbox.WaitSinks].
+	SignalOfSinks
+)
+
+func (s *Outbox) signalKey(signal uint64) schema.Key {
+	if signal == SignalOfSinks {
+		return s.keys.SinkChanges()
+	}
+	return s.keys.Signal(signal)
+}
+
+// ReadSignals returns the values of signals, in one transaction. That of a partition includes SignalToAll.
+func (s *Outbox) ReadSignals(ctx context.Context, signals []uint64) ([]uint64, error) {
+	keys := []schema.Key{s.keys.SignalToAll()}
+	for _, signal := range signals {
+		keys = append(keys, s.signalKey(signal))
+	}
+	numbers, err := s.readNumbers(ctx, keys)
+	if err != nil {
+		return nil, err
+	}
+
+	toAll, values := numbers[0], numbers[1:]
+	for i, signal := range signals {
+		if signal < schema.Partitions {
+			values[i] += toAll
+		}
+	}
+	return values, nil
+}
+
+// WatchSignal sets a watch, calls onSet, and blocks until the signal may have changed since then or ctx is done. The watch of
+// a partition does not include SignalToAll.
+func (s *Outbox) WatchSignal(ctx context.Context, signal uint64, onSet func()) error {
+	w, err := s.db.KV.Watch(ctx, s.signalKey(signal))
+	if err != nil {
+		return err
+	}
+	defer w.Cancel()
+
+	onSet()
+	select {
+	case <-ctx.Done():
+	case <-w.Done():
+	}
+	return nil
+}
+
 // WaitEvents blocks until the partition's signal differs from lastSeen or the timeout elapses. The signal is a number
 // that changes whenever events are written to the partition. WaitEvents returns the signal, which is the lastSeen for
 // the next call; pass 0 at first. It may return spuriously. If watch is false or the engine has no watches, it does
@@ -46,7 +98,7 @@ func (s *Outbox) waitChange(ctx context.Context, keys []schema.Key, lastSeen uin
 		}
 	}
 
-	current, err := s.readSignals(ctx, keys)
+	current, err := s.readSum(ctx, keys)
 	if err != nil || current != lastSeen || timeout <= 0 {
 		return current, err
 	}
@@ -61,16 +113,20 @@ func (s *Outbox) waitChange(ctx context.Context, keys []schema.Key, lastSeen uin
 	case <-changed[0]:
 	case <-changed[1]:
 	}
-	return s.readSignals(ctx, keys)
+	return s.readSum(ctx, keys)
 }
 
-func (s *Outbox) readSignals(ctx context.Context, keys []schema.Key) (sum uint64, err error) {
-	signals, err := db.ReadEach(ctx, s.db, keys, len(keys), func(r kv.Reader, key schema.Key) (uint64, error) {
+func (s *Outbox) readSum(ctx context.Context, keys []schema.Key) (sum uint64, err error) {
+	numbers, err := s.readNumbers(ctx, keys)
+	for _, n := range numbers {
+		sum += n
+	}
+	return sum, err
+}
+
+func (s *Outbox) readNumbers(ctx context.Context, keys []schema.Key) ([]uint64, error) {
+	return db.ReadEach(ctx, s.db, keys, len(keys), func(r kv.Reader, key schema.Key) (uint64, error) {
 		value, _, err := r.Get(key).Wait()
 		return uint64(schema.DecodeCount(value)), err
 	})
-	for _, signal := range signals {
-		sum += signal
-	}
-	return sum, err
 }

@@ -1,6 +1,8 @@
 package outbox
 
 import (
+	"cmp"
+
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/bundles"
@@ -48,21 +50,27 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 }
 
 // Lagging returns a follower's position in each of the given partitions that is [Outbox.Unread]. cursorKey names its
-// cursors. If one is absent, Lagging returns the start of that partition, and sets missing.
+// cursors. If one is absent, Lagging returns the start of that partition, and sets missing. If one is damaged, it returns
+// the others with that error.
 func (s *Outbox) Lagging(tx kv.Tx, cursorKey func(partition uint64) schema.Key, partitions []uint64) (lagging []event.Position, missing bool, err error) {
 	rows := make([]kv.Value, len(partitions))
 	for i, p := range partitions {
 		rows[i] = tx.Snapshot().Get(cursorKey(p))
 	}
 
-	cursors := make([]event.Position, len(partitions))
+	var cursors []event.Position
+	var damage error
 	for i, p := range partitions {
-		cursors[i], err = s.keys.AwaitPosition(rows[i], p)
-		if err != nil {
+		at, err := s.keys.AwaitPosition(rows[i], p)
+		switch {
+		case schema.IsCorrupt(err):
+			damage = err
+		case err != nil:
 			return nil, false, err
-		}
-		if cursors[i].IsZero() {
-			cursors[i], missing = StartOfEvents(p), true
+		case at.IsZero():
+			cursors, missing = append(cursors, StartOfEvents(p)), true
+		default:
+			cursors = append(cursors, at)
 		}
 	}
 
@@ -72,5 +80,5 @@ func (s *Outbox) Lagging(tx kv.Tx, cursorKey func(partition uint64) schema.Key, 
 			lagging = append(lagging, cursors[i])
 		}
 	}
-	return lagging, missing, err
+	return lagging, missing, cmp.Or(err, damage)
 }

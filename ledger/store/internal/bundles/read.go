@@ -3,6 +3,7 @@ package bundles
 import (
 	"bytes"
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
@@ -12,26 +13,31 @@ import (
 
 // Expand returns the rows that a bundle's pointers would have in a partition of the outbox, or the row of a filler.
 func Expand(keys *schema.Keys, row kv.KeyValue, partition uint64) ([]kv.KeyValue, error) {
+	rows, _, err := expand(keys, row, partition)
+	return rows, err
+}
+
+func expand(keys *schema.Keys, row kv.KeyValue, partition uint64) (rows []kv.KeyValue, at time.Time, err error) {
 	last, err := keys.ReadBundle(row.Key)
 	if err != nil {
-		return nil, schema.Corrupt("key of an outbox bundle", err)
+		return nil, at, schema.Corrupt("key of an outbox bundle", err)
 	}
 	bundle, err := schema.DecodeBundle(partition, row.Value)
 	if err != nil {
-		return nil, schema.Corrupt("outbox bundle", err)
+		return nil, at, schema.Corrupt("outbox bundle", err)
 	}
 
 	last.Partition = partition
 	if len(bundle.Pointers) == 0 {
 		filler, _ := schema.EncodeMilestones("", bundle.Time, nil)
-		return []kv.KeyValue{{Key: keys.PointersFrom(last).Begin, Value: filler}}, nil
+		return []kv.KeyValue{{Key: keys.PointersFrom(last).Begin, Value: filler}}, bundle.Time, nil
 	}
 
-	rows := make([]kv.KeyValue, len(bundle.Pointers))
+	rows = make([]kv.KeyValue, len(bundle.Pointers))
 	for i, p := range bundle.Pointers {
 		rows[i] = kv.KeyValue{Key: keys.PointersFrom(withUserVersion(last, p.UserVersion)).Begin, Value: p.Value}
 	}
-	return rows, nil
+	return rows, bundle.Time, nil
 }
 
 // IsFiller reports whether a pointer is a filler, which looks like a row of milestones without a tenant.
@@ -57,33 +63,41 @@ func Untrimmed(keys *schema.Keys, r kv.Reader, cursor event.Position) (event.Pos
 	return cursor, err
 }
 
+// Row is the row of a pointer.
+type Row struct {
+	kv.KeyValue
+	// Time is the time of its block. Only a bundle records it.
+	Time time.Time
+}
+
 // After returns the first bundled pointers that a cursor has not passed, also those of later incarnations. It returns
 // fewer than limit only if there are no more.
-func After(keys *schema.Keys, r kv.Reader, cursor event.Position, limit int) (pointers []kv.KeyValue, err error) {
+func After(keys *schema.Keys, w *Window, r kv.Reader, cursor event.Position, limit int) (pointers []Row, err error) {
 	// The cursor may have passed all of its pointers in the first bundle.
-	later := kv.Range{Begin: keys.Bundle(cursor), End: keys.Bundles().All().End}
-	read := r.Range(later, kv.RangeOptions{Limit: limit + 1})
+	await := w.read(keys, r, cursor, limit+1)
 
 	untrimmed, err := Untrimmed(keys, r, cursor)
 	if err != nil {
 		return nil, err
 	}
 	if untrimmed != cursor {
-		return After(keys, r, untrimmed, limit)
+		return After(keys, w, r, untrimmed, limit)
 	}
 
-	rows, _, err := read.Wait()
+	rows, _, err := await()
 	if err != nil {
 		return nil, err
 	}
 
 	unread := Unread(keys, cursor).Begin
 	for i := 0; i < len(rows) && len(pointers) < limit; i++ {
-		expanded, err := Expand(keys, rows[i], cursor.Partition)
+		expanded, at, err := expand(keys, rows[i], cursor.Partition)
 		if err != nil {
 			return nil, err
 		}
-		pointers = append(pointers, From(expanded, unread)...)
+		for _, row := range From(expanded, unread) {
+			pointers = append(pointers, Row{row, at})
+		}
 	}
 	return pointers[:min(limit, len(pointers))], nil
 }
