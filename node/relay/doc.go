@@ -39,12 +39,14 @@
 //
 // # Cost
 //
-// Without a running sink, the relay reads one key per second and holds no lease or watch. Otherwise it needs one watch
-// and one read per second for each idle partition, regardless of the number of sinks, and one transaction per
-// Config.Batch deliveries or per 500 ms. After a crash, all events beyond the stored cursor are delivered again: those
-// delivered since the last such transaction, and those delivered while an earlier event was still in flight. The sink's
-// limits bound the events in flight; maxWindow and maxEvents bound the events in memory. A slow sink does not delay
-// other sinks.
+// Without a running sink, the relay watches and polls one key, and holds no lease. Otherwise it also keeps a watch on each
+// idle partition, regardless of the number of sinks, and polls all keys in one transaction. A cursor is saved after
+// Config.Batch deliveries or 500 ms. While many partitions change together, their pumps wake and save at the same ticks, and
+// share those transactions (outbox.WithSharing).
+//
+// After a crash, all events beyond the stored cursor are delivered again: those delivered since it was saved, and those
+// delivered while an earlier event was still in flight. The sink's limits bound the events in flight; maxWindow and
+// maxEvents bound the events in memory. A slow sink does not delay other sinks.
 //
 // # Retention
 //

@@ -126,7 +126,7 @@ func (r *Relay) Run(ctx context.Context) error {
 			r.warn(ctx, err, "relay heartbeat failed")
 			pause.For(ctx, r.cfg.Lease/8)
 		}
-		changeCount, err := r.st.WaitSinks(ctx, lastChangeCount, r.nextWakeup(), r.cfg.Watch)
+		changeCount, err := r.waitSinks(ctx, lastChangeCount, r.nextWakeup())
 		if err != nil {
 			r.warn(ctx, err, "waiting for sink changes failed")
 			pause.For(ctx, min(r.cfg.Poll, r.cfg.Lease/4))

@@ -20,11 +20,11 @@ func (f *flow) saveAfter() (after time.Duration, needed bool) {
 	case f.headMustPark() && f.parkCapacity() > 0, (blockedReason == "") != (f.cursor.Trouble == ""):
 		return saveInterval, true
 	case f.unsaved > 0:
-		return deliveredSaveInterval, true
+		return nextTick(f.saved, deliveredSaveInterval).Sub(f.saved), true
 	case f.headMustPark():
 		return idleSaveInterval, true
 	case f.donePos != f.cursor.At:
-		return idleSaveInterval, true
+		return nextTick(f.saved, idleSaveInterval).Sub(f.saved), true
 	case blockedReason != f.cursor.Trouble:
 		return errorSaveInterval, true
 	default:
@@ -75,6 +75,9 @@ func (f *flow) save(ctx context.Context, now time.Time) error {
 	if f.unsaved == 0 && a.To == f.cursor.At && a.Trouble == f.cursor.Trouble {
 		f.saved = now
 		return nil
+	}
+	if after > 0 && f.r.signals.state(f.partition).busy { // so other pumps save at the same tick
+		ctx = outbox.WithSharing(ctx)
 	}
 	err := f.advance(ctx, a)
 	if errors.Is(err, outbox.ErrParkedChanged) {
