@@ -220,7 +220,7 @@ func TestFollowersShareTransactionsUnderLoad(t *testing.T) {
 
 		used := s.counts().Sub(before)
 		s.Logf("%+v", used)
-		if used.Begins > checkouts {
+		if used.Begins > checkouts/2 {
 			s.Errorf("%d transactions for %d checkouts with three nodes and a sink", used.Begins, checkouts)
 		}
 	})

@@ -13,7 +13,8 @@
 //	Reconcile  changed orders ──▶ compare with payments and facts ──▶ cases
 //
 // Lists, Integrity and Reconcile grow with traffic. Every node of a cluster runs them, on the partitions that the leader
-// has assigned to it (node/internal/assign, db.WithPartitions).
+// has assigned to it (node/internal/assign, db.WithPartitions). A node's partitions share their transactions. If one
+// of those fails, each partition continues alone, so that damage stops only its own (db.Together).
 //
 // Concurrent scanners waste work but are safe. The expiry index is only a hint: EXPIRE is rejected if the reservation
 // has since been committed, released or extended. Task and fact rows are reread in the transaction that changes them.

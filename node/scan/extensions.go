@@ -2,7 +2,9 @@ package scan
 
 import (
 	"context"
+	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
@@ -15,6 +17,16 @@ type partitionSkipper interface {
 	Unread(ctx context.Context) ([]bool, error)
 }
 
+// bulkOrders is an Orders that reads several partitions together.
+type bulkOrders interface {
+	EntriesOf(ctx context.Context, partitions []uint64, before time.Time) (reconciler.Part, []time.Time, error)
+}
+
+// bulkVerifier is a Verifier that verifies the new entries of several buckets together.
+type bulkVerifier interface {
+	VerifyNew(ctx context.Context, ids []ledger.BucketID) ([]audit.Verification, error)
+}
+
 // laneSkipper is a WorkIndex that knows which lanes have work.
 type laneSkipper interface {
 	OccupiedLanes(ctx context.Context, lanes []jobs.Lane) ([]jobs.Lane, error)
@@ -23,6 +35,8 @@ type laneSkipper interface {
 // These interfaces are asserted at run time, so a changed signature would otherwise go unnoticed.
 var (
 	_ partitionSkipper = (*reconciler.Reconciler)(nil)
+	_ bulkOrders       = (*reconciler.Reconciler)(nil)
+	_ bulkVerifier     = (*audit.Auditor)(nil)
 	_ laneSkipper      = (*jobs.Jobs)(nil)
 	_ pageVerifier     = (*audit.Auditor)(nil)
 	_ indexedBudgets   = (*views.Views)(nil)

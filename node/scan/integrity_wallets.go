@@ -13,6 +13,10 @@ import (
 // sharedStepCost replaces stepCost for a wallet that shares its transaction with others.
 const sharedStepCost = 4
 
+// maxWalletPages is the number of pages of changed wallets that are verified at once. Each has over a thousand reads on a
+// remote store, and all must end within the time limit of a transaction.
+const maxWalletPages = 2
+
 // FollowWallets makes the scanner verify only the wallets that have changed, apart from the full replay. The order index
 // marks them, so its scanner must be enabled. Call FollowWallets before Run.
 func (g *Integrity) FollowWallets(auditor *audit.Auditor) { g.wallets = auditor }
@@ -96,20 +100,33 @@ func (g *Integrity) nextWallets(ctx context.Context, s *sweep) (audit.WalletPage
 	return audit.WalletPage{}, nil
 }
 
+// firstChanged starts a round with one transaction for all partitions. If they have more wallets than fit, or one of them
+// fails, each continues on its own.
+func (g *Integrity) firstChanged(ctx context.Context, s *sweep) (audit.WalletPage, error) {
+	page, err := g.wallets.VerifyChangedIn(ctx, db.Owned(ctx), nil)
+	if err != nil {
+		page = audit.WalletPage{More: true}
+	}
+	if isFenced(err) || !page.More {
+		return page, err
+	}
+
+	partitions, err := g.wallets.ChangedPartitions(ctx)
+	for _, p := range partitions {
+		s.changed = append(s.changed, walletCursor{p, page.Next})
+	}
+	page.More = len(s.changed) > 0
+	return page, err
+}
+
 // nextChanged verifies a page of changed wallets in each of the next few partitions. One that fails waits for the next
 // round, and the steps of the others are returned with its error.
 func (g *Integrity) nextChanged(ctx context.Context, s *sweep) (all audit.WalletPage, err error) {
 	if len(s.changed) == 0 {
-		partitions, err := g.wallets.ChangedPartitions(ctx)
-		if err != nil {
-			return all, err
-		}
-		for _, p := range partitions {
-			s.changed = append(s.changed, walletCursor{partition: p})
-		}
+		return g.firstChanged(ctx, s)
 	}
 
-	pages := make([]audit.WalletPage, min(len(s.changed), db.ScanWidth(ctx)))
+	pages := make([]audit.WalletPage, min(len(s.changed), db.ScanWidth(ctx), maxWalletPages))
 	err = db.Overlap(ctx, len(pages), len(pages), func(i int) error {
 		page, err := g.wallets.VerifyChanged(ctx, s.changed[i].partition, s.changed[i].from)
 		if err == nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -84,6 +85,7 @@ type Reconcile struct {
 	caseCursor  []byte                       // where the recheck of open cases resumes
 	lastRecheck time.Time                    // when open cases were last rechecked
 	newCases    []casefile.Case              // opened in the current pass
+	backlog     atomic.Bool                  // whether the current pass leaves one
 
 	mu         sync.Mutex
 	counters   ReconcileStatus
@@ -146,44 +148,21 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 	if !x.cfg.Enabled {
 		return false, x.orders.Skip(ctx, graceCutoff)
 	}
-	var backlog atomic.Bool
-	process := func(p reconciler.Part, err error) error {
-		if err == nil {
-			err = x.finish(ctx, &p)
-		}
-		if p.Lost {
-			x.log.Warn().Msg("events were trimmed before they were reconciled; run coffer reconcile to compare their orders")
-		}
-		if p.More {
-			backlog.Store(true)
-		}
-		return err
-	}
+
 	x.newCases = nil
-	unread := x.unreadPartitions(ctx)
-	err = db.Overlap(ctx, schema.Partitions, db.ScanWidth(ctx), func(p int) error {
-		idle := graceCutoff.Before(x.due[p]) || unread != nil && !unread[p]
-		if idle || !db.Owns(ctx, uint64(p)) {
-			return nil
-		}
-		batch, err := x.orders.Entries(ctx, uint64(p), graceCutoff)
-		err = process(batch, err)
-		if err == nil {
-			x.due[p] = batch.Due
-		}
-		return err
-	})
+	x.backlog.Store(false)
+	err = x.followPartitions(ctx, graceCutoff)
 	if ctx.Err() != nil || isFenced(err) {
 		return false, errors.Join(ctx.Err(), err)
 	}
-	changed, readErr := x.orders.Changed(ctx, graceCutoff)
-	err = errors.Join(err, process(changed, readErr), x.recheckOpenCases(ctx))
+
+	err = errors.Join(err, x.followChanges(ctx, graceCutoff), x.recheckOpenCases(ctx))
 	if len(x.newCases) > 0 {
 		c := &x.newCases[0]
 		x.log.Warn().Int("differences", len(x.newCases)).Str("tenant", c.Tenant).Str("case", c.ID()).Int64("amount_minor", c.Amount).Str("currency", c.Currency).
 			Msg("reconciliation found differences; showing the first")
 	}
-	more, x.unfinished = backlog.Load(), time.Time{}
+	more, x.unfinished = x.backlog.Load(), time.Time{}
 	if more {
 		x.unfinished = graceCutoff
 	}
@@ -195,9 +174,63 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
-// finish compares the orders of a part, and records that it is done.
-func (x *Reconcile) finish(ctx context.Context, p *reconciler.Part) error {
-	compared, err := x.compare(ctx, p, x.settle)
+// followPartitions compares the orders of the next entries in each partition that has some before the cutoff.
+func (x *Reconcile) followPartitions(ctx context.Context, cutoff time.Time) error {
+	unread := x.unreadPartitions(ctx)
+	partitions := slices.DeleteFunc(db.Owned(ctx), func(p uint64) bool {
+		return cutoff.Before(x.due[p]) || unread != nil && !unread[p]
+	})
+
+	follow := func(partitions []uint64) error {
+		part, due, err := x.entries(ctx, partitions, cutoff)
+		if err != nil {
+			return err
+		}
+		if err := x.finish(ctx, &part, min(len(partitions), db.ScanWidth(ctx))); err != nil {
+			return err
+		}
+
+		for i, p := range partitions {
+			x.due[p] = due[i]
+		}
+		return nil
+	}
+
+	// Under a rate, the orders of all partitions could take minutes, and a restart would repeat them.
+	if _, ok := x.orders.(bulkOrders); ok && x.cfg.Rate == 0 {
+		return db.Together(ctx, partitions, follow)
+	}
+	return db.Overlap(ctx, len(partitions), db.ScanWidth(ctx), func(i int) error { return follow(partitions[i : i+1]) })
+}
+
+func (x *Reconcile) entries(ctx context.Context, partitions []uint64, cutoff time.Time) (reconciler.Part, []time.Time, error) {
+	if bulk, ok := x.orders.(bulkOrders); ok {
+		return bulk.EntriesOf(ctx, partitions, cutoff)
+	}
+
+	part, err := x.orders.Entries(ctx, partitions[0], cutoff)
+	return part, []time.Time{part.Due}, err
+}
+
+// followChanges compares the next orders whose payments or facts have changed before the cutoff.
+func (x *Reconcile) followChanges(ctx context.Context, cutoff time.Time) error {
+	part, err := x.orders.Changed(ctx, cutoff)
+	if err != nil {
+		return err
+	}
+	return x.finish(ctx, &part, 1)
+}
+
+// finish compares the orders of a part in width transactions at a time, and records that it is done.
+func (x *Reconcile) finish(ctx context.Context, p *reconciler.Part, width int) error {
+	if p.Lost {
+		x.log.Warn().Msg("events were trimmed before they were reconciled; run coffer reconcile to compare their orders")
+	}
+	if p.More {
+		x.backlog.Store(true)
+	}
+
+	compared, err := x.compare(ctx, p, x.settle, width)
 	if err != nil {
 		return err
 	}
@@ -243,39 +276,54 @@ func (x *Reconcile) recheckOpenCases(ctx context.Context) error {
 		return err
 	}
 	x.caseCursor, x.lastRecheck = next, time.Now()
-	_, err = x.compare(ctx, &reconciler.Part{Orders: orders}, nil)
+	_, err = x.compare(ctx, &reconciler.Part{Orders: orders}, nil, 1)
 	return err
 }
 
 // compare reconciles orders in rate-limited batches. If settle is not nil, compare calls it for each order with a fact
 // in state EXCEPTION.
-func (x *Reconcile) compare(ctx context.Context, p *reconciler.Part, settle settleFunc) (compared uint64, _ error) {
+func (x *Reconcile) compare(ctx context.Context, p *reconciler.Part, settle settleFunc, width int) (uint64, error) {
 	batchSize := reconciler.MaxOrders
 	if x.cfg.Rate != 0 {
 		batchSize = pacedBatchSize
 	}
 
-	for orders := p.Orders; len(orders) > 0; {
-		start, n := time.Now(), min(len(orders), db.BatchSize(ctx, batchSize))
-		results, _, err := x.orders.Orders(ctx, orders[:n], p.Look(x.cfg.Grace))
-		if err != nil {
-			return 0, err
+	var compared atomic.Uint64
+	var failed atomic.Bool
+	batches := slices.Collect(slices.Chunk(p.Orders, db.BatchSize(ctx, batchSize)))
+	err := db.Overlap(ctx, len(batches), width, func(i int) error {
+		if failed.Load() { // the whole part will be compared again
+			return nil
 		}
-		x.observe(results)
-		compared += uint64(len(results))
-		for i := range results {
-			if r := &results[i]; r.HasExceptions && settle != nil {
-				if err := settle(ctx, r.Tenant, r.Order); err != nil && !schema.IsCorrupt(err) {
-					return 0, err
-				}
+
+		n, err := x.compareBatch(ctx, batches[i], p.Look(x.cfg.Grace), settle)
+		compared.Add(uint64(n))
+		if err != nil {
+			failed.Store(true)
+		}
+		return err
+	})
+	return compared.Load(), err
+}
+
+func (x *Reconcile) compareBatch(ctx context.Context, orders []reconciler.Key, look reconciler.Look, settle settleFunc) (int, error) {
+	start := time.Now()
+	results, _, err := x.orders.Orders(ctx, orders, look)
+	if err != nil {
+		return 0, err
+	}
+
+	x.observe(results)
+	for i := range results {
+		if r := &results[i]; r.HasExceptions && settle != nil {
+			if err := settle(ctx, r.Tenant, r.Order); err != nil && !schema.IsCorrupt(err) {
+				return 0, err
 			}
 		}
-		orders = orders[n:]
-		if !pause.For(ctx, x.charge(start, len(results))) {
-			return 0, ctx.Err()
-		}
 	}
-	return compared, nil
+
+	pause.For(ctx, x.charge(start, len(results)))
+	return len(results), ctx.Err()
 }
 
 // charge counts n orders, compared since start, against the rate that all partitions share. It returns how long the

@@ -12,8 +12,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// walletsPerTx is the number of wallets that one transaction verifies.
-const walletsPerTx = 128
+const (
+	// walletsPerTx is the number of wallets that one transaction verifies.
+	walletsPerTx = 128
+	// remoteChangedPerTx replaces it for changed wallets on a remote store, where each read counts. A wallet whose marks are
+	// in several transactions is read in each.
+	remoteChangedPerTx = 4 * walletsPerTx
+)
 
 // WalletPage is the result of verifying several wallets together.
 type WalletPage struct {
@@ -46,35 +51,57 @@ func (s *Auditor) ChangedPartitions(ctx context.Context) (partitions []uint64, e
 // VerifyChanged is [Auditor.VerifyNext] for a partition's next wallets that have new blocks. from is nil, or the previous
 // page's Next. A wallet with a problem or with more blocks stays marked as changed.
 func (s *Auditor) VerifyChanged(ctx context.Context, partition uint64, from []byte) (page WalletPage, err error) {
-	marks := s.sums()
+	return s.VerifyChangedIn(ctx, []uint64{partition}, from)
+}
+
+// VerifyChangedIn is like VerifyChanged for ascending partitions, in one transaction. Next is also valid for each one alone.
+func (s *Auditor) VerifyChangedIn(ctx context.Context, partitions []uint64, from []byte) (page WalletPage, err error) {
+	marks, limit := s.sums(), walletsPerTx
+	if db.IsRemote(ctx) {
+		limit = remoteChangedPerTx
+	}
+
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		ids, next, err := marks.TakeChanged(tx, partition, from, db.BatchSize(ctx, walletsPerTx))
+		ids, next, err := marks.TakeChanged(tx, partitions, from, db.BatchSize(ctx, limit))
 		if err != nil {
 			return err
 		}
 
 		page.Next, page.More = next, next != nil
-		page.Steps, err = db.Gather(tx.Snapshot(), ids, func(r kv.Reader, id ledger.BucketID) (Verification, error) {
-			checkpoint, err := s.verifiedUpTo(r, schema.RoundNew, id)
-			if err != nil {
-				return Verification{}, err
-			}
-			step, err := s.continueWallet(r, id, &checkpoint)
-			if err != nil {
-				return step, err
-			}
-
-			if step.Problem == "" {
-				tx.Set(s.keys.VerifiedKey(schema.RoundNew, id), schema.EncodeVerified(&checkpoint))
-			}
+		page.Steps, err = s.verifyNew(tx, ids)
+		for _, step := range page.Steps {
 			if step.Problem != "" || step.More {
-				marks.Mark(tx, id)
+				marks.Mark(tx, step.Bucket)
 			}
-			return step, nil
-		})
+		}
 		return err
 	})
 	return page, err
+}
+
+// VerifyNew is [Auditor.VerifyNext] with RoundNew for a few buckets, in one transaction.
+func (s *Auditor) VerifyNew(ctx context.Context, ids []ledger.BucketID) (steps []Verification, err error) {
+	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
+		steps, err = s.verifyNew(tx, ids)
+		return err
+	})
+	return steps, err
+}
+
+func (s *Auditor) verifyNew(tx kv.Tx, ids []ledger.BucketID) ([]Verification, error) {
+	return db.Gather(tx.Snapshot(), ids, func(r kv.Reader, id ledger.BucketID) (Verification, error) {
+		stored, err := s.verifiedUpTo(r, schema.RoundNew, id)
+		if err != nil {
+			return Verification{}, err
+		}
+
+		checkpoint := stored
+		step, err := s.continueWallet(r, id, &checkpoint)
+		if err == nil && step.Problem == "" && checkpoint != stored {
+			tx.Set(s.keys.VerifiedKey(schema.RoundNew, id), schema.EncodeVerified(&checkpoint))
+		}
+		return step, err
+	})
 }
 
 // continueWallet is like verifyWallet, but saves the read of the budget if an earlier step has seen it and the wallet is

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
 // Overlap calls run for each i below n, up to width at a time, so that the calls' transactions wait for the store
@@ -37,6 +39,21 @@ func Overlap(ctx context.Context, n, width int, run func(i int) error) error {
 		return *err
 	}
 	return errors.Join(errors.Join(errs...), ctx.Err())
+}
+
+// Together calls run with all items, so that they can share transactions. If that fails, it calls run with each item alone,
+// as [Overlap] does, so that one that is damaged or too large does not stop the others.
+func Together[T any](ctx context.Context, items []T, run func(items []T) error) error {
+	if len(items) == 0 {
+		return nil
+	}
+
+	err := Safely(func() error { return run(items) })
+	concernsAll := Fenced(err) || errors.Is(err, kv.ErrThrottled)
+	if err == nil || concernsAll || len(items) == 1 {
+		return err
+	}
+	return Overlap(ctx, len(items), ScanWidth(ctx), func(i int) error { return run(items[i : i+1]) })
 }
 
 // Safely calls fn and converts a panic into an error.

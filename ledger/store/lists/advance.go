@@ -3,6 +3,7 @@ package lists
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
@@ -16,7 +17,7 @@ import (
 type blockPage struct {
 	outbox.BlockPage
 	from event.Position
-	// indexed is not set if the page is empty, or if another process has advanced the cursor first.
+	// indexed is not set if the page is empty, if its transaction failed, or if another process has advanced the cursor first.
 	indexed bool
 }
 
@@ -43,24 +44,16 @@ func (x *Lists) followPartitions(ctx context.Context, cursors []event.Position, 
 	return entries + n, more || pagesLeft, err
 }
 
-// followPages implements followPartitions with pages of limit entries.
+// followPages implements followPartitions with pages of limit entries. A partition that fails does not stop the others.
 func (x *Lists) followPages(ctx context.Context, cursors []event.Position, width, limit int) (entries int, more bool, err error) {
 	for round := 0; round < maxPagesPerCall && len(cursors) > 0; round++ {
-		pages := make([]blockPage, len(cursors))
-		err := db.Overlap(ctx, len(pages), width, func(i int) (err error) {
-			pages[i].from = cursors[i]
-			pages[i].BlockPage, err = x.outbox.ReadBlocks(ctx, cursors[i], limit)
-			return err
-		})
-		if err != nil {
-			return entries, false, err
-		}
+		pages, readErr := x.readPages(ctx, cursors, limit)
 
 		groups := groupPages(pages, limit)
-		err = db.Overlap(ctx, len(groups), width, func(i int) error { return x.advance(ctx, groups[i]) })
-		if err != nil {
-			return entries, false, err
-		}
+		writeErr := db.Overlap(ctx, len(groups), width, func(i int) error {
+			return db.Together(ctx, groups[i], func(pages []*blockPage) error { return x.advance(ctx, pages) })
+		})
+		err = errors.Join(err, readErr, writeErr)
 
 		cursors = nil
 		for _, p := range pages {
@@ -72,7 +65,24 @@ func (x *Lists) followPages(ctx context.Context, cursors []event.Position, width
 			}
 		}
 	}
-	return entries, len(cursors) > 0, nil
+	return entries, len(cursors) > 0, err
+}
+
+// readPages returns the page after each cursor. One that cannot be read is empty.
+func (x *Lists) readPages(ctx context.Context, cursors []event.Position, limit int) ([]blockPage, error) {
+	var pages [schema.Partitions]blockPage
+	err := db.Together(ctx, cursors, func(cursors []event.Position) error {
+		read, err := x.outbox.ReadPages(ctx, cursors, limit, time.Time{})
+		if err != nil {
+			return err
+		}
+
+		for i, from := range cursors {
+			pages[from.Partition] = blockPage{BlockPage: read[i], from: from}
+		}
+		return nil
+	})
+	return pages[:], err
 }
 
 // groupPages divides pages among transactions of up to limit entries. The wallets of one batch are in many partitions, and
@@ -97,7 +107,9 @@ func groupPages(pages []blockPage, limit int) (groups [][]*blockPage) {
 
 // advance indexes pages in one transaction, and moves the cursors past them.
 func (x *Lists) advance(ctx context.Context, pages []*blockPage) error {
-	return x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+	var moved []*blockPage
+	err := x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		moved = nil
 		cursors, strips := make([]kv.Value, len(pages)), make([]func() error, len(pages))
 		for i, p := range pages {
 			cursors[i] = tx.Get(x.keys.IndexCursor(p.from.Partition))
@@ -112,8 +124,7 @@ func (x *Lists) advance(ctx context.Context, pages []*blockPage) error {
 				return err
 			}
 
-			p.indexed = stored == p.from
-			if !p.indexed {
+			if stored != p.from {
 				continue
 			}
 			if err := strips[i](); err != nil {
@@ -121,6 +132,7 @@ func (x *Lists) advance(ctx context.Context, pages []*blockPage) error {
 			}
 
 			tx.Set(x.keys.IndexCursor(p.from.Partition), schema.EncodePosition(p.Next))
+			moved = append(moved, p)
 			blocks = append(blocks, p.Blocks...)
 			pointers = append(pointers, p.Pointers...)
 		}
@@ -132,6 +144,11 @@ func (x *Lists) advance(ctx context.Context, pages []*blockPage) error {
 		}
 		return x.sums.Follow(tx, reads, blocks)
 	})
+
+	for _, p := range moved {
+		p.indexed = err == nil
+	}
+	return err
 }
 
 // guardAcrossPartitions makes tx conflict with a change of an attempt that was refunded into another bucket. Two nodes

@@ -28,12 +28,13 @@ type backlog struct {
 }
 
 // backlog finds the pending work in the partitions of ctx. It uses one transaction, so polling an idle index is cheap.
+// If a cursor is damaged, it returns the others with that error.
 func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		awaitBuilds := x.readBuilds(tx.Snapshot())
 		cursors, missing, err := x.outbox.Lagging(tx, x.keys.IndexCursor, db.Owned(ctx))
 		if err != nil || missing {
-			b = backlog{missing: true}
+			b = backlog{missing: missing, cursors: cursors}
 			return err
 		}
 

@@ -50,6 +50,10 @@ func New(d *db.DB, v *views.Views, o *outbox.Outbox, c *calls.Calls) *Lists {
 // run concurrently, only one makes progress in each partition; see [db.WithPartitions].
 func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) {
 	b, err := x.backlog(ctx)
+	if schema.IsCorrupt(err) && !b.missing {
+		entries, _, othersErr := x.followPartitions(ctx, b.cursors, db.ScanWidth(ctx))
+		return entries, false, errors.Join(err, othersErr)
+	}
 	if err != nil {
 		return 0, false, err
 	}

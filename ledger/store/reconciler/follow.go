@@ -3,7 +3,6 @@ package reconciler
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -18,7 +17,7 @@ import (
 )
 
 const (
-	// pageEntries is the maximum number of entries per Entries call, unless a single block has more.
+	// pageEntries is the maximum number of a partition's entries in a Part, unless a single block has more.
 	pageEntries = 1024
 	// pageOrders is the maximum number of orders that [Reconciler.Open] returns. It also limits the change markers that
 	// [Reconciler.Changed] reads in each of their two key layouts.
@@ -52,51 +51,101 @@ func (r *Reconciler) Done(ctx context.Context, p *Part) error {
 
 // Entries reads a partition's next ledger entries, up to the given time, and returns the orders that they belong to.
 func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.Time) (p Part, err error) {
-	var cursor event.Position
-	err = r.db.Read(ctx, func(tx kv.Reader) (err error) {
-		cursor, err = r.keys.AwaitPosition(tx.Get(r.keys.ReconcileCursor(partition)), partition)
-		return err
-	})
+	p, due, err := r.EntriesOf(ctx, []uint64{partition}, before)
+	if err == nil {
+		p.Due = due[0]
+	}
+	return p, err
+}
+
+// EntriesOf is like Entries for several partitions, which share their transactions. It returns each one's Part.Due in due.
+// It fails if one of several is damaged or has lost events; ask for each alone then.
+func (r *Reconciler) EntriesOf(ctx context.Context, partitions []uint64, before time.Time) (p Part, due []time.Time, err error) {
+	stored, err := db.ReadEach(ctx, r.db, partitions, schema.Partitions, r.readCursor)
 	if err != nil {
-		return p, err
+		return p, nil, err
 	}
-	from := cursor
-	if from.IsZero() {
-		from = outbox.StartOfEvents(partition)
+
+	cursors := slices.Clone(stored)
+	for i, partition := range partitions {
+		if cursors[i].IsZero() {
+			cursors[i] = outbox.StartOfEvents(partition)
+		}
 	}
-	page, err := r.outbox.ReadBlocksUntil(ctx, from, db.BatchSize(ctx, pageEntries), before)
-	if errors.Is(err, &ledger.Rejection{Code: ledger.EventsTrimmed}) {
-		p.Lost = true
-		page, err = r.outbox.ReadBlocks(ctx, outbox.StartOfEvents(partition), pageEntries)
+
+	limit := db.BatchSize(ctx, pageEntries)
+	pages, err := r.outbox.ReadPages(ctx, cursors, limit, before)
+	lost := len(partitions) == 1 && errors.Is(err, &ledger.Rejection{Code: ledger.EventsTrimmed})
+	if lost {
+		pages, err = r.outbox.ReadPages(ctx, []event.Position{outbox.StartOfEvents(partitions[0])}, limit, before)
 	}
+	p.Lost = lost
 	if err != nil {
-		return p, err
+		return p, nil, err
 	}
+
+	var moves []move
+	var blocks []*ledger.Block
+	for i := range pages {
+		page := &pages[i]
+		due = append(due, cutPage(page, cursors[i], before))
+		p.More = p.More || page.More
+		if page.Next != stored[i] {
+			moves = append(moves, move{partitions[i], stored[i], page.Next, page.Blocks})
+			blocks = append(blocks, page.Blocks...)
+		}
+	}
+
+	if len(moves) > 0 {
+		p.addOrders(blocks)
+		p.done = func(tx kv.Tx) error { return r.advance(tx, moves, lost) }
+	}
+	return p, due, nil
+}
+
+func (r *Reconciler) readCursor(tx kv.Reader, partition uint64) (event.Position, error) {
+	return r.keys.AwaitPosition(tx.Get(r.keys.ReconcileCursor(partition)), partition)
+}
+
+// cutPage ends the page of a cursor before its first block after a time. It returns that block's time, if there is one.
+func cutPage(page *outbox.BlockPage, cursor event.Position, before time.Time) (due time.Time) {
 	n := slices.IndexFunc(page.Blocks, func(b *ledger.Block) bool { return b.Time.After(before) })
-	next := page.Next
-	if p.More = page.More && n < 0; n >= 0 {
-		p.Due = page.Blocks[n].Time
-		page.Blocks = page.Blocks[:n]
-		next = from
-		if n > 0 {
-			next = page.Ends[n-1]
+	if n < 0 {
+		return time.Time{}
+	}
+
+	due = page.Blocks[n].Time
+	page.Blocks, page.Next, page.More = page.Blocks[:n], cursor, false
+	if n > 0 {
+		page.Next = page.Ends[n-1]
+	}
+	return due
+}
+
+// A move takes a partition's cursor past some blocks.
+type move struct {
+	partition uint64
+	from, to  event.Position
+	blocks    []*ledger.Block
+}
+
+// advance moves cursors, except those that another process has moved first.
+func (r *Reconciler) advance(tx kv.Tx, moves []move, trimmed bool) error {
+	stored, err := db.Gather(tx, moves, func(tx kv.Reader, m move) (event.Position, error) { return r.readCursor(tx, m.partition) })
+	if err != nil {
+		return err
+	}
+
+	var blocks []*ledger.Block
+	for i, m := range moves {
+		if stored[i] == m.from {
+			tx.Set(r.keys.ReconcileCursor(m.partition), schema.EncodePosition(m.to))
+			blocks = append(blocks, m.blocks...)
 		}
 	}
-	if next == cursor {
-		return p, nil
-	}
-	p.addOrders(page.Blocks)
-	blocks := slices.DeleteFunc(page.Blocks, func(b *ledger.Block) bool { return b.First == 0 }) // rows of milestones
-	trimmed := p.Lost
-	p.done = func(tx kv.Tx) error {
-		stored, err := r.keys.AwaitPosition(tx.Get(r.keys.ReconcileCursor(partition)), partition)
-		if err != nil || stored != cursor {
-			return err // if another process has advanced the cursor, there is nothing to save
-		}
-		tx.Set(r.keys.ReconcileCursor(partition), schema.EncodePosition(next))
-		return r.checkSequence(tx, blocks, trimmed)
-	}
-	return p, nil
+
+	blocks = slices.DeleteFunc(blocks, func(b *ledger.Block) bool { return b.First == 0 }) // rows of milestones
+	return r.checkSequence(tx, blocks, trimmed)
 }
 
 // needsComparison reports whether an entry makes its order due for comparison. Entries that open or extend a hold do
@@ -108,93 +157,6 @@ func needsComparison(en *ledger.Entry) bool {
 	}
 	keepsHolding := en.Type.Opens() || en.Type == ledger.EntryExtend || en.Type == ledger.EntryAdjust && en.Delta.Reserved >= 0
 	return en.Order != "" && !keepsHolding
-}
-
-// checkSequence records each bucket's last seen entry and opens a case for every gap. If trimmed is true, events were
-// deleted before they were read, so a gap after a bucket's previously recorded entry is expected and opens no case.
-func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, trimmed bool) error {
-	lastSeq, markerReads := map[ledger.BucketID]uint64{}, map[ledger.BucketID]kv.Value{}
-	for _, b := range blocks {
-		if markerReads[b.Bucket] == nil && !trimmed {
-			markerReads[b.Bucket] = tx.Get(r.keys.SeenEvents(b.Bucket))
-		}
-	}
-	var gaps []gap
-	for _, b := range blocks {
-		prevSeq, known := lastSeq[b.Bucket]
-		if !known && !trimmed {
-			var err error
-			if prevSeq, err = lastSeen(markerReads[b.Bucket]); err != nil {
-				return err
-			}
-		}
-		if prevSeq > 0 && b.First > prevSeq+1 {
-			gaps = append(gaps, gap{b.Bucket, prevSeq + 1, b.First - 1})
-		}
-		lastSeq[b.Bucket] = 0 // 0 means unknown; it stays if the block is unreadable and so has no entries
-		if n := len(b.Entries); n > 0 {
-			lastSeq[b.Bucket] = max(prevSeq, b.Entries[n-1].Seq)
-		}
-	}
-	for id, seq := range lastSeq {
-		tx.Set(r.keys.SeenEvents(id), schema.EncodeSeen(seq))
-	}
-	found, err := db.Gather(tx.Snapshot(), gaps, r.gapCase)
-	if err != nil {
-		return err
-	}
-	return r.cases.Change(tx, r.db.Now(), nil, slices.Concat(found...), "")
-}
-
-// lastSeen decodes a bucket's marker: the sequence number of the last entry whose event was seen, or 0 if unknown.
-func lastSeen(marker kv.Value) (uint64, error) {
-	raw, _, err := marker.Wait()
-	if err != nil {
-		return 0, err
-	}
-	n, err := schema.DecodeSeen(raw)
-	if err != nil {
-		return 0, schema.Corrupt("last seen event marker", err)
-	}
-	return n, nil
-}
-
-// gap is an inclusive range of a bucket's entries that have no events.
-type gap struct {
-	bucket   ledger.BucketID
-	from, to uint64
-}
-
-// gapCase returns the case for a gap, unless its budget is unreadable. The case's amount is the total that the gap's
-// entries moved.
-func (r *Reconciler) gapCase(tx kv.Reader, g gap) ([]casefile.Case, error) {
-	id, from, to := g.bucket, g.from, g.to
-	budgetRow, ok, err := tx.Get(r.keys.Budget(id.Budget)).Wait()
-	if err != nil || !ok {
-		return nil, err
-	}
-	budget, err := schema.DecodeBudget(id.Budget, budgetRow)
-	if err != nil {
-		return nil, nil //nolint:nilerr // the audit reports corrupt budgets
-	}
-	moved := int64(0)
-	rows, _, err := tx.Range(kv.Range{Begin: r.keys.Block(id, from), End: r.keys.Block(id, to+1)}, kv.RangeOptions{Limit: outbox.BlockReadAhead}).Wait()
-	if err != nil {
-		return nil, err
-	}
-	for _, row := range rows {
-		if b, err := r.keys.ReadBlock(row.Key, row.Value); err == nil {
-			for i := range b.Entries {
-				d := &b.Entries[i].Delta
-				moved += max(d.Available, -d.Available, d.Committed, -d.Committed)
-			}
-		}
-	}
-	c := casefile.Case{
-		Tenant: id.Budget.Tenant, Kind: casefile.EventGap, Subject: fmt.Sprintf("%s/%d", id, from), Budget: id.Budget, Amount: moved, Currency: budget.Currency,
-		Evidence: fmt.Sprintf("entries %d to %d of bucket %s have no event, so no consumer received them", from, to, id),
-	}
-	return []casefile.Case{c}, nil
 }
 
 // Open lists the orders that have open cases; it opens nothing. It returns one page and the next cursor. Pass an empty

@@ -26,6 +26,7 @@ type Reconciler struct {
 	cases  *cases.Cases
 	outbox *outbox.Outbox
 	views  *views.Views // nil until UseArchive
+	seen   seenEntries
 }
 
 // New returns a Reconciler for the given store components.

@@ -81,16 +81,31 @@ func (s *Store) HasChanged(r kv.Reader, partition uint64) (bool, error) {
 	return len(entries) > 0, err
 }
 
-// TakeChanged removes a partition's next marks, and returns about limit of their buckets. Every wallet with new blocks is
-// marked, but a campaign only by exception. from is nil or the previous call's next, which is nil at the end.
-func (s *Store) TakeChanged(tx kv.Tx, partition uint64, from []byte, limit int) (ids []ledger.BucketID, next []byte, err error) {
-	prefix := s.marks(partition)
-	queue := prefix.All()
-	if from != nil {
-		queue.Begin = from
-	}
-	marks, more, err := tx.Snapshot().Range(queue, kv.RangeOptions{Limit: limit}).Wait()
+// readMarks returns up to limit marks of ascending partitions, from a key on.
+func (s *Store) readMarks(r kv.Reader, partitions []uint64, from []byte, limit int) (marks []kv.KeyValue, more bool, err error) {
+	pages, err := db.Gather(r, partitions, func(r kv.Reader, partition uint64) ([]kv.KeyValue, error) {
+		queue := s.marks(partition).All()
+		if bytes.Compare(from, queue.End) >= 0 {
+			return nil, nil
+		}
+		if bytes.Compare(from, queue.Begin) > 0 {
+			queue.Begin = from
+		}
 
+		rows, _, err := r.Range(queue, kv.RangeOptions{Limit: limit}).Wait()
+		return rows, err
+	})
+
+	marks = slices.Concat(pages...)
+	return marks[:min(limit, len(marks))], len(marks) >= limit, err
+}
+
+// TakeChanged removes the next marks of ascending partitions, and returns about limit of their buckets. Every wallet with new
+// blocks is marked, but a campaign only by exception. from is nil or a previous call's next, which is nil at the end.
+func (s *Store) TakeChanged(tx kv.Tx, partitions []uint64, from []byte, limit int) (ids []ledger.BucketID, next []byte, err error) {
+	marks, more, err := s.readMarks(tx.Snapshot(), partitions, from, limit)
+
+	prefix := s.key(queueChanged)
 	taken := map[ledger.BucketID]bool{}
 	for _, mark := range marks {
 		if len(ids) >= limit {
@@ -118,6 +133,7 @@ func (s *Store) TakeChanged(tx kv.Tx, partition uint64, from []byte, limit int) 
 // markedBuckets returns the buckets of a mark, up to any damage. The full replay visits the others.
 func markedBuckets(key, value []byte) (ids []ledger.BucketID) {
 	first, others := schema.KeyReader{B: key}, schema.KeyReader{B: value}
+	first.Uint() // partition
 	if id := first.Bucket(); first.Err == nil {
 		ids = append(ids, id)
 	}
