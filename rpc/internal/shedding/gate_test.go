@@ -81,8 +81,8 @@ func within(t *testing.T, what string, got, least, most int) {
 
 func TestThreeTimesTheCapacity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &node{gate: New(unbounded), cost: time.Millisecond}      // 333 checkouts a second
-		n.busyUntil = time.Now().Add(200 * time.Millisecond) // a cold start
+		n := &node{gate: New(unbounded), cost: time.Millisecond} // 333 checkouts a second
+		n.busyUntil = time.Now().Add(200 * time.Millisecond)     // a cold start
 		paid := n.offer(1000, 30)
 
 		afterOnset := n.ahead[len(n.ahead)/4:]
