@@ -107,12 +107,27 @@ type Epoch struct {
 	// Retired is the number of higher-indexed buckets left over from earlier epochs. They take no new reservations,
 	// but existing ones settle there, and their funds still belong to the budget.
 	Retired uint16
+	// ByOrder is set if the bucket follows the order alone, so that a cart's campaigns can meet on one node.
+	ByOrder bool
+}
+
+// byOrderFormat is the store format from which new epochs are ByOrder.
+const byOrderFormat = 6
+
+// firstEpoch returns the epoch of a new budget. One bucket needs no rule.
+func firstEpoch(buckets int, byOrder bool) Epoch {
+	return Epoch{Number: 1, Buckets: uint16(buckets), ByOrder: byOrder && buckets > 1}
+}
+
+// Outdated reports whether a reshard in a store of the given format would change the rule by which orders are routed.
+func (e Epoch) Outdated(format uint64) bool {
+	return e.Buckets > 1 && !e.ByOrder && format >= byOrderFormat
 }
 
 // next returns the epoch that follows e, with the given number of buckets.
-func (e Epoch) next(buckets uint16) Epoch {
+func (e Epoch) next(buckets uint16, format uint64) Epoch {
 	total := max(e.Buckets+e.Retired, buckets)
-	return Epoch{Number: e.Number + 1, Buckets: buckets, Retired: total - buckets}
+	return Epoch{Number: e.Number + 1, Buckets: buckets, Retired: total - buckets, ByOrder: format >= byOrderFormat}
 }
 
 // Budget is a budget's definition and state; its money is in its buckets.
@@ -138,13 +153,21 @@ type Budget struct {
 }
 
 // Route returns the bucket for a new reservation. It depends only on the budget, routing epoch, order and benefit, so
-// a retry gets the same bucket. The hash is reduced by multiplication (Lemire, "A fast alternative to the modulo
-// reduction", 2016).
+// a retry gets the same bucket.
 func (b *Budget) Route(k OrderKey) BucketID {
 	id := BucketID{Budget: b.ID}
 	if b.Epoch.Buckets <= 1 {
 		return id
 	}
+
+	// Indexes are dealt to the nodes in turn. The remainder therefore gives an order the same node in all budgets whose
+	// number of buckets is a multiple of the number of nodes.
+	if b.Epoch.ByOrder {
+		id.Index = uint16(Hash64(1, b.ID.Tenant, k.Order) % uint64(b.Epoch.Buckets))
+		return id
+	}
+
+	// The hash is reduced by multiplication (Lemire, "A fast alternative to the modulo reduction", 2016).
 	x := Hash64(uint64(b.Epoch.Number)<<32, b.ID.Tenant, b.ID.Funder, b.ID.Key, k.Order, k.Benefit)
 	id.Index = uint16((x >> 32) * uint64(b.Epoch.Buckets) >> 32)
 	return id

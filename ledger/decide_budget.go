@@ -201,7 +201,7 @@ func create(v *BudgetView, c *Command) BudgetDecision {
 		}
 		original := *b
 		original.State, original.Policy, original.Limits, original.Version = BudgetOpen, c.Policy, c.Limits, 0
-		original.Epoch = Epoch{Number: 1, Buckets: uint16(c.Buckets)}
+		original.Epoch = firstEpoch(c.Buckets, b.Epoch.ByOrder)
 		return BudgetDecision{Result: Result{Budget: b.ID, Definition: &original, Replayed: true}}
 	}
 	if r := checkActiveCurrency("currency", c.Currency); r != nil {
@@ -209,7 +209,7 @@ func create(v *BudgetView, c *Command) BudgetDecision {
 	}
 	b := &Budget{
 		ID: c.Budget, Kind: c.Kind, Currency: c.Currency, State: BudgetOpen, Policy: c.Policy, Limits: c.Limits,
-		Epoch: Epoch{Number: 1, Buckets: uint16(c.Buckets)}, Created: v.Now, Definition: request,
+		Epoch: firstEpoch(c.Buckets, v.Format >= byOrderFormat), Created: v.Now, Definition: request,
 	}
 	r := checkSink(b, v.Sink)
 	if r == nil {

@@ -23,14 +23,14 @@ func reshard(v *BudgetView, c *Command) BudgetDecision {
 		}}
 	case b.State == BudgetClosed:
 		return illegalBudgetState(b, c, "OPEN or FROZEN")
-	case c.Buckets == b.Buckets():
+	case c.Buckets == b.Buckets() && !b.Epoch.Outdated(v.Format):
 		return BudgetDecision{Rejection: &Rejection{
 			Code: BudgetIllegalState, State: b.State.String(), Field: "buckets", Value: itoa(int64(c.Buckets)),
 			Limit: "a different number of buckets", Message: fmt.Sprintf("is already the bucket count of budget %s", b.ID),
 		}}
 	}
 	updated := *b
-	updated.Epoch = b.Epoch.next(uint16(c.Buckets))
+	updated.Epoch = b.Epoch.next(uint16(c.Buckets), v.Format)
 	w := newWorkingBuckets(v.Buckets)
 	for i := b.TotalBuckets(); i < updated.TotalBuckets(); i++ {
 		w[uint16(i)] = &Bucket{ID: BucketID{Budget: b.ID, Index: uint16(i)}}

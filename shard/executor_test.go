@@ -74,7 +74,7 @@ func TestStrictBudgetNeverOversells(t *testing.T) {
 	h := open(t, DefaultConfig())
 	b := h.funded("strict", 16, 1003, ledger.Policy{Exhaustion: ledger.Strict})
 	// Each bucket has 62 or 63, so it accepts the first 12 of the orders that route to it.
-	definition := ledger.Budget{ID: b, Epoch: ledger.Epoch{Number: 1, Buckets: 16}}
+	definition := ledger.Budget{ID: b, Epoch: ledger.Epoch{Number: 1, Buckets: 16, ByOrder: true}}
 	want, routed := 0, map[ledger.BucketID]int{}
 	for i := range 300 {
 		bucket := definition.Route(orderKey(i))

@@ -134,7 +134,7 @@ func TestReshardInTheMiddleOfABatch(t *testing.T) {
 	}
 	got := b.Batch(ledger.BucketID{Budget: budgetID("spring")}, cmds...)
 	def, _ := b.Definition(context.Background(), budgetID("spring"))
-	if got[0].Err != nil || got[1].Err != nil || got[2].Err != nil || got[1].Result.Definition.Epoch != (ledger.Epoch{Number: 2, Buckets: 16}) || def.Epoch != got[1].Result.Definition.Epoch {
+	if got[0].Err != nil || got[1].Err != nil || got[2].Err != nil || got[1].Result.Definition.Epoch != (ledger.Epoch{Number: 2, Buckets: 16, ByOrder: true}) || def.Epoch != got[1].Result.Definition.Epoch {
 		t.Fatalf("%+v, %+v, %+v", got[0], got[1], got[2])
 	}
 	sent := 0
@@ -217,7 +217,7 @@ func TestUnknownOutcomesOfReshardAndMove(t *testing.T) {
 		}
 		b.Refused(ledger.IdempotencyConflict, moveOf("spring", "m", 1, 2, 51))
 		b.Must(reshard("spring", "down", 2))
-		if r := b.Must(reshard("spring", "up", 4)); !r.Replayed || r.Definition.Epoch != (ledger.Epoch{Number: 2, Buckets: 4}) {
+		if r := b.Must(reshard("spring", "up", 4)); !r.Replayed || r.Definition.Epoch != (ledger.Epoch{Number: 2, Buckets: 4, ByOrder: true}) {
 			t.Errorf("%v: the first reshard again gives %+v", fates, r)
 		}
 		for i, want := range []int64{500, 500, 0, 0} {
@@ -234,7 +234,7 @@ func TestCreateAgainAfterReshard(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	b.Must(create("spring", 2, ledger.Policy{}), reshard("spring", "up", 5))
-	if r := b.Must(create("spring", 2, ledger.Policy{})); !r.Replayed || r.Definition.Epoch != (ledger.Epoch{Number: 1, Buckets: 2}) {
+	if r := b.Must(create("spring", 2, ledger.Policy{})); !r.Replayed || r.Definition.Epoch != (ledger.Epoch{Number: 1, Buckets: 2, ByOrder: true}) {
 		t.Errorf("%+v", r.Definition)
 	}
 	b.Refused(ledger.IdempotencyConflict, create("spring", 5, ledger.Policy{}))
@@ -260,7 +260,7 @@ func TestReshardToTheMostBuckets(t *testing.T) {
 		}
 	}
 	v, err := b.Budget(context.Background(), budgetID("spring"))
-	if err != nil || len(v.Buckets) != 256 || v.Epoch != (ledger.Epoch{Number: 5, Buckets: 100, Retired: 156}) {
+	if err != nil || len(v.Buckets) != 256 || v.Epoch != (ledger.Epoch{Number: 5, Buckets: 100, Retired: 156, ByOrder: true}) {
 		t.Fatalf("%d buckets, %+v, %v", len(v.Buckets), v.Epoch, err)
 	}
 	for i, k := range v.Buckets {

@@ -11,6 +11,9 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/capped"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	"github.com/coffer-ledger/coffer/shard"
 )
@@ -26,7 +29,8 @@ const maxCachedBudgets = 8192
 type Rebalance struct {
 	cfg    RebalanceConfig
 	adapt  shard.Adapting
-	nodes  func() int // number of nodes that accept commands
+	nodes  func() int    // number of nodes that accept commands
+	format func() uint64 // of the store; 0 if unknown
 	walker budgetWalker
 	exec   Executor
 	loop   loop
@@ -76,6 +80,7 @@ func NewRebalance(cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, s
 		return nil, fmt.Errorf("adapt config: %w", err)
 	}
 	r := &Rebalance{cfg: cfg, adapt: adapt, nodes: nodes, walker: budgetWalker{read: campaignsOf(source), limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, log: log}
+	r.format = formatOf(source)
 	r.walker.concurrent = true
 	r.loop = newLoop("rebalance", cfg.Interval, noStall, r.pass, log)
 	return r, nil
@@ -138,7 +143,7 @@ func (r *Rebalance) rebalanceBudget(ctx context.Context, v *views.Budget) (int, 
 	r.mu.Unlock()
 	if r.canReshard() {
 		rate, current := r.entryRate(v), v.Budget.Buckets()
-		if n := r.adapt.TargetBuckets(current, r.nodes(), rate); n != current {
+		if n, due := r.nextEpoch(v.Epoch, rate); due {
 			withBudget(r.log.Info(), v.ID, v).Int("buckets", current).Int("new_buckets", n).
 				Float64("entries_per_second", rate).Msg("resharding")
 			// Resharding also rebalances the budget, so no moves are needed.
@@ -153,6 +158,33 @@ func (r *Rebalance) rebalanceBudget(ctx context.Context, v *views.Budget) (int, 
 		return 0, nil
 	}
 	return len(moves), r.send(ctx, shard.MoveCommands(v, moves), &r.counters.Moves)
+}
+
+// nextEpoch returns the number of buckets for a budget with the given rate, and whether it must be resharded.
+func (r *Rebalance) nextEpoch(current ledger.Epoch, rate float64) (buckets int, due bool) {
+	nodes, format := r.nodes(), r.format()
+	buckets = r.adapt.TargetBuckets(int(current.Buckets), nodes, rate)
+	if rate < float64(r.adapt.BusyRate) || format < schema.Format6 {
+		return buckets, buckets != int(current.Buckets)
+	}
+
+	// A cart's campaigns meet on one node if each has a multiple of the number of nodes.
+	if multiple := (buckets + nodes - 1) / nodes * nodes; multiple <= ledger.MaxBuckets {
+		buckets = multiple
+	}
+	return buckets, buckets != int(current.Buckets) || current.Outdated(format)
+}
+
+// storedBudgets extends Budgets with the database that holds them.
+type storedBudgets interface{ DB() *db.DB }
+
+var _ storedBudgets = (*store.Store)(nil)
+
+func formatOf(source Budgets) func() uint64 {
+	if stored, ok := source.(storedBudgets); ok {
+		return stored.DB().KnownFormat
+	}
+	return func() uint64 { return 0 }
 }
 
 // send runs cmds and counts their outcomes. It increments *applied for each command that takes effect.

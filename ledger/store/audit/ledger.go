@@ -40,6 +40,7 @@ func (a *audit) checkBudget(b *budgetAudit) {
 	if !b.until.IsZero() && (b.epoch.Number == 0 || b.epoch.Buckets == b.Epoch.Buckets) {
 		b.epoch = b.Epoch // the effect of archived entries is unknown
 	}
+	b.epoch.ByOrder = b.Epoch.ByOrder // entries do not record the rule
 	if b.epoch != b.Epoch {
 		a.report(checkDefinition, "the entries of budget %s of tenant %s lead to routing epoch %d with %d buckets and %d retired, but its row has epoch %d with %d and %d",
 			id, id.Tenant, b.epoch.Number, b.epoch.Buckets, b.epoch.Retired, b.Epoch.Number, b.Epoch.Buckets, b.Epoch.Retired)
@@ -210,11 +211,18 @@ func (a *audit) visitBudgetCommand(k *bucketAudit, e *schema.RawEntry) {
 // field must name the last bucket that the budget has after the reshard.
 func (a *audit) visitReshard(b *budgetAudit, e *schema.RawEntry) bool {
 	n := e.PeerIndex + 1
-	if e.Place == nil || e.PeerIndex >= ledger.MaxBuckets || string(e.PeerKey) != b.ID.Key || string(e.PeerFunder) != b.ID.Funder || n == b.epoch.Buckets {
+	if e.Place == nil || e.PeerIndex >= ledger.MaxBuckets || string(e.PeerKey) != b.ID.Key || string(e.PeerFunder) != b.ID.Funder {
 		return false
 	}
+
+	// The number stays the same only in the one reshard that changes the rule.
+	changesRule := n == b.epoch.Buckets
+	if changesRule && (b.epoch.ByOrder || !b.Epoch.ByOrder) {
+		return false
+	}
+
 	allocated := max(b.epoch.Buckets+b.epoch.Retired, n)
-	b.epoch = ledger.Epoch{Number: b.epoch.Number + 1, Buckets: n, Retired: allocated - n}
+	b.epoch = ledger.Epoch{Number: b.epoch.Number + 1, Buckets: n, Retired: allocated - n, ByOrder: b.epoch.ByOrder || changesRule}
 	if b.resharded == nil {
 		b.resharded = map[string]bool{}
 	}

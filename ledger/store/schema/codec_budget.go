@@ -27,6 +27,7 @@ const (
 const (
 	budgetAlert tag = iota + 1
 	budgetSettleIntoDebt
+	budgetByOrder // Epoch.ByOrder (format 6)
 )
 
 func (e *enc) alert(t tag, p *ledger.Policy) {
@@ -210,6 +211,7 @@ func EncodeBudget(b *ledger.Budget) []byte {
 	}
 	e.alert(budgetAlert, p)
 	e.mark(budgetSettleIntoDebt, p.SettleIntoDebt)
+	e.mark(budgetByOrder, b.Epoch.ByOrder)
 	return e
 }
 
@@ -266,6 +268,7 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 	}
 	d.alert(budgetAlert, p)
 	p.SettleIntoDebt = d.mark(budgetSettleIntoDebt)
+	b.Epoch.ByOrder = d.mark(budgetByOrder)
 	return b, d.end()
 }
 
@@ -335,6 +338,7 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 	}
 	e.alert(budgetAlert, &r.Policy)
 	e.mark(budgetSettleIntoDebt, r.Policy.SettleIntoDebt)
+	e.mark(budgetByOrder, r.Epoch.ByOrder)
 	return e
 }
 
@@ -377,6 +381,7 @@ func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error)
 	}
 	d.alert(budgetAlert, &r.Policy)
 	r.Policy.SettleIntoDebt = d.mark(budgetSettleIntoDebt)
+	r.Epoch.ByOrder = d.mark(budgetByOrder)
 	return r, d.end()
 }
 
