@@ -165,6 +165,8 @@ type Command struct {
 	// Cart is set for a command on a whole order, and Step for each of its per-benefit steps.
 	Cart *Cart
 	Step *Step
+	// Grant, if not nil, makes a Reserve a redemption: it is committed at once, and pays for this Fund of a wallet.
+	Grant *Command
 	// Correlation is a tracing ID. It does not affect the decision.
 	Correlation string
 	// CallerKey is the original idempotency key if AcceptCallerKey escaped it. It is not part of the canonical

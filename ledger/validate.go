@@ -18,6 +18,9 @@ func (c *Command) Validate() *Rejection {
 	if r := c.checkCaller(); r != nil {
 		return r
 	}
+	if r := c.checkRedemption(); r != nil {
+		return r
+	}
 	if c.Op.OnBudget() {
 		return c.validateBudget()
 	}
@@ -339,4 +342,19 @@ func checkTTL(d time.Duration) *Rejection {
 		return Invalid("ttl", d.String(), "1ms up to the budget's maximum lifetime", "must be positive")
 	}
 	return nil
+}
+
+// checkRedemption checks Command.Grant, if there is one.
+func (c *Command) checkRedemption() *Rejection {
+	grant := c.Grant
+	if grant == nil {
+		return nil
+	}
+
+	order, _ := grant.PayingOrder()
+	paysForIt := order == c.Key && grant.Amount == c.Amount && grant.Currency == c.Currency
+	if c.Op != OpReserve || grant.Op != OpFund || !paysForIt {
+		return Invalid("grant", Excerpt(grant.ID), "the FUND that this RESERVE pays for", "does not belong to the command")
+	}
+	return grant.Validate()
 }

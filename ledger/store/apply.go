@@ -18,6 +18,8 @@ type Applied struct {
 	ledger.Reply
 	// Reroute, if not nil, is the bucket that the command belongs to. The command did not run.
 	Reroute *ledger.BucketID
+	// LeftOut is set if [Store.ApplyShared] did not run the command. It needs a batch of its own budget.
+	LeftOut bool
 	// Budget is the budget that the transaction read for an order command, or nil if there is none. Callers must not
 	// modify it.
 	Budget *ledger.Budget
@@ -38,14 +40,20 @@ type Applied struct {
 // *ledger.Rejection that applies to all commands. Unless its code is OUTCOME_UNKNOWN, nothing was written. If it
 // wraps kv.ErrTxTooLarge, a smaller batch may succeed.
 func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.Command) ([]Applied, error) {
+	return s.apply(ctx, &workload{at: at, cmds: cmds})
+}
+
+func (s *Store) apply(ctx context.Context, w *workload) ([]Applied, error) {
 	now := s.db.Now()
 	s.Coupons.MarkBusy()
 	var out []Applied
 	var earlier []attemptWrites
 	var codeSteps []ledger.Reply
 	var orders []*rows.Order
-	attempts, previous := 0, &wallets{}
-	err := s.transact(ctx, at, cmds, func(tx kv.Tx, a kv.Attempt) error {
+	var previous *books.Books
+	cmds, attempts := w.cmds, 0
+
+	err := s.transact(ctx, w, func(tx kv.Tx, a kv.Attempt) (err error) {
 		attempts = a.Number
 		if a.Number > 1 {
 			s.retries.Add(1)
@@ -60,18 +68,17 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 				return nil
 			}
 		}
-		b := s.newBatch(tx, now)
-		b.stale, b.wallets = a.Stale, previous.next(a.Number)
-		previous = &b.wallets
-		if err := b.load(at, cmds); err != nil {
+
+		s.beginAttempt(w, a)
+		counted := &countingTx{Tx: tx}
+		b := s.newBatch(counted, now)
+		b.stale, b.wallets, b.previous = a.Stale, walletsOf(a), previous
+		previous = &b.books
+
+		if out, err = b.runAll(w, counted); err != nil {
 			return err
 		}
-		out = make([]Applied, len(cmds)) // a new slice, because earlier attempts retain their results
-		for i, c := range cmds {
-			if err := b.run(c, &out[i]); err != nil {
-				return err
-			}
-		}
+
 		b.saveHints()
 		writes := b.flush()
 		if b.rows.HasOrders() || a.Stale && len(writes.rows) < len(cmds) {
@@ -92,12 +99,38 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 	s.hints.carts.remember(orders)
 	for i := range out {
 		out[i].Attempts = attempts
-		if cmds[i].CodeID != "" && out[i].Reroute == nil {
+		if cmds[i].CodeID != "" && out[i].Reroute == nil && !out[i].LeftOut {
 			s.codeResults.add(&out[i].Reply, false)
 		}
 	}
 	for i := range codeSteps {
 		s.codeResults.add(&codeSteps[i], false)
+	}
+	return out, nil
+}
+
+// runAll loads and runs a workload, and returns a result for each of its commands.
+func (b *batch) runAll(w *workload, tx *countingTx) ([]Applied, error) {
+	if len(w.remaining()) > 0 {
+		if err := b.loadWorkload(w); err != nil {
+			return nil, err
+		}
+	}
+
+	out := make([]Applied, len(w.cmds))
+	for i, c := range w.cmds {
+		if w.isLeftOut(i) {
+			out[i].LeftOut = true
+			continue
+		}
+
+		planned := tx.reads
+		if err := b.run(c, &out[i]); err != nil {
+			return nil, err
+		}
+		if tx.reads > planned && w.isShared() {
+			b.noteDetour(w, i)
+		}
 	}
 	return out, nil
 }

@@ -32,6 +32,13 @@ type batch struct {
 	review review.Desk
 
 	wallets wallets
+	// previous holds what the previous attempt has read, or is nil in the first.
+	previous *books.Books
+	// blamed is set once the attempt has marked a budget as contended.
+	blamed bool
+	// detours lists the budgets whose commands have read outside the plan.
+	detours []ledger.BudgetID
+
 	// incarnation and format are those of the store. Every transaction reads them, so a change takes effect from the next
 	// commit.
 	incarnation, format uint64
@@ -43,6 +50,8 @@ type batch struct {
 	codeSteps []ledger.Reply
 	// applying is set while a decision is being applied. A failure during that time must abort the attempt.
 	applying bool
+	// owesGrant has the same effect between the payment and the grant of a redemption.
+	owesGrant bool
 	// dryRun is set for previews, which write nothing and need no approval.
 	dryRun bool
 	// only, if not nil, makes a dry run stop at the first step in any other budget.
@@ -78,7 +87,7 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 				Cause: fmt.Errorf("panic: %v\n%s", p, debug.Stack()),
 			}
 			*out = Applied{Reply: ledger.Reply{Err: r}}
-			if b.applying || b.books.Applying || b.review.Applying {
+			if b.applying || b.owesGrant || b.books.Applying || b.review.Applying {
 				err = r
 			}
 		}
@@ -97,10 +106,12 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 		err = b.runBudget(c, out)
 	case c.Op.OnOrder():
 		err = b.runWholeOrder(c, out)
+	case c.Grant != nil:
+		err = b.runRedemption(c, out)
 	default:
 		err = b.runBenefit(c, out)
 	}
-	if b.applying {
+	if b.applying || b.owesGrant {
 		return err // partly applied, so the attempt must abort
 	}
 	return rejectOrAbort(err, out)

@@ -122,6 +122,11 @@ func (b *batch) finalizeDecision(c *ledger.Command, v *ledger.View, d *ledger.De
 			return err
 		}
 	}
+	if c.Grant != nil && d.Rejection == nil && !d.Result.Replayed {
+		if err := b.checkGrant(c.Grant, v.Budget); err != nil {
+			return err
+		}
+	}
 	return b.review.ChangeCases(v, d)
 }
 

@@ -18,11 +18,16 @@ import (
 
 // load reads the rows that the batch is certain to need: the incarnation, the buckets and their budgets, one row per
 // command, and the wallets of carts. It predicts the reads of limits and counters.
-func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) (err error) {
+func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error {
+	return b.loadWorkload(&workload{at: bucketIDs, cmds: cmds})
+}
+
+// loadWorkload implements load. It may leave commands out of w.
+func (b *batch) loadWorkload(w *workload) (err error) {
+	bucketIDs, cmds := w.at, withGrants(w.remaining())
+
 	start, incarnation := time.Now(), b.tx.Get(b.s.keys.Meta(schema.MetaIncarnation))
-	for _, id := range bucketIDs {
-		b.books.PrefetchBucket(id)
-	}
+	b.prefetchBuckets(bucketIDs, cmds)
 	b.prefetchNamedWallets(cmds)
 	var leader kv.Value
 	if slices.ContainsFunc(cmds, func(c *ledger.Command) bool { return c.Term != 0 }) {
@@ -44,7 +49,7 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) (err e
 			return err
 		}
 	}
-	if err := b.books.Own(bucketIDs...); err != nil {
+	if err := b.ownBuckets(w); err != nil {
 		return err
 	}
 	if err := b.rows.Load(cmds); err != nil {
@@ -57,11 +62,30 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) (err e
 	if err := b.takeWallets(); err != nil {
 		return err
 	}
+	b.blameSharedRows(w)
+
 	b.books.Expected = b.rows.Len()
 	if err := b.prefetchUsage(bucketIDs, cmds, withCodes); err != nil {
 		return err
 	}
 	return b.prefetchLots(cmds)
+}
+
+// prefetchBuckets issues the reads of the batch's buckets, and of all those that its budget commands need.
+func (b *batch) prefetchBuckets(bucketIDs []ledger.BucketID, cmds []*ledger.Command) {
+	for _, c := range cmds {
+		if c.Op == ledger.OpFund || c.Op == ledger.OpReshard {
+			b.books.PrefetchAll(c.Budget)
+		}
+	}
+
+	prefetch := b.books.PrefetchBucket
+	if b.previous != nil { // a retry must not conflict on the buckets that it leaves out
+		prefetch = b.books.PrefetchPeek
+	}
+	for _, id := range bucketIDs {
+		prefetch(id)
+	}
 }
 
 // loadSteps reads the budgets, buckets and limits of all steps, in one round trip per kind of row, and adds the steps'
@@ -303,7 +327,7 @@ func (b *batch) prefetchCounters(bucket ledger.BucketID, attributes []ledger.Att
 func (b *batch) saveHints() {
 	for id, bg := range b.books.Budgets() {
 		b.s.hints.update(id, func(h *hint) {
-			if bg == nil || bg.Kind == ledger.KindWallet && len(bg.Limits) == 0 {
+			if bg == nil || isPlainWallet(bg) {
 				h.budget, h.limits = nil, nil
 				return
 			}

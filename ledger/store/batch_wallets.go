@@ -2,21 +2,18 @@ package store
 
 import (
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // A customer's wallet is seldom written by two callers at once. A batch therefore takes the wallets of its carts along
-// with its own buckets, and a cart with one other bucket changes in one transaction.
+// with its own buckets, whichever node they prefer.
 //
 // A wallet that is busy after all must not starve the batch. A retry leaves out each wallet that has changed since the
 // previous attempt, as do the batches of the next contentionPause. The steps of such a wallet run in its own queue.
 
-const (
-	// maxWallets is the maximum number of wallets that a batch takes along.
-	maxWallets = 1024
-	// maxWalletAttempts is the last attempt that takes any wallet along, since each can meet a different rival.
-	maxWalletAttempts = 3
-)
+// maxWallets is the maximum number of wallets that a batch takes along.
+const maxWallets = 1024
 
 // wallets tracks the wallets that one attempt of a batch takes along.
 type wallets struct {
@@ -24,16 +21,14 @@ type wallets struct {
 	room int
 	// issued lists the budgets whose reads are in flight.
 	issued []ledger.BudgetID
-	// taken holds the sequence number at which each wallet was read, and before does so for the previous attempt.
-	taken, before map[ledger.BudgetID]uint64
 }
 
-// next returns the state in which the attempt with the given number starts, if w is that of its predecessor.
-func (w *wallets) next(attempt int) wallets {
-	if attempt > maxWalletAttempts {
+// walletsOf returns the state in which an attempt starts.
+func walletsOf(a kv.Attempt) wallets {
+	if a.Number >= maxSharedAttempts { // the batch's own buckets get one attempt without them
 		return wallets{}
 	}
-	return wallets{room: maxWallets, before: w.taken}
+	return wallets{room: maxWallets}
 }
 
 // prefetchWallet issues the reads of a budget unless it is known to be busy or not to be a wallet. A wrong guess costs
@@ -87,26 +82,19 @@ func (b *batch) prefetchHeldWallets(cmds []*ledger.Command) {
 
 // takeWallets waits for the prefetched wallets, and lets the batch's commands use them.
 func (b *batch) takeWallets() error {
-	w := &b.wallets
-	for _, id := range w.issued {
+	for _, id := range b.wallets.issued {
 		bucket := ledger.BucketID{Budget: id}
-		seq, err := b.books.Peek(bucket)
+		busy, err := b.findRival(bucket)
 		if schema.IsCorrupt(err) {
 			continue // fails only the step, in the wallet's own queue
 		} else if err != nil {
 			return err
 		}
-		if budget, _ := b.books.Cached(id); budget == nil || budget.Kind != ledger.KindWallet {
+
+		budget, _ := b.books.Cached(id)
+		if busy || budget == nil || budget.Kind != ledger.KindWallet {
 			continue
 		}
-		if before, ok := w.before[id]; ok && before != seq {
-			b.s.hints.markContended(id)
-			continue
-		}
-		if w.taken == nil {
-			w.taken = make(map[ledger.BudgetID]uint64, len(w.issued))
-		}
-		w.taken[id] = seq
 		if err := b.books.Own(bucket); err != nil {
 			return err
 		}

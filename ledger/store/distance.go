@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -17,15 +18,15 @@ const (
 	// maxHints is the maximum number of budgets with a hint. The table is cleared when it is full.
 	maxHints = 16384
 	// contentionPause is how long a budget's batches use fresh read versions after a conflict. While another node is
-	// writing the same rows, an attempt from an old read version would only conflict. For as long, other batches leave
-	// a wallet to its own queue.
+	// writing the same rows, an attempt from an old read version would only conflict. For as long, the budget shares
+	// no batch with others.
 	contentionPause = time.Second
 	// interruptEvery sets how often a batch that keeps conflicting calls [Store.interrupt]: once per this many
 	// attempts.
 	interruptEvery = 3
 	// distantFrom is the distance from which a round trip costs more than a few reads.
 	distantFrom = 2 * time.Millisecond
-	// distanceAge is how long the shortest round trip counts as the distance.
+	// distanceAge is the least time for which the shortest round trip counts as the distance.
 	distanceAge = 30 * time.Second
 )
 
@@ -42,9 +43,9 @@ type hints struct {
 
 	mu      sync.Mutex
 	budgets capped.Map[ledger.BudgetID, hint]
-	// shortest is the shortest recent round trip, which was measured at shortestAt.
-	shortest   time.Duration
-	shortestAt time.Time
+	// shortest is the shortest round trip since the time since, and shortestBefore that of the period before.
+	shortest, shortestBefore time.Duration
+	since                    time.Time
 }
 
 // hint caches what a budget's earlier batches read, and when they last conflicted.
@@ -52,7 +53,7 @@ type hint struct {
 	// budget and limits are the definitions as last read. They are nil for a wallet without limits.
 	budget *ledger.Budget
 	limits []*ledger.Limit
-	// conflicted is the time of the last batch that was retried.
+	// conflicted is when the budget last delayed a batch.
 	conflicted time.Time
 }
 
@@ -90,16 +91,20 @@ func (d *hints) observe(took time.Duration) {
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if took <= d.shortest || d.shortest == 0 || time.Since(d.shortestAt) > distanceAge {
-		d.shortest, d.shortestAt = took, time.Now()
+	if time.Since(d.since) > distanceAge {
+		d.shortestBefore = cmp.Or(d.shortest, took)
+		d.shortest, d.since = took, time.Now()
 	}
+	d.shortest = min(d.shortest, took)
 }
 
-// distance is like [Store.RoundTrip], but does not grow while the node or the engine is busy.
+// Distance is like [Store.RoundTrip], but does not grow while the node or the engine is busy.
+func (s *Store) Distance() time.Duration { return s.hints.distance() }
+
 func (d *hints) distance() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.shortest
+	return min(d.shortest, d.shortestBefore)
 }
 
 // remote reports whether the engine is known to be reached over a network.
@@ -128,20 +133,17 @@ func (d *hints) markContended(id ledger.BudgetID) {
 
 // transact runs the transaction of a batch. It starts from a recent read version unless other nodes are likely to
 // have changed the batch's rows: after a conflict, and for orders that have no bucket.
-func (s *Store) transact(ctx context.Context, bucketIDs []ledger.BucketID, cmds []*ledger.Command, fn func(kv.Tx, kv.Attempt) error) error {
+func (s *Store) transact(ctx context.Context, w *workload, fn func(kv.Tx, kv.Attempt) error) error {
 	run := s.db.RunRecent
-	contended := func(id ledger.BucketID) bool { return s.hints.of(id.Budget).contended() }
-	if len(bucketIDs) == 0 || slices.ContainsFunc(bucketIDs, contended) {
+	contended := func(id ledger.BucketID) bool { return s.Contended(id.Budget) }
+	if len(w.at) == 0 || slices.ContainsFunc(w.at, contended) {
 		run = s.db.Run
 	}
+
 	return run(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		if a.Number > 1 {
-			for _, id := range bucketIDs {
-				s.hints.markContended(id.Budget)
-			}
-		}
-		if a.Number%interruptEvery == 0 && len(bucketIDs) > 0 && !a.MayHaveCommitted && s.hints.remote() {
-			s.interrupt(ctx, bucketIDs, cmds)
+		starving := a.Number%interruptEvery == 0 && !a.MayHaveCommitted && !w.isShared()
+		if starving && len(w.at) > 0 && s.hints.remote() {
+			s.interrupt(ctx, w.at, w.cmds)
 		}
 		return fn(tx, a)
 	})

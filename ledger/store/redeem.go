@@ -5,52 +5,54 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// RedeemCode uses a coupon code once, has its budget spend the amount of fund, and grants that to a wallet, in one
-// transaction. It returns the result of the budget's commit.
+// Redemption returns the command that uses a coupon code once, has its budget spend the amount of fund, and grants that
+// to a wallet, in one transaction. The command's result is that of the budget's commit.
 //
 // After APPROVAL_REQUIRED the budget has paid, and the grant follows with the approval. A refusal of the code is recorded
-// like that of any reserve. After any other rejection nothing has changed.
-func (s *Store) RedeemCode(ctx context.Context, code string, attributes []ledger.Attribute, fund ledger.Command) (ledger.Result, error) {
+// like that of any reserve. After any other rejection nothing is spent.
+func (s *Store) Redemption(code string, attributes []ledger.Attribute, fund ledger.Command) (ledger.Command, *ledger.Rejection) {
 	sum, terms := sha256.Sum256([]byte(fund.ID)), *cmp.Or(fund.Terms, &ledger.Terms{})
 	terms.PaidBy = fmt.Sprintf("redemption-%x", sum[:12])
 	fund.Terms = &terms
+	fund = fund.Normalize()
 
 	order, _ := fund.PayingOrder()
 	reserve := ledger.Command{
 		Op: ledger.OpReserve, Key: order, Code: code, Amount: fund.Amount, Currency: fund.Currency, TTL: time.Second,
-		Attributes: attributes, By: fund.By,
+		Attributes: attributes, By: fund.By, Grant: &fund,
 	}.Normalize()
 
-	fund = fund.Normalize()
-	if r := cmp.Or(fund.Validate(), reserve.Validate(), s.checkGuesser(reserve)); r != nil {
+	return reserve, cmp.Or(reserve.Validate(), s.checkGuesser(reserve))
+}
+
+// RedeemCode runs a [Store.Redemption] in a batch of its own.
+func (s *Store) RedeemCode(ctx context.Context, code string, attributes []ledger.Attribute, fund ledger.Command) (ledger.Result, error) {
+	c, r := s.Redemption(code, attributes, fund)
+	if r != nil {
 		return ledger.Result{}, r
 	}
-	if err := s.IdentifyCode(ctx, &reserve); err != nil {
+	if err := s.IdentifyCode(ctx, &c); err != nil {
 		return ledger.Result{}, err
 	}
-	s.CodeBudgets(ctx, []*ledger.Command{&reserve})
 
-	var reply ledger.Reply
-	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
-		b := s.newBatch(tx, s.db.Now())
-		if reply, err = b.redeemCode(&reserve, &fund); err == nil {
-			b.flush()
+	var at []ledger.BucketID
+	for { // each turn adds one of the budget's buckets
+		out, err := s.Apply(ctx, at, []*ledger.Command{&c})
+		if err != nil {
+			return ledger.Result{}, err
 		}
-		return err
-	})
-	if err != nil {
-		return ledger.Result{}, err
+		if out[0].Reroute == nil {
+			return out[0].Result, out[0].Err
+		}
+		at = append(at, *out[0].Reroute)
 	}
-
-	s.codeResults.add(&reply, false)
-	return reply.Result, reply.Err
 }
 
 // checkGuesser requires an attribute by which failed guesses are counted. The order cannot serve, since each try has its own.
@@ -62,49 +64,72 @@ func (s *Store) checkGuesser(reserve ledger.Command) *ledger.Rejection {
 	return ledger.Invalid("attributes", "", "one of the attributes "+s.guesses.Attributes, "must identify who entered the code, so that guessing can be limited")
 }
 
-// redeemCode runs the commands of a redemption. After an error, the batch must not be written.
-func (b *batch) redeemCode(reserve, fund *ledger.Command) (reply ledger.Reply, err error) {
-	if err := b.loadRedemption(reserve, fund); err != nil {
-		return reply, err
-	}
-
-	commit := ledger.Command{Op: ledger.OpCommit, Key: reserve.Key, Attempt: reserve.Attempt, By: reserve.By}
-	paid, _, err := b.runInTurn(reserve, &commit)
-	switch {
-	case err != nil, paid.Err != nil:
-		return paid.Reply, err
-	case paid.Reroute != nil:
-		return reply, &ledger.Rejection{Code: ledger.Internal, Message: "the bucket of the code's budget was not loaded"}
-	case paid.Budget.Kind == ledger.KindWallet:
-		return reply, &ledger.Rejection{
-			Code: ledger.BudgetKindMismatch, Field: "code", Message: "is a gift card", Instead: "merge the card's wallet (coffer wallet merge)",
+// withGrants returns cmds and the grants of their redemptions, whose reads a batch plans too.
+func withGrants(cmds []*ledger.Command) []*ledger.Command {
+	all := slices.Clip(cmds)
+	for _, c := range cmds {
+		if c.Grant != nil {
+			all = append(all, c.Grant)
 		}
 	}
-
-	granted, _, err := b.runInTurn(fund)
-	switch {
-	case err != nil:
-		return reply, err
-	case awaitsApproval(granted.Err):
-		rejectionOf(&granted.Reply).Message += "; the code's budget has paid with order " + reserve.Key.Order
-		return granted.Reply, nil
-	}
-	return paid.Reply, granted.Err
+	return all
 }
 
-func (b *batch) loadRedemption(reserve, fund *ledger.Command) error {
-	b.books.PrefetchAll(fund.Budget)
-	b.books.PrefetchBudget(reserve.Budget)
-	if err := b.load(nil, []*ledger.Command{reserve, fund}); err != nil {
-		return err
-	}
+// runRedemption runs the reserve c, its commit and its grant.
+func (b *batch) runRedemption(c *ledger.Command, out *Applied) error {
 	if err := b.require(schema.Format5, "redeeming a code into a wallet"); err != nil {
 		return err
 	}
 
-	routed, err := b.withImpliedBudgets(reserve)
-	if err != nil {
+	commit := &ledger.Command{Op: ledger.OpCommit, Key: c.Key, Attempt: c.Attempt, By: c.By}
+	for _, step := range [...]*ledger.Command{c, commit} {
+		err := b.runBenefit(step, out)
+		if err != nil || out.Err != nil || out.Reroute != nil {
+			return err
+		}
+	}
+
+	paid := out.Result
+	out.Result = ledger.Result{}
+	b.owesGrant = !paid.Replayed
+
+	var granted Applied
+	err := rejectOrAbort(b.runBudget(c.Grant, &granted), &granted)
+	switch {
+	case err != nil:
+		return err
+	case awaitsApproval(granted.Err):
+		rejectionOf(&granted.Reply).Message += "; the code's budget has paid with order " + c.Key.Order
+		b.owesGrant = false
+	case granted.Err == nil:
+		out.Result = paid
+		b.owesGrant = false
+	}
+	return granted.Err
+}
+
+// checkGrant rejects a redemption whose code is good, but whose grant would fail. Finding that out after the budget has
+// paid would abort the whole batch.
+func (b *batch) checkGrant(grant *ledger.Command, payer *ledger.Budget) error {
+	if payer.Kind == ledger.KindWallet {
+		return &ledger.Rejection{
+			Code: ledger.BudgetKindMismatch, Field: "code", Message: "is a gift card", Instead: "merge the card's wallet (coffer wallet merge)",
+		}
+	}
+
+	v := ledger.BudgetView{Now: b.now, Format: b.format}
+	if err := b.loadBudgetView(grant, &v); err != nil {
 		return err
 	}
-	return b.loadSteps([]ledger.Command{*routed})
+	v.Payment = &ledger.Reservation{Attempts: []ledger.Attempt{{Number: 1, Leg: ledger.Leg{Committed: grant.Amount}}}}
+
+	var d ledger.BudgetDecision
+	if err := b.books.WithLots(func() { d = ledger.DecideBudget(&v, grant) }); err != nil {
+		return err
+	}
+	if d.Rejection != nil {
+		addCurrency(d.Rejection, v.Budget)
+		return d.Rejection
+	}
+	return nil
 }

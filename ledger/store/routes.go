@@ -94,6 +94,12 @@ func (s *Store) rememberedRoutes(cmds []*ledger.Command) []ledger.BucketID {
 	return routes
 }
 
+// HeldBuckets returns the buckets in which this node's batches have left holds of an order, as far as it remembers.
+// Callers must not modify the result.
+func (s *Store) HeldBuckets(order ledger.OrderKey) []ledger.BucketID {
+	return s.hints.carts.of(order, s.db.Now()).buckets
+}
+
 // setBuckets replaces a command's cart with a copy that lists buckets, and returns the first.
 func setBuckets(c *ledger.Command, buckets []ledger.BucketID) ledger.BucketID {
 	cart := *c.Cart

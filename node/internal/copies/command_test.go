@@ -49,6 +49,7 @@ func groupOf(op ledger.Op) string {
 // its parent, so a new field fails the test until each copy keeps it or explains why not.
 var usedBy = map[string][]ledger.Op{
 	"Op":          nil, // set by the test
+	"Grant":       nil, // a command of its own; see TestGrantIsForwarded
 	"Key":         ops("BENEFITS CHARGES ORDERS"),
 	"Key.Benefit": ops("BENEFITS"),
 	"Attempt":     ops("BENEFITS CHARGES"),
@@ -228,6 +229,24 @@ func forwarded(c *ledger.Command) (*ledger.Command, error) {
 	}
 	got, err := convert.ReadCommand(m)
 	return &got, err
+}
+
+func TestGrantIsForwarded(t *testing.T) {
+	order := ledger.OrderKey{Tenant: tenant, Order: "redemption-1", Benefit: "credits"}
+	keeps := roundTrip(func(grant *ledger.Command) (*ledger.Command, error) {
+		got, err := forwarded(&ledger.Command{Op: ledger.OpReserve, Key: order, By: grant.By, Grant: grant})
+		return got.Grant, err
+	})
+	skip := func(path string) bool {
+		users, listed := usedBy[path]
+		notInRequest := slices.Contains([]string{"Correlation", "Term", "Terms.Name", "CallerKey"}, path)
+		return notInRequest || listed && !slices.Contains(users, ledger.OpFund)
+	}
+
+	lost, err := keeps.lost(skip, func(c *ledger.Command) { c.Op, c.Terms.PaidBy = ledger.OpFund, order.Order })
+	if err != nil || len(lost) > 0 {
+		t.Errorf("rpc/convert/forward_grant.go loses %v: %v", lost, err)
+	}
 }
 
 func canonical(c *ledger.Command) (string, error) {

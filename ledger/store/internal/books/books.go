@@ -67,6 +67,8 @@ type Bucket struct {
 	checked int64
 	// last is the stored timestamp of the bucket's last block.
 	last time.Time
+	// storedSeq is the sequence number with which the bucket was read, once it is Dirty.
+	storedSeq uint64
 	// attributes lists the new attempts that have attributes, in entry order.
 	attributes []schema.EntryAttributes
 	writer     schema.BlockWriter
@@ -153,7 +155,9 @@ func (b *Books) PrefetchBucket(id ledger.BucketID) {
 // PrefetchPeek is like PrefetchBucket for [Books.Peek].
 func (b *Books) PrefetchPeek(id ledger.BucketID) {
 	b.PrefetchBudget(id.Budget)
-	b.bucketRow(id).Prefetch(b.tx, cell.Snapshot)
+	if b.budgetRow(id.Budget).all == nil {
+		b.bucketRow(id).Prefetch(b.tx, cell.Snapshot)
+	}
 }
 
 // PrefetchAll issues the reads of a budget and all its buckets. It adds no conflict on buckets.
@@ -177,6 +181,19 @@ func (b *Books) Peek(id ledger.BucketID) (seq uint64, err error) {
 		return 0, err
 	}
 	return k.Value.Seq, nil
+}
+
+// StoredSeq returns the sequence number with which a bucket was read, or false if it was not. It reads nothing, so it also
+// works after the attempt has ended.
+func (b *Books) StoredSeq(id ledger.BucketID) (seq uint64, ok bool) {
+	switch k := b.buckets[id]; {
+	case k == nil || !k.Loaded():
+		return 0, false
+	case k.Dirty:
+		return k.storedSeq, true
+	default:
+		return k.Value.Seq, true
+	}
 }
 
 func (b *Books) load(id ledger.BucketID, level cell.Isolation) (*Bucket, error) {

@@ -15,6 +15,7 @@ const entrySize = 64
 func (b *Books) appendEntry(k *Bucket, en *ledger.Entry, actor string) {
 	if !k.Dirty {
 		k.Dirty, k.checked = true, k.Value.Available
+		k.storedSeq = k.Value.Seq
 		k.Value.Time = ledger.Later(b.now, k.Value.Time)
 		b.modified = append(b.modified, k)
 	}

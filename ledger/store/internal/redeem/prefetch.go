@@ -60,7 +60,7 @@ func (s *Codes) PredictCounters(reserves []*ledger.Command, buckets []ledger.Buc
 			u.Fold = hint.fold
 			uses = append(uses, u)
 		}
-		s.prefetchUses(c, s.row(k), uses, buckets)
+		s.prefetchUses(c, s.row(k), uses, hint.Budget, buckets)
 	}
 }
 
@@ -72,24 +72,26 @@ func (s *Codes) PrefetchCounters(reserves []*ledger.Command, buckets []ledger.Bu
 			return err
 		}
 		if row.Exists {
-			s.prefetchUses(c, row, row.counters(c.Attributes), buckets)
+			s.prefetchUses(c, row, row.counters(c.Attributes), row.Value.Budget, buckets)
 			shared.Add(c.CodeID, row.Value)
 		}
 	}
 	return nil
 }
 
-// prefetchUses issues the reads of a code's counters. For a shared code's total, it reads the shares of the given
-// buckets.
-func (s *Codes) prefetchUses(c *ledger.Command, row *codeRow, uses []ledger.Use, buckets []ledger.BucketID) {
+// prefetchUses issues the reads of a code's counters. For a shared code's total, it reads the shares of those buckets
+// that belong to its budget.
+func (s *Codes) prefetchUses(c *ledger.Command, row *codeRow, uses []ledger.Use, budget ledger.BudgetID, buckets []ledger.BucketID) {
 	for i := range uses {
 		switch u := &uses[i]; {
 		case !u.Pooled():
 			s.usage.PrefetchCounter(c.Key.Tenant, u, c.Attributes)
 		case !row.sharesRead:
-			row.sharesRead = true
 			for _, id := range buckets {
-				s.usage.PrefetchShare(u, id)
+				if id.Budget == budget {
+					row.sharesRead = true
+					s.usage.PrefetchShare(u, id)
+				}
 			}
 		}
 	}

@@ -108,7 +108,9 @@ type ForwardedCommand struct {
 	// Set for a command on a whole order.
 	Progress *OrderProgress `protobuf:"bytes,9,opt,name=progress,proto3" json:"progress,omitempty"`
 	// Set for a step of such a command.
-	Step          *OrderStep `protobuf:"bytes,10,opt,name=step,proto3" json:"step,omitempty"`
+	Step *OrderStep `protobuf:"bytes,10,opt,name=step,proto3" json:"step,omitempty"`
+	// Set for a reserve that redeems a code into a wallet: the grant that it pays for.
+	Grant         *GrantRequest `protobuf:"bytes,11,opt,name=grant,proto3" json:"grant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -220,6 +222,13 @@ func (x *ForwardedCommand) GetProgress() *OrderProgress {
 func (x *ForwardedCommand) GetStep() *OrderStep {
 	if x != nil {
 		return x.Step
+	}
+	return nil
+}
+
+func (x *ForwardedCommand) GetGrant() *GrantRequest {
+	if x != nil {
+		return x.Grant
 	}
 	return nil
 }
@@ -852,11 +861,11 @@ var File_coffer_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17coffer/v1/cluster.proto\x12\tcoffer.v1\x1a\x1bcoffer/v1/reservation.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"|\n" +
+	"\x17coffer/v1/cluster.proto\x12\tcoffer.v1\x1a\x16coffer/v1/credit.proto\x1a\x1bcoffer/v1/reservation.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"|\n" +
 	"\x16ForwardCommandsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x15\n" +
 	"\x06to_run\x18\x02 \x01(\x04R\x05toRun\x127\n" +
-	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\x80\x03\n" +
+	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\xaf\x03\n" +
 	"\x10ForwardedCommand\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12,\n" +
 	"\x06client\x18\x02 \x01(\v2\x12.coffer.v1.CommandH\x00R\x06client\x123\n" +
@@ -868,7 +877,8 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\acode_id\x18\b \x01(\tR\x06codeId\x124\n" +
 	"\bprogress\x18\t \x01(\v2\x18.coffer.v1.OrderProgressR\bprogress\x12(\n" +
 	"\x04step\x18\n" +
-	" \x01(\v2\x14.coffer.v1.OrderStepR\x04stepB\t\n" +
+	" \x01(\v2\x14.coffer.v1.OrderStepR\x04step\x12-\n" +
+	"\x05grant\x18\v \x01(\v2\x17.coffer.v1.GrantRequestR\x05grantB\t\n" +
 	"\acommand\"\xc6\x02\n" +
 	"\rOrderProgress\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x12\n" +
@@ -952,9 +962,10 @@ var file_coffer_v1_cluster_proto_goTypes = []any{
 	nil,                             // 10: coffer.v1.OrderProgress.CodeIdsEntry
 	(*Command)(nil),                 // 11: coffer.v1.Command
 	(*ReleaseRequest)(nil),          // 12: coffer.v1.ReleaseRequest
-	(*BenefitError)(nil),            // 13: coffer.v1.BenefitError
-	(*timestamppb.Timestamp)(nil),   // 14: google.protobuf.Timestamp
-	(*CommandResult)(nil),           // 15: coffer.v1.CommandResult
+	(*GrantRequest)(nil),            // 13: coffer.v1.GrantRequest
+	(*BenefitError)(nil),            // 14: coffer.v1.BenefitError
+	(*timestamppb.Timestamp)(nil),   // 15: google.protobuf.Timestamp
+	(*CommandResult)(nil),           // 16: coffer.v1.CommandResult
 }
 var file_coffer_v1_cluster_proto_depIdxs = []int32{
 	1,  // 0: coffer.v1.ForwardCommandsRequest.commands:type_name -> coffer.v1.ForwardedCommand
@@ -962,24 +973,25 @@ var file_coffer_v1_cluster_proto_depIdxs = []int32{
 	12, // 2: coffer.v1.ForwardedCommand.expire:type_name -> coffer.v1.ReleaseRequest
 	2,  // 3: coffer.v1.ForwardedCommand.progress:type_name -> coffer.v1.OrderProgress
 	4,  // 4: coffer.v1.ForwardedCommand.step:type_name -> coffer.v1.OrderStep
-	13, // 5: coffer.v1.OrderProgress.errors:type_name -> coffer.v1.BenefitError
-	10, // 6: coffer.v1.OrderProgress.code_ids:type_name -> coffer.v1.OrderProgress.CodeIdsEntry
-	3,  // 7: coffer.v1.OrderProgress.buckets:type_name -> coffer.v1.OrderBucket
-	14, // 8: coffer.v1.OrderStep.expire_time:type_name -> google.protobuf.Timestamp
-	5,  // 9: coffer.v1.OrderStep.credits:type_name -> coffer.v1.OrderStepCredit
-	14, // 10: coffer.v1.OrderStepCredit.window_time:type_name -> google.protobuf.Timestamp
-	1,  // 11: coffer.v1.PendingSteps.steps:type_name -> coffer.v1.ForwardedCommand
-	15, // 12: coffer.v1.ForwardCommandsResponse.results:type_name -> coffer.v1.CommandResult
-	6,  // 13: coffer.v1.ForwardCommandsResponse.pending:type_name -> coffer.v1.PendingSteps
-	0,  // 14: coffer.v1.ClusterService.ForwardCommands:input_type -> coffer.v1.ForwardCommandsRequest
-	8,  // 15: coffer.v1.ClusterService.Forward:input_type -> coffer.v1.ForwardRequest
-	7,  // 16: coffer.v1.ClusterService.ForwardCommands:output_type -> coffer.v1.ForwardCommandsResponse
-	9,  // 17: coffer.v1.ClusterService.Forward:output_type -> coffer.v1.ForwardResponse
-	16, // [16:18] is the sub-list for method output_type
-	14, // [14:16] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	13, // 5: coffer.v1.ForwardedCommand.grant:type_name -> coffer.v1.GrantRequest
+	14, // 6: coffer.v1.OrderProgress.errors:type_name -> coffer.v1.BenefitError
+	10, // 7: coffer.v1.OrderProgress.code_ids:type_name -> coffer.v1.OrderProgress.CodeIdsEntry
+	3,  // 8: coffer.v1.OrderProgress.buckets:type_name -> coffer.v1.OrderBucket
+	15, // 9: coffer.v1.OrderStep.expire_time:type_name -> google.protobuf.Timestamp
+	5,  // 10: coffer.v1.OrderStep.credits:type_name -> coffer.v1.OrderStepCredit
+	15, // 11: coffer.v1.OrderStepCredit.window_time:type_name -> google.protobuf.Timestamp
+	1,  // 12: coffer.v1.PendingSteps.steps:type_name -> coffer.v1.ForwardedCommand
+	16, // 13: coffer.v1.ForwardCommandsResponse.results:type_name -> coffer.v1.CommandResult
+	6,  // 14: coffer.v1.ForwardCommandsResponse.pending:type_name -> coffer.v1.PendingSteps
+	0,  // 15: coffer.v1.ClusterService.ForwardCommands:input_type -> coffer.v1.ForwardCommandsRequest
+	8,  // 16: coffer.v1.ClusterService.Forward:input_type -> coffer.v1.ForwardRequest
+	7,  // 17: coffer.v1.ClusterService.ForwardCommands:output_type -> coffer.v1.ForwardCommandsResponse
+	9,  // 18: coffer.v1.ClusterService.Forward:output_type -> coffer.v1.ForwardResponse
+	17, // [17:19] is the sub-list for method output_type
+	15, // [15:17] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_cluster_proto_init() }
@@ -987,6 +999,7 @@ func file_coffer_v1_cluster_proto_init() {
 	if File_coffer_v1_cluster_proto != nil {
 		return
 	}
+	file_coffer_v1_credit_proto_init()
 	file_coffer_v1_reservation_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_cluster_proto_msgTypes[1].OneofWrappers = []any{
