@@ -122,7 +122,11 @@ func (s *creditService) RedeemCode(ctx context.Context, m *cofferv1.RedeemCodeRe
 	}
 
 	fund.By = callerFrom(ctx).Caller
-	paid, err := s.cards.RedeemCode(ctx, m.GetCode(), convert.AttributesOf(m.GetAttributes()), fund)
+	redemption, r := s.cards.Redemption(m.GetCode(), convert.AttributesOf(m.GetAttributes()), fund)
+	if r != nil {
+		return nil, r
+	}
+	paid, err := execute(ctx, s.exec, redemption)
 	if err != nil {
 		return nil, err
 	}

@@ -20,3 +20,24 @@ func Prefer(b ledger.BucketID, nodes []string) string {
 	}
 	return best
 }
+
+// IndexPeers extends [Peers] for the budgets whose buckets follow the order alone. Without it, they are placed like any
+// other, and carts over several of them take more transactions.
+type IndexPeers interface {
+	// PreferIndex returns the node that should run a tenant's buckets with the given index, or "" for the local node.
+	PreferIndex(tenant string, index uint16) string
+}
+
+// nodeOf returns the preferred node of a bucket, or "" for this one.
+func (r *router) nodeOf(id ledger.BucketID) string {
+	if r.peers == nil {
+		return ""
+	}
+
+	def := r.cached(id.Budget)
+	byIndex := def != nil && def.Epoch.ByOrder && def.Buckets() > 1
+	if peers, ok := r.peers.(IndexPeers); ok && byIndex {
+		return peers.PreferIndex(id.Budget.Tenant, id.Index)
+	}
+	return r.peers.Prefer(id)
+}

@@ -17,38 +17,46 @@ import (
 // maxHops is the number of times the store may reroute a command before the caller is told to retry.
 const maxHops = 4
 
-// commit runs one batch, replies to its commands and advances their chains.
-func (b *batcher) commit(ctx context.Context, batch []segment) {
-	b.execute(ctx, batch)
-	for _, p := range batch {
-		p.chain.advance()
+// commit runs the batch, replies to its commands and advances their chains.
+func (n *batch) commit(ctx context.Context) {
+	if len(n.segments) == 0 { // all of its callers have left
+		return
 	}
+
+	n.execute(ctx, n.segments)
+	advanceAll(len(n.segments), func(i int) *chain { return n.segments[i].chain })
 }
 
-// execute runs a batch and replies to its commands. If the batch fails and a smaller one might succeed, execute
-// retries each half separately.
-func (b *batcher) execute(ctx context.Context, batch []segment) {
-	start := time.Now()
-	out, err := b.apply(ctx, batch)
-	traceBatch(batch, start, out, err)
+// execute runs segments in one transaction and replies to their commands. If that fails and a smaller one might succeed,
+// execute retries each half separately.
+func (n *batch) execute(ctx context.Context, segments []segment) {
+	e, start := n.batcher.e, time.Now()
+	out, err := n.apply(ctx, segments)
+	traceBatch(segments, start, out, err)
+
 	if err != nil && shouldSplit(err) {
-		if first, second := splitBatch(batch); len(first) > 0 {
-			b.e.count.splits.Add(1)
-			b.execute(ctx, first)
+		if first, second := splitBatch(segments); len(first) > 0 {
+			e.count.splits.Add(1)
+			n.execute(ctx, first)
 			if second[0].canRun() {
-				b.execute(ctx, second)
+				n.execute(ctx, second)
 			}
 			return
 		}
 	}
-	b.expect(len(out))
-	for _, p := range batch {
+
+	if n.only == nil {
+		n.batcher.expect(len(out))
+	}
+	e.router.learn(out)
+
+	for _, p := range segments {
 		if err != nil {
 			for range p.tasks {
 				p.chain.reply(ledger.Reply{Err: err})
 			}
 		} else {
-			b.reply(p, out[:len(p.tasks)])
+			e.reply(p, out[:len(p.tasks)])
 			out = out[len(p.tasks):]
 		}
 	}
@@ -67,25 +75,24 @@ func splitBatch(batch []segment) (first, second []segment) {
 	return nil, nil
 }
 
-// reply delivers the store's results to one chain. At the first command that belongs to another bucket, it reroutes
-// the rest of the segment.
-func (b *batcher) reply(p segment, out []store.Applied) {
-	for i := range p.tasks {
-		if to := out[i].Reroute; to != nil {
-			b.e.router.updateCache(out[i].Budget)
-			b.reroute(p.chain, p.tasks[i:], *to)
+// reply delivers the store's results to one chain, up to the first command that did not run.
+func (e *Executor) reply(p segment, out []store.Applied) {
+	for i, t := range p.tasks {
+		switch {
+		case out[i].LeftOut:
+			t.leftOut = true
 			return
-		}
-		if out[i].Err == nil {
-			b.e.router.updateCache(out[i].Result.Definition)
+		case out[i].Reroute != nil:
+			e.reroute(p.chain, p.tasks[i:], *out[i].Reroute)
+			return
 		}
 		p.chain.reply(out[i].Reply)
 	}
 }
 
 // reroute assigns the next commands of a chain to the bucket that the store returned.
-func (b *batcher) reroute(c *chain, tasks []*task, to ledger.BucketID) {
-	b.e.count.reroutes.Add(uint64(len(tasks)))
+func (e *Executor) reroute(c *chain, tasks []*task, to ledger.BucketID) {
+	e.count.reroutes.Add(uint64(len(tasks)))
 	if tasks[0].hops++; tasks[0].hops > maxHops {
 		c.reply(ledger.Reply{Err: &ledger.Rejection{
 			Code:    ledger.Unavailable,
@@ -100,25 +107,18 @@ func (b *batcher) reroute(c *chain, tasks []*task, to ledger.BucketID) {
 
 // apply runs the store transaction. ctx is not a caller's context, because a batch serves many callers. If the store panics,
 // the transaction may already have committed, so apply reports an unknown outcome.
-func (b *batcher) apply(ctx context.Context, batch []segment) (out []store.Applied, err error) {
-	cmds := make([]*ledger.Command, 0, len(batch))
-	commands := map[ledger.BucketID]int{} // count per bucket
-	onBudget := false
-	counted := 0
-	for i, p := range batch {
+func (n *batch) apply(ctx context.Context, segments []segment) (out []store.Applied, err error) {
+	e := n.batcher.e
+	tasks, cmds := make([]*task, 0, len(segments)), make([]*ledger.Command, 0, len(segments))
+	for _, p := range segments {
 		for _, t := range p.tasks {
-			cmds = append(cmds, &t.cmd)
-			onBudget = onBudget || t.cmd.Op.OnBudget()
-		}
-		if bucket := p.tasks[0].bucket; i == len(batch)-1 || batch[i+1].tasks[0].bucket != bucket { // the bucket's last segment
-			if !unrouted(bucket) {
-				commands[bucket] += len(cmds) - counted
-			}
-			counted = len(cmds)
+			tasks, cmds = append(tasks, t), append(cmds, &t.cmd)
 		}
 	}
-	defer b.lockBudget(onBudget)()
-	ctx, cancel := context.WithTimeout(ctx, b.e.cfg.CommitTimeout)
+	commands := countByBucket(tasks, len(n.queues))
+	at := slices.AppendSeq(make([]ledger.BucketID, 0, len(commands)), maps.Keys(commands))
+
+	ctx, cancel := context.WithTimeout(ctx, e.cfg.CommitTimeout)
 	defer cancel()
 	defer func() {
 		if p := recover(); p != nil {
@@ -128,37 +128,43 @@ func (b *batcher) apply(ctx context.Context, batch []segment) (out []store.Appli
 			}
 		}
 	}()
-	b.e.count.batch(len(cmds))
-	out, err = b.e.store.Apply(ctx, slices.Collect(maps.Keys(commands)), cmds)
-	if len(out) > 0 {
-		b.e.router.updateCache(out[len(out)-1].Budget)
+
+	e.count.batch(len(cmds))
+	if n.only != nil {
+		out, err = e.store.Apply(ctx, at, cmds)
+	} else {
+		out, err = e.store.ApplyShared(ctx, at, cmds, func(i int) []ledger.BudgetID { return tasks[i].budgets() })
 	}
+
 	attempts := attemptsOf(out, err)
 	if attempts > 1 {
-		b.e.count.conflicts.Add(1)
-		b.e.count.retries.Add(uint64(attempts - 1))
+		e.count.conflicts.Add(1)
+		e.count.retries.Add(uint64(attempts - 1))
 	}
 	now := time.Now()
-	for id, n := range commands {
-		b.e.loads.batch(id, n, attempts, now)
+	for id, count := range commands {
+		e.loads.batch(id, count, attempts, now)
 	}
 	return out, err
 }
 
-// lockBudget acquires the budget's lock and returns a function that releases it. Ordinary batches share the lock. A
-// batch with a budget-level command (freeze, reshard, move between buckets) takes the lock exclusively, because its
-// transaction would otherwise conflict with another batch on every attempt. The lock is FIFO, so neither kind of batch
-// starves. Conflicts with other nodes are resolved by the transaction.
-//
-// The lock is a semaphore rather than a sync.RWMutex, because the fake clock in tests does not advance while a
-// goroutine waits for a mutex.
-func (b *batcher) lockBudget(exclusive bool) (unlock func()) {
-	weight := int64(1)
-	if exclusive {
-		weight = maxBatches // the semaphore's full capacity
+// countByBucket returns the number of tasks that use each bucket.
+func countByBucket(tasks []*task, buckets int) map[ledger.BucketID]int {
+	commands, counted := make(map[ledger.BucketID]int, buckets), 0
+	for i, t := range tasks {
+		for _, id := range t.claimed {
+			commands[id]++
+		}
+
+		if i+1 < len(tasks) && tasks[i+1].bucket == t.bucket { // one lookup serves consecutive tasks
+			continue
+		}
+		if !unrouted(t.bucket) {
+			commands[t.bucket] += i + 1 - counted
+		}
+		counted = i + 1
 	}
-	_ = b.access.Acquire(context.Background(), weight) // fails only if the context is canceled
-	return func() { b.access.Release(weight) }
+	return commands
 }
 
 // attemptsOf returns the number of attempts that a batch's transaction took.
@@ -180,5 +186,5 @@ func shouldSplit(err error) bool {
 	if !errors.As(err, &r) || errors.Is(err, kv.ErrDamaged) {
 		return false
 	}
-	return r.Code == ledger.Internal || r.Code == ledger.Corrupt || errors.Is(err, kv.ErrTxTooLarge)
+	return r.Code == ledger.Internal || !r.Code.Retryable()
 }

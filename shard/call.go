@@ -46,9 +46,7 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	c.e.router.routeCodes(ctx, tasks)
 	chains := c.chains(tasks)
 	c.e.router.route(ctx, chains)
-	for i := range chains {
-		chains[i].advance()
-	}
+	advanceAll(len(chains), func(i int) *chain { return &chains[i] })
 	select {
 	case <-c.ended:
 	case <-ctx.Done():

@@ -15,6 +15,18 @@ type task struct {
 	routeErr error           // non-nil if routing failed
 	placed   bool            // the command is on a whole order, and arrived with its route
 	hops     int             // number of times the store rerouted the command
+	leftOut  bool            // the store has left the command out of a lane
+	// others lists further buckets that the command's transaction should have, and claimed those that its batch got.
+	others, claimed []ledger.BucketID
+}
+
+// budgets returns the budgets that a batch has claimed for the task.
+func (t *task) budgets() []ledger.BudgetID {
+	ids := []ledger.BudgetID{t.bucket.Budget}
+	for _, id := range t.claimed {
+		ids = append(ids, id.Budget)
+	}
+	return ids
 }
 
 // chain holds one call's commands for one benefit, in call order. Queues hold chains instead of commands, so a
@@ -46,6 +58,7 @@ type chain struct {
 	// requeued after a full batch or a reroute.
 	admitted int
 	queued   bool // the chain is in a queue; used only for invariant checks
+	apart    bool // the chain is queued for a batch of its own budget
 }
 
 // segment is the portion of a chain in one batch: started commands that belong to the same queue.
@@ -54,23 +67,39 @@ type segment struct {
 	tasks []*task
 }
 
+// advanceAll advances n chains, and only then wakes their lanes, so that they can share a batch.
+func advanceAll(n int, chainAt func(int) *chain) {
+	var last *batcher
+	for i := range n {
+		if b := chainAt(i).advance(); b != nil && b != last {
+			last.wake()
+			last = b
+		}
+	}
+	last.wake()
+}
+
 // advance puts the chain in the queue of its next command, rejecting any commands that cannot run. It is called
-// initially and after each batch. The caller gives up ownership of the chain.
-func (c *chain) advance() {
+// initially and after each batch. The caller gives up ownership of the chain, and must wake the result.
+func (c *chain) advance() (queuedIn *batcher) {
 	for c.done < len(c.tasks) && !c.isAbandoned() {
 		err := c.nextErr()
 		if err == nil {
-			err = c.call.e.dispatch(c)
+			queuedIn, err = c.call.e.dispatch(c)
 		}
 		if err == nil {
-			return
+			return queuedIn
 		}
 		if r := ledger.RetryableRejection(err); r != nil && r.Code == ledger.Overloaded {
 			c.call.e.count.overloaded.Add(1)
 		}
 		c.reply(ledger.Reply{Err: err})
 	}
+	return nil
 }
+
+// next returns the first command without a reply.
+func (c *chain) next() *task { return c.tasks[c.done] }
 
 // isAbandoned reports whether the caller of DoAll returned before the next command started, in which case the rest of
 // the chain never runs.

@@ -7,7 +7,7 @@
 //	         └─ one admission slot per command, or OVERLOADED
 //
 // Commands from clients, the expiry scanner and operators all take this path. To follow a command, read call.go,
-// chain.go, queue.go and batch.go, in that order.
+// chain.go, queue.go, lanes.go, form.go and batch.go, in that order.
 //
 // # Ordering
 //
@@ -19,30 +19,20 @@
 //
 // # Batches
 //
-// A batch contains the commands that arrived while the previous batch was committing. A single caller is served
-// immediately, and concurrent callers share a commit.
+// Each bucket has a queue, and only one batch at a time decides on a bucket. Four rules form the batches:
 //
-// On the embedded engine, a batch may begin as soon as the bucket's previous batch has passed its conflict check
-// (see kv.WithOverlap). It reads that batch's writes, and is decided while they are applied and synced.
+//  1. A tenant's lane takes whatever waits, for any bucket or wallet, up to a bound in commands and bytes. A lone
+//     caller is served at once, and batches grow with the load. A cart brings along its wallets, and its campaigns on
+//     this node (see carts.go).
+//  2. A further lane opens if a full batch is waiting, if the store is distant, or if the embedded engine is only
+//     syncing the previous batch (see openLane).
+//  3. What would cost the others runs apart, in a batch of its own budget: commands on the budget itself, unrouted
+//     orders, and budgets that the store finds contended. Lanes pass that budget by, and never wait for it.
+//  4. At a distance, a lane waits up to one round trip for callers that send again as soon as they have a reply. They
+//     would otherwise just miss it (see gather.go).
 //
-// If store latency is high and a budget's callers send their next command as soon as they have a reply, a batch waits
-// up to one round trip for them (see gather.go). Without this delay, their commands would just miss the batch and would
-// have to wait for two commits instead of one. If commands arrive independently of replies, batches are not delayed.
-//
-// Each bucket has a queue, and a budget's batcher takes queues until the batch is large enough. Under light load, the
-// buckets share one transaction. Under heavy load or after a slow commit, several batches with disjoint buckets
-// commit concurrently.
-//
-// A budget-level command or a move between buckets excludes all other batches of that budget (see lockBudget).
-// Without exclusive access, its transaction would conflict with some busy bucket on every attempt.
-//
-// A route is only a hint, and the store validates it. The store returns a misrouted command, and its chain moves to
-// the correct queue. If two nodes serve the same bucket, they are slow but still correct, because the transaction
-// detects conflicts. After a reshard, commands routed with the old epoch are rerouted in the same way, and a
-// duplicate command goes to the bucket that has its reservation.
-//
-// A command on a whole order goes to the bucket of its first benefit that is not in a wallet (see carts.go). That batch
-// also writes the order's wallets, without passing through their queues.
+// A route is only a hint. The store returns a misrouted command, as after a reshard, and its chain moves to the correct
+// queue. If two nodes serve the same bucket, they are slow but still correct, because the transaction detects conflicts.
 //
 // # Limits
 //
@@ -51,15 +41,15 @@
 // and leader commands count against no tenant and are admitted even if no slot is free. Leader commands are those that
 // the cluster's leader issues for background work, such as expiring holds. They also bypass queue limits.
 //
-// Queuing is fair as well. Each budget has its own queues, and each tenant has a few queues for orders that have no
-// bucket yet. Forwarded commands are sent round-robin by tenant. The number of concurrent batches is bounded, and
+// Queuing is fair as well. Each tenant has its own lanes, which serve its queues in turn.
+// Forwarded commands are sent round-robin by tenant. The number of concurrent batches is bounded, and
 // waiting batches also run round-robin by tenant (see batchLimiter).
 //
-// Calls that only commit, release or refund pass the others in a long queue (see priority.go).
+// Calls that only commit, release or refund pass the others if more waits than fits into a batch (see priority.go).
 //
 // # Multiple nodes
 //
-// Each bucket has a preferred node (see Prefer). A command whose bucket prefers a peer is queued for that peer. One
+// Each bucket has a preferred node (see Prefer and IndexPeers), for which other nodes queue its commands. One
 // request per peer is in flight, and one more for urgent calls. Commands that arrive meanwhile are sent in the next
 // request. If the peer does not respond in time, the commands run locally. This is safe because a command that already
 // took effect finds its receipt. Commands that a peer of another version does not understand also run locally, so a
@@ -69,7 +59,7 @@
 // # The path of a reserve
 //
 // rpc/reservation.go and rpc/execute.go submit the command. In this package, executor.go admits it, router.go picks
-// its bucket, chain.go and forward.go pick the queue, queue.go forms the batch and batch.go runs it. It continues in
+// its bucket, chain.go and forward.go pick the queue, form.go forms the batch and batch.go runs it. It continues in
 // ledger/store with apply.go, batch_plan.go (load), batch_benefit.go (which calls ledger.Decide) and batch.go, and in
 // the embedded engine with commit.go and pipeline.go.
 //

@@ -25,31 +25,24 @@ type Executor struct {
 	count   counters
 	loads   loadTracker
 	limiter batchLimiter
-	peers   Peers            // nil on a single node
 	pending *admission.Limit // limits commands that are accepted but not completed
 
 	ordinary ordinaryOrders
 
-	perBudget int // maximum concurrent batches per budget
+	lanes int // maximum per tenant
 
 	mu         sync.Mutex
-	batchers   map[ledger.BudgetID]*batcher
+	batchers   map[string]*batcher   // keyed by tenant
 	peerQueues map[string]*peerQueue // keyed by node name
-	// returningCallers keeps the returnTracker of each idle budget, which has no batcher to hold it.
-	returningCallers capped.Map[ledger.BudgetID, returnTracker]
+	// returningCallers keeps the returnTracker of each idle tenant, which has no batcher to hold it.
+	returningCallers capped.Map[string, returnTracker]
 
 	draining  atomic.Bool
 	idle      chan struct{} // closed when draining and nothing is pending
 	closeIdle sync.Once
 }
 
-// minPerBudget is the smallest value of Executor.perBudget, the limit on a budget's concurrent batches. That limit is
-// half the number of processors, but at least minPerBudget, so that a small machine does not sit idle while its few
-// batches wait for the store.
-const minPerBudget = 4
-
-// unroutedQueues is the number of queues per tenant for orders that have no bucket. Multiple queues allow concurrent
-// batches.
+// unroutedQueues is the number of queues per tenant for orders that have no bucket. Each holds Config.QueueLimit.
 const unroutedQueues = 16
 
 const _ = uint16(unroutedQueues - 1) // compile-time check: a queue number must fit in a bucket index
@@ -62,18 +55,18 @@ func New(cfg Config, st *store.Store) (*Executor, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("shard config: %w", err)
 	}
-	e := &Executor{cfg: cfg, store: st, pending: cfg.admission(), batchers: map[ledger.BudgetID]*batcher{}, peerQueues: map[string]*peerQueue{}, idle: make(chan struct{})}
+	e := &Executor{cfg: cfg, store: st, pending: cfg.admission(), batchers: map[string]*batcher{}, peerQueues: map[string]*peerQueue{}, idle: make(chan struct{})}
 	e.ordinary.commands = map[orderID]int{}
 	e.router.store, e.limiter.limit = st, maxBatches
 	// In a container, either NumCPU or GOMAXPROCS can exceed the number of usable processors, so take the smaller.
 	processors := min(runtime.NumCPU(), runtime.GOMAXPROCS(0))
-	e.perBudget = max(processors/2, minPerBudget)
+	e.lanes = max(processors/2, minLanes)
 	return e, nil
 }
 
 // SetPeers enables forwarding of commands to their buckets' preferred nodes. It must not be called after the first
 // command.
-func (e *Executor) SetPeers(p Peers) { e.peers = p }
+func (e *Executor) SetPeers(p Peers) { e.router.peers = p }
 
 // Do runs one command and returns when it has taken effect or been rejected. The error is a *ledger.Rejection. If ctx
 // is done first, the code is UNAVAILABLE if the command did not start and OUTCOME_UNKNOWN if it may take effect.
@@ -177,7 +170,7 @@ func (e *Executor) Drain(ctx context.Context) error {
 // maybeSkipBenefit replaces the rejection of a Reserve that definitely did not run with a "no benefit" result, if the
 // budget's policy asks for it.
 func (e *Executor) maybeSkipBenefit(c *ledger.Command, r *ledger.Reply) {
-	if c.Op != ledger.OpReserve || r.Err == nil || c.Step != nil {
+	if c.Op != ledger.OpReserve || r.Err == nil || c.Step != nil || c.Grant != nil {
 		return
 	}
 	rej, ok := r.Err.(*ledger.Rejection) //nolint:errorlint // rejections in replies are never wrapped

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
@@ -61,9 +62,9 @@ type peerHealth struct {
 
 // dispatch queues a chain either for the preferred peer of its next command or for the local bucket. It returns an
 // error if the queue is full.
-func (e *Executor) dispatch(c *chain) error {
+func (e *Executor) dispatch(c *chain) (*batcher, error) {
 	if p := e.peerQueueOf(c); p != nil {
-		return p.add(c)
+		return nil, p.add(c)
 	}
 	return e.enqueue(c)
 }
@@ -73,10 +74,14 @@ func (e *Executor) dispatch(c *chain) error {
 // worth forwarding.
 func (e *Executor) peerQueueOf(c *chain) *peerQueue {
 	t := c.tasks[c.done]
-	if e.peers == nil || c.call.localOnly || c.started > c.done || t.bucket.Budget.IsZero() || t.cmd.Op.OnBudget() {
+	if e.router.peers == nil || c.call.localOnly || c.started > c.done || t.bucket.Budget.IsZero() || t.cmd.Op.OnBudget() {
 		return nil
 	}
-	node := e.peers.Prefer(t.bucket)
+	if t.cmd.Grant != nil && e.store.DB().KnownFormat() < schema.Format6 { // an older peer does not know redemptions
+		return nil
+	}
+
+	node := e.router.nodeOf(t.bucket)
 	if node == "" {
 		return nil
 	}
@@ -182,7 +187,7 @@ func (p *peerQueue) send(batch []segment) {
 		}
 	}
 	e.count.forwards.Add(1)
-	replies, err := p.forward(cmds)
+	replies, err := p.forward(batch, cmds)
 	if err == nil && len(replies) != len(cmds) {
 		err = fmt.Errorf("%d commands got %d replies", len(cmds), len(replies))
 	}
@@ -202,12 +207,11 @@ func (p *peerQueue) send(batch []segment) {
 	if !healthy {
 		waiting = p.startBackoff() // before advancing the chains, or they would be queued here again
 	}
-	for _, part := range batch {
-		part.chain.advance()
-	}
+	advanceAll(len(batch), func(i int) *chain { return batch[i].chain })
 	for _, c := range waiting {
 		e.count.ranLocally.Add(uint64(len(c.ready())))
-		_ = e.enqueue(c) // cannot fail: commands that were already admitted bypass the queue limit
+		b, _ := e.enqueue(c) // cannot fail: commands that were already admitted bypass the queue limit
+		b.wake()
 	}
 }
 

@@ -300,7 +300,7 @@ func TestRestsGrow(t *testing.T) {
 		p := &peers{node: "n2", answer: func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
 			return make([]ledger.Reply, len(cmds)), nil
 		}}
-		l := &peerQueue{e: &Executor{peers: p, store: &store.Store{}}, node: "n2", peerHealth: new(peerHealth)}
+		l := &peerQueue{e: &Executor{router: router{peers: p}, store: &store.Store{}}, node: "n2", peerHealth: new(peerHealth)}
 		for _, s := range []int{1, 2, 4, 8, 16, 32, 32} {
 			want := time.Duration(s) * time.Second
 			l.startBackoff()

@@ -108,41 +108,34 @@ func (b *batcher) expect(n int) {
 func (b *batcher) gather() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.returningCallers.remaining() > 0 && b.readyCommands() < b.e.cfg.BatchLimit {
+	if b.returningCallers.remaining() > 0 && b.readyCommands(b.e.cfg.BatchLimit) < b.e.cfg.BatchLimit {
 		b.returningCallers.wait(&b.mu)
 	}
 }
 
 // forward sends commands to the peer and records that their replies are about to be delivered. A node that only
-// forwards runs no batches, which normally measure the round trip to the store. So forward takes that measurement
-// itself, once in every measureEvery requests.
-func (p *peerQueue) forward(cmds []ledger.Command) ([]ledger.Reply, error) {
+// forwards runs no batches, which normally measure the round trip to the store and learn of reshards. So forward does
+// both itself, once in every measureEvery requests.
+func (p *peerQueue) forward(batch []segment, cmds []ledger.Command) ([]ledger.Reply, error) {
 	if p.requests++; p.requests%measureEvery == 0 {
 		var measuring sync.WaitGroup
 		ctx, cancel := context.WithCancel(context.Background())
 		measuring.Go(func() { p.e.store.MeasureRoundTrip(ctx) })
+		measuring.Go(func() { p.e.router.refresh(ctx, batch) })
 		defer measuring.Wait()
 		defer cancel()
 	}
-	replies, err := p.e.peers.Forward(context.Background(), p.node, cmds)
+	replies, err := p.e.router.peers.Forward(context.Background(), p.node, cmds)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.returningCallers.expect(len(replies), p.e.store.RoundTrip())
 	return replies, err
 }
 
-// readyCommands returns the number of commands in ready queues. The caller must hold mu.
-func (b *batcher) readyCommands() (n int) {
-	for _, q := range b.ready {
-		n += q.commands
-	}
-	return n
-}
-
-// saveTracker saves an idle budget's returnTracker for its next batcher. The caller must hold e.mu.
-func (e *Executor) saveTracker(id ledger.BudgetID, r returnTracker) {
+// saveTracker saves an idle tenant's returnTracker for its next batcher. The caller must hold e.mu.
+func (e *Executor) saveTracker(tenant string, r returnTracker) {
 	if r.expected == 0 {
 		return
 	}
-	e.returningCallers.Put(id, r, maxCached)
+	e.returningCallers.Put(tenant, r, maxCached)
 }

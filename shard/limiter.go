@@ -15,8 +15,6 @@ const maxBatches = 512
 // batchLimiter limits the number of concurrent batches. Waiting batches run round-robin by tenant, so a tenant with
 // work in thousands of buckets delays others by only one batch at a time. A batch is formed after it acquires a slot,
 // so waiting produces larger batches.
-//
-// A batch acquires its slot before the budget lock, so the holder of that lock never waits for a slot.
 type batchLimiter struct {
 	limit   int
 	mu      sync.Mutex

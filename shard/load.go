@@ -103,11 +103,17 @@ func (e *Executor) Loads(id ledger.BudgetID) map[uint16]BucketLoad {
 // waiting returns the number of queued commands per bucket of a budget.
 func (e *Executor) waiting(id ledger.BudgetID) map[uint16]int {
 	out := map[uint16]int{}
-	if b := e.batcherOf(id); b != nil {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		for i, q := range b.queues {
-			out[i] = q.commands
+	b := e.batcherOf(id.Tenant)
+	if b == nil {
+		return out
+	}
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if g := b.budgets[id]; g != nil {
+		out[0] = g.changes.commands
+		for _, q := range g.buckets {
+			out[q.index] += q.commands
 		}
 	}
 	return out

@@ -6,7 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// A call is urgent if it only finishes what has begun. It passes the other calls in a bucket's queue, and has its own
+// A call is urgent if it only finishes what has begun. It passes the other calls when a batch is formed, and has its own
 // queue to each peer. Urgency belongs to whole calls, so that the commands of a call keep their order.
 
 // finishes reports whether c acts on what an order already has, as a commit, release or refund does, or continues the
@@ -66,8 +66,8 @@ func (o *ordinaryOrders) mayBePassedBy(cmds []ledger.Command) bool {
 	return true
 }
 
-// promote moves the oldest urgent chains to the front, until they have room commands.
-func (q *queue) promote(room int) {
+// promote moves the oldest urgent chains to the front, until they have room commands, and returns their number.
+func (q *queue) promote(room int) int {
 	var passed []*chain
 	front := q.chains[:0]
 	for _, c := range q.chains {
@@ -82,4 +82,5 @@ func (q *queue) promote(room int) {
 		}
 	}
 	copy(q.chains[len(front):], passed)
+	return len(front)
 }

@@ -50,7 +50,7 @@ func TestCommitsPassAFullQueue(t *testing.T) {
 		cfg := DefaultConfig()
 		cfg.BatchLimit, cfg.QueueLimit = 4, 8
 		h := open(t, cfg)
-		h.perBudget = 1
+		h.lanes = 1
 		id := h.funded("b", 1, 100, ledger.Policy{})
 		for i := range 5 {
 			h.must(reserve(id, i, 1))
@@ -99,5 +99,30 @@ func TestCommitsPassForwardedHolds(t *testing.T) {
 
 		close(land)
 		a.wantStates("CC")
+	})
+}
+
+func TestCommitsPassTheHoldsOfOtherBudgets(t *testing.T) {
+	testengine.OnlyEmbedded(t, "it runs in fake time")
+	synctest.Test(t, func(t *testing.T) {
+		cfg := DefaultConfig()
+		cfg.BatchLimit = 4
+		h := open(t, cfg)
+		h.lanes = 1
+		paid, busy := h.funded("paid", 1, 100, ledger.Policy{}), h.funded("busy", 1, 100, ledger.Policy{})
+		h.must(reserve(paid, 0, 1))
+
+		opened := h.gate.shut()
+		for i := 1; i <= 6; i++ {
+			h.submit(reserve(busy, i, 1))
+		}
+		h.submit(commitOf(paid, 0))
+
+		h.gate.pass()
+		h.gate.pass()
+		h.wantStates("CRRRR--")
+
+		opened()
+		h.wantStates("CRRRRRR")
 	})
 }

@@ -19,12 +19,12 @@ type stalled struct {
 
 // stall runs test with a stalled budget. It then unblocks commits and checks that every reserve succeeds without a
 // conflict.
-func stall(t *testing.T, cfg Config, perBudget int, test func(*stalled)) {
+func stall(t *testing.T, cfg Config, lanes int, test func(*stalled)) {
 	t.Helper()
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
 		s := &stalled{harness: open(t, cfg)}
-		s.perBudget = perBudget
+		s.lanes = lanes
 		s.id = s.funded("b", 6, 60_000, ledger.Policy{})
 		synctest.Wait()
 		opened := s.gate.shut()
@@ -72,18 +72,19 @@ func (s *stalled) want(batches int, queued ...int) {
 }
 
 func TestBatchesFollowTheLoad(t *testing.T) {
-	const full = minTargetSize
+	const full = fullBatch
 	for _, tc := range []struct {
 		name           string
 		limit, batches int
 		sent, left     []int
 	}{
 		{"few commands share one batch", 512, 1, []int{2, 2, 2, 2, 2, 2}, []int{0, 0, 0, 0, 0, 0}},
-		{"a batch with enough takes no further bucket", 512, 2, []int{full - 1, 1, 1}, []int{0, 0, 0}},
+		{"less than two full batches are one", 512, 1, []int{full, full - 1}, []int{0, 0}},
+		{"a second full batch opens a lane", 512, 2, []int{full - 1, 1, full}, []int{0, 0, 0}},
 		{"four batches take all that fits into them", 512, 4, []int{full, full, full, full, full, full}, []int{0, 0, 0, 0, 0, 0}},
-		{"a budget has four batches at most", 4, 4, []int{4, 4, 4, 4, 4, 1}, []int{0, 0, 0, 0, 4, 1}},
-		{"a bucket that does not fit gets a batch of its own", 4, 2, []int{3, 2}, []int{0, 0}},
-		{"a bucket has one batch at a time", 4, 2, []int{9, 1}, []int{5, 0}},
+		{"a tenant has four lanes at most", 4, 4, []int{4, 4, 4, 4, 4, 1}, []int{0, 0, 0, 0, 4, 1}},
+		{"what does not fit waits", 4, 1, []int{3, 2}, []int{0, 1}},
+		{"a bucket has one batch at a time", 4, 2, []int{9, 4}, []int{5, 0}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			cfg := DefaultConfig()
@@ -94,13 +95,6 @@ func TestBatchesFollowTheLoad(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestSlowBatchHoldsUpOnlyItsOwnBuckets(t *testing.T) {
-	stall(t, DefaultConfig(), 4, func(s *stalled) {
-		s.send(3, 0, 0, 0, 1)
-		s.want(2, 2, 0, 0, 0, 0)
-	})
 }
 
 func TestCommandOnABudgetHoldsUpOnlyThatBudget(t *testing.T) {
@@ -114,27 +108,64 @@ func TestCommandOnABudgetHoldsUpOnlyThatBudget(t *testing.T) {
 	})
 }
 
-// One bucket may have made a batch slow, so the others must move to separate batches.
-func TestBucketsOfASlowBatchPart(t *testing.T) {
-	for took, next := range map[time.Duration]int{slowBatch / 2: 1, 2 * slowBatch: 4} {
-		stall(t, DefaultConfig(), 4, func(s *stalled) {
-			s.sendAtOnce(1, 1, 1, 1)
-			s.send(1, 1, 1, 1)
-			s.want(1, 1, 1, 1, 1)
-			time.Sleep(took)
-			s.gate.pass()
-			s.want(1+next, 0, 0, 0, 0)
-		})
-	}
+// Load makes batches slow, so splitting them would add load.
+func TestSlowBatchIsFollowedByALargerOne(t *testing.T) {
+	stall(t, DefaultConfig(), 4, func(s *stalled) {
+		s.sendAtOnce(1, 1, 1, 1)
+		s.send(1, 10, 1, 1, 1, 1)
+		s.want(1, 1, 10, 1, 1, 1, 1)
+
+		time.Sleep(time.Second)
+		s.gate.pass()
+		s.want(2, 0, 0, 0, 0, 0, 0)
+	})
 }
 
-func TestQuietBucketOfASlowBatchPartsFromABusyOne(t *testing.T) {
+func fund(id ledger.BudgetID, key string) ledger.Command {
+	return ledger.Command{Op: ledger.OpFund, Budget: id, Amount: 6, Currency: "BRL", ID: key}
+}
+
+// A budget's change waits for its running orders. After that, neither can starve the other.
+func TestChangesAndOrdersTakeTurns(t *testing.T) {
 	stall(t, DefaultConfig(), 4, func(s *stalled) {
-		s.sendAtOnce(1, 1)
-		s.send(1, 10)
-		time.Sleep(2 * slowBatch)
+		s.send(0, 1)
+		s.submit(fund(s.id, "first"))
+		s.send(0, 0, 3)
+		s.want(1, 1, 0, 3)
+
 		s.gate.pass()
-		s.want(1+2, 0, 0)
+		s.want(2, 0, 0, 3)
+
+		s.submit(fund(s.id, "second"))
+		s.gate.pass()
+		s.want(3, 1, 0, 0)
+
+		s.send(0, 2)
+		s.gate.pass()
+		s.want(4, 0, 2, 0)
+	})
+}
+
+func TestLanePassesAChangingBudget(t *testing.T) {
+	testengine.OnlyEmbedded(t, "it runs in fake time")
+	synctest.Test(t, func(t *testing.T) {
+		h := open(t, DefaultConfig())
+		changing, other := h.funded("changing", 2, 100, ledger.Policy{}), h.funded("other", 2, 100, ledger.Policy{})
+
+		land, slow := make(chan struct{}), h.gate.commits+1
+		h.gate.answer = func(n int) (error, bool) {
+			if n == slow {
+				<-land
+			}
+			return nil, false
+		}
+
+		h.submit(fund(changing, "more"))
+		h.submit(reserve(changing, 0, 1), reserve(other, 1, 1))
+		h.wantStates("-R")
+
+		close(land)
+		h.wantStates("RR")
 	})
 }
 
@@ -143,7 +174,7 @@ func TestBusyBucketKeepsNoOtherWaiting(t *testing.T) {
 	cfg.BatchLimit = 2
 	stall(t, cfg, 1, func(s *stalled) {
 		s.send(7, 2, 2)
-		for i, left := range [][]int{{6, 2, 2}, {6, 0, 2}, {6, 0, 0}, {4, 0, 0}} {
+		for i, left := range [][]int{{6, 2, 2}, {4, 2, 2}, {4, 0, 2}, {4, 0, 0}, {2, 0, 0}} {
 			s.want(i+1, left...)
 			s.gate.pass()
 		}
@@ -158,5 +189,33 @@ func TestFullQueueRefusesOnlyItsOwnBucket(t *testing.T) {
 		s.refused(s.reservesFor(s.id, 5000, 1)[0], ledger.Overloaded)
 		s.send(0, 0, 0, 0, 2)
 		s.want(1, 2, 0, 0, 0, 2)
+	})
+}
+
+// Every batch of carts claims the second campaign, whose own queue must still get its turn.
+func TestCartsDoNotStarveTheirOtherCampaign(t *testing.T) {
+	testengine.OnlyEmbedded(t, "it runs in fake time")
+	synctest.Test(t, func(t *testing.T) {
+		cfg := DefaultConfig()
+		cfg.BatchLimit = 2
+		h := open(t, cfg)
+		sale, shipping := h.funded("sale", 1, 100, ledger.Policy{}), h.funded("shipping", 1, 100, ledger.Policy{})
+		cart := &ledger.Cart{Benefits: []ledger.CartBenefit{
+			{Key: "sale", Budget: sale, Amount: 1, Currency: "BRL"}, {Key: "ship", Budget: shipping, Amount: 1, Currency: "BRL"},
+		}}
+
+		opened := h.gate.shut()
+		for i := 1; i <= 9; i++ {
+			h.submit(ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: orderKey(i).Order}, Cart: cart, TTL: time.Minute})
+		}
+		h.submit(reserve(shipping, 0, 1))
+
+		for range 3 {
+			h.gate.pass()
+		}
+		h.wantStates("R")
+
+		opened()
+		synctest.Wait()
 	})
 }

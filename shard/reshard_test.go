@@ -7,7 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -302,86 +301,6 @@ func TestBudgetCommandsAmongBusyBuckets(t *testing.T) {
 	if n := len(h.Loads(b)); n != 16 {
 		t.Errorf("%d buckets have a load", n)
 	}
-}
-
-func TestBudgetLock(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := newBatcher(nil, budget("b"))
-		first, second := b.lockBudget(false), b.lockBudget(false)
-		order := make(chan string, 4)
-		note := func(s string, exclusive bool) {
-			leave := b.lockBudget(exclusive)
-			order <- s
-			time.Sleep(time.Second) // the fake clock advances only if lock waiters block durably
-			leave()
-		}
-		go note("alone", true)
-		synctest.Wait()
-		go note("bucket", false) // queues behind the existing waiter
-		synctest.Wait()
-		first()
-		synctest.Wait()
-		if len(order) != 0 {
-			t.Fatalf("%s went in beside a batch of a bucket", <-order)
-		}
-		second()
-		synctest.Wait()
-		if got := <-order; got != "alone" || len(order) != 0 {
-			t.Fatalf("%s went in first, then %d more", got, len(order))
-		}
-		time.Sleep(3 * time.Second)
-		synctest.Wait()
-		if got := <-order; got != "bucket" {
-			t.Errorf("%s went in next", got)
-		}
-		if !b.access.TryAcquire(maxBatches) {
-			t.Error("the lock is still held")
-		}
-	})
-}
-
-// A continuous stream of budget-level commands does not starve bucket batches.
-func TestBudgetLockIsFair(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := newBatcher(nil, budget("b"))
-		leave := b.lockBudget(true)
-		var through atomic.Int32
-		busy := make(chan struct{})
-		for range 3 {
-			go func() {
-				out := b.lockBudget(false)
-				through.Add(1)
-				<-busy
-				out()
-			}()
-			synctest.Wait()
-		}
-		next := make(chan int32)
-		go func() {
-			for range 2 {
-				leave()
-				leave = b.lockBudget(true)
-				next <- through.Load()
-			}
-			leave()
-		}()
-		synctest.Wait()
-		select {
-		case <-next:
-			t.Fatal("the next batch on the budget went in before buckets that had waited")
-		default:
-		}
-		close(busy)
-		for range 2 {
-			if got := <-next; got != 3 {
-				t.Errorf("%d of 3 buckets had their turn", got)
-			}
-		}
-		synctest.Wait()
-		if !b.access.TryAcquire(maxBatches) {
-			t.Error("the lock is still held")
-		}
-	})
 }
 
 // A bucket's rate decays, and the number of tracked buckets is bounded.

@@ -21,6 +21,7 @@ const maxCached = 16384
 // newer one.
 type router struct {
 	store *store.Store
+	peers Peers // nil on a single node
 	mu    sync.RWMutex
 	defs  capped.Map[ledger.BudgetID, *ledger.Budget]
 }
@@ -36,6 +37,12 @@ func (r *router) route(ctx context.Context, chains []chain) {
 	if len(defs.missing) > 0 {
 		defs.fetch(ctx)
 		defs.assign(chains)
+	}
+
+	for i := range chains {
+		for _, t := range chains[i].tasks {
+			defs.findOthers(t)
+		}
 	}
 }
 
@@ -54,6 +61,12 @@ func (d *definitions) known(id ledger.BudgetID) *ledger.Budget {
 		d.last = cmp.Or(d.router.cached(id), d.missing[id])
 	}
 	return d.last
+}
+
+// isCampaign reports whether a budget is known not to be a wallet.
+func (d *definitions) isCampaign(id ledger.BudgetID) bool {
+	def := d.known(id)
+	return def != nil && def.Kind != ledger.KindWallet
 }
 
 // request is like known, and leaves an unknown budget for fetch.
@@ -92,14 +105,25 @@ func (d *definitions) assign(chains []chain) {
 				d.placeCart(t)
 			}
 			id := budgetOf(chains[i].tasks[:n+1])
-			if id.IsZero() {
-				continue
-			}
-			if def := d.request(id); def != nil {
-				t.bucket = def.Route(c.RouteKey())
-			} else {
-				t.bucket, t.routeErr = unroutedQueue(c.Key), d.err
-			}
+			d.assignBucket(t, id)
+		}
+	}
+}
+
+// assignBucket routes a task within a budget, whose ID is zero if the task was located instead.
+func (d *definitions) assignBucket(t *task, id ledger.BudgetID) {
+	switch {
+	case id.IsZero():
+		if d.router.peers != nil && t.bucket.Index > 0 { // its node depends on the epoch
+			d.request(t.bucket.Budget)
+		}
+	case t.cmd.Key.IsJob(): // a wallet has one bucket, and there are too many wallets to cache
+		t.bucket = ledger.BucketID{Budget: id}
+	default:
+		if def := d.request(id); def != nil {
+			t.bucket = def.Route(t.cmd.RouteKey())
+		} else {
+			t.bucket, t.routeErr = unroutedQueue(t.cmd.Key), d.err
 		}
 	}
 }
@@ -157,6 +181,35 @@ func (r *router) cached(id ledger.BudgetID) *ledger.Budget {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.defs[id]
+}
+
+// learn caches the definitions that a batch has read or changed.
+func (r *router) learn(results []store.Applied) {
+	var last *ledger.Budget
+	for i := range results {
+		out := &results[i]
+		if out.Budget != last && !out.Result.Key.IsJob() {
+			last = out.Budget
+			r.updateCache(last)
+		}
+		if out.Err == nil {
+			r.updateCache(out.Result.Definition)
+		}
+	}
+}
+
+// refresh reads the cached definitions of the campaigns of segments again.
+func (r *router) refresh(ctx context.Context, segments []segment) {
+	defs := definitions{router: r, missing: map[ledger.BudgetID]*ledger.Budget{}}
+	for _, p := range segments {
+		if id := p.tasks[0].bucket.Budget; defs.isCampaign(id) {
+			defs.missing[id] = nil
+		}
+	}
+
+	if len(defs.missing) > 0 {
+		defs.fetch(ctx)
+	}
 }
 
 // updateCache caches b if it is non-nil and newer than the cached definition. Epochs are compared too, because older

@@ -44,7 +44,8 @@ type counters struct {
 	commands, batches, splits, reroutes, conflicts, retries, overloaded, skipped atomic.Uint64
 	forwards, forwardFailed, forwarded, ranLocally                               atomic.Uint64
 
-	sizes [sizeClasses]atomic.Uint64
+	budgets atomic.Int64 // see Stats.Queues
+	sizes   [sizeClasses]atomic.Uint64
 }
 
 // batch counts one batch of n commands.
@@ -73,9 +74,7 @@ func (e *Executor) Stats() Stats {
 	for i := range s.BatchSizes {
 		s.BatchSizes[i] = e.count.sizes[i].Load()
 	}
-	e.mu.Lock()
-	s.Queues = len(e.batchers)
-	e.mu.Unlock()
+	s.Queues = int(e.count.budgets.Load())
 	s.Active = e.loads.active(time.Now())
 	return s
 }

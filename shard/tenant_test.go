@@ -236,7 +236,7 @@ func TestTenantsTakeTurnsAtTheStore(t *testing.T) {
 	const limit = 4
 	h.limiter.limit, h.gate.commits, h.gate.mark = limit, 0, "quiet"
 	opened := h.gate.shut()
-	h.load(1000, func(i int) ledger.Command { return of("hot", reserve(hot[i%len(hot)], i, 1)) })
+	h.load(1000, func(i int) ledger.Command { return of("hot", fund(hot[i%len(hot)], fmt.Sprint("more", i))) }) // a batch for each budget
 	waits := func(tenant string, n int) {
 		for _, own := h.waitingBatches(tenant); own < n; _, own = h.waitingBatches(tenant) {
 			runtime.Gosched()

@@ -80,3 +80,23 @@ func TestChangeCountsOnTheOtherNode(t *testing.T) {
 	b.must(ledger.Command{Op: ledger.OpCommit, Key: orderKey(1)})
 	a.store.Audit()
 }
+
+// A node that forwards all of a campaign's commands would otherwise never take its part of the new buckets.
+func TestForwardingNodeLearnsOfAReshard(t *testing.T) {
+	farTest(t, func(t *testing.T, a, b farNode) {
+		id := a.limited("hot", 1, 1000)
+		b.SetPeers(&peers{node: "a", answer: func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
+			defer time.Sleep(trip) // the way back
+			return a.Local().DoAll(t.Context(), cmds), nil
+		}})
+		b.must(reserve(id, 0, 1))
+
+		a.must(ledger.Command{Op: ledger.OpReshard, Budget: id, Buckets: 6, ID: "spread"})
+		for i := 1; i <= measureEvery; i++ {
+			b.must(reserve(id, i, 1))
+		}
+		if got := b.router.cached(id).Buckets(); got != 6 {
+			t.Errorf("it routes to %d buckets, want 6", got)
+		}
+	})
+}

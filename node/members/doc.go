@@ -2,8 +2,8 @@
 // It imports ledger, ledger/store and shard.
 //
 // In every interval, a node writes its own heartbeat and reads all others. A node is live if its heartbeat changed
-// recently on the observer's clock; clocks are never compared across machines. shard.Prefer maps each bucket to a
-// live node.
+// recently on the observer's clock; clocks are never compared across machines. Prefer and PreferIndex map each
+// bucket to a live node.
 //
 // Nodes may briefly disagree about which nodes are live. That can cause transaction conflicts or needless forwarding.
 // However, a command is never forwarded twice, and its result is correct on any node, because it runs in a store

@@ -282,6 +282,19 @@ func (m *Members) Prefer(b ledger.BucketID) string {
 	return ""
 }
 
+var _ shard.IndexPeers = (*Members)(nil)
+
+// PreferIndex implements shard.IndexPeers. It deals a tenant's indexes to the nodes in turn, because hashing spreads so
+// few unevenly.
+func (m *Members) PreferIndex(tenant string, index uint16) string {
+	nodes := m.view.Load().nodes
+	first := ledger.Hash64(0, tenant) >> 1
+	if n := nodes[(first+uint64(index))%uint64(len(nodes))]; n != m.self {
+		return n
+	}
+	return ""
+}
+
 // RunID returns the random run number that distinguishes this process from others with the same node ID.
 func (m *Members) RunID() uint64 { return m.run }
 

@@ -326,3 +326,27 @@ func TestBounds(t *testing.T) {
 		t.Errorf("%d members, %v", len(got), err)
 	}
 }
+
+func TestIndexesAreDealtEvenly(t *testing.T) {
+	m := &Members{self: "n1"}
+	m.view.Store(&view{nodes: []string{"n1", "n2", "n3"}})
+	small := ledger.Budget{ID: ledger.BudgetID{Tenant: "t", Key: "small"}, Epoch: ledger.Epoch{Number: 1, Buckets: 3, ByOrder: true}}
+	large := ledger.Budget{ID: ledger.BudgetID{Tenant: "t", Key: "large"}, Epoch: ledger.Epoch{Number: 5, Buckets: 12, ByOrder: true}}
+
+	buckets := map[string]int{}
+	for index := range large.Epoch.Buckets {
+		buckets[m.PreferIndex("t", index)]++
+	}
+	if got := fmt.Sprint(buckets); got != "map[:4 n2:4 n3:4]" {
+		t.Errorf("buckets by node: %s, want 4 each", got)
+	}
+
+	for i := range 100 {
+		nodeOf := func(b *ledger.Budget) string {
+			return m.PreferIndex("t", b.Route(ledger.OrderKey{Order: fmt.Sprint(i), Benefit: b.ID.Key}).Index)
+		}
+		if nodeOf(&small) != nodeOf(&large) {
+			t.Errorf("order %d has the nodes %q and %q", i, nodeOf(&small), nodeOf(&large))
+		}
+	}
+}

@@ -100,7 +100,7 @@ func (s *shop) sale() (node *shop, shared ledger.CartBenefit) {
 	s.limit(ledger.Limit{Name: "cap", By: []string{"customer"}, Max: 1000, Currency: "BRL"})
 	s.budget("sale", 2, 100_000, "cap")
 	shared = s.code("SAVE20", "sale", coupon.Shared, coupon.Terms{Uses: 10_000, PerCustomer: 1})
-	node = openShop(s.t, s.OpenPeer(s.Engine, store.Options{Writer: "n2"}))
+	node = openSoleNode(s.t, s.OpenPeer(s.Engine, store.Options{Writer: "n2"}))
 	for i := range 8 {
 		node.must(own(fmt.Sprint("warm", i), 1, shared))
 	}

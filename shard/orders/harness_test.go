@@ -36,7 +36,24 @@ func newShop(t *testing.T) *shop {
 	return s
 }
 
+// openShop returns a node on which no two campaigns meet, so that their carts go through phases.
 func openShop(t *testing.T, st *storetest.Store) *shop {
+	t.Helper()
+	s := openSoleNode(t, st)
+	s.shard.SetPeers(nodePerBucket{s.shard})
+	return s
+}
+
+// nodePerBucket lets one executor play a node for each bucket.
+type nodePerBucket struct{ exec *shard.Executor }
+
+func (nodePerBucket) Prefer(b ledger.BucketID) string { return b.String() }
+
+func (p nodePerBucket) Forward(ctx context.Context, _ string, cmds []ledger.Command) ([]ledger.Reply, error) {
+	return p.exec.Local().DoAll(ctx, cmds), nil
+}
+
+func openSoleNode(t *testing.T, st *storetest.Store) *shop {
 	t.Helper()
 	cfg := shard.DefaultConfig()
 	cfg.CommitTimeout = time.Minute // a starved batch fails by its number of attempts, whatever the machine's speed

@@ -18,6 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/internal/explorer/model"
 	"github.com/coffer-ledger/coffer/node/scan"
+	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/intake"
 	"github.com/coffer-ledger/coffer/shard/payments"
@@ -70,6 +71,7 @@ func newProduct(t *testing.T, world model.State, format uint64) *product {
 	config.Facts.Deadline = lifetime
 	chain, err := executors.New(config, p.store, zerolog.Nop())
 	p.must(err)
+	chain.Shard.SetPeers(secondNode{chain.Shard})
 	p.exec, p.facts = chain.Internal, chain.Facts
 	p.payments = payments.New(p.store.Jobs, p.facts, p.exec, nil, zerolog.Nop())
 	expiryConfig := scan.DefaultConfig()
@@ -80,6 +82,20 @@ func newProduct(t *testing.T, world model.State, format uint64) *product {
 	p.createWorld(world)
 	p.origin = &position{state: world, rows: p.engine.dump(), seen: p.observe()}
 	return p
+}
+
+// secondNode keeps one campaign from meeting the others, so that some carts take phases and others one transaction.
+type secondNode struct{ exec *shard.Executor }
+
+func (secondNode) Prefer(b ledger.BucketID) string {
+	if b.Budget == budgetID(model.Rejecting) {
+		return "second"
+	}
+	return ""
+}
+
+func (n secondNode) Forward(ctx context.Context, _ string, cmds []ledger.Command) ([]ledger.Reply, error) {
+	return n.exec.Local().DoAll(ctx, cmds), nil
 }
 
 func (p *product) must(err error) {

@@ -141,3 +141,45 @@ func overfillCart(s *solo) {
 	forEachExtra(&cofferv1.Command{Command: &cofferv1.Command_Commit{Commit: &cofferv1.CommitRequest{PaymentId: payment}}})
 	s.received[budget], s.ended = coupon+extras, true
 }
+
+// payBesideTopUps sends carts over two campaigns and charges on their wallets at once, while an operator funds and reshards
+// through any node.
+func payBesideTopUps(s *solo) {
+	const customers = 4
+	sale := s.ownBudget("sale", 50*customers, &cofferv1.CreateBudgetRequest{Buckets: 6})
+	shipping := s.ownBudget("shipping", 5*customers, &cofferv1.CreateBudgetRequest{Buckets: 3})
+
+	var wallets []string
+	for i := range customers {
+		wallet := s.ownWalletNamed(fmt.Sprint("w", i), nil)
+		s.give(wallet, wallet, &cofferv1.GrantRequest{AmountMinor: 100})
+		wallets = append(wallets, wallet)
+	}
+
+	beside := func(name string, play func(*solo)) {
+		other := s.another(name)
+		s.spawn(other.id, s.home, roleShop, func(a *agent) {
+			other.agent = a
+			play(other)
+		})
+	}
+	for i, wallet := range wallets {
+		beside(fmt.Sprint("cart", i), func(s *solo) {
+			credit := &cofferv1.CartBenefit{BenefitKey: "credit", Wallet: wallet, AmountMinor: 60}
+			must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, benefit(s.benefit, sale, 50), benefit("ship", shipping, 5), credit))
+			must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, PaymentId: s.id + "-p"})
+			s.received[sale], s.received[shipping], s.received[wallet] = 50, 5, 60
+		})
+		beside(fmt.Sprint("charge", i), func(s *solo) {
+			must(s.agent, (*api).Charge, s.chargeRequest(wallet, "cpu", 40))
+			s.received[wallet] = 40
+		})
+	}
+
+	s.give(wallets[0], "top-up", &cofferv1.GrantRequest{AmountMinor: 7})
+	must(s.operator, (*api).ReshardBudget, &cofferv1.ReshardBudgetRequest{Budget: shipping, Buckets: 2, IdempotencyKey: s.key("reshard")})
+
+	s.awaitFunds(sale, 0, 0)
+	s.awaitFunds(shipping, 0, 0)
+	s.awaitFunds(wallets[0], 7, 0)
+}

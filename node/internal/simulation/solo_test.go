@@ -63,6 +63,7 @@ var solos = map[string]func(*solo){
 	"edits after returns":    editAfterReturn,
 	"lines paid together":    shareLines,
 	"overfull carts":         overfillCart,
+	"shared batches":         payBesideTopUps,
 	"wide carts":             payWithManyCards,
 	"withdrawn keys":         checkOutWithKey,
 }
