@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -116,8 +117,11 @@ func proposedValues(r *approval.Request) (values []*cofferv1.ApprovalValue) {
 		return nil
 	}
 	text, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(proposed)
+	var compact bytes.Buffer // protojson varies its spaces from build to build
+	err = errors.Join(err, json.Compact(&compact, text))
+
 	fields := map[string]json.RawMessage{}
-	if err = errors.Join(err, json.Unmarshal(text, &fields)); err != nil {
+	if err = errors.Join(err, json.Unmarshal(compact.Bytes(), &fields)); err != nil {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
