@@ -92,6 +92,10 @@ func optionalBudget(tenant, s string) ledger.BudgetID {
 
 // ReserveOf converts a Reserve request to a command.
 func ReserveOf(tenant string, m *cofferv1.ReserveRequest) (ledger.Command, *ledger.Rejection) {
+	return reserveOf(tenant, m, m.GetCode() != "")
+}
+
+func reserveOf(tenant string, m *cofferv1.ReserveRequest, hasCode bool) (ledger.Command, *ledger.Rejection) {
 	c := orderCommand(ledger.OpReserve, tenant, m)
 	c.UpTo, c.ZeroCost, c.Wallet = m.GetUpTo(), m.GetZeroCost(), m.GetWallet() != ""
 	switch hasBudget := m.GetBudget() != ""; {
@@ -99,7 +103,7 @@ func ReserveOf(tenant string, m *cofferv1.ReserveRequest) (ledger.Command, *ledg
 		return c, ledger.Invalid("wallet", ledger.Excerpt(m.GetWallet()), "either a budget or a wallet", "cannot be combined with budget")
 	case c.Wallet:
 		c.Budget = optionalBudget(tenant, m.GetWallet())
-	case !hasBudget && m.GetCode() == "":
+	case !hasBudget && !hasCode:
 		return c, ledger.Invalid("budget", "", "1 to 257 bytes", "must not be empty")
 	}
 	c.Budget.Tenant = tenant

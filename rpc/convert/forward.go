@@ -45,7 +45,7 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 		c.Op = ledger.OpExpire
 	} else {
 		var r *ledger.Rejection
-		if c, r = CommandOf(m.GetTenant(), m.GetClient()); r != nil {
+		if c, r = clientCommandOf(m); r != nil {
 			return c, r
 		}
 	}
@@ -62,6 +62,14 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 		return c, errUnsupportedContent
 	}
 	return c, nil
+}
+
+// clientCommandOf is CommandOf for a forwarded command, in which the ID of a code can replace both its text and its budget.
+func clientCommandOf(m *cofferv1.ForwardedCommand) (ledger.Command, *ledger.Rejection) {
+	if reserve := m.GetClient().GetReserve(); reserve != nil && m.GetCodeId() != "" {
+		return reserveOf(m.GetTenant(), reserve, true)
+	}
+	return CommandOf(m.GetTenant(), m.GetClient())
 }
 
 // MessageOf is the inverse of CommandOf for order and charge commands. It returns an empty message for other

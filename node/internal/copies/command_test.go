@@ -231,10 +231,11 @@ func forwarded(c *ledger.Command) (*ledger.Command, error) {
 	return &got, err
 }
 
+// The reserve has only a code, since a guessed budget is not forwarded.
 func TestGrantIsForwarded(t *testing.T) {
 	order := ledger.OrderKey{Tenant: tenant, Order: "redemption-1", Benefit: "credits"}
 	keeps := roundTrip(func(grant *ledger.Command) (*ledger.Command, error) {
-		got, err := forwarded(&ledger.Command{Op: ledger.OpReserve, Key: order, By: grant.By, Grant: grant})
+		got, err := forwarded(&ledger.Command{Op: ledger.OpReserve, Key: order, CodeID: "id", By: grant.By, Grant: grant})
 		return got.Grant, err
 	})
 	skip := func(path string) bool {
