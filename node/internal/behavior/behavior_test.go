@@ -12,11 +12,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/node"
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
@@ -92,14 +94,41 @@ func TestReleasedBehavior(t *testing.T) {
 
 func isClaim(c call) bool { return strings.Contains(c.Method, "/ClaimCode") }
 
-// changesOf replays a session, and describes each call whose result differs without a correction.
-func changesOf(t *testing.T, corrected corrections, s session) (changes []string) {
+// lastBenefitRouting is the last store format in which a bucket depends on the budget and the benefit.
+const lastBenefitRouting = 5
+
+// placement matches the differences that follow from an order's being in another bucket.
+var placement = regexp.MustCompile(`^(buckets\.|entries\b)|\.(bucket|entrySeq|entry\.seq|entry\.refersTo)$`)
+
+func setsBuckets(c call) bool {
+	request, _ := c.Request.(map[string]any)
+	buckets, set := request["buckets"]
+	return set && fmt.Sprint(buckets) != "1"
+}
+
+// changesOf replays a session, and describes each call whose result differs without a correction. Orders must keep their
+// buckets until the raise that changes the routing, and everything else also after it.
+func changesOf(t *testing.T, corrected corrections, s session) []string {
 	t.Helper()
-	for i, got := range replay(t, s.Calls) {
+	routedByBenefit := strings.HasPrefix(s.Name, "0.4.") || strings.HasPrefix(s.Name, "0.5.")
+	if !routedByBenefit || !slices.ContainsFunc(s.Calls, setsBuckets) {
+		return changesIn(replay(t, s.Calls), corrected, s, nil)
+	}
+
+	beforeRaise := replay(t, s.Calls, func(c *node.Config) { c.Cluster.MaxFormat = lastBenefitRouting })
+	return slices.Concat(changesIn(beforeRaise, corrected, s, nil), changesIn(replay(t, s.Calls), corrected, s, placement))
+}
+
+// changesIn compares the results of a replay, except the paths that match ignored, which may be nil.
+func changesIn(results []result, corrected corrections, s session, ignored *regexp.Regexp) (changes []string) {
+	for i, got := range results {
 		c := s.Calls[i]
 
 		var lines []string
 		for _, d := range differences(c.result, got) {
+			if ignored != nil && ignored.MatchString(d.path) {
+				continue
+			}
 			line := fmt.Sprintf("%s #%d %s %s", s.Name, i, filepath.Base(c.Method), d)
 			if !corrected.allow(line) {
 				lines = append(lines, line)
