@@ -3,6 +3,7 @@ package simulation
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"io"
 	"net"
 	"net/http"
@@ -26,10 +27,13 @@ type network struct {
 
 func newNetwork() *network { return &network{listeners: map[string][]*listener{}} }
 
-func (n *network) listen(address string) *listener {
+func (n *network) listen(address string) *listener { return n.listenTLS(address, nil) }
+
+// listenTLS is like listen. Unless client is nil, dial uses it for a handshake, as a proxy before the server would.
+func (n *network) listenTLS(address string, client *tls.Config) *listener {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	l := &listener{network: n, address: address, incoming: make(chan net.Conn), closed: make(chan struct{})}
+	l := &listener{network: n, address: address, client: client, incoming: make(chan net.Conn), closed: make(chan struct{})}
 	n.listeners[address], n.all = append(n.listeners[address], l), append(n.all, l)
 	return l
 }
@@ -47,7 +51,11 @@ func (n *network) dial(ctx context.Context, _, address string) (net.Conn, error)
 	n.mu.Unlock()
 	select {
 	case l.incoming <- far:
-		return near, nil
+		if l.client == nil {
+			return near, nil
+		}
+		conn := secured{tls.Client(near, l.client)}
+		return conn, conn.HandshakeContext(ctx)
 	case <-l.closed:
 		return nil, errRefused
 	case <-ctx.Done():
@@ -67,6 +75,7 @@ var errRefused = &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 type listener struct {
 	network  *network
 	address  string
+	client   *tls.Config
 	incoming chan net.Conn
 	closed   chan struct{}
 	once     sync.Once

@@ -42,6 +42,7 @@ func TestAmountRevisedDuringPaymentStaysUnpaid(t *testing.T) {
 // The node crashes after the increases of a revision that must be undone, and the order is then paid.
 func TestPaymentUndoesAnInterruptedRevision(t *testing.T) {
 	script(t, cofferv1.LateCommit_LATE_COMMIT_REJECT, func(a *agent) {
+		a.separate(couponBudget, shippingBudget)
 		a.holdFirstCart()
 		a.sleep(time.Second / 3) // between the passes of the scanners
 		a.site.current().fuse.Store(3)

@@ -1,7 +1,9 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -51,12 +53,13 @@ const signingSecret = "whsec_c2ltdWxhdGlvbi1zaW11bGF0aW9uLXNpbXVsYXRpb24="
 
 // keyring has the tokens that all seeds use, and the folder with their files.
 type keyring struct {
-	dir    string
-	tokens map[string]string
+	certificate certificate
+	dir         string
+	tokens      map[string]string
 }
 
 func newKeyring(t *testing.T) *keyring {
-	k := &keyring{dir: t.TempDir(), tokens: map[string]string{}}
+	k := &keyring{certificate: newCertificate(t), dir: t.TempDir(), tokens: map[string]string{}}
 	list := "tokens:\n"
 	for id, roles := range map[string]access.Roles{
 		roleShop: access.Service, roleOperator: access.Operator, roleApprover: access.Approver, roleSecondApprover: access.Approver,
@@ -92,7 +95,7 @@ type site struct {
 	isolated atomic.Bool
 	// processes are all nodes that were started, the current one last.
 	processes []*process
-	// clustered makes nodes share the followers of the outbox. helpers are the nodes that get no calls.
+	// clustered makes nodes share the buckets and the followers of the outbox. helpers get only forwarded calls.
 	clustered bool
 	helpers   []*process
 }
@@ -236,9 +239,15 @@ func (s *site) boot() { s.processes = append(s.processes, s.launch(s.config())) 
 
 func (s *site) launch(cfg node.Config) *process {
 	kind := "embedded"
+	var clientTLS *tls.Config
 	if s.clustered {
 		kind = "fdb"
 		cfg.Cluster.Heartbeat, cfg.Cluster.DeadAfter = scanInterval, 3*scanInterval
+		cfg.Cluster.Advertise = cmp.Or(cfg.Cluster.Advertise, "https://"+cfg.Listen)
+
+		cert := s.keys.certificate
+		cfg.TLS, cfg.Cluster.CAFile = node.TLS{CertFile: cert.certFile, KeyFile: cert.keyFile}, cert.certFile
+		clientTLS = cert.client
 	}
 
 	ctx, stop := context.WithCancel(asUpkeep(context.Background()))
@@ -251,9 +260,10 @@ func (s *site) launch(cfg node.Config) *process {
 		OpenStore:   func(context.Context) (kv.Store, error) { return p, nil },
 		OpenArchive: func(context.Context, string) (archive.Files, error) { return &s.files, nil },
 		Listen: func(_ context.Context, address string) (net.Listener, error) {
-			p.listener.Store(s.net.listen(address))
+			p.listener.Store(s.net.listenTLS(address, clientTLS))
 			return p.listener.Load(), nil
 		},
+		PeerTransport: &http.Transport{DialTLSContext: s.net.dial, DisableCompression: true},
 		Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
 			c, err := s.net.dial(ctx, network, address)
 			if err != nil {
