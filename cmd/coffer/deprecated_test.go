@@ -51,6 +51,8 @@ func TestReleasedReadme(t *testing.T) {
 		{`is above what is committed and not yet\s+refunded`, "exceeds the committed amount not yet refunded"},
 		{`SPRING#8/3`, "$0 …"},
 		{`closing balance`, "$0 (snapshot)"},
+		// From store format 6 on, the order alone selects its bucket.
+		{`(entry +|SPRING#)8/`, "${1}10/"},
 		// JSON uses the schema's field names and has more fields.
 		{`\{"outcome":.*\n.*`, `{"outcome":{"order_id":"o-2001","benefit_key":"coupon:SPRING","attempt":1,"budget":"SPRING",` +
 			`"state":"RESERVATION_STATE_RESERVED","amount_minor":"1250","held_minor":"1250",…}}`},

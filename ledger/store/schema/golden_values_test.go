@@ -63,7 +63,7 @@ func (f filler) fill(v reflect.Value, path string) {
 }
 
 func (f filler) fillParts(v reflect.Value, path string) {
-	if strings.Contains(path, ".Rejection.Spent") || strings.Contains(path, ".Rejection.Refusals") {
+	if strings.Contains(path, ".Rejection.Spent") || strings.Contains(path, ".Rejection.Refusals") || strings.HasSuffix(path, ".Command.Grant") {
 		return // these types are recursive, and no row stores them
 	}
 	switch v.Kind() {
