@@ -50,7 +50,14 @@ func (v *View) takingBack(c *Command, a *Attempt, amount int64) (*View, *Rejecti
 		retaking.formerDebt = max(retaking.formerDebt, r.DebtBefore)
 	}
 
-	retaking.ineligible -= v.beginWallet().takeBack(&trial, cause, amount, v.kind)
+	w := v.beginWallet()
+	retaking.ineligible -= w.takeBack(&trial, cause, amount, v.kind)
+
+	// A debt that the return cancelled is owed again, even beside restricted credits that could pay for a new charge.
+	if debt := w.lots.Debt(w.lots.Owner(w.home.name)); debt > 0 {
+		covered := amount - debt
+		retaking.ineligible = max(retaking.ineligible, v.Bucket.Available-covered)
+	}
 	return &retaking, nil
 }
 

@@ -58,3 +58,17 @@ func TestRenewalBesideExpiredCreditsAndDebt(t *testing.T) {
 		}
 	}
 }
+
+// The reclaim would owe its cancelled debt again, which restricted credits cannot repay.
+func TestRestrictedCreditsDoNotRaiseTheDebtCap(t *testing.T) {
+	t.Parallel()
+	s := model.New(model.Policy{Overdraft: 2, DebtCap: 3}, lenient)
+	w := &walk{product: newProduct(t, storetest.New(t), s), origin: s, state: s, format: schema.MaxFormat}
+	for _, e := range (events{special, fail, charge2, restricted, reclaim}) {
+		w.take(targets(w.state, e)[0])
+	}
+
+	if owed := w.state.Owed(0); owed != 2 {
+		t.Errorf("the wallet owes %d, want 2", owed)
+	}
+}
