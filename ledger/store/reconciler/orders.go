@@ -26,12 +26,12 @@ type Reconciler struct {
 	cases  *cases.Cases
 	outbox *outbox.Outbox
 	views  *views.Views // nil until UseArchive
-	seen   seenEntries
+	seen   *seenEntries
 }
 
 // New returns a Reconciler for the given store components.
 func New(d *db.DB, c *cases.Cases, o *outbox.Outbox) *Reconciler {
-	return &Reconciler{db: d, keys: &d.Keys, cases: c, outbox: o}
+	return &Reconciler{db: d, keys: &d.Keys, cases: c, outbox: o, seen: new(seenEntries)}
 }
 
 // Now returns the ledger's current time.
