@@ -211,6 +211,12 @@ func (m *model) send(t *rapid.T, c ledger.Command) {
 	}
 	got := do(c)
 	code := codeOf(t, got.Err)
+	if c.Attempt > ledger.MaxAttempts {
+		if code != ledger.InvalidArgument {
+			t.Fatalf("%s of attempt %d is answered with %q (%v)", c.Op, c.Attempt, code, got.Err)
+		}
+		return
+	}
 	if m.left[c.Key.Order] {
 		if code != ledger.Gone {
 			t.Fatalf("%s of %s, which is in the archive, is answered with %q (%v)", c.Op, c.Key, code, got.Err)
