@@ -54,7 +54,13 @@ func (p *peers) sizes() (out []int) {
 // pair returns two nodes that share a store. The first forwards to the second.
 func pair(t *testing.T) (a, b *harness, p *peers, id ledger.BudgetID) {
 	t.Helper()
-	a = open(t, DefaultConfig())
+	return pairWith(t, DefaultConfig())
+}
+
+// pairWith is like pair, with a configuration for a. That cannot change later, because a lane outlives its replies.
+func pairWith(t *testing.T, cfg Config) (a, b *harness, p *peers, id ledger.BudgetID) {
+	t.Helper()
+	a = open(t, cfg)
 	b = a.newPeer(store.Options{Writer: "n2"})
 	id = a.funded("hot", 4, 1_000_000, ledger.Policy{})
 	p = &peers{node: "n2", answer: func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
