@@ -243,4 +243,6 @@ func (c Command) Normalize() Command {
 type Reply struct {
 	Result Result
 	Err    error
+	// Contended is set only between nodes. It says that several nodes are writing the command's wallet.
+	Contended bool
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -78,11 +79,15 @@ func (s *clusterService) ForwardCommands(ctx context.Context, m *cofferv1.Forwar
 		}
 	}
 	replies := s.local.DoAll(ctx, cmds)
-	out := make([]*cofferv1.CommandResult, len(replies))
+
+	res := &cofferv1.ForwardCommandsResponse{Results: make([]*cofferv1.CommandResult, len(replies)), Pending: convert.PendingStepsOf(replies)}
 	for i := range replies {
-		out[i] = convert.ForwardedReplyOf(cmds[i].Op, &replies[i])
+		res.Results[i] = convert.ForwardedReplyOf(cmds[i].Op, &replies[i])
+		if replies[i].Contended {
+			res.Contended = append(res.Contended, uint32(i))
+		}
 	}
-	return &cofferv1.ForwardCommandsResponse{Results: out, Pending: convert.PendingStepsOf(replies)}, nil
+	return res, nil
 }
 
 // PeerClient calls other nodes. It is safe for concurrent use.
@@ -141,6 +146,7 @@ func (p *PeerClient) Forward(ctx context.Context, address string, runID uint64, 
 		if out[i], err = convert.ReadReply(&cmds[i], r); err != nil {
 			return nil, fmt.Errorf("reply to command %d: %w", i, err)
 		}
+		_, out[i].Contended = slices.BinarySearch(res.GetContended(), uint32(i))
 	}
 	return out, convert.ReadPendingSteps(res.GetPending(), out)
 }

@@ -113,6 +113,35 @@ func (f *fakeCluster) Drain(_ context.Context, node string, undo bool) (ClusterN
 
 func (f *fakeCluster) GoLive(context.Context) (bool, error) { return true, nil }
 
+// contendedAt reports the command with that index as contended.
+type contendedAt struct {
+	Executor
+	index int
+}
+
+func (e contendedAt) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+	replies := e.Executor.DoAll(ctx, cmds)
+	replies[e.index].Contended = true
+	return replies
+}
+
+func TestPeerReportsContention(t *testing.T) {
+	url := peerServer(t, contendedAt{&fakeExec{}, 1}, nil)
+	p := NewPeerClient("n1", nil)
+	defer p.Close()
+
+	expire := ledger.Command{Op: ledger.OpExpire, Key: ledger.OrderKey{Tenant: "shop", Order: "o", Benefit: "b"}, Attempt: 1}
+	replies, err := p.Forward(t.Context(), url, 5, []ledger.Command{expire, expire, expire})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, r := range replies {
+		if want := i == 1; r.Contended != want {
+			t.Errorf("reply %d is contended: %v, want %v", i, r.Contended, want)
+		}
+	}
+}
+
 func TestClusterStatus(t *testing.T) {
 	f := &fakeCluster{}
 	deps := Deps{

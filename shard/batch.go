@@ -86,6 +86,8 @@ func (e *Executor) reply(p segment, out []store.Applied) {
 			e.reroute(p.chain, p.tasks[i:], *out[i].Reroute)
 			return
 		}
+
+		out[i].Contended = p.chain.call.localOnly && e.isContendedWallet(t.bucket.Budget)
 		p.chain.reply(out[i].Reply)
 	}
 }

@@ -50,8 +50,10 @@
 // # Multiple nodes
 //
 // Each bucket has a preferred node (see Prefer and IndexPeers), for which other nodes queue its commands. One
-// request per peer is in flight, and one more for urgent calls. Commands that arrive meanwhile are sent in the next
-// request. If the peer does not respond in time, the commands run locally. This is safe because a command that already
+// request per peer is in flight, one more for urgent calls, and one for contended wallets. Commands that arrive
+// meanwhile are sent in the next request.
+//
+// If the peer does not respond in time, the commands run locally. This is safe because a command that already
 // took effect finds its receipt. Commands that a peer of another version does not understand also run locally, so a
 // cluster can mix two versions. A forwarded command is never forwarded again (see Local). The choice of a preferred node
 // affects only performance, never correctness.

@@ -40,8 +40,9 @@ type Peers interface {
 type peerQueue struct {
 	e    *Executor
 	node string
-	// urgent is the peer's second queue, for urgent calls. It is nil in that queue.
-	urgent *peerQueue
+	// urgent and contended are the peer's queues for urgent calls and for contended wallets, in which they are nil. A
+	// request lasts as long as its slowest command, so these would otherwise wait for the rest, or delay it.
+	urgent, contended *peerQueue
 	*peerHealth
 
 	mu      sync.Mutex
@@ -53,7 +54,7 @@ type peerQueue struct {
 	requests int // number of requests sent; used only by the goroutine in run
 }
 
-// peerHealth is shared by the two queues of a peer.
+// peerHealth is shared by the queues of a peer.
 type peerHealth struct {
 	healthMu     sync.Mutex
 	backoffUntil time.Time // forwarding is suspended until this time
@@ -90,10 +91,21 @@ func (e *Executor) peerQueueOf(c *chain) *peerQueue {
 	switch {
 	case p.inBackoff():
 		return nil
+	case e.isContendedWallet(t.bucket.Budget):
+		return p.contended
 	case c.call.urgent:
 		return p.urgent
 	}
 	return p
+}
+
+func (e *Executor) isContendedWallet(id ledger.BudgetID) bool {
+	if !e.store.Contended(id) {
+		return false
+	}
+
+	def := e.router.cached(id) // campaigns are always cached
+	return def == nil || def.Kind == ledger.KindWallet
 }
 
 func (e *Executor) peerQueue(node string) *peerQueue {
@@ -103,6 +115,7 @@ func (e *Executor) peerQueue(node string) *peerQueue {
 	if p == nil {
 		p = &peerQueue{e: e, node: node, peerHealth: new(peerHealth)}
 		p.urgent = &peerQueue{e: e, node: node, peerHealth: p.peerHealth}
+		p.contended = &peerQueue{e: e, node: node, peerHealth: p.peerHealth}
 		e.peerQueues[node] = p
 	}
 	return p
@@ -223,6 +236,11 @@ func (p segment) applyPeerReplies(replies []ledger.Reply) (healthy bool) {
 			p.chain.call.e.count.ranLocally.Add(uint64(len(replies) - i))
 			return healthy
 		}
+
+		if r.Contended {
+			p.chain.call.e.store.MarkContended(p.tasks[i].bucket.Budget)
+			r.Contended = false
+		}
 		p.chain.reply(r)
 	}
 	return true
@@ -235,7 +253,7 @@ func (p *peerHealth) resetBackoff() {
 	p.failures = 0
 }
 
-// suspend starts the next backoff, unless the peer's other queue has just done so.
+// suspend starts the next backoff, unless another queue of the peer has just done so.
 func (p *peerHealth) suspend() {
 	p.healthMu.Lock()
 	defer p.healthMu.Unlock()

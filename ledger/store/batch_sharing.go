@@ -31,6 +31,9 @@ func (s *Store) ApplyShared(
 // Contended reports whether a budget has just delayed a batch, so that ApplyShared would leave its commands out.
 func (s *Store) Contended(id ledger.BudgetID) bool { return s.hints.of(id).contended() }
 
+// MarkContended records that another node has found a budget contended.
+func (s *Store) MarkContended(id ledger.BudgetID) { s.hints.markContended(id) }
+
 // workload holds the commands of a batch across its attempts.
 type workload struct {
 	at   []ledger.BucketID

@@ -702,7 +702,10 @@ type ForwardCommandsResponse struct {
 	// One result per command, in request order.
 	Results []*CommandResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
 	// The commands on whole orders that are not complete.
-	Pending       []*PendingSteps `protobuf:"bytes,2,rep,name=pending,proto3" json:"pending,omitempty"`
+	Pending []*PendingSteps `protobuf:"bytes,2,rep,name=pending,proto3" json:"pending,omitempty"`
+	// The indexes of the commands whose wallets several nodes are writing. Such commands are slow, so the forwarding node
+	// sends the next ones in a separate request.
+	Contended     []uint32 `protobuf:"varint,3,rep,packed,name=contended,proto3" json:"contended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -747,6 +750,13 @@ func (x *ForwardCommandsResponse) GetResults() []*CommandResult {
 func (x *ForwardCommandsResponse) GetPending() []*PendingSteps {
 	if x != nil {
 		return x.Pending
+	}
+	return nil
+}
+
+func (x *ForwardCommandsResponse) GetContended() []uint32 {
+	if x != nil {
+		return x.Contended
 	}
 	return nil
 }
@@ -921,10 +931,11 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x05fence\x18\x03 \x01(\x04R\x05fence\x12\x16\n" +
 	"\x06budget\x18\x04 \x01(\tR\x06budget\x12\x10\n" +
 	"\x03via\x18\x05 \x01(\tR\x03via\x12\x10\n" +
-	"\x03own\x18\x06 \x01(\bR\x03own\"\x80\x01\n" +
+	"\x03own\x18\x06 \x01(\bR\x03own\"\x9e\x01\n" +
 	"\x17ForwardCommandsResponse\x122\n" +
 	"\aresults\x18\x01 \x03(\v2\x18.coffer.v1.CommandResultR\aresults\x121\n" +
-	"\apending\x18\x02 \x03(\v2\x17.coffer.v1.PendingStepsR\apending\"[\n" +
+	"\apending\x18\x02 \x03(\v2\x17.coffer.v1.PendingStepsR\apending\x12\x1c\n" +
+	"\tcontended\x18\x03 \x03(\rR\tcontended\"[\n" +
 	"\x0eForwardRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x1a\n" +
 	"\bcommands\x18\x02 \x01(\fR\bcommands\x12\x15\n" +
