@@ -5,7 +5,6 @@ package fdbkv
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -25,6 +24,15 @@ var opened = struct {
 func connections(opt Options) ([]fdb.Database, error) {
 	opened.Lock()
 	defer opened.Unlock()
+
+	if opened.threads == 0 && opt.Threads > 1 {
+		remove, err := registerLinkedLibrary()
+		if err != nil {
+			return nil, fmt.Errorf("prepare %d client threads: %w", opt.Threads, err)
+		}
+		defer remove()
+	}
+
 	if opened.threads == 0 {
 		if err := setNetworkOptions(opt.Threads); err != nil {
 			return nil, fmt.Errorf("set network options: %w", err)
@@ -50,27 +58,11 @@ func connections(opt Options) ([]fdb.Database, error) {
 func setNetworkOptions(threads int) error {
 	n := fdb.Options()
 	if threads > 1 {
-		if err := errors.Join(useExternalClient(), n.SetClientThreadsPerVersion(int64(threads))); err != nil {
+		if err := n.SetClientThreadsPerVersion(int64(threads)); err != nil {
 			return err
 		}
 	}
 	return errors.Join(n.SetDisableClientBypass(), n.SetFailIncompatibleClient())
-}
-
-// useExternalClient registers the linked client library as an external library, because only external libraries can run
-// in several threads. It does nothing if environment variables already name external libraries.
-func useExternalClient() error {
-	const library, directory = "FDB_NETWORK_OPTION_EXTERNAL_CLIENT_LIBRARY", "FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY"
-	if os.Getenv(library) != "" || os.Getenv(directory) != "" {
-		return nil
-	}
-	mappings, _ := os.ReadFile("/proc/self/maps") // absent outside Linux
-	for line := range strings.Lines(string(mappings)) {
-		if i := strings.IndexByte(line, '/'); i >= 0 && strings.HasPrefix(filepath.Base(line), "libfdb_c") {
-			return fdb.Options().SetExternalClientLibrary(strings.TrimSpace(line[i:]))
-		}
-	}
-	return fmt.Errorf("several client threads require the path of libfdb_c; set %s", library)
 }
 
 func connect(clusterFile, datacenter string) (fdb.Database, error) {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -87,16 +88,52 @@ func TestBatchPriorityYields(t *testing.T) {
 
 // The number of threads is fixed per process, so the test runs itself in another one.
 func TestThreads(t *testing.T) {
-	const threads, child = 2, "COFFER_TEST_FDB_CHILD"
 	path := cluster(t)
-	if os.Getenv(child) == "" {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestThreads$")
-		cmd.Env = append(os.Environ(), child+"=1", "FDB_NETWORK_OPTION_CLIENT_TMP_DIR="+t.TempDir())
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
+	if libraries, err := strconv.Atoi(os.Getenv(librariesOfChild)); err == nil {
+		useThreads(t, path, libraries)
 		return
 	}
+
+	t.Run("the linked library", func(t *testing.T) { runThreads(t, 1) })
+	if linkedLibrary() == "" {
+		return
+	}
+
+	t.Run("an empty directory", func(t *testing.T) { runThreads(t, 1, envDirectory+"="+t.TempDir()) })
+	t.Run("a directory with a library of the same name", func(t *testing.T) {
+		dir := t.TempDir()
+		copied, err := copyLibrary(linkedLibrary(), dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Rename(copied, filepath.Join(dir, "libfdb_c.so")); err != nil {
+			t.Fatal(err)
+		}
+		runThreads(t, 2, envDirectory+"="+dir)
+	})
+}
+
+// librariesOfChild tells the child process of TestThreads how many libraries must run.
+const librariesOfChild = "COFFER_TEST_FDB_CHILD"
+
+func runThreads(t *testing.T, libraries int, env ...string) {
+	t.Helper()
+	tmp := t.TempDir()
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestThreads$")
+	cmd.Env = append(os.Environ(), fmt.Sprint(librariesOfChild, "=", libraries), envTempDir+"="+tmp)
+	cmd.Env = append(cmd.Env, env...)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+
+	if left, _ := os.ReadDir(tmp); len(left) > 0 {
+		t.Errorf("the temporary directory still has %v", left)
+	}
+}
+
+func useThreads(t *testing.T, path string, libraries int) {
+	t.Helper()
+	const threads = 2
 	s, err := Open(t.Context(), Options{ClusterFile: path, Threads: threads, Timeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
@@ -122,7 +159,7 @@ func TestThreads(t *testing.T) {
 			running++
 		}
 	}
-	if len(names) > 0 && running != threads {
-		t.Errorf("%d client threads run, want %d", running, threads)
+	if len(names) > 0 && running != libraries*threads {
+		t.Errorf("%d client threads run, want %d", running, libraries*threads)
 	}
 }
