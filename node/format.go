@@ -58,12 +58,21 @@ func deleteHeartbeats(ctx context.Context, c *cluster.Cluster) error {
 	return err
 }
 
-// watchFormat runs checkFormat once per heartbeat interval until ctx is done. It runs on every node, because during a
-// rolling upgrade the leader may be an older release.
+// beatsAtNewestFormat is the number of heartbeat intervals between two checks of a format that cannot be raised.
+const beatsAtNewestFormat = 5
+
+// watchFormat runs checkFormat until ctx is done. It runs on every node, because during a rolling upgrade the leader may
+// be an older release.
 func (n *Node) watchFormat(ctx context.Context, p *components) error {
-	for p.members != nil && pause.For(ctx, n.cfg.Cluster.Heartbeat) {
-		if _, err := n.checkFormat(ctx, p.ledger.Cluster); err != nil && ctx.Err() == nil {
+	interval := n.cfg.Cluster.Heartbeat
+	for p.members != nil && pause.For(ctx, interval) {
+		st, err := n.checkFormat(ctx, p.ledger.Cluster)
+		if err != nil && ctx.Err() == nil {
 			n.log.Debug().Err(err).Msg("the store's format could not be checked") // no warning: the heartbeat loop logs one
+		}
+
+		if st.Format == schema.MaxFormat {
+			interval = beatsAtNewestFormat * n.cfg.Cluster.Heartbeat
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ type Options struct {
 	SizeLimit int64
 	// MaxInFlight is the maximum number of open transactions. The default is 128.
 	MaxInFlight int
-	// WatchPoll is the interval at which watched keys are polled. The default is 1 s.
+	// WatchPoll is the interval at which watched keys are polled, in case a watch is lost. The default is 10 s.
 	WatchPoll time.Duration
 	// Threads is the number of the client library's network threads, up to MaxThreads. The default is 1. With more than
 	// one thread, the library writes one copy of itself per thread to the temporary directory. Threads takes effect

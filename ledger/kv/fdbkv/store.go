@@ -33,7 +33,7 @@ func (o Options) withDefaults() Options {
 	}
 	o.Threads = max(o.Threads, 1)
 	if o.WatchPoll <= 0 {
-		o.WatchPoll = time.Second
+		o.WatchPoll = 10 * time.Second
 	}
 	return o
 }
