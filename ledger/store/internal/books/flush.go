@@ -26,6 +26,13 @@ type sealedBlock struct {
 // HasEntries reports whether the transaction has appended an entry.
 func (b *Books) HasEntries() bool { return len(b.modified) > 0 }
 
+const (
+	// wideBatch is the number of partitions above which a batch bundles its pointers.
+	wideBatch = schema.Partitions / 4
+	// fewAttempts is the number of reservations whose reads cost as much as writing a pointer, reading it and writing it again.
+	fewAttempts = 6
+)
+
 // Flush writes the changes, for a store with the given incarnation and format. It returns the new blocks.
 func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
 	for _, row := range b.budgets {
@@ -61,7 +68,7 @@ func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
 	}
 
 	// The wallets of a busy batch reach most partitions. One row then holds their pointers, and one wakes all readers.
-	if len(signals) > schema.Partitions/4 && format >= schema.Format5 {
+	if len(signals) > wideBatch && format >= schema.Format5 {
 		b.bundlePointers(incarnation, commitTime, pointers)
 		b.tx.Set(b.keys.SignalToAll(), b.modified[0].Value.Hash[:8])
 		return written
@@ -121,14 +128,16 @@ func (b *Books) pointerTo(k *Bucket, blocks []sealedBlock, i int, format uint64)
 		attributes = attributes[:len(attributes)-len(attributesFrom(attributes, blocks[i+1].first))]
 	}
 
-	// From format 5 on, the index removes the attributes again. For a wallet's one attempt, that costs more than the read.
+	// From format 5 on, the index removes the attributes again, and such a pointer cannot join a bundle. That costs more
+	// than the reads of a wallet's one attempt, or of a few attempts in a batch that is wide enough for a bundle.
 	loneWalletAttempt := len(attributes) == 1 && b.budgetRow(id.Budget).Value.Kind == ledger.KindWallet
+	fewInWideBatch := len(attributes) <= fewAttempts && len(b.modified) > wideBatch
 
 	switch {
 	case !k.Value.Time.Equal(b.now): // use a basic pointer, because the index cannot take the block's time as the start time
 	case len(attributes) == 0:
 		return schema.EncodePlainPointer(id, first)
-	case format >= schema.Format5 && loneWalletAttempt:
+	case format >= schema.Format5 && (loneWalletAttempt || fewInWideBatch):
 	case format >= schema.Format3:
 		if v := schema.EncodeAttributePointer(id, first, attributes); len(v) <= schema.MaxPointerBytes {
 			return v
