@@ -185,6 +185,8 @@ func (n *Node) Run(ctx context.Context) (err error) {
 		n.leave(ctx, p)
 		return err
 	}
+	n.startIndex(ctx, p)
+
 	// Listen last. While the store is recovering, connections are then refused, so clients try another node instead of
 	// waiting for this one.
 	ln, err := n.listen(ctx)

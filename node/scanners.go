@@ -121,3 +121,14 @@ func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 	}
 	return g.Wait()
 }
+
+// startIndex builds the order index of a new cluster. After a failure, the index's follower does so.
+func (n *Node) startIndex(ctx context.Context, p *components) {
+	if !n.cfg.Lists.Enabled || len(n.cfg.Cluster.Peers) == 0 {
+		return
+	}
+
+	if err := p.ledger.Lists.StartIfEmpty(ctx); err != nil {
+		n.log.Debug().Err(err).Msg("the order index could not be started")
+	}
+}

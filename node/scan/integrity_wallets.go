@@ -1,13 +1,16 @@
 package scan
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
 // sharedStepCost replaces stepCost for a wallet that shares its transaction with others.
@@ -40,15 +43,17 @@ func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 
 // verifyNext verifies the wallets and campaigns after the sweep's cursors.
 func (g *Integrity) verifyNext(ctx context.Context, s *sweep) (more bool, err error) {
-	tracked := false
-	if g.wallets != nil {
-		if tracked, err = g.wallets.TracksWallets(ctx); err != nil {
-			return false, err
-		}
+	if g.wallets == nil {
+		return g.walk(ctx, s, g.verifier.AllBudgets)
+	}
+
+	tracked, err := g.wallets.TracksWallets(ctx)
+	if err != nil {
+		return false, err
 	}
 	if !tracked {
 		s.changed = nil
-		return g.walk(ctx, s, g.verifier.AllBudgets)
+		return g.walkUntilTracked(ctx, s)
 	}
 
 	// Wallets go first, because the walk ends by closing the cases of differences that were not seen.
@@ -58,6 +63,26 @@ func (g *Integrity) verifyNext(ctx context.Context, s *sweep) (more bool, err er
 	}
 	more, err = g.walk(ctx, s, g.wallets.Campaigns)
 	return more || moreWallets, errors.Join(walletErr, err)
+}
+
+// errTracked ends a walk over all budgets.
+var errTracked = errors.New("the changed wallets are now tracked")
+
+// walkUntilTracked walks all budgets while the order index is being built. That takes a transaction for each wallet, so
+// it stops as soon as the index is complete.
+func (g *Integrity) walkUntilTracked(ctx context.Context, s *sweep) (more bool, err error) {
+	more, err = g.walk(ctx, s, func(ctx context.Context, from []byte, limit int, want func(*ledger.Budget) bool) (views.BudgetPage, error) {
+		tracked, err := g.wallets.TracksWallets(ctx)
+		if err != nil || tracked {
+			return views.BudgetPage{}, cmp.Or(err, errTracked)
+		}
+		return g.verifier.AllBudgets(ctx, from, limit, want)
+	})
+
+	if errors.Is(err, errTracked) {
+		return true, nil
+	}
+	return more, err
 }
 
 // verifyWallets verifies about PassLimit wallets: those that have changed, or those whose full replay is due.

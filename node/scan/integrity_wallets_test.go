@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -10,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
 // followedWallets is a ledger with more wallets than one transaction verifies, and a scanner that follows their changes.
@@ -115,4 +117,67 @@ func TestDailyReplayFindsDamageInAnIdleWallet(t *testing.T) {
 		w.store.Set(block.Key, block.Value)
 		w.wantPass(1, 0)
 	})
+}
+
+// indexingVerifier completes the order index while the scanner reads a page of budgets.
+type indexingVerifier struct {
+	Verifier
+	ledger *testLedger
+	pages  int
+}
+
+func (v *indexingVerifier) AllBudgets(ctx context.Context, from []byte, _ int, want func(*ledger.Budget) bool) (page views.BudgetPage, err error) {
+	for more := true; more; {
+		if _, more, err = v.ledger.store.Lists.Follow(ctx); err != nil {
+			return page, err
+		}
+	}
+
+	v.pages++
+	return v.Verifier.AllBudgets(ctx, from, 2, want)
+}
+
+func TestWalkOverWalletsEndsOnceTheyAreTracked(t *testing.T) {
+	l := openTestLedger(t)
+	for i := range 10 {
+		create := storetest.Create(fmt.Sprint("w", i), 1, ledger.Policy{})
+		create.Kind = ledger.KindWallet
+		l.must(create)
+	}
+
+	g := l.integrity(unhurried(), nil)
+	g.FollowWallets(l.store.Auditor())
+	v := &indexingVerifier{Verifier: g.verifier, ledger: l}
+	g.verifier = v
+
+	more, err := g.pass(t.Context(), &g.incremental)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v.pages != 1 {
+		t.Errorf("the walk read %d pages, want 1", v.pages)
+	}
+	if !more {
+		t.Error("the pass reports no more work, although it has not seen all wallets")
+	}
+}
+
+func TestOnlyAnEmptyStoreIsIndexedAtTheStart(t *testing.T) {
+	for _, empty := range []bool{true, false} {
+		l := openTestLedger(t)
+		if !empty {
+			l.must(storetest.Create("b", 1, ledger.Policy{}))
+		}
+		if err := l.store.Lists.StartIfEmpty(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+
+		tracked, err := l.store.Auditor().TracksWallets(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if tracked != empty {
+			t.Errorf("the store is empty: %v, but its wallets are tracked: %v", empty, tracked)
+		}
+	}
 }
