@@ -192,7 +192,7 @@ func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
 	}
 	st := rpc.ClusterStatus{
 		NodeID: v.n.cfg.NodeID, Term: l.Term, Leader: l.Node, OldestOverdue: v.p.expiry.Status(ctx).OldestOverdue,
-		Format: formats.Format, FormatSteps: formats.Steps,
+		Format: formats.Format, FormatSteps: formats.Steps, Voters: v.n.cfg.Cluster.voters(),
 	}
 	for _, s := range v.forwardingNodes() {
 		node := toClusterNode(s)

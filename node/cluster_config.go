@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/node/election"
@@ -13,8 +14,8 @@ import (
 // Cluster configures leader election and the distribution of buckets among nodes. All nodes of a cluster
 // must use the same store.
 type Cluster struct {
-	// Peers lists the Raft addresses of all voting nodes, including this one, as comma-separated ID=HOST:PORT. If
-	// empty, this node leads without an election.
+	// Peers lists the Raft addresses of the voting nodes, as comma-separated ID=HOST:PORT. A node that is not listed
+	// serves without a vote, and uses neither RaftListen nor DataDir. If empty, this node leads without an election.
 	Peers string `yaml:"peers"`
 	// RaftListen is the Raft listen address; it defaults to this node's address in Peers. A non-loopback address
 	// requires TLS and CAFile, or Insecure.
@@ -57,6 +58,19 @@ func defaultClusterConfig() Cluster {
 // On reports whether this node has peers.
 func (c Cluster) On() bool { return c.Peers != "" }
 
+// voters returns the ids in Peers.
+func (c Cluster) voters() (ids []string) {
+	peers, err := election.ParsePeers(c.Peers)
+	if err != nil {
+		return nil // Peers is empty, or validateCluster reports it
+	}
+
+	for _, p := range peers {
+		ids = append(ids, p.ID)
+	}
+	return ids
+}
+
 // electionConfig returns the elector's configuration, without TLS.
 func (c Config) electionConfig() (election.Config, error) {
 	peers, err := election.ParsePeers(c.Cluster.Peers)
@@ -91,6 +105,9 @@ func (c Config) validateCluster(problems *configErrors) {
 	if err := ec.Validate(); err != nil {
 		problems.addSection("cluster", err)
 		return
+	}
+	if !slices.Contains(c.Cluster.voters(), c.NodeID) {
+		return // the rest concerns Raft
 	}
 	if c.Cluster.DataDir == "" {
 		problems.add("cluster.data_dir", "", "a directory used only by this node")

@@ -31,7 +31,8 @@ func TestClusterConfig(t *testing.T) {
 		want   string // error substring; empty for success
 	}{
 		"loopback":       {func(c *Config) { c.Cluster.Peers = "test=127.0.0.1:1,n2=127.0.0.1:2" }, ""},
-		"not a member":   {func(c *Config) { c.Cluster.Peers = "n1=127.0.0.1:1" }, `cluster.peers does not include this node, "test"`},
+		"not a voter":    {func(c *Config) { c.Cluster.Peers, c.Cluster.DataDir = "n1=10.0.0.1:1", "" }, ""},
+		"misspelled id":  {func(c *Config) { c.Cluster.Peers, c.Cluster.RaftListen = "n1=127.0.0.1:1", "127.0.0.1:1" }, `cluster.peers does not include this node, "test"`},
 		"malformed":      {func(c *Config) { c.Cluster.Peers = "test" }, `cluster.peers: peer "test" is not ID=HOST:PORT`},
 		"plain text":     {func(c *Config) { c.Cluster.Peers = "test=10.0.0.1:1" }, `cluster.raft_listen is "10.0.0.1:1" (allowed: a loopback address`},
 		"behind another": {func(c *Config) { c.Cluster.Peers, c.Insecure = "test=10.0.0.1:1", true }, ""},
@@ -260,6 +261,28 @@ func TestForwardOverTLS(t *testing.T) {
 				t.Errorf("a node: %+v, %v", got, err)
 			}
 		})
+	}
+}
+
+func TestNonVoterReceivesCommandsOverTLS(t *testing.T) {
+	nodes, urls, pool := pair(t, func(c *Config) { c.Cluster.Peers, c.Cluster.DataDir = "n1=127.0.0.1:0", t.TempDir() })
+	tr := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}
+	defer tr.CloseIdleConnections()
+	c := client.New(urls[0], client.WithHTTPClient(&http.Client{Transport: tr}))
+
+	fund(t, c, 16)
+	for i := range 32 {
+		if err := reserve(t.Context(), c, fmt.Sprint("o", i), time.Hour); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if nodes[1].exec.Stats().Active == 0 {
+		t.Error("the node without a vote has no bucket")
+	}
+
+	status, err := c.GetCluster(t.Context())
+	if got := strings.Join(status.GetVoters(), ","); got != "n1" {
+		t.Errorf("the voters are %q (%v), want n1", got, err)
 	}
 }
 

@@ -35,12 +35,16 @@ type ClusterStatus struct {
 	// upgraded.
 	Format      uint64
 	FormatSteps string
+	// Voters are the ids in this node's cluster.peers.
+	Voters []string
 }
 
 // ClusterNode is the status of one node, as seen by the reporting node.
 type ClusterNode struct {
 	NodeID, Address string
 	Live, Draining  bool
+	// Withdrawn reports that the node has given up its work, because its commits fail while its peers' succeed.
+	Withdrawn bool
 	// LeadsTerm is the term in which the node is the leader, or 0.
 	LeadsTerm uint64
 	Buckets   uint64        // number of buckets that the node worked on in about the last minute
@@ -64,7 +68,7 @@ func (s *operatorService) GetCluster(ctx context.Context, _ *cofferv1.GetCluster
 	}
 	res := &cofferv1.GetClusterResponse{
 		NodeId: st.NodeID, Term: st.Term, Leader: st.Leader, OldestOverdueSeconds: st.OldestOverdue.Seconds(), Quiet: st.Quiet,
-		Format: uint32(st.Format), FormatSteps: st.FormatSteps,
+		Format: uint32(st.Format), FormatSteps: st.FormatSteps, Voters: st.Voters,
 	}
 	for i := range st.Nodes {
 		res.Nodes = append(res.Nodes, nodeOf(&st.Nodes[i]))
@@ -97,6 +101,6 @@ func (s *operatorService) GoLive(ctx context.Context, _ *cofferv1.GoLiveRequest)
 func nodeOf(n *ClusterNode) *cofferv1.ClusterNode {
 	return &cofferv1.ClusterNode{
 		NodeId: n.NodeID, Address: n.Address, Live: n.Live, Draining: n.Draining, LeadsTerm: n.LeadsTerm,
-		Buckets: n.Buckets, LastSeenSeconds: n.LastSeen.Seconds(), Format: uint32(n.Format),
+		Buckets: n.Buckets, LastSeenSeconds: n.LastSeen.Seconds(), Format: uint32(n.Format), Withdrawn: n.Withdrawn,
 	}
 }

@@ -10,8 +10,8 @@ import (
 const maxWarnInterval = 10 * time.Minute
 
 const (
-	noLeaderMessage = "no leader found; until one is elected, holds do not expire, ledgers are not verified, and facts and queues are not " +
-		"processed; commands are still accepted; check that more than half of cluster.peers are running and can reach each other"
+	noLeaderMessage = "no leader found by election; commands are still accepted, and a node takes over through the store, but each change " +
+		"of leader then takes at least 15 seconds; check that more than half of cluster.peers are running and can reach each other"
 	leaderFoundMessage = "a leader was elected"
 )
 

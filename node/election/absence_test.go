@@ -36,8 +36,8 @@ func TestNoLeader(t *testing.T) {
 		}
 		s.heal()
 		healed := time.Now()
-		led := s.leader(nil)
 		time.Sleep(2 * time.Minute)
+		led := s.leader(nil)
 		for _, m := range s.members {
 			l := m.book.one(s.T, leaderFoundMessage, time.Time{})
 			if l.Level != "info" || l.Leader != led.id || l.at.Before(healed) || time.Duration(l.LeaderlessMS)*time.Millisecond < 4*time.Minute {

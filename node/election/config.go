@@ -54,7 +54,7 @@ func ParsePeers(s string) ([]Peer, error) {
 
 // Config configures a Raft elector.
 type Config struct {
-	// Node is this node's ID, which must be in Peers.
+	// Node is this node's ID. The node votes only if it is in Peers.
 	Node  string
 	Peers []Peer
 	// Listen is Raft's listen address. Empty means this node's address in Peers.
@@ -72,14 +72,23 @@ type Config struct {
 // Validate reports every field that is out of range.
 func (c Config) Validate() error {
 	errs := []error{bounds.Check("election_timeout", c.ElectionTimeout, 50*time.Millisecond, time.Minute)}
-	if c.self().ID == "" {
-		errs = append(errs, fmt.Errorf("peers does not include this node, %q (allowed: a list of all nodes)", c.Node))
+	if c.Node == "" || len(c.Peers) == 0 {
+		errs = append(errs, errors.New("peers or this node's id is empty (allowed: an id and at least one peer)"))
+	}
+	for _, p := range c.Peers {
+		misspelled := !c.votes() && p.Address == c.Listen
+		if misspelled {
+			errs = append(errs, fmt.Errorf("peers does not include this node, %q, but lists its Raft address under %q (allowed: the same id in both)", c.Node, p.ID))
+		}
 	}
 	if n := len(c.Peers); n > MaxPeers {
 		errs = append(errs, fmt.Errorf("peers has %d nodes (allowed: up to %d)", n, MaxPeers))
 	}
 	return errors.Join(errs...)
 }
+
+// votes reports whether this node is among the peers.
+func (c Config) votes() bool { return c.self().ID != "" }
 
 // self returns this node's entry in c.Peers, or the zero Peer if there is none.
 func (c Config) self() Peer {

@@ -33,7 +33,7 @@ func TestParsePeers(t *testing.T) {
 			t.Errorf("%.40q gave %v, %v", bad, got, err)
 		}
 	}
-	err = Config{Node: "n3", Peers: got, ElectionTimeout: time.Hour}.Validate()
+	err = Config{Node: "n3", Peers: got, Listen: got[0].Address, ElectionTimeout: time.Hour}.Validate()
 	if err == nil || !strings.Contains(err.Error(), `does not include this node, "n3"`) || !strings.Contains(err.Error(), "election_timeout is 1h0m0s (allowed: 50ms to 1m0s)") {
 		t.Errorf("got %v", err)
 	}

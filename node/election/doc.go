@@ -6,13 +6,15 @@
 // leads. Every scanner transaction reads the leader's row and commits only if the row has the scanner's term. Once a
 // new leader has claimed its term, no write from an older one can commit.
 //
-// There are two electors. Alone is for a node without peers and claims the store's next term at startup. Raft holds
-// elections among the configured peers and uses the Raft term as the fencing term. Raft replicates nothing else; all
-// cluster state is in the store. Both kinds of leader write heartbeats to the store, and an Alone elector stands by
-// while it sees them. A process that is mistakenly started without peers therefore takes the lead only once, at
-// startup, and stands by after the cluster has taken the lead back.
+// A node claims a term for one of three reasons. Each claim is above the stored term, also on the same node.
 //
-// Before joining elections, a Raft node raises its Raft term to the term in the store, just as it would on receiving a
-// message with that term. Otherwise a cluster with fresh Raft data, or one that inherits a single node's store, would
-// elect leaders whose terms the fence rejects.
+//   - Raft has elected it among the configured peers. Raft replicates nothing else; all cluster state is in the store.
+//   - The leader's heartbeat in the store has stood still for 15 seconds while the store worked. Any node may then take
+//     over, with or without a vote, in a transaction that checks the heartbeat again. It leads until Raft's next
+//     election: the leader that it replaced does not take the lead back.
+//   - It has no peers ([Alone]) and has just started. If that happens by mistake on a cluster's store, Raft's leader
+//     takes the lead back, and the process stands by.
+//
+// Takeovers put the stored term ahead of Raft's. A node of a release up to 0.5.0 claims only Raft's term. When the store
+// rejects that, it restarts Raft at the stored term, so the next election succeeds whichever node wins.
 package election

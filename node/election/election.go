@@ -5,9 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rs/zerolog"
-	"golang.org/x/sync/errgroup"
-
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -100,28 +97,6 @@ func retry(ctx context.Context, claim func(context.Context) error) error {
 			return err
 		}
 	}
-}
-
-// leadWithHeartbeats runs lead and sends heartbeats until either stops. The heartbeats let an idle leader notice that
-// it was fenced, and keep standbys from taking over.
-func leadWithHeartbeats(ctx context.Context, fence Fence, log zerolog.Logger, lead Lead) error {
-	g, gctx := errgroup.WithContext(ctx)
-	gctx, done := context.WithCancel(gctx)
-	g.Go(func() error {
-		defer done()
-		return lead(gctx)
-	})
-	g.Go(func() error {
-		for pause.For(gctx, heartbeatInterval) {
-			if err := fence.Beat(gctx); Fenced(err) {
-				return err
-			} else if err != nil && gctx.Err() == nil {
-				log.Debug().Err(err).Msg("leader could not send a heartbeat")
-			}
-		}
-		return nil
-	})
-	return g.Wait()
 }
 
 // ignoreIfDone returns err, or nil if ctx is done.

@@ -12,26 +12,12 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/rs/zerolog"
-	"golang.org/x/sync/errgroup"
-
-	"github.com/coffer-ledger/coffer/ledger/pause"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// raftTermKey is the key under which the Raft library stores its term.
-var raftTermKey = []byte("CurrentTerm")
+// changeTimeout limits each membership change.
+const changeTimeout = 10 * time.Second
 
-const (
-	// changeTimeout limits each membership change.
-	changeTimeout = 10 * time.Second
-	// reopenAfter is the delay before restarting Raft after a node outside the cluster has claimed a term.
-	reopenAfter = time.Second
-)
-
-// externalLeaderMessage is logged when Raft and the store disagree about the leader.
-const externalLeaderMessage = "leadership was claimed outside this cluster's elections; a node that is configured without these cluster.peers may be " +
-	"running on the same store"
+const nonVoterMessage = "this node is not in cluster.peers, so it serves without a vote; if it should vote, correct node_id or cluster.peers"
 
 // Parts holds Raft's transport and storage.
 type Parts struct {
@@ -44,11 +30,9 @@ type Parts struct {
 
 // Raft is the elector of a node with peers.
 type Raft struct {
-	cfg   Config
-	open  func() (Parts, error)
-	fence Fence
-	log   zerolog.Logger
-	status
+	cfg  Config
+	open func() (Parts, error)
+	candidate
 }
 
 // NewRaft returns a Raft elector. The parts that open returns are closed when Run ends. A nil open uses the
@@ -60,32 +44,30 @@ func NewRaft(cfg Config, open func() (Parts, error), fence Fence, log zerolog.Lo
 	if open == nil {
 		open = cfg.open
 	}
-	return &Raft{cfg: cfg, open: open, fence: fence, log: log}, nil
+	return &Raft{cfg: cfg, open: open, candidate: candidate{node: cfg.Node, fence: fence, log: log}}, nil
 }
 
 // Status implements Elector.
 func (r *Raft) Status() Status { return r.get() }
 
-// Run takes part in elections until ctx is done.
+// Run takes part in elections until ctx is done. A node that is not among the peers opens no Raft log or listener, and
+// only stands by.
 func (r *Raft) Run(ctx context.Context, lead Lead) error {
+	if !r.cfg.votes() {
+		r.log.Warn().Str("node_id", r.node).Msg(nonVoterMessage)
+		return ignoreIfDone(ctx, r.standBy(ctx, lead))
+	}
+
 	for {
 		err := r.session(ctx, lead)
-		if errors.Is(err, errStranded) {
-			r.log.Warn().Err(err).Msg("elections start over among the configured peers")
-			continue
-		}
-		if ctx.Err() != nil || !Fenced(err) {
+		if !errors.Is(err, errStranded) {
 			return ignoreIfDone(ctx, err)
 		}
-		// Raft elected this node, but a node outside the cluster holds a later term in the store. Restart Raft, so that
-		// its next election has a higher term than the store's.
-		r.log.Warn().Err(err).Msg(externalLeaderMessage)
-		pause.For(ctx, reopenAfter)
+		r.log.Warn().Err(err).Msg("elections start over among the configured peers")
 	}
 }
 
-// session opens Raft, takes part in elections and closes Raft. It returns FENCED if a node outside the cluster has
-// claimed the lead, and errStranded if it has reset the membership.
+// session opens Raft, takes part in elections and closes Raft. It returns errStranded if it has reset the membership.
 func (r *Raft) session(ctx context.Context, lead Lead) (err error) {
 	p, err := r.open()
 	if err != nil {
@@ -98,7 +80,7 @@ func (r *Raft) session(ctx context.Context, lead Lead) (err error) {
 			}
 		}()
 	}
-	node, err := r.start(ctx, p)
+	node, err := r.start(p)
 	if err != nil {
 		return err
 	}
@@ -114,15 +96,7 @@ func (r *Raft) session(ctx context.Context, lead Lead) (err error) {
 }
 
 // start starts Raft, bootstrapping it with the configured peers if it has no data.
-func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
-	var storedLeader schema.Leader
-	err := retry(ctx, func(ctx context.Context) (err error) {
-		storedLeader, err = r.fence.Leader(ctx)
-		return err
-	})
-	if err != nil {
-		return nil, fmt.Errorf("read the leader's term: %w", err)
-	}
+func (r *Raft) start(p Parts) (*raft.Raft, error) {
 	conf := r.cfg.raftConfig(logWriter{r.log})
 	snaps := raft.NewDiscardSnapshotStore()
 	hasState, err := raft.HasExistingState(p.Logs, p.Stable, snaps)
@@ -134,15 +108,6 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 			return nil, fmt.Errorf("bootstrap raft: %w", err)
 		}
 	}
-	term, err := p.Stable.GetUint64(raftTermKey)
-	if err != nil {
-		return nil, fmt.Errorf("read raft term: %w", err)
-	}
-	if term < storedLeader.Term {
-		if err := p.Stable.SetUint64(raftTermKey, storedLeader.Term); err != nil {
-			return nil, fmt.Errorf("raise the raft term to the store's term: %w", err)
-		}
-	}
 	node, err := raft.NewRaft(conf, noState{}, p.Logs, p.Stable, snaps, p.Transport)
 	if err != nil {
 		return nil, fmt.Errorf("start raft: %w", err)
@@ -150,10 +115,15 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 	return node, nil
 }
 
-// watchLeadership runs lead whenever Raft elects this node, until ctx is done.
+// watchLeadership leads when Raft elects this node and otherwise stands by, until ctx is done.
 func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Transport, lead Lead) error {
-	var leadership *leaderTerm // nil while this node does not lead
-	defer func() { leadership.end() }()
+	standBy := func(ctx context.Context) error { return r.standBy(ctx, lead) }
+	leadElected := func(ctx context.Context) error { return r.leadElected(ctx, node, lead) }
+
+	var current role
+	current.become(ctx, standBy)
+	defer current.end()
+
 	leaderless := leaderlessTracker{warnAfter: r.cfg.WarnAfter}
 	unreachable := make(chan []string, 1) // receives the result of probing the peers
 	var probes sync.WaitGroup
@@ -164,31 +134,24 @@ func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Tran
 	for {
 		select {
 		case <-ctx.Done():
-			leadership.end()
+			current.end()
 			if node.State() == raft.Leader {
 				// Hand over so that the peers need not wait for a timeout. This fails harmlessly if there is no
 				// successor.
 				_ = node.LeadershipTransfer().Error()
 			}
 			return nil
-		case leading := <-node.LeaderCh():
-			leadership.end()
-			leadership = nil
-			if leading {
-				leadership = r.startTerm(ctx, node, lead)
+		case elected := <-node.LeaderCh():
+			if elected {
+				current.become(ctx, leadElected)
+			} else {
+				current.become(ctx, standBy)
 			}
-		case err := <-leadership.result():
-			term := leadership.term
-			leadership.end()
-			leadership = nil
-			if !Fenced(err) && err != nil {
+		case err := <-current.result:
+			if err != nil && ctx.Err() == nil {
 				return err
 			}
-			// Being fenced is normal if Raft has elected another node. If Raft still regards this node as the leader,
-			// then a node outside the cluster has claimed a term.
-			if err != nil && isLeader(node, term) {
-				return err
-			}
+			current.become(ctx, standBy)
 		case peers := <-unreachable:
 			probing = false
 			r.warnNoLeader(&leaderless, peers)
@@ -196,7 +159,7 @@ func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Tran
 			if r.stranded(node) {
 				return errStranded
 			}
-			if r.refreshStatus(node, &leaderless) && !probing {
+			if r.trackAbsence(node, &leaderless) && !probing {
 				probing = true
 				probes.Go(func() { unreachable <- r.unreachablePeers(t) })
 			}
@@ -204,14 +167,9 @@ func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Tran
 	}
 }
 
-// refreshStatus updates the known leader and reports whether to warn that there is none.
-func (r *Raft) refreshStatus(node *raft.Raft, leaderless *leaderlessTracker) (warn bool) {
+// trackAbsence reports whether to warn that Raft has no leader.
+func (r *Raft) trackAbsence(node *raft.Raft, leaderless *leaderlessTracker) (warn bool) {
 	_, id := node.LeaderWithID()
-	r.set(func(s *Status) {
-		if !s.Leading {
-			s.Leader, s.Term = string(id), node.CurrentTerm()
-		}
-	})
 	if leaderless.warned && id != "" {
 		r.log.Info().Str("leader", string(id)).Dur("leaderless_ms", time.Since(leaderless.since)).Msg(leaderFoundMessage)
 	}
@@ -219,7 +177,7 @@ func (r *Raft) refreshStatus(node *raft.Raft, leaderless *leaderlessTracker) (wa
 }
 
 // warnNoLeader logs a warning unless a leader appeared while the peers were probed. The node still reports itself as
-// ready, because rejecting all commands would be worse than expiring holds late.
+// ready, because commands need no election.
 func (r *Raft) warnNoLeader(leaderless *leaderlessTracker, unreachable []string) {
 	if leaderless.since.IsZero() || time.Since(leaderless.since) < leaderless.warnAfter {
 		return
@@ -229,70 +187,31 @@ func (r *Raft) warnNoLeader(leaderless *leaderlessTracker, unreachable []string)
 		Int("peers", len(r.cfg.Peers)).Strs("silent_peers", unreachable).Msg(noLeaderMessage)
 }
 
-// isLeader reports whether node is the leader in the given term.
-func isLeader(node *raft.Raft, term uint64) bool {
-	return node.CurrentTerm() == term && node.VerifyLeader().Error() == nil &&
-		node.State() == raft.Leader && node.CurrentTerm() == term
+// role runs one function at a time in the background, so that two leaderships of a node never overlap.
+type role struct {
+	stop   context.CancelFunc
+	result chan error // receives the function's result, and is then closed
 }
 
-// leaderTerm is one term of this node's leadership. The methods treat a nil *leaderTerm as a term that has ended.
-type leaderTerm struct {
-	term uint64
-	stop context.CancelFunc
-	done chan error // receives the result when the term ends
-}
+// become ends the current function and starts run.
+func (r *role) become(ctx context.Context, run func(context.Context) error) {
+	r.end()
 
-// result returns the channel that receives the term's result. For a nil term, that channel blocks forever.
-func (g *leaderTerm) result() <-chan error {
-	if g == nil {
-		return nil
-	}
-	return g.done
-}
-
-// end cancels the term and waits for it.
-func (g *leaderTerm) end() {
-	if g == nil {
-		return
-	}
-	g.stop()
-	for range g.done { // wait for the close and discard the result
-	}
-}
-
-// startTerm starts leading in Raft's current term.
-func (r *Raft) startTerm(ctx context.Context, node *raft.Raft, lead Lead) *leaderTerm {
 	ctx, stop := context.WithCancel(ctx)
-	g := &leaderTerm{term: node.CurrentTerm(), stop: stop, done: make(chan error, 1)}
+	result := make(chan error, 1)
+	r.stop, r.result = stop, result
 	go func() {
-		defer close(g.done)
-		err := r.claimAndLead(ctx, node, g.term, lead)
-		if ctx.Err() == nil {
-			g.done <- err
-		}
+		defer close(result)
+		result <- run(ctx)
 	}()
-	return g
 }
 
-// claimAndLead claims term and runs lead. If the node is no longer Raft's leader in that term, it returns nil at once;
-// watchLeadership learns of the loss from Raft.
-func (r *Raft) claimAndLead(ctx context.Context, node *raft.Raft, term uint64, lead Lead) error {
-	if !isLeader(node, term) {
-		return nil
+// end cancels the current function, if any, and waits for it.
+func (r *role) end() {
+	if r.stop != nil {
+		r.stop()
+		<-r.result
 	}
-	fence := &watchedFence{Fence: r.fence, since: time.Now(), handOver: func(cause error) { r.handOver(node, cause) }}
-	if err := retry(ctx, func(ctx context.Context) error { return fence.Claim(ctx, term, r.cfg.Node) }); err != nil {
-		return err
-	}
-	r.setLeading(term, r.cfg.Node)
-	defer r.clearLeading()
-	r.log.Info().Uint64("term", term).Msg("this node leads")
-	g, gctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return leadWithHeartbeats(db.WithTerm(gctx, term), fence, r.log, lead) })
-	g.Go(func() error { r.syncPeers(node); return nil })
-	err := g.Wait()
-	r.log.Info().Uint64("term", term).Bool("fenced", Fenced(err)).Msg("this node is no longer the leader")
-	return err
 }
 
 // logWriter forwards the Raft library's log output.

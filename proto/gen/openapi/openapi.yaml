@@ -1416,6 +1416,9 @@ components:
           type: boolean
         node_id:
           type: string
+        withdrawn:
+          description: True if the node has given up its work, because its commits fail while those of its peers succeed.
+          type: boolean
       type: object
     CodeBatch:
       description: CodeBatch creates many unique codes in the background, and resumes after a crash.
@@ -3303,6 +3306,11 @@ components:
           example: "42"
           pattern: ^[0-9]+$
           type: string
+        voters:
+          description: The ids in the serving node's cluster.peers. These nodes elect the leader, and the others serve without a vote.
+          items:
+            type: string
+          type: array
       type: object
     GetCodeBatchRequest:
       properties:

@@ -3,6 +3,7 @@ package nodecmd
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
@@ -27,7 +28,8 @@ func (clusterStatus) Help() string {
 	return `Shows the cluster as seen by the node that responds. Only nodes with cluster.advertise set
 are listed. BUCKETS counts the buckets that a node processed in about the last minute, SEEN
 is the time since its last heartbeat, and FORMAT is the highest store format it can read.
-The "format" line shows the store's format and anything that blocks an upgrade.
+The "format" line shows the store's format and anything that blocks an upgrade. The "voters"
+line shows cluster.peers; any other node serves without a vote.
 
 Examples:
   coffer cluster status
@@ -51,7 +53,11 @@ func (clusterStatus) Run(c *cli.Context) error {
 			c.Printf("quiet    the store is a copy in standby: it sends no events, payment queries or saga steps.\n" +
 				"         To promote it: coffer cluster live\n")
 		}
-		c.Printf("leader   %s\noverdue  %s\nformat   %s\nvia      %s\n\n", leader, seconds(res.GetOldestOverdueSeconds()), storeFormat(res), res.GetNodeId())
+		c.Printf("leader   %s\n", leader)
+		if len(res.GetVoters()) > 0 {
+			c.Printf("voters   %s\n", voters(res))
+		}
+		c.Printf("overdue  %s\nformat   %s\nvia      %s\n\n", seconds(res.GetOldestOverdueSeconds()), storeFormat(res), res.GetNodeId())
 		if len(res.GetNodes()) == 0 {
 			c.Printf("this node shares no buckets with others; set cluster.advertise\n")
 			return
@@ -62,6 +68,24 @@ func (clusterStatus) Run(c *cli.Context) error {
 		}
 		t.Print()
 	})
+}
+
+// voters lists the voting nodes. It marks those that are not live, which also reveals a misspelled id.
+func voters(res *cofferv1.GetClusterResponse) string {
+	live := map[string]bool{}
+	for _, n := range res.GetNodes() {
+		live[n.GetNodeId()] = n.GetLive()
+	}
+	nodesAreListed := len(live) > 0
+
+	var labels []string
+	for _, id := range res.GetVoters() {
+		if nodesAreListed && !live[id] {
+			id += " (absent)"
+		}
+		labels = append(labels, id)
+	}
+	return strings.Join(labels, ", ")
 }
 
 func storeFormat(res *cofferv1.GetClusterResponse) string {
@@ -84,6 +108,8 @@ func nodeState(n *cofferv1.ClusterNode) string {
 	switch {
 	case !n.GetLive():
 		return "unreachable"
+	case n.GetWithdrawn():
+		return "withdrawn"
 	case n.GetDraining():
 		return "draining"
 	}

@@ -973,7 +973,9 @@ type GetClusterResponse struct {
 	Format uint32 `protobuf:"varint,7,opt,name=format,proto3" json:"format,omitempty"`
 	// The steps an operator must take before the format can be upgraded, such as the nodes to upgrade. Empty if the
 	// format is current or about to be upgraded.
-	FormatSteps   string `protobuf:"bytes,8,opt,name=format_steps,json=formatSteps,proto3" json:"format_steps,omitempty"`
+	FormatSteps string `protobuf:"bytes,8,opt,name=format_steps,json=formatSteps,proto3" json:"format_steps,omitempty"`
+	// The ids in the serving node's cluster.peers. These nodes elect the leader, and the others serve without a vote.
+	Voters        []string `protobuf:"bytes,9,rep,name=voters,proto3" json:"voters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1064,6 +1066,13 @@ func (x *GetClusterResponse) GetFormatSteps() string {
 	return ""
 }
 
+func (x *GetClusterResponse) GetVoters() []string {
+	if x != nil {
+		return x.Voters
+	}
+	return nil
+}
+
 // ClusterNode is the status of a node, as seen by the serving node.
 type ClusterNode struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1079,7 +1088,9 @@ type ClusterNode struct {
 	// Seconds since the node's heartbeat last changed.
 	LastSeenSeconds float64 `protobuf:"fixed64,7,opt,name=last_seen_seconds,json=lastSeenSeconds,proto3" json:"last_seen_seconds,omitempty"`
 	// The highest store format version that the node can read.
-	Format        uint32 `protobuf:"varint,8,opt,name=format,proto3" json:"format,omitempty"`
+	Format uint32 `protobuf:"varint,8,opt,name=format,proto3" json:"format,omitempty"`
+	// True if the node has given up its work, because its commits fail while those of its peers succeed.
+	Withdrawn     bool `protobuf:"varint,9,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1168,6 +1179,13 @@ func (x *ClusterNode) GetFormat() uint32 {
 		return x.Format
 	}
 	return 0
+}
+
+func (x *ClusterNode) GetWithdrawn() bool {
+	if x != nil {
+		return x.Withdrawn
+	}
+	return false
 }
 
 type DrainNodeRequest struct {
@@ -2079,7 +2097,7 @@ const file_coffer_v1_operator_proto_rawDesc = "" +
 	"\bSnapshot\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\"\x13\n" +
-	"\x11GetClusterRequest\"\x8e\x02\n" +
+	"\x11GetClusterRequest\"\xa6\x02\n" +
 	"\x12GetClusterResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
@@ -2088,7 +2106,8 @@ const file_coffer_v1_operator_proto_rawDesc = "" +
 	"\x16oldest_overdue_seconds\x18\x05 \x01(\x01R\x14oldestOverdueSeconds\x12\x14\n" +
 	"\x05quiet\x18\x06 \x01(\bR\x05quiet\x12\x16\n" +
 	"\x06format\x18\a \x01(\rR\x06format\x12!\n" +
-	"\fformat_steps\x18\b \x01(\tR\vformatSteps\"\xed\x01\n" +
+	"\fformat_steps\x18\b \x01(\tR\vformatSteps\x12\x16\n" +
+	"\x06voters\x18\t \x03(\tR\x06voters\"\x8b\x02\n" +
 	"\vClusterNode\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
@@ -2098,7 +2117,8 @@ const file_coffer_v1_operator_proto_rawDesc = "" +
 	"leads_term\x18\x05 \x01(\x04R\tleadsTerm\x12\x18\n" +
 	"\abuckets\x18\x06 \x01(\x04R\abuckets\x12*\n" +
 	"\x11last_seen_seconds\x18\a \x01(\x01R\x0flastSeenSeconds\x12\x16\n" +
-	"\x06format\x18\b \x01(\rR\x06format\"?\n" +
+	"\x06format\x18\b \x01(\rR\x06format\x12\x1c\n" +
+	"\twithdrawn\x18\t \x01(\bR\twithdrawn\"?\n" +
 	"\x10DrainNodeRequest\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04undo\x18\x02 \x01(\bR\x04undo\"?\n" +

@@ -3922,6 +3922,8 @@ class ClusterNode(TypedDict):
     last_seen_seconds: float
     #: The highest store format version that the node can read.
     format: int
+    #: True if the node has given up its work, because its commits fail while those of its peers succeed.
+    withdrawn: bool
 
 
 class GetClusterResponse(TypedDict):
@@ -3941,6 +3943,9 @@ class GetClusterResponse(TypedDict):
     #: The steps an operator must take before the format can be upgraded, such as the nodes to upgrade. Empty if the
     #: format is current or about to be upgraded.
     format_steps: str
+    #: The ids in the serving node's cluster.peers. These nodes elect the leader, and the others serve without a
+    #: vote.
+    voters: List[str]
 
 
 class DrainNodeResponse(TypedDict):
