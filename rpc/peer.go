@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"sync"
-	"time"
 
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connecthttp"
@@ -17,6 +16,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/convert"
+	"github.com/coffer-ledger/coffer/rpc/internal/redial"
 	"github.com/coffer-ledger/coffer/shard"
 )
 
@@ -102,9 +102,7 @@ type PeerClient struct {
 // NewPeerClient returns a client that calls other nodes. The argument from is the ID of the calling node. If t is not
 // nil, its certificate authenticates the calling node.
 func NewPeerClient(from string, t *tls.Config) *PeerClient {
-	return NewPeerClientWithTransport(from, &http.Transport{
-		TLSClientConfig: t, MaxIdleConnsPerHost: 4, IdleConnTimeout: 90 * time.Second, TLSHandshakeTimeout: 10 * time.Second,
-	})
+	return NewPeerClientWithTransport(from, redial.New(&http.Transport{TLSClientConfig: t, MaxIdleConnsPerHost: 4}))
 }
 
 // NewPeerClientWithTransport is like NewPeerClient but uses the transport rt.

@@ -12,6 +12,7 @@ import (
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/internal/redial"
 )
 
 // Protocol is the wire protocol of a Client.
@@ -103,7 +104,8 @@ func WithProtocol(p Protocol) Option { return func(o *clientOptions) { o.protoco
 func WithTLS(c *tls.Config) Option { return func(o *clientOptions) { o.tls = c } }
 
 // WithHTTPClient uses c for all calls, for example to configure a proxy. For gRPC, c must support HTTP/2. c.Timeout
-// must be zero; use [WithAttemptTimeout] instead.
+// must be zero; use [WithAttemptTimeout] instead. c must itself notice dead connections, as with
+// [http.HTTP2Config.SendPingTimeout].
 func WithHTTPClient(c *http.Client) Option { return func(o *clientOptions) { o.http = c } }
 
 // WithMaxAttempts sets the maximum number of attempts per call, including the first. A value of 1 disables retries.
@@ -192,8 +194,7 @@ func newClient(baseURL string, o clientOptions) *Client {
 func newHTTPClient(p Protocol, c *tls.Config) *http.Client {
 	t := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, Protocols: new(http.Protocols),
-		MaxIdleConnsPerHost: idleConnsPerHost, IdleConnTimeout: 90 * time.Second, TLSHandshakeTimeout: 10 * time.Second,
-		TLSClientConfig: c.Clone(),
+		MaxIdleConnsPerHost: idleConnsPerHost, TLSClientConfig: c.Clone(),
 	}
 	if p == ProtocolGRPC {
 		t.Protocols.SetHTTP2(true)
@@ -202,7 +203,7 @@ func newHTTPClient(p Protocol, c *tls.Config) *http.Client {
 		t.Protocols.SetHTTP1(true)
 		t.Protocols.SetHTTP2(true)
 	}
-	return &http.Client{Transport: t}
+	return &http.Client{Transport: redial.New(t)}
 }
 
 // validateBaseURL returns an interceptor that fails all calls if baseURL is invalid. Without this check, the client

@@ -7,6 +7,8 @@
 // without a response, the error matches [ErrOutcomeUnknown]; the client never reports such a command as failed. Send
 // the command again or call [Client.Resolve].
 //
+// A retry after a timeout uses a new connection, so that a load balancer can choose another node.
+//
 // # Batching
 //
 // Concurrent commands and checks of codes are combined into batches. Each caller keeps its own deadline and result. See
@@ -15,6 +17,6 @@
 // # Dependencies
 //
 // The package does not import the server. From this module it imports only the generated messages, ledger (rejection
-// codes), ledger/work (queue limits), rpc/bulk and three small utility packages. Constants shared with the server, such
+// codes), ledger/work (queue limits), rpc/bulk and a few small utility packages. Constants shared with the server, such
 // as [TenantHeader] and [MaxBatch], are therefore defined here and imported by the server.
 package client
