@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"context"
 	"crypto/tls"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"runtime/debug"
@@ -51,19 +52,23 @@ type limitListener struct {
 	net.Listener
 	limit         int
 	requiresToken bool
+	unreadySince  atomic.Pointer[time.Time] // nil while the node is ready
 
 	mu   sync.Mutex
 	open int // number of open connections
 	// untrusted and idle hold the connections that wait for a request, longest-waiting first.
 	untrusted, idle list.List
+	busy            list.List          // connections with a request in flight
 	closed          prometheus.Counter // connections closed because of the limit
 }
 
-// connection is a connection accepted by a limitListener. The listener's mutex guards the non-atomic fields.
+// connection is a connection accepted by a limitListener. The listener's mutex guards the non-atomic fields that change.
 type connection struct {
 	*net.TCPConn
 	listener *limitListener
-	queue    *list.List    // the listener's untrusted or idle list; nil while a request is in flight
+	opened   time.Time
+	jitter   time.Duration // delays its departure from a node that is not ready
+	queue    *list.List    // the listener's untrusted, idle or busy list
 	elem     *list.Element // the connection's element in queue
 	removed  bool          // whether the listener has stopped counting the connection
 	// authenticated is true if the last request had a valid token, or if none is required.
@@ -118,7 +123,7 @@ func (c *limitListener) Accept() (net.Conn, error) {
 		if !ok {
 			return conn, nil
 		}
-		k := &connection{TCPConn: tcp, listener: c}
+		k := &connection{TCPConn: tcp, listener: c, opened: time.Now(), jitter: rand.N(maxReconnectJitter)}
 		k.authenticated.Store(!c.requiresToken)
 		if c.add(k) {
 			_ = tcp.SetWriteBuffer(sendBufferBytes)
@@ -162,7 +167,7 @@ func (c *limitListener) onStateChange(conn net.Conn, s http.ConnState) {
 	switch {
 	case k.removed:
 	case s == http.StateActive:
-		k.moveTo(nil)
+		k.moveTo(&c.busy)
 		if !k.authenticated.Load() {
 			k.readGate = make(chan struct{})
 		}
@@ -256,11 +261,12 @@ func recordAuth(ctx context.Context, valid bool) {
 	}
 }
 
-// closeAfterAuthFailures closes a connection after maxAuthFailures failures in a row. Requests already received still
-// get a response.
-func closeAfterAuthFailures(next http.Handler) http.Handler {
+// closeUnwanted closes a connection after maxAuthFailures failures in a row, or if its caller should reconnect.
+// Requests already received still get a response.
+func closeUnwanted(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if k, _ := r.Context().Value(connectionKey{}).(*connection); k != nil && k.authFailures.Load() >= maxAuthFailures {
+		k, _ := r.Context().Value(connectionKey{}).(*connection)
+		if k != nil && (k.authFailures.Load() >= maxAuthFailures || k.shouldReconnect()) {
 			w.Header().Set("Connection", "close") // HTTP/2 turns this into a GOAWAY
 		}
 		next.ServeHTTP(w, r)

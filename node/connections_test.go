@@ -225,7 +225,7 @@ func TestStrangersAreReadCallByCall(t *testing.T) {
 func TestRefusedConnectionsClose(t *testing.T) {
 	k := &connection{listener: newLimitListener("listen", 10, nil)}
 	ctx := withConnection(t.Context(), k)
-	h := closeAfterAuthFailures(http.NotFoundHandler())
+	h := closeUnwanted(http.NotFoundHandler())
 	answer := func(when, want string) {
 		t.Helper()
 		w := httptest.NewRecorder()

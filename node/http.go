@@ -43,7 +43,7 @@ func (n *Node) server(h http.Handler, c *limitListener) (*server, error) {
 	c.requiresToken = n.cfg.Tokens != ""
 	s := &server{connections: c}
 	s.Server = keepalive.New(&http.Server{
-		Handler:           closeAfterAuthFailures(bodyDeadline(h, bodyTimeout)),
+		Handler:           closeUnwanted(bodyDeadline(h, bodyTimeout)),
 		Protocols:         protocols,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: n.cfg.HTTP.MaxStreams},
 		ReadHeaderTimeout: n.cfg.HTTP.ReadHeaderTimeout,
@@ -68,10 +68,11 @@ func (n *Node) server(h http.Handler, c *limitListener) (*server, error) {
 }
 
 // isTrustedCommand reports whether r is a plain command call (see rpc.IsPlainCommand) on a trusted connection. A
-// connection is trusted if its last request was authenticated, or if the node requires no tokens.
+// connection is trusted if its last request was authenticated, or if the node requires no tokens. One whose caller
+// should reconnect is left to net/http, which closes it.
 func isTrustedCommand(r *http.Request) bool {
 	k, _ := r.Context().Value(connectionKey{}).(*connection)
-	return k != nil && k.authenticated.Load() && rpc.IsPlainCommand(r)
+	return k != nil && k.authenticated.Load() && !k.shouldReconnect() && rpc.IsPlainCommand(r)
 }
 
 // handler returns the handler for all of the node's endpoints.

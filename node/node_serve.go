@@ -75,6 +75,7 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *components) error 
 	g.Go(func() error { return p.callers.Run(gctx) })
 	url := n.url(ln)
 	if p.members != nil {
+		g.Go(func() error { return n.watchReadiness(scanCtx, p) })
 		g.Go(func() error { return p.followers.Run(n.scanContext(scanCtx)) })
 		g.Go(func() error {
 			if err := p.members.Run(memberCtx, n.advertisedURL(url)); err != nil {
