@@ -16,6 +16,7 @@ const module = "github.com/coffer-ledger/coffer/"
 // everywhere. Only tests import ledger/long, ledger/kv/testengine and ledger/store/storetest.
 const layering = `
 bench: bench/fdbserver bench/internal/cpucap bench/internal/loopback bench/internal/redisserver bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard shard/executors shard/orders
+bench/drill: proto/gen rpc/client
 bench/fdbserver:
 bench/internal/cpucap:
 bench/internal/loopback:

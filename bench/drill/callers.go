@@ -1,0 +1,114 @@
+//go:build linux
+
+package main
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+const (
+	// python is the interpreter for which Debian installs aiohttp.
+	python = "/usr/bin/python3"
+
+	// Every order takes one cent of saleBudget. Those of floodBudget are only audited, and send no events.
+	saleBudget  = "SALE"
+	floodBudget = "FLOOD"
+	currency    = "USD"
+
+	// A caller starts a checkout at this interval, whether or not its earlier ones have ended.
+	checkoutInterval = 250 * time.Millisecond
+	// holdTTL is the lifetime of the holds that are left to expire.
+	holdTTL = 2 * time.Second
+
+	// direct names the caller that bypasses the balancer, and calls a node that no fault hits.
+	direct = "direct"
+)
+
+// balanced names the callers behind the balancer. All use their client's default settings.
+var balanced = []string{"go", "python", "asyncio", "typescript"}
+
+// startCallers begins checkouts and leaves holds to expire, until ctx is done.
+func (r *round) startCallers(ctx context.Context) {
+	pace := func(caller string, interval time.Duration, start func(order string)) {
+		r.pacers.Go(func() {
+			for i := 1; ctx.Err() == nil; i++ {
+				order := fmt.Sprint(caller, "-", i)
+				r.books.begin(caller, order)
+				start(order)
+				time.Sleep(interval)
+			}
+		})
+	}
+
+	pace("go", checkoutInterval, r.goCaller(hub))
+	pace("python", checkoutInterval, r.foreignCaller(python, "bench/drill/caller.py", "threads"))
+	pace("asyncio", checkoutInterval, r.foreignCaller(python, "bench/drill/caller.py", "asyncio"))
+	pace("typescript", checkoutInterval, r.foreignCaller("node", "bench/drill/caller.mjs"))
+	pace(direct, checkoutInterval/2, r.goCaller(r.survivor))
+
+	r.pacers.Go(func() { r.abandonHolds(ctx) })
+}
+
+func (r *round) goCaller(to machine) func(order string) {
+	c := r.cluster.client(to)
+	return func(order string) {
+		go func() {
+			err := checkOut(context.Background(), c, saleBudget, order)
+			r.books.end(order, err == nil)
+		}()
+	}
+}
+
+// foreignCaller starts a program that checks out each order on its input, and prints "ORDER paid" or "ORDER failed".
+func (r *round) foreignCaller(args ...string) func(order string) {
+	cmd := hub.command(append(args, hub.url(apiPort))...)
+	cmd.Env = append(os.Environ(), "PYTHONPATH=rpc/python", "PYTHONDONTWRITEBYTECODE=1", "SSL_CERT_FILE="+file("cert.pem"), "NODE_EXTRA_CA_CERTS="+file("cert.pem"))
+	orders := must(cmd.StdinPipe())
+	results := bufio.NewScanner(must(cmd.StdoutPipe()))
+	check(cmd.Start())
+
+	go func() {
+		for results.Scan() {
+			order, result, _ := strings.Cut(results.Text(), " ")
+			r.books.end(order, result == "paid")
+		}
+	}()
+	return func(order string) { must(fmt.Fprintln(orders, order)) }
+}
+
+func (r *round) abandonHolds(ctx context.Context) {
+	c := r.cluster.client(r.survivor)
+	for i := 1; ctx.Err() == nil; i++ {
+		order, err := hold(ctx, c, saleBudget, fmt.Sprint("abandoned-", i), holdTTL)
+		if err == nil {
+			r.books.abandon(order.GetOrderId(), order.GetBenefits()[0].GetExpireTime().AsTime())
+		}
+		time.Sleep(2 * checkoutInterval)
+	}
+}
+
+func hold(ctx context.Context, c *client.Client, budget, order string, ttl time.Duration) (*cofferv1.Order, error) {
+	return c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
+		OrderId: order, Revision: 1, Currency: currency, Ttl: durationpb.New(ttl),
+		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: budget, AmountMinor: 1}},
+	})
+}
+
+func checkOut(ctx context.Context, c *client.Client, budget, order string) error {
+	if _, err := hold(ctx, c, budget, order, 15*time.Minute); err != nil {
+		return err
+	}
+
+	_, err := c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: order, Revision: 1, PaymentId: order, Paid: true})
+	return err
+}

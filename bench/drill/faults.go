@@ -1,0 +1,143 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// A fault is one row of the drill. Its context ends when the fault does.
+type fault struct {
+	name  string
+	apply func(context.Context, *round)
+	// control marks a fault that hits all nodes alike. Nothing can recover from it, and no work should move.
+	control bool
+	fdbOnly bool
+}
+
+var faults = []fault{
+	{name: "node-dies", apply: func(_ context.Context, r *round) { r.victim.unplug() }},
+	{name: "store-lost", apply: func(_ context.Context, r *round) { database.drop("ip saddr %s", r.victim.ip) }},
+	{name: "store-lossy", apply: func(_ context.Context, r *round) { database.drop("ip saddr %s numgen random mod 4 0", r.victim.ip) }},
+	{name: "receiver-lost", apply: func(_ context.Context, r *round) { hub.drop("ip saddr %s tcp dport %d", r.victim.ip, receiverPort) }},
+	{name: "site-lost", apply: loseSite},
+	{name: "extra-node", apply: hostGuest},
+	{name: "proxy-lost", apply: loseCommitProxy, fdbOnly: true},
+	{name: "store-slow", apply: func(context.Context, *round) { database.delay(100 * time.Millisecond) }, control: true},
+	{name: "receiver-slow", apply: slowReceiver, control: true},
+	{name: "overload", apply: overload, control: true},
+}
+
+func faultNames() (names []string) {
+	for _, f := range faults {
+		names = append(names, f.name)
+	}
+	return names
+}
+
+func loseSite(_ context.Context, r *round) {
+	r.victim.unplug()
+	r.bystander.unplug()
+}
+
+// hostGuest starts a node that does not vote, sells through it, and stops it halfway through the fault.
+func hostGuest(_ context.Context, r *round) {
+	node := r.cluster.startNode(guest)
+	await("the node outside cluster.peers to be ready", func() bool { return r.cluster.isReady(guest) })
+	r.balancer.add(r.cluster, guest)
+
+	r.books.begin("guest", "guest-1")
+	check(checkOut(context.Background(), r.cluster.client(guest), saleBudget, "guest-1"))
+	r.books.end("guest-1", true)
+
+	time.Sleep(*length / 2)
+	check(node.Process.Signal(syscall.SIGTERM))
+	check(node.Wait())
+}
+
+// loseCommitProxy cuts the victim off from one process with a commit proxy. It prefers one that hands out no read
+// versions, because a node that still reads is harder to find out.
+func loseCommitProxy(_ context.Context, r *round) {
+	var status struct {
+		Cluster struct {
+			Processes map[string]struct {
+				Address netip.AddrPort
+				Roles   []struct{ Role string }
+			}
+		}
+	}
+	check(json.Unmarshal([]byte(database.run("fdbcli", "-C", file("store/fdb.cluster"), "--exec", "status json")), &status))
+
+	var port uint16
+	for _, process := range status.Cluster.Processes {
+		has := map[string]bool{}
+		for _, role := range process.Roles {
+			has[role.Role] = true
+		}
+		if has["commit_proxy"] && (port == 0 || !has["grv_proxy"]) {
+			port = process.Address.Port()
+		}
+	}
+	if port == 0 {
+		check(errors.New("no process has a commit proxy"))
+	}
+
+	database.drop("ip saddr %s tcp dport %d", r.victim.ip, port)
+}
+
+func slowReceiver(ctx context.Context, r *round) {
+	r.books.slow.Store(true)
+	context.AfterFunc(ctx, func() { r.books.slow.Store(false) })
+}
+
+// overload measures how many checkouts the cluster serves, and then offers three times as many.
+func overload(ctx context.Context, r *round) {
+	const (
+		shoppersPerNode = 128
+		measurement     = 5 * time.Second
+		deadline        = 10 * time.Second
+	)
+
+	var offered, served atomic.Int64
+	var shops []func()
+	for _, m := range voters {
+		c := r.cluster.client(m)
+		shops = append(shops, func() {
+			ctx, cancel := context.WithTimeout(ctx, deadline)
+			defer cancel()
+			if checkOut(ctx, c, floodBudget, fmt.Sprint("flood-", offered.Add(1))) == nil {
+				served.Add(1)
+			}
+		})
+	}
+
+	var shoppers sync.WaitGroup
+	began := time.Now()
+	for i := range shoppersPerNode * len(shops) {
+		shoppers.Go(func() {
+			for time.Since(began) < measurement {
+				shops[i%len(shops)]()
+			}
+		})
+	}
+	shoppers.Wait()
+	capacity := float64(served.Load()) / time.Since(began).Seconds()
+	r.note = fmt.Sprintf("capacity: %.0f checkouts/s", capacity)
+
+	interval := time.Duration(float64(time.Second) / max(1, 3*capacity))
+	go func() {
+		began := time.Now()
+		for i := 0; ctx.Err() == nil; i++ {
+			time.Sleep(time.Duration(i)*interval - time.Since(began))
+			go shops[i%len(shops)]()
+		}
+	}()
+}
