@@ -207,7 +207,6 @@ func (p *peerQueue) send(batch []segment) {
 	healthy := err == nil
 	if healthy {
 		e.count.forwarded.Add(uint64(len(cmds)))
-		p.resetBackoff()
 		for _, part := range batch {
 			healthy = part.applyPeerReplies(replies[:len(part.tasks)]) && healthy
 			replies = replies[len(part.tasks):]
@@ -217,7 +216,9 @@ func (p *peerQueue) send(batch []segment) {
 		e.count.ranLocally.Add(uint64(len(cmds)))
 	}
 	var waiting []*chain
-	if !healthy {
+	if healthy {
+		p.resetBackoff()
+	} else {
 		waiting = p.startBackoff() // before advancing the chains, or they would be queued here again
 	}
 	advanceAll(len(batch), func(i int) *chain { return batch[i].chain })

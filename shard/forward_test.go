@@ -324,3 +324,18 @@ func TestRestsGrow(t *testing.T) {
 		}
 	})
 }
+
+// A peer without its store answers every call, but runs no command.
+func TestBackoffGrowsWhileAPeerHasNoStore(t *testing.T) {
+	a, _, p, id := pair(t)
+	p.answer = func(int, []ledger.Command) ([]ledger.Reply, error) {
+		return []ledger.Reply{{Err: &ledger.Rejection{Code: ledger.Unavailable}}}, nil
+	}
+
+	queue := a.peerQueue("n2")
+	queue.failures = 2
+	a.must(reserve(id, 1, 10))
+	if queue.failures != 3 {
+		t.Errorf("%d failures in a row, want 3", queue.failures)
+	}
+}
