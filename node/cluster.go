@@ -15,6 +15,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/node/internal/health"
 	"github.com/coffer-ledger/coffer/node/members"
 	"github.com/coffer-ledger/coffer/rpc"
 )
@@ -43,10 +44,15 @@ func (p *components) liveNodes() int {
 	return p.members.Live()
 }
 
+// mayHavePeers is false on the embedded engine, which locks its directory against other processes.
+func (n *Node) mayHavePeers() bool {
+	return n.cfg.Cluster.Advertise != "" || n.deps.StoreKind != embeddedKind
+}
+
 // joinPeers sets up cluster membership and, if cluster.advertise is set, command forwarding.
 func (n *Node) joinPeers(p *components) (err error) {
-	if n.cfg.Cluster.Advertise == "" && n.deps.StoreKind == embeddedKind {
-		return nil // there can be no peers: the embedded engine locks its directory against other processes
+	if !n.mayHavePeers() {
+		return nil
 	}
 	log := n.log.With().Str("part", "members").Logger()
 	// localStatus returns the number of buckets that this node serves, and its leadership term (0 unless it leads).
@@ -225,6 +231,7 @@ func (v clusterView) forwardingNodes() []members.NodeStatus {
 func toClusterNode(s members.NodeStatus) rpc.ClusterNode {
 	return rpc.ClusterNode{
 		NodeID: s.Node, Address: s.Address, Live: s.Live, Draining: s.Draining, LeadsTerm: s.Term, Buckets: s.Buckets, LastSeen: s.Since,
+		Withdrawn: health.HasWithdrawn(s.Member),
 	}
 }
 

@@ -19,16 +19,19 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/node/console"
+	"github.com/coffer-ledger/coffer/node/internal/health"
 	"github.com/coffer-ledger/coffer/node/internal/keepalive"
 	"github.com/coffer-ledger/coffer/rpc"
 )
 
 // readyTimeout bounds the store read of a readiness probe.
 const readyTimeout = 2 * time.Second
+
+// warningTimeout bounds the read for a warning of /readyz, which must not make a prober give up.
+const warningTimeout = 500 * time.Millisecond
 
 // server is an HTTP server with a connection limit.
 type server struct {
@@ -182,12 +185,13 @@ func (n *Node) mountDiagnostics(mux *http.ServeMux, p *components, reg *promethe
 	guarded("GET /metrics", metricsHandler(reg, n.log))
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, nil) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), readyTimeout)
-		defer cancel()
-		if err := n.ready(ctx, p); err != nil {
+		if err := n.ready(r.Context(), p); err != nil {
 			writeHealth(w, err)
 			return
 		}
+
+		ctx, cancel := context.WithTimeout(r.Context(), warningTimeout)
+		defer cancel()
 		var standbyErr error
 		if standby, _ := p.ledger.Outbox.Quiet(ctx); standby {
 			standbyErr = errStandby
@@ -216,14 +220,17 @@ func (n *Node) ready(ctx context.Context, p *components) error {
 	if err := p.scannerErr(cmp.Or(n.cfg.Scanners.FailAfter, math.MaxInt64)); err != nil {
 		return err
 	}
+
+	// A read would also fail if the store were slow for everybody, and then no node would be ready.
+	if p.members != nil {
+		return p.health.Err()
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	if _, _, err := p.ledger.Budgets(ctx, "readyz", db.Page{Size: 1}); err != nil {
 		n.log.Warn().Err(err).Msg("store is not responding")
-		if reason := kv.Summary(err); reason != "" {
-			return errors.New("the store is not responding: " + reason)
-		}
-		return errors.New("the store is not responding")
+		return health.NotResponding(err)
 	}
 	return nil
 }

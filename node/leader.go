@@ -5,10 +5,13 @@ import (
 	"github.com/coffer-ledger/coffer/node/election"
 )
 
-func (n *Node) elector(st *store.Store) (election.Elector, error) {
+// elector returns an elector that does not lead while unfit reports true.
+func (n *Node) elector(st *store.Store, unfit func() bool) (election.Elector, error) {
 	log := n.log.With().Str("part", "election").Logger()
 	if !n.cfg.Cluster.On() {
-		return election.NewAlone(n.cfg.NodeID, st.Cluster, log), nil
+		alone := election.NewAlone(n.cfg.NodeID, st.Cluster, log)
+		alone.YieldWhen(unfit)
+		return alone, nil
 	}
 	cfg, err := n.cfg.electionConfig()
 	if err != nil {
@@ -19,5 +22,11 @@ func (n *Node) elector(st *store.Store) (election.Elector, error) {
 			return nil, err
 		}
 	}
-	return election.NewRaft(cfg, n.deps.Raft, st.Cluster, log)
+
+	raft, err := election.NewRaft(cfg, n.deps.Raft, st.Cluster, log)
+	if err != nil {
+		return nil, err
+	}
+	raft.YieldWhen(unfit)
+	return raft, nil
 }

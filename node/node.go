@@ -23,6 +23,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/faults"
 	"github.com/coffer-ledger/coffer/node/internal/assign"
 	"github.com/coffer-ledger/coffer/node/internal/backup"
+	"github.com/coffer-ledger/coffer/node/internal/health"
 	"github.com/coffer-ledger/coffer/node/internal/oidc"
 	"github.com/coffer-ledger/coffer/node/members"
 	"github.com/coffer-ledger/coffer/node/relay"
@@ -149,6 +150,8 @@ type components struct {
 	peers   *rpc.PeerClient
 	// followers runs the scanners that nodes share. It is nil if members is.
 	followers *assign.Runner
+	// health compares the node with its peers. It measures nothing if members is nil.
+	health *health.Monitor
 }
 
 // Run serves until ctx is done, then drains and returns nil. It returns an error if the node cannot start, a
@@ -238,6 +241,13 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	opt := store.Options{Writer: n.cfg.NodeID, Prefix: n.deps.Prefix, EventSource: n.cfg.Events.Source, Work: n.cfg.Queue.limits(), Now: p.clock.Now}
 	opt.MaxFormat, opt.Guesses = uint64(n.cfg.Cluster.MaxFormat), n.cfg.Guesses
 	opt.KeyFile, opt.KeepAttributes = n.cfg.Privacy.KeyFile, n.cfg.Privacy.Kept()
+
+	monitored := health.Config{Heartbeat: n.cfg.Cluster.Heartbeat, Sharded: n.deps.StoreKind == fdbKind}
+	p.health = health.New(monitored, n.log.With().Str("part", "health").Logger())
+	if n.mayHavePeers() {
+		opt.Tx.Observer = p.health.Observer()
+	}
+
 	if n.cfg.Archive.Files != "" {
 		if opt.Archive, err = n.deps.OpenArchive(ctx, n.cfg.Archive.Files); err != nil {
 			return nil, fmt.Errorf("archive.files is %q: %w", n.cfg.Archive.Files, err)
@@ -271,7 +281,7 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	if err = n.newScanners(p, exec); err != nil {
 		return nil, err
 	}
-	if p.leader, err = n.elector(p.ledger); err != nil {
+	if p.leader, err = n.elector(p.ledger, p.health.Withdrawn); err != nil {
 		return nil, err
 	}
 	p.signals = relay.NewSignals(p.ledger.Outbox, n.cfg.Relay.Poll, n.cfg.Relay.Watch)
@@ -285,6 +295,10 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	}
 	if err = n.joinPeers(p); err != nil {
 		return nil, err
+	}
+	if p.members != nil {
+		p.members.SetHealth(p.health)
+		p.relay.SetHealth(p.health)
 	}
 	n.wireFollowers(p)
 	reg := n.registry(p, metered)
@@ -318,7 +332,7 @@ func (n *Node) registry(p *components, m *meteredExecutor) *prometheus.Registry 
 		m, collector{p}, budgetCollector{p.spendingScanner}, shareCollector{p.shares}, reconcileCollector{p.reconciler}, archiveCollector{p.archive}, relayCollector{p}, clockCollector{p.clock}, sagaCollector{p.sagas, p.ledger}, codeCollector{&p.ledger.Coupons.Totals},
 		scannerCollector{p}, paymentCollector{p.ledger}, redemptionCollector{p.ledger}, callersCollector{p.callers}, caseCollector{p.ledger.Cases, p.notes, p.ledger.Now},
 	)
-	reg.MustRegister(backupCollector{&p.backups})
+	reg.MustRegister(backupCollector{&p.backups}, healthCollector{p.health})
 	if n.deps.Collector != nil {
 		if c := n.deps.Collector(p.engine); c != nil {
 			reg.MustRegister(c)

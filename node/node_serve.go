@@ -83,6 +83,7 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *components) error 
 			}
 			return nil
 		})
+		g.Go(func() error { p.health.Run(memberCtx); return nil })
 	}
 	g.Go(func() error {
 		<-gctx.Done()

@@ -109,16 +109,17 @@ ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive 
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/... ledger/report
 ledger/store/views: ledger ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema ledger/store/internal/catalog
 ledger/work: ledger
-node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/executors shard/intake shard/orders shard/payments shard/record
+node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/health node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/executors shard/intake shard/orders shard/payments shard/record
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
 node/console: ledger ledger/store/schema rpc/access rpc/convert rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/convert
 node/files: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views
 node/internal/assign: ledger/kv ledger/store ledger/store/db ledger/store/schema
+node/internal/health: ledger/kv ledger/store/schema
 node/internal/oidc: ledger rpc/access
 node/internal/outbound: rpc/receiver
 node/regions: ledger ledger/region proto/gen rpc/client rpc/convert
-node/relay: ledger ledger/event ledger/store/... node/relay/sink
+node/relay: ledger ledger/event ledger/store/... node/internal/health node/internal/outbound node/relay/sink
 node/relay/sink: ledger ledger/event node/internal/outbound rpc/receiver
 node/sagas: ledger/saga node/internal/outbound rpc/receiver shard/sagas
 proto/gen: proto/gen

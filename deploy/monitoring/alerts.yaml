@@ -19,6 +19,14 @@ groups:
           summary: The cluster has no leader, so expired holds are not released and ledgers are not verified.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffernoleader
 
+      - alert: CofferNodeWithdrawn
+        expr: avg_over_time(coffer_node_withdrawn[10m]) > 0.3
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: The node {{ $labels.instance }} leaves work to its peers, which reach the {{ $labels.cause }} better.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffernodewithdrawn
+
       - alert: CofferMoneyOverdue
         expr: max by (job) (coffer_expiry_oldest_overdue_seconds) > 60
         for: 2m

@@ -21,6 +21,8 @@ type Options struct {
 	// saves a round trip on a remote engine. The transaction remains strictly serializable: that attempt succeeds only
 	// if its commit confirms that nothing it read, even through Snapshot, has changed since. Retries use a new version.
 	Recent Version
+	// Observer, if not nil, is told about each attempt.
+	Observer Observer
 
 	unvalidated bool // set by ReadAt: do not confirm that reads at Recent are still current
 }
@@ -120,6 +122,10 @@ func attempt(ctx context.Context, s Store, opt Options, a Attempt, fn func(Tx, A
 		return Stamp{}, false, err
 	}
 	defer tx.Cancel()
+
+	watch := startStopwatch(ctx, opt.Observer)
+	defer func() { watch.stop(stamp, inCommit, err) }()
+
 	a.Stale = answer.accepted
 	stale := answer.accepted && !answer.upgraded
 	if stale && !opt.unvalidated {
@@ -131,6 +137,8 @@ func attempt(ctx context.Context, s Store, opt Options, a Attempt, fn func(Tx, A
 	if ctx.Err() != nil { // nothing was sent, so the transaction definitely did not commit
 		return Stamp{}, false, ContextError(ctx, "commit")
 	}
+
+	watch.startCommit()
 	stamp, err = tx.Commit(ctx)
 	return stamp, err != nil, err
 }

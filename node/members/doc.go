@@ -1,5 +1,5 @@
 // Package members tracks the nodes that share a store and forwards commands to the node preferred for their bucket.
-// It imports ledger, ledger/store and shard.
+// It imports ledger, ledger/store, node/internal/health and shard.
 //
 // In every interval, a node writes its own heartbeat and reads all others. A node is live if its heartbeat changed
 // recently on the observer's clock; clocks are never compared across machines. Prefer and PreferIndex map each
@@ -11,7 +11,8 @@
 // shard explains why that is safe.
 //
 // A draining node announces this in its heartbeat, and the others stop preferring it. Each heartbeat lists the nodes
-// that its sender forwards to, and the draining node waits, up to a deadline, until no heartbeat lists it.
+// that its sender forwards to, and the draining node waits, up to a deadline, until no heartbeat lists it. A node that
+// has withdrawn (see package health) announces the same, which earlier releases understand.
 //
 // Only one process can hold a node ID. Each process has a random run number in its heartbeat, and transactionally
 // overwrites only a heartbeat of the same run:

@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/node/internal/health"
 	"github.com/coffer-ledger/coffer/shard"
 )
 
@@ -70,7 +71,8 @@ type Caller func(ctx context.Context, target schema.Member, cmds []ledger.Comman
 // NodeStatus is this node's view of a member.
 type NodeStatus struct {
 	schema.Member
-	// Since is the time since the heartbeat last changed. Live reports whether it changed within DeadAfter.
+	// Since is the time since the heartbeat last changed. Live reports whether it changed within DeadAfter, which a
+	// slow store extends.
 	Since time.Duration
 	Live  bool
 }
@@ -84,6 +86,7 @@ type Members struct {
 	log   zerolog.Logger
 	// localInfo returns the bucket count and term for this node's heartbeat.
 	localInfo func() (buckets int, term uint64)
+	monitor   *health.Monitor // nil unless SetHealth was called
 
 	run            uint64      // see RunID
 	draining       atomic.Bool // set on shutdown
@@ -98,6 +101,9 @@ type Members struct {
 	address string
 	beat    uint64                     // number of this process's latest heartbeat
 	seen    map[string]*heartbeatState // by node ID
+
+	tickBegan time.Time     // zero between ticks
+	lastTick  time.Duration // how long the previous tick took
 }
 
 // heartbeatState is a node's latest heartbeat and the time at which it was first seen.
@@ -169,54 +175,6 @@ func (m *Members) Run(ctx context.Context, address string) error {
 	}
 }
 
-// tick writes this node's heartbeat and reads all heartbeats. If the read fails, the heartbeats read earlier stay in
-// effect, so their nodes eventually count as dead.
-func (m *Members) tick(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, m.cfg.DeadAfter)
-	defer cancel()
-	buckets, term := m.localInfo()
-	m.mu.Lock()
-	m.beat++
-	own := schema.Member{
-		Node: m.self, Address: m.address, Run: m.run, Beat: m.beat, Draining: m.Draining(), Buckets: uint64(buckets), Term: term,
-	}
-	if m.call != nil {
-		own.Sees = m.view.Load().nodes
-	}
-	m.mu.Unlock()
-	stored, writeErr := m.table.Heartbeat(ctx, own, schema.Member{})
-	if writeErr == nil && stored.Run != m.run {
-		return &InUseError{Node: m.self, Address: stored.Address, Lost: true}
-	}
-	rows, drainRequests, err := m.table.Members(ctx)
-	m.mu.Lock()
-	var forgettable []schema.Member
-	if err == nil {
-		m.drainRequested.Store(drainRequests[m.self])
-		m.recordHeartbeats(rows)
-		forgettable = m.forgettable()
-	}
-	m.rebuildView()
-	m.mu.Unlock()
-	errs := []error{writeErr, err}
-	for _, d := range forgettable {
-		errs = append(errs, m.table.Forget(ctx, d))
-	}
-	return errors.Join(errs...)
-}
-
-// forgettable returns the heartbeats that are old enough to be deleted, so that the table does not fill up. m.mu
-// must be held.
-func (m *Members) forgettable() []schema.Member {
-	var out []schema.Member
-	for n, s := range m.seen {
-		if n != m.self && time.Since(s.changed) > max(forgetAfter, 2*m.cfg.DeadAfter) {
-			out = append(out, s.member)
-		}
-	}
-	return out
-}
-
 // recordHeartbeats merges rows into m.seen. m.mu must be held.
 func (m *Members) recordHeartbeats(rows []schema.Member) {
 	present := map[string]bool{}
@@ -258,8 +216,14 @@ func (m *Members) rebuildView() {
 	}
 }
 
+// live reports whether a heartbeat has changed recently. A store that is slow for everybody delays both the peer's write
+// and this node's read, so each may take as long as this node's own tick. m.mu must be held.
 func (m *Members) live(s *heartbeatState) bool {
-	return s.alive && time.Since(s.changed) < m.cfg.DeadAfter
+	tick := m.lastTick
+	if !m.tickBegan.IsZero() {
+		tick = max(tick, time.Since(m.tickBegan))
+	}
+	return s.alive && time.Since(s.changed) < m.cfg.DeadAfter+2*min(tick, m.cfg.DeadAfter)
 }
 
 // wake triggers an immediate heartbeat.
@@ -299,7 +263,9 @@ func (m *Members) PreferIndex(tenant string, index uint16) string {
 func (m *Members) RunID() uint64 { return m.run }
 
 // Draining reports whether this node is handing its buckets over to other nodes.
-func (m *Members) Draining() bool { return m.draining.Load() || m.drainRequested.Load() }
+func (m *Members) Draining() bool {
+	return m.draining.Load() || m.drainRequested.Load() || m.withdrawn()
+}
 
 // Nodes returns all nodes that have a heartbeat, sorted by ID.
 func (m *Members) Nodes() []NodeStatus {

@@ -30,6 +30,9 @@
 // backoff. A sink with Config.MaxParked parked events in a partition gets no more events from that partition until an
 // operator retries or skips some. The sink's status reports that it is blocked, and no event is lost.
 //
+// A relay gives up all of its partitions while its node cannot reach the store, or any one receiver, as its peers do. A lease
+// covers all sinks. Package node/internal/health makes that comparison.
+//
 // # Guarantees
 //
 // Every cursor update checks the lease in the same transaction. A relay that was suspended and lost its partition can

@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	nodehealth "github.com/coffer-ledger/coffer/node/internal/health"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
@@ -67,6 +68,7 @@ type Relay struct {
 	node    string
 	token   string // random ID of this relay, stored in its leases
 	now     func() time.Time
+	monitor *nodehealth.Monitor // nil unless SetHealth was called
 
 	// These fields are owned by Run's goroutine.
 	sinks         map[schema.SinkID]*activeSink
@@ -142,6 +144,9 @@ func (r *Relay) nextWakeup() time.Duration {
 	if len(r.sinks) == 0 {
 		return r.cfg.Poll
 	}
+	if r.standsBy() {
+		return min(r.cfg.Poll, r.cfg.Lease/4)
+	}
 	return min(r.cfg.Poll, max(0, r.cfg.Lease/4-r.now().Sub(r.lastHeartbeat)))
 }
 
@@ -187,7 +192,7 @@ func (r *Relay) readSinks(ctx context.Context) error {
 			r.log.Error().Err(err).Str("tenant", id.Tenant).Str("sink", id.Name).Msg("sink cannot be opened")
 			driver = brokenDriver{err}
 		}
-		r.sinks[id] = newActiveSink(s, driver, r)
+		r.sinks[id] = newActiveSink(s, r.watch(ctx, s, driver), r)
 	}
 	r.running.Store(int64(len(r.sinks)))
 	r.dropTotals(exists)
@@ -217,7 +222,7 @@ func (r *Relay) closeSink(a *activeSink) {
 
 // maintain sends a heartbeat when one is due, and keeps one pump per running sink and leased partition.
 func (r *Relay) maintain(ctx context.Context) error {
-	if len(r.sinks) == 0 {
+	if r.standsBy() {
 		r.stopPumps(func(*pump) bool { return true })
 		if r.lastHeartbeat.IsZero() {
 			return nil

@@ -46,6 +46,9 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, stale schema.Member) (stored
 		stored = m
 		tx.Set(s.keys.Member(schema.MemberRows, m.Node), schema.EncodeMember(&m))
 		s.advertiseFormats(tx, &m)
+		if m.Health != "" {
+			tx.Set(s.keys.Member(schema.MemberHealth, m.Node), []byte(m.Health))
+		}
 		return nil
 	})
 	if err != nil {
@@ -74,6 +77,7 @@ func (s *Cluster) Leave(ctx context.Context, node string, run uint64) error {
 		}
 		tx.Clear(s.keys.Member(schema.MemberRows, node))
 		tx.Clear(s.keys.Member(schema.MemberFormat, node))
+		tx.Clear(s.keys.Member(schema.MemberHealth, node))
 		return nil
 	})
 }
@@ -89,6 +93,7 @@ func (s *Cluster) Forget(ctx context.Context, m schema.Member) error {
 			tx.Clear(s.keys.Member(schema.MemberRows, m.Node))
 			tx.Clear(s.keys.Member(schema.MemberDrain, m.Node))
 			tx.Clear(s.keys.Member(schema.MemberFormat, m.Node))
+			tx.Clear(s.keys.Member(schema.MemberHealth, m.Node))
 		}
 		return nil
 	})
@@ -112,9 +117,14 @@ func (s *Cluster) Members(ctx context.Context) (members []schema.Member, drain m
 		members, drain = nil, map[string]bool{}
 		heartbeatsRead := r.Range(s.keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{Limit: schema.MaxMembers})
 		drainsRead := r.Range(s.keys.MembersOf(schema.MemberDrain).All(), kv.RangeOptions{Limit: schema.MaxMembers})
+		healthRead := r.Range(s.keys.MembersOf(schema.MemberHealth).All(), kv.RangeOptions{Limit: maxHealthRows})
 		if members, err = db.MemberRows(s.db, heartbeatsRead, schema.DecodeMember); err != nil {
 			return err
 		}
+		if err := s.addHealth(members, healthRead); err != nil {
+			return err
+		}
+
 		draining, err := db.MemberRows(s.db, drainsRead, func(node string, _ []byte) (string, error) { return node, nil })
 		for _, node := range draining {
 			drain[node] = true
@@ -122,4 +132,24 @@ func (s *Cluster) Members(ctx context.Context) (members []schema.Member, drain m
 		return err
 	})
 	return members, drain, err
+}
+
+// maxHealthRows leaves room for the rows of nodes that an earlier release has forgotten, since it does not delete them.
+const maxHealthRows = 4 * schema.MaxMembers
+
+// addHealth completes heartbeats with the reports of their nodes.
+func (s *Cluster) addHealth(members []schema.Member, pending kv.Rows) error {
+	rows, _, err := pending.Wait()
+	if err != nil {
+		return err
+	}
+
+	reports := make(map[string]string, len(rows))
+	for _, row := range rows {
+		reports[string(row.Key)] = string(row.Value)
+	}
+	for i, m := range members {
+		members[i].Health = reports[string(s.keys.Member(schema.MemberHealth, m.Node))]
+	}
+	return nil
 }

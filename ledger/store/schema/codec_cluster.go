@@ -78,6 +78,8 @@ type Member struct {
 	Buckets uint64
 	// Term is the node's leadership term, or 0 if it is not the leader.
 	Term uint64
+	// Health is the node's report on itself, if any. It has a row of its own, which releases before 0.6.0 ignore.
+	Health string
 }
 
 // EncodeMember encodes a node's heartbeat.

@@ -192,6 +192,7 @@ const (
 	MemberRows   = 0
 	MemberDrain  = 1
 	MemberFormat = 2
+	MemberHealth = 3
 )
 
 // MembersOf returns the key prefix of a sub-table of the node table.

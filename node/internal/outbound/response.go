@@ -51,6 +51,12 @@ func RetryAfter(err error) time.Duration {
 	return 0
 }
 
+// errStatus begins the message of a TransientError that describes an HTTP status.
+var errStatus = errors.New("the receiver returned")
+
+// Answered reports whether a TransientError describes an HTTP response, rather than the lack of one.
+func Answered(err error) bool { return errors.Is(err, errStatus) || errors.Is(err, ErrGone) }
+
 // QuoteReason truncates and quotes a receiver's message for display.
 func QuoteReason(s string) string {
 	if len(s) > MaxReason {
@@ -93,9 +99,9 @@ func (a *response) err() error {
 	case a.refused():
 		return &RejectedError{Reason: msg}
 	case a.status >= 300 && a.status < 400:
-		return &TransientError{Err: fmt.Errorf("the receiver returned a redirect (status %d), which is not followed: configure the new URL", a.status), After: a.retryAfter}
+		return &TransientError{Err: fmt.Errorf("%w a redirect (status %d), which is not followed: configure the new URL", errStatus, a.status), After: a.retryAfter}
 	default:
-		return &TransientError{Err: errors.New("the receiver returned " + msg), After: a.retryAfter}
+		return &TransientError{Err: fmt.Errorf("%w %s", errStatus, msg), After: a.retryAfter}
 	}
 }
 

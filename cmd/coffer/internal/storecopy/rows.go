@@ -66,7 +66,7 @@ var localKeys = func() []schema.Key {
 	var k schema.Keys
 	return []schema.Key{
 		k.Meta(schema.MetaIncarnation), k.Meta(schema.MetaLive), k.Meta(schema.MetaMove), k.Meta(schema.MetaProbe),
-		k.MembersOf(schema.MemberRows), k.MembersOf(schema.MemberDrain), k.MembersOf(schema.MemberFormat),
+		k.MembersOf(schema.MemberRows), k.MembersOf(schema.MemberDrain), k.MembersOf(schema.MemberFormat), k.MembersOf(schema.MemberHealth),
 	}
 }()
 

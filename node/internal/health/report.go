@@ -1,0 +1,80 @@
+package health
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// maxReportedPings keeps a report within about 15 kB.
+const maxReportedPings = 256
+
+// report is what a node publishes with its heartbeat, as JSON.
+type report struct {
+	// Run is that of the heartbeat. It differs if the node was rolled back to a release that leaves the report alone.
+	Run       uint64        `json:"run"`
+	Latency   time.Duration `json:"latency_ns"`
+	Withdrawn bool          `json:"withdrawn,omitempty"`
+	CutOff    bool          `json:"cut_off,omitempty"`
+	// Pings has the receivers that any node doubts, by ID.
+	Pings map[uint64]pingReport `json:"pings,omitempty"`
+}
+
+// pingReport describes a node's latest ping of a receiver.
+type pingReport struct {
+	// Doubt asks the other nodes to ping the receiver too.
+	Doubt bool `json:"doubt,omitempty"`
+	// Number changes with each ping. It is 0 before the first has ended.
+	Number uint64 `json:"n,omitempty"`
+	Reach  Reach  `json:"reach,omitempty"`
+}
+
+// Report returns the Health field for the next heartbeat of a run.
+func (m *Monitor) Report(run uint64) string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	r := report{Run: run, Latency: m.latency(), Withdrawn: m.absence.active, CutOff: m.cutOff(), Pings: map[uint64]pingReport{}}
+	for _, id := range slices.Sorted(maps.Keys(m.receivers)) { // in order, so that all nodes omit the same ones
+		ping := m.receivers[id].report
+		if ping != (pingReport{}) && len(r.Pings) < maxReportedPings {
+			r.Pings[id] = ping
+		}
+	}
+
+	raw, _ := json.Marshal(r) // these types cannot fail
+	return string(raw)
+}
+
+// reportOf returns the zero value if a heartbeat has no valid report.
+func reportOf(member schema.Member) (r report) {
+	err := json.Unmarshal([]byte(member.Health), &r)
+	if err != nil || r.Run != member.Run {
+		return report{}
+	}
+	return r
+}
+
+// HasWithdrawn reports whether a heartbeat says that its node has withdrawn.
+func HasWithdrawn(member schema.Member) bool { return reportOf(member).Withdrawn }
+
+// peer is another node's heartbeat.
+type peer struct {
+	schema.Member
+	report report
+	read   time.Time
+}
+
+// reports is false for a node of release 0.5.0.
+func (p peer) reports() bool { return p.report.Run != 0 }
+
+// beatsSince returns the number of heartbeats since an earlier one, or 0 if that is not from the same process.
+func (p peer) beatsSince(then peer) uint64 {
+	if p.Run != then.Run || p.Beat < then.Beat {
+		return 0
+	}
+	return p.Beat - then.Beat
+}
