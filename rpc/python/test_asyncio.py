@@ -82,7 +82,8 @@ class Concurrency(unittest.IsolatedAsyncioTestCase):
         self.requests, self.backing_off = asyncio.Queue(), asyncio.Event()
         server = await asyncio.start_server(self.receive, "127.0.0.1", 0)
         self.addCleanup(server.close)
-        self.coffer = AsyncClient(f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}", attempt_timeout=LONG, sleep=self.back_off)
+        self.url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
+        self.coffer = AsyncClient(self.url, attempt_timeout=LONG, sleep=self.back_off)
         self.addAsyncCleanup(self.coffer.close)
 
     async def receive(self, reader, writer):
@@ -102,6 +103,19 @@ class Concurrency(unittest.IsolatedAsyncioTestCase):
         for _, writer in [await self.requests.get() for _ in calls]:
             writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}")
         self.assertEqual(await asyncio.gather(*calls), [{}] * 20)
+
+    async def test_a_retry_avoids_the_idle_connections_of_a_silent_server(self):
+        async def answer(count):
+            """Answers the first request of new connections, which then stay silent."""
+            for _, writer in [await self.requests.get() for _ in range(count)]:
+                writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}")
+
+        self.coffer = AsyncClient(self.url, attempt_timeout=2, max_attempts=2)
+        self.addAsyncCleanup(self.coffer.close)
+        await asyncio.gather(self.commit(), self.commit(), answer(2))
+
+        response, _ = await asyncio.gather(self.commit(), answer(1))
+        self.assertEqual(response, {})
 
     async def test_cancelling_a_call_closes_its_connection_and_no_other(self):
         cancelled = self.commit()

@@ -10,10 +10,12 @@ try:
 except ModuleNotFoundError as missing:
     raise ModuleNotFoundError("AsyncClient requires aiohttp: install it, or this package with the extra [asyncio]", name=missing.name) from missing
 
+from . import _keepalive
 from ._call import ENVELOPE, Answer, Call, StreamCall, UnaryCall
 from ._options import Options
 
 _MAX_CONNECTIONS: int = 100  # further calls wait for one, within their attempt's timeout
+_MAX_IDLE: float = 4.0  # seconds for which an unused connection is kept
 _NETWORK_FAULTS = (OSError, EOFError, asyncio.TimeoutError, aiohttp.ClientError)
 
 
@@ -41,6 +43,10 @@ class AsyncTransport:
             async with aiohttp.ClientSession(timeout=timeout) as session, self._post(session, call) as response:
                 if not call.has_begun(response.status, response.headers.get("Content-Type")):
                     raise call.error(call.parse(response.status, response.reason, await response.read()))
+
+                transport = response.connection.transport if response.connection else None
+                if transport is not None:  # otherwise the whole stream has arrived
+                    _keepalive.enable(transport.get_extra_info("socket"))
 
                 while True:
                     flags, size = ENVELOPE.unpack(await response.content.readexactly(ENVELOPE.size))
@@ -76,7 +82,7 @@ class AsyncTransport:
 
     async def _exchange(self, call: UnaryCall) -> Answer:
         if self._pool is None:
-            self._pool = _new_pool()
+            self._pool = _new_pool(self._options.attempt_timeout)
 
         try:
             async with self._post(self._pool, call) as response:
@@ -92,12 +98,15 @@ class AsyncTransport:
         return session.post(url, data=call.body, headers=call.headers, allow_redirects=False, trace_request_ctx={"call": call})
 
 
-def _new_pool() -> aiohttp.ClientSession:
+def _new_pool(attempt_timeout: float) -> aiohttp.ClientSession:
     trace = aiohttp.TraceConfig()
     trace.on_request_headers_sent.append(_mark_sent)
 
+    # A machine that dies closes no connection. Idle ones expire within an attempt, so that its retry gets none of them.
+    connector = aiohttp.TCPConnector(limit=_MAX_CONNECTIONS, keepalive_timeout=min(attempt_timeout, _MAX_IDLE))
+
     return aiohttp.ClientSession(
-        connector=aiohttp.TCPConnector(limit=_MAX_CONNECTIONS), cookie_jar=aiohttp.DummyCookieJar(),
+        connector=connector, cookie_jar=aiohttp.DummyCookieJar(),
         timeout=aiohttp.ClientTimeout(total=None), trace_configs=[trace])
 
 

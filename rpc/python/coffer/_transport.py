@@ -8,7 +8,7 @@ import struct
 import threading
 from typing import Any, Callable, Iterator, Mapping
 
-from . import _deadline
+from . import _deadline, _keepalive
 from ._call import ENVELOPE, Answer, Call, StreamCall, UnaryCall
 from ._options import Options
 
@@ -36,6 +36,7 @@ class Transport:
             try:
                 connection.connect()
                 connection.sock.settimeout(None)  # a stream may be idle
+                _keepalive.enable(connection.sock)
                 response = _post(connection, call)
                 if not call.has_begun(response.status, response.getheader("Content-Type")):
                     raise call.error(call.parse(response.status, response.reason, response.read()))
