@@ -12,7 +12,8 @@
 // the node's own retries, can still vary, so a rare failure may need several runs of its seed.
 //
 // The simulation does not cover Execute calls with several commands for one order, order files, final saga steps,
-// region recovery, Raft elections, raising the store format, restores, copies between engines, or the test clock.
+// region recovery, raising the store format, restores, copies between engines, or the test clock. Elections have seeds
+// of their own, in [TestSimulationOfLeaders].
 package simulation
 
 import (

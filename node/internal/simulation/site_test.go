@@ -237,7 +237,7 @@ func (p *process) crash() {
 // boot starts a node, which takes over leadership and new connections.
 func (s *site) boot() { s.processes = append(s.processes, s.launch(s.config())) }
 
-func (s *site) launch(cfg node.Config) *process {
+func (s *site) launch(cfg node.Config, changes ...func(*process, *node.Deps)) *process {
 	kind := "embedded"
 	var clientTLS *tls.Config
 	if s.clustered {
@@ -255,7 +255,7 @@ func (s *site) launch(cfg node.Config) *process {
 	if s.overlapping {
 		p.Store = distant.New(s.engine, distant.Options{IgnoreRecent: true})
 	}
-	n, err := node.New(cfg, node.Deps{
+	deps := node.Deps{
 		StoreKind: kind, Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(),
 		OpenStore:   func(context.Context) (kv.Store, error) { return p, nil },
 		OpenArchive: func(context.Context, string) (archive.Files, error) { return &s.files, nil },
@@ -271,7 +271,11 @@ func (s *site) launch(cfg node.Config) *process {
 			}
 			return &outgoing{c, func() bool { return p.crashed.Load() || address != servicesAddress && s.isolated.Load() }}, nil
 		},
-	})
+	}
+	for _, change := range changes {
+		change(p, &deps)
+	}
+	n, err := node.New(cfg, deps)
 	if err != nil {
 		panic(err)
 	}
