@@ -5,9 +5,12 @@ import (
 	"errors"
 	"io"
 	"net"
+	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
+	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -40,6 +43,7 @@ type nodeSet struct {
 		Spec     struct {
 			Grace      int `yaml:"terminationGracePeriodSeconds"`
 			Containers []container
+			Init       []struct{ Command, Args []string } `yaml:"initContainers"`
 			Volumes    []struct {
 				Name      string
 				ConfigMap struct{ Name string } `yaml:"configMap"`
@@ -135,6 +139,64 @@ func TestDeployKubernetes(t *testing.T) {
 			checkPorts(t, &set, &cfg)
 			checkMounts(t, &set, &cfg, config.Metadata.Name)
 		})
+	}
+}
+
+// Pods restart only if their template changes, which includes a checksum of the settings.
+func TestDeployScalesWithoutRestarts(t *testing.T) {
+	for voters, sizes := range map[string][]int{"0": {3, 4, 40}, "3": {3, 2, 5}, "5": {5, 7, 12}} {
+		var first nodeSet
+		for i, replicas := range sizes {
+			set := rendered(t, "engine=fdb,voters="+voters+",replicas="+strconv.Itoa(replicas))["StatefulSet"][0].Spec.nodeSet
+			if i == 0 {
+				first = set
+			}
+
+			if set.Replicas != replicas {
+				t.Errorf("voters=%s: %d replicas, want %d", voters, set.Replicas, replicas)
+			}
+			if !reflect.DeepEqual(set.Template, first.Template) {
+				t.Errorf("voters=%s: going from %d to %d replicas changes the pods", voters, first.Replicas, replicas)
+			}
+		}
+	}
+}
+
+// FoundationDB's operator publishes an empty cluster file before the real one.
+func TestDeployWaitsForTheClusterFile(t *testing.T) {
+	raw, err := os.ReadFile(filepath.Join(deployDir, "kubernetes", "fdb", "nodes.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var nodes manifest
+	if err := yaml.Unmarshal(raw, &nodes); err != nil {
+		t.Fatal(err)
+	}
+
+	dir := t.TempDir()
+	volumes := strings.NewReplacer("/etc/foundationdb", dir, "/var/lib/coffer", dir)
+	copier := nodes.Spec.Template.Spec.Init[0]
+	command := slices.Concat(copier.Command, copier.Args)
+	for i := range command {
+		command[i] = volumes.Replace(command[i])
+	}
+
+	// This sleep plays the operator, and publishes the file when it is called for the second time.
+	const connection = "coffer:abc@127.0.0.1:4501"
+	const sleep = "#!/bin/sh\nif [ -e slept ]; then printf " + connection + " >cluster-file; fi\n: >slept\n"
+	for name, content := range map[string]string{"cluster-file": "", "sleep": sleep} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+	cmd.Dir, cmd.Env = dir, []string{"PATH=" + dir + ":" + os.Getenv("PATH")}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	if got, err := os.ReadFile(filepath.Join(dir, "fdb.cluster")); string(got) != connection {
+		t.Errorf("the node's cluster file is %q (%v), want %q", got, err, connection)
 	}
 }
 

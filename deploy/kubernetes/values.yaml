@@ -5,9 +5,11 @@ engine: embedded
 image: ""
 imagePullSecrets: []
 
-# 0 selects one node for embedded, and otherwise three. Change it with "helm upgrade": "kubectl scale" does
-# not update the nodes' list of peers.
+# The number of nodes. 0 selects one for embedded, and otherwise three.
 replicas: 0
+# How many of the first pods elect the leader; the others only serve. 0 selects all of 1, 5 or 7 replicas, and
+# otherwise three. A different number of voters restarts the nodes, so set it to 3 or 5 to scale without restarts.
+voters: 0
 # Whether nodes must be spread evenly over zones. Set it to false if machines have no zone label.
 requireZones: true
 

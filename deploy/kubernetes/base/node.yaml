@@ -45,7 +45,9 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet: {scheme: HTTPS, port: operators, path: /readyz}
-            periodSeconds: 5
+            # A node that says it is not ready leaves the Service at once. A slow one gets time to answer.
+            periodSeconds: 1
+            failureThreshold: 2
             timeoutSeconds: 4
           resources:
             requests: {cpu: "1", memory: 1Gi}

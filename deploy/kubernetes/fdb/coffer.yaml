@@ -9,7 +9,7 @@ tls:
   key_file: /etc/coffer/tls/tls.key
 tokens: /etc/coffer/tokens/tokens.yaml
 # Nodes find each other by their DNS names in the Service coffer-nodes. A node's ID is
-# its pod name, and nodes.yaml sets its cluster.advertise.
+# its pod name, and nodes.yaml sets its cluster.advertise. Further pods serve without a vote.
 cluster:
   peers: coffer-0=coffer-0.coffer-nodes:7421,coffer-1=coffer-1.coffer-nodes:7421,coffer-2=coffer-2.coffer-nodes:7421
   raft_listen: 0.0.0.0:7421

@@ -1,4 +1,4 @@
-# Leader election requires two of the three nodes.
+# Leader election requires a majority of the voting nodes.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -19,11 +19,21 @@ spec:
           labelSelector:
             matchLabels: {app.kubernetes.io/name: coffer}
       # The client library rewrites the cluster file when coordinators change, so each node
-      # has its own writable copy.
+      # has its own writable copy. The operator publishes an empty file until it has chosen them.
       initContainers:
         - name: cluster-file
           image: coffer
-          command: [cp, /etc/foundationdb/cluster-file, /var/lib/coffer/fdb.cluster]
+          command:
+            - sh
+            - -ec
+            - |
+              until grep -qs @ "$1"; do
+                echo "waiting for a connection string in $1"
+                sleep 2
+              done
+              cp "$1" "$2"
+            - cluster-file
+          args: [/etc/foundationdb/cluster-file, /var/lib/coffer/fdb.cluster]
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -11,6 +11,17 @@ app.kubernetes.io/instance: {{ quote .Release.Name }}
   {{- int .Values.replicas | default (ternary 1 3 $embedded) }}
 {{- end }}
 
+{{/* Without the value, the sizes that earlier charts allowed keep their voters. */}}
+{{- define "coffer.voters" }}
+  {{- $replicas := include "coffer.replicas" . | int }}
+  {{- $allVote := has $replicas (list 1 5 7) }}
+  {{- $voters := int .Values.voters | default (ternary $replicas 3 $allVote) }}
+  {{- if le (mul 2 $replicas) $voters }}
+    {{- fail "replicas must be more than half of voters" }}
+  {{- end }}
+  {{- $voters }}
+{{- end }}
+
 {{/* The nodes' coffer.yaml. */}}
 {{- define "coffer.config" }}
   {{- $name := .Release.Name }}
@@ -19,7 +30,7 @@ app.kubernetes.io/instance: {{ quote .Release.Name }}
     {{- $config = .Files.Get "fdb/coffer.yaml" | fromYaml }}
     {{- $port := splitList ":" $config.cluster.raft_listen | last }}
     {{- $peers := list }}
-    {{- range include "coffer.replicas" . | int | until }}
+    {{- range include "coffer.voters" . | int | until }}
       {{- $peers = append $peers (printf "%s-%d=%s-%d.%s-nodes:%s" $name . $name . $name $port) }}
     {{- end }}
     {{- $_ := set $config.cluster "peers" (join "," $peers) }}
