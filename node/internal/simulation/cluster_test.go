@@ -22,6 +22,9 @@ func startCluster(a *agent) {
 	s := a.home
 	a.restartWithHelpers("helper-0", "helper-1")
 
+	if a.has("bad machines", 60) {
+		a.spawn("bad machine", s, roleOperator, impairHelper)
+	}
 	a.spawn("cluster", s, roleOperator, func(a *agent) {
 		a.pause(arrivalPeriod/4, arrivalPeriod)
 		a.shutDownNode(pick(a, s.helpers...))

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/coffer-ledger/coffer/node/relay/sink"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -32,27 +33,34 @@ type consumer struct {
 }
 
 func startConsumer(a *agent) {
-	if !a.has("event consumer", 30) {
-		return
+	if a.has("event consumer", 30) {
+		a.finalChecks = append(a.finalChecks, newConsumer(a).check)
 	}
+}
+
+func newConsumer(a *agent) *consumer {
 	c := &consumer{
 		agent: &agent{world: a.world, topic: "consumer", rng: a.random("consumer")},
 		seen:  map[string]bool{}, sequence: map[string]uint64{}, balances: map[string]sums{},
 	}
-	webhook := &cofferv1.WebhookSink{Url: a.handle("/events", c.receive), Insecure: true, Keys: []*cofferv1.WebhookKey{{Id: "1", Secret: signingSecret}}}
+	a.createWebhook("consumer", a.handle("/events", c.receive))
+	return c
+}
+
+func (a *agent) createWebhook(name, url string) {
+	webhook := &cofferv1.WebhookSink{Url: url, Insecure: true, Keys: []*cofferv1.WebhookKey{{Id: "1", Secret: signingSecret}}}
 	// The refunds of a closed budget reach their sink by an internal event.
 	filter := &cofferv1.EventFilter{Internal: true}
 	must(a, (*api).CreateSink, &cofferv1.CreateSinkRequest{
-		Name: "consumer", Config: &cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Webhook{Webhook: webhook}}, Filter: filter,
+		Name: name, Config: &cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Webhook{Webhook: webhook}}, Filter: filter,
 		Start: &cofferv1.EventStart{At: &cofferv1.EventStart_Beginning{Beginning: true}},
 	})
-	a.finalChecks = append(a.finalChecks, c.check)
 }
 
 func (c *consumer) receive(rw http.ResponseWriter, r *http.Request) {
 	var e struct {
-		ID, PartitionKey string
-		Data             struct {
+		ID, Type, PartitionKey string
+		Data                   struct {
 			Budget   string
 			Bucket   int
 			Sequence uint64 `json:",string"`
@@ -62,7 +70,7 @@ func (c *consumer) receive(rw http.ResponseWriter, r *http.Request) {
 	if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
 		c.fail(c.topic, "an event cannot be read: %v", err)
 	}
-	if !c.seen[e.ID] {
+	if !c.seen[e.ID] && e.Type != sink.PingType {
 		// Order is guaranteed only within a bucket. After resharding, a benefit's next attempt may use another
 		// bucket.
 		stream := fmt.Sprint(e.PartitionKey, " in bucket ", e.Data.Bucket)

@@ -98,6 +98,8 @@ type site struct {
 	// clustered makes nodes share the buckets and the followers of the outbox. helpers get only forwarded calls.
 	clustered bool
 	helpers   []*process
+	// defaultHeartbeat makes clustered nodes notice faults as soon as real ones, which costs CPU time.
+	defaultHeartbeat bool
 }
 
 func (w *world) addSite(name string) *site {
@@ -203,6 +205,8 @@ type process struct {
 	done     chan struct{}
 	crashed  atomic.Bool
 	listener atomic.Pointer[listener]
+	impaired atomic.Pointer[impairment]
+	dropped  atomic.Bool // it has sent something to an unreachable address
 	// fuse, if positive, is the number of transactions after which the node crashes. If armed is set, the next
 	// revision of a cart sets it.
 	fuse  atomic.Int64
@@ -216,7 +220,7 @@ func (p *process) Begin(ctx context.Context) (kv.Tx, error) {
 	if p.crashed.Load() {
 		return nil, &kv.Error{Code: kv.CodeClosed, Op: "begin"}
 	}
-	tx, err := p.Store.Begin(ctx)
+	tx, err := p.impairment().beginOn(ctx, p.Store)
 	if err == nil && p.meter != nil {
 		tx = p.meter.wrap(ctx, tx)
 	}
@@ -242,7 +246,9 @@ func (s *site) launch(cfg node.Config, changes ...func(*process, *node.Deps)) *p
 	var clientTLS *tls.Config
 	if s.clustered {
 		kind = "fdb"
-		cfg.Cluster.Heartbeat, cfg.Cluster.DeadAfter = scanInterval, 3*scanInterval
+		if !s.defaultHeartbeat {
+			cfg.Cluster.Heartbeat, cfg.Cluster.DeadAfter = scanInterval, 3*scanInterval
+		}
 		cfg.Cluster.Advertise = cmp.Or(cfg.Cluster.Advertise, "https://"+cfg.Listen)
 
 		cert := s.keys.certificate
@@ -263,9 +269,9 @@ func (s *site) launch(cfg node.Config, changes ...func(*process, *node.Deps)) *p
 			p.listener.Store(s.net.listenTLS(address, clientTLS))
 			return p.listener.Load(), nil
 		},
-		PeerTransport: &http.Transport{DialTLSContext: s.net.dial, DisableCompression: true},
+		PeerTransport: &http.Transport{DialTLSContext: p.dialer(s.net), DisableCompression: true},
 		Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
-			c, err := s.net.dial(ctx, network, address)
+			c, err := p.dialer(s.net)(ctx, network, address)
 			if err != nil {
 				return nil, err
 			}
