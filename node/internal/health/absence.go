@@ -7,10 +7,7 @@ import (
 )
 
 const (
-	// strikes is the number of failures, each beside a peer's success, after which a node gives up work.
-	strikes = 3
-
-	// A node then stays away for at least firstAbsence. That doubles if it fails again within trialPeriod.
+	// A node that gives up work stays away for at least firstAbsence. That doubles if it fails again within trialPeriod.
 	firstAbsence = 20 * time.Second
 	maxAbsence   = 160 * time.Second
 	trialPeriod  = 10 * time.Minute

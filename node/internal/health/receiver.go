@@ -15,8 +15,10 @@ const (
 	doubtAfter = 3 * time.Second
 	// A ping fails after pingTimeout, but counts against peers only if it ends within promptPing. The margin keeps a receiver
 	// that is slow for everybody from dividing the nodes by chance.
-	pingTimeout = 5 * time.Second
+	pingTimeout = 4 * time.Second
 	promptPing  = pingTimeout / 2
+	// strikes is the number of successive pings in which a peer must get farther.
+	strikes = 3
 
 	// The time between pings is the time for which their results have been the same, divided by pingBackoff.
 	minPingInterval = 2 * time.Second

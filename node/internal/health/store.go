@@ -15,6 +15,10 @@ const (
 	slowCommit = 200 * time.Millisecond
 	// slowFactor is how many times longer than a peer's it must also take.
 	slowFactor = 4
+	// A node withdraws once its slow samples add up to enoughEvidence, each counting for at most maxEvidence. That takes four
+	// to seven. With fewer, stalls that hit all nodes at random would often single one out.
+	enoughEvidence = 7 * slowCommit
+	maxEvidence    = 2 * slowCommit
 	// maxLatency caps a sample, so that nodes do not differ by how long each has waited in a common outage.
 	maxLatency = 2 * time.Second
 	// maxSilence is how long the store may leave a heartbeat, and all else, unanswered before the node is not ready.
@@ -83,11 +87,13 @@ func (m *Monitor) latency() time.Duration {
 	return m.secondWorst(func(s sample) time.Duration { return max(s.latency, s.heartbeat) })
 }
 
-// judgeStore compares the samples with the working peers, of which at least half must fare better.
+// judgeStore compares the samples with the working peers, of which at least half must fare better. The evidence is
+// averaged over all of them, so the verdict takes longer if some do not.
 func (m *Monitor) judgeStore() {
 	lag := m.secondWorst(func(s sample) time.Duration { return s.lag })
 
-	var working, oftenBetter, everBetter int
+	var working, better int
+	var evidence time.Duration
 	for _, p := range m.peers {
 		if p.Draining {
 			continue
@@ -95,37 +101,36 @@ func (m *Monitor) judgeStore() {
 		working++
 
 		limit := max(slowCommit, slowFactor*lag, m.limitBeside(p))
-		if m.strikesBeside(p, limit) >= strikes {
-			oftenBetter++
-		}
+		evidence += m.evidenceBeside(p, limit)
 		if slices.ContainsFunc(m.samples, func(s sample) bool { return s.latency >= limit }) {
-			everBetter++
+			better++
 		}
 	}
 
-	half := max(1, (working+1)/2)
+	faresWorse := better > 0 && 2*better >= working
+	proven := evidence >= enoughEvidence*time.Duration(working)
 	switch {
-	case !m.absence.active && oftenBetter >= half:
+	case !m.absence.active && faresWorse && proven:
 		m.absence.begin()
 		m.log.Warn().Dur("latency_ms", m.latency()).Dur("at_least_ms", m.absence.minimum()).Msg(errWithdrawn.Error())
 	case m.absence.active && working == 0:
 		m.absence.end()
 		m.log.Warn().Msg("the node takes work again, because no other node does")
-	case m.absence.mayEnd() && everBetter < half:
+	case m.absence.mayEnd() && !faresWorse:
 		m.absence.end()
 		m.log.Info().Msg("the node commits as well as its peers, and takes work again")
 	}
 }
 
-// strikesBeside counts the recent samples that reach limit, among those that a peer's report covers.
-func (m *Monitor) strikesBeside(p peer, limit time.Duration) (n int) {
+// evidenceBeside adds up the recent samples that reach limit, among those that a peer's report covers.
+func (m *Monitor) evidenceBeside(p peer, limit time.Duration) (sum time.Duration) {
 	needed := uint64(reportDelay * m.period() / m.cfg.Heartbeat)
 	for _, s := range m.latest(judgedSamples) {
 		if s.latency >= limit && p.beatsSince(s.peers[p.Node]) >= needed {
-			n++
+			sum += min(s.latency, maxEvidence)
 		}
 	}
-	return n
+	return sum
 }
 
 // limitBeside returns the latency from which this node fares clearly worse than a peer.
@@ -134,12 +139,13 @@ func (m *Monitor) limitBeside(p peer) time.Duration {
 		return slowFactor * p.report.Latency
 	}
 
-	// An earlier release reports nothing. But had it shared this node's strikes, each would have delayed its heartbeats.
+	// An earlier release reports nothing. But had it shared this node's slow samples, each would have delayed its
+	// heartbeats, so they would be late by more than two of them.
 	for _, s := range m.samples {
 		then := s.peers[p.Node]
 		if beats := p.beatsSince(then); beats > 1 {
 			delay := p.read.Sub(then.read) - time.Duration(beats-1)*m.cfg.Heartbeat
-			return delay / (strikes - 1)
+			return delay / 2
 		}
 	}
 	return slowFactor * maxLatency
