@@ -2,8 +2,10 @@ package election
 
 import (
 	"context"
+	"errors"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -13,6 +15,8 @@ const (
 	takeoverAfter = 15 * time.Second
 	// suspectAfter is a silence that the interval between heartbeats does not explain.
 	suspectAfter = 2 * heartbeatInterval
+	// writeAttempts is how often a write must fail before the store counts as away. One timeout proves little.
+	writeAttempts = 3
 )
 
 const takeoverMessage = "leader heartbeat timed out"
@@ -62,7 +66,7 @@ func (c *candidate) awaitTakeover(ctx context.Context) (term uint64, err error) 
 	for {
 		silent, err := c.awaitSilence(ctx)
 		if err == nil {
-			err = extend(c.fence).TakeOver(ctx, silent, c.node)
+			err = c.takeOver(ctx, silent)
 		}
 		if err == nil {
 			c.log.Warn().Str("leader", silent.Node).Uint64("term", silent.Term).Msg(takeoverMessage)
@@ -74,6 +78,40 @@ func (c *candidate) awaitTakeover(ctx context.Context) (term uint64, err error) 
 		if !pause.For(ctx, maxBackoff) {
 			return 0, ctx.Err()
 		}
+	}
+}
+
+// takeOver claims the term after that of silent.
+func (c *candidate) takeOver(ctx context.Context, silent schema.Leader) error {
+	mayHaveLanded := false
+	err := insist(ctx, func(ctx context.Context) error {
+		err := extend(c.fence).TakeOver(ctx, silent, c.node)
+		if errors.Is(err, &ledger.Rejection{Code: ledger.OutcomeUnknown}) {
+			mayHaveLanded = true
+		}
+		return err
+	})
+	if err == nil || !mayHaveLanded {
+		return err
+	}
+
+	// A term that nobody leads in would make all nodes wait again.
+	stored, readErr := c.readLeader(ctx)
+	landed := readErr == nil && stored.Term == silent.Term+1 && stored.Node == c.node
+	if !landed {
+		return err
+	}
+	return nil
+}
+
+// insist calls write until it succeeds or is fenced, up to writeAttempts times.
+func insist(ctx context.Context, write func(context.Context) error) error {
+	for attempt := 1; ; attempt++ {
+		err := write(ctx)
+		if err == nil || Fenced(err) || attempt == writeAttempts {
+			return err
+		}
+		pause.For(ctx, minBackoff)
 	}
 }
 
@@ -103,7 +141,7 @@ func (c *candidate) awaitSilence(ctx context.Context) (schema.Leader, error) {
 			return seen, nil
 		case silence >= suspectAfter:
 			// A store that serves only reads silences a healthy leader.
-			if err := extend(c.fence).TryWrite(ctx); err != nil {
+			if err := insist(ctx, extend(c.fence).TryWrite); err != nil {
 				return schema.Leader{}, err
 			}
 		}

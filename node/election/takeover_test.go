@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -183,6 +184,34 @@ func TestTakeOverChecksTheHeartbeat(t *testing.T) {
 			}
 		}
 	})
+}
+
+// One commit that times out, and lands late or never, must not cost another 15 seconds.
+func TestTakeoverSurvivesATimeout(t *testing.T) {
+	const commits = 4 // three trial writes and the takeover
+	for failing := range int64(commits) {
+		for _, lateBy := range []time.Duration{time.Millisecond, 30 * time.Second} {
+			var countdown atomic.Int64
+			faults := &embedded.Faults{OnCommit: func() embedded.Fault {
+				if countdown.Add(-1) == 0 {
+					release := make(chan struct{})
+					time.AfterFunc(lateBy, func() { close(release) })
+					return embedded.Fault{Kind: embedded.FaultTimeoutLate, Release: release}
+				}
+				return embedded.Fault{}
+			}}
+
+			faultyCluster(t, time.Second, nil, faults, func(s *sim) {
+				m := s.member("n2", 1, 0)
+				s.members = append(s.members, m)
+				countdown.Store(failing + 1)
+				s.start(m)
+
+				time.Sleep(takeoverAfter + heartbeatInterval)
+				s.led(m)
+			})
+		}
+	}
 }
 
 // A program's own Fence has only the released methods.
