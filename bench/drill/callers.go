@@ -26,7 +26,7 @@ const (
 	currency    = "USD"
 
 	// A caller starts a checkout at this interval, whether or not its earlier ones have ended.
-	checkoutInterval = 250 * time.Millisecond
+	checkoutInterval = 500 * time.Millisecond
 	// holdTTL is the lifetime of the holds that are left to expire.
 	holdTTL = 2 * time.Second
 
@@ -45,6 +45,9 @@ func (r *round) startCallers(ctx context.Context) {
 				order := fmt.Sprint(caller, "-", i)
 				r.books.begin(caller, order)
 				start(order)
+				if i == 1 { // so that no backlog builds up while a program starts
+					await(order+" to end", func() bool { return !r.books.read().checkouts[order].ended.IsZero() })
+				}
 				time.Sleep(interval)
 			}
 		})
@@ -93,7 +96,7 @@ func (r *round) abandonHolds(ctx context.Context) {
 		if err == nil {
 			r.books.abandon(order.GetOrderId(), order.GetBenefits()[0].GetExpireTime().AsTime())
 		}
-		time.Sleep(2 * checkoutInterval)
+		time.Sleep(time.Second)
 	}
 }
 

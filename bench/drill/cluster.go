@@ -10,7 +10,6 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -68,9 +67,8 @@ func startStore() string {
 	}
 
 	url := database.run(".ci/postgres", "start", file("store"), database.ip+":5432")
-	if url == "" {
-		check(errors.New("it needs PostgreSQL"))
-	}
+
+	// The nodes are not on the server's subnet.
 	check(os.WriteFile(file("store/data/pg_hba.conf"), []byte("local all all trust\nhost all all all trust\n"), 0))
 	database.run(".ci/postgres", "sql", file("store"), "SELECT pg_reload_conf()")
 	return url

@@ -115,11 +115,17 @@ func validate(names []string) error {
 
 // missing names the first prerequisite that this machine lacks, or returns "".
 func missing() string {
+	hasStore := "command -v pg_ctl || ls /usr/lib/postgresql/*/bin/pg_ctl"
+	if *store == "fdb" {
+		hasStore = `test -z "$(.ci/fdb why server)"`
+	}
+
 	for _, need := range []struct{ what, test string }{
 		{"the right to make namespaces", "mount -t tmpfs tmpfs /run && mount -t proc proc /proc"},
 		{"iproute2 and veth devices", "ip link add name near type veth peer name far"},
 		{"nftables with address translation", "nft '" + balancerChain + ";" + balancerRule(machines[1:2]) + "'"},
 		{"the repository's root as its working directory", "test -d bench/drill"},
+		{"the programs of the store " + *store, hasStore},
 		{"aiohttp for " + python, python + " -c 'import aiohttp'"},
 		{"the TypeScript client: run npm ci in rpc/typescript", "node rpc/typescript/dist/src/index.js"},
 	} {
@@ -163,7 +169,7 @@ func isolated(ctx context.Context, name string, args ...string) *exec.Cmd {
 		Cloneflags:   syscall.CLONE_NEWPID | syscall.CLONE_NEWNET | syscall.CLONE_NEWIPC,
 		Unshareflags: syscall.CLONE_NEWNS, // here, Go also makes the mounts private
 		Pdeathsig:    syscall.SIGKILL,
-		Setsid:       true,
+		Setpgid:      true,
 	}
 	return cmd
 }

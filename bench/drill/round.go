@@ -94,9 +94,6 @@ func (r *round) warmUp(selling context.Context) {
 	warm := time.Now().Add(2 * holdTTL)
 	await("the first sales and events", func() bool { return len(r.books.read().stalled(warm)) == 0 })
 
-	// Callers that started slowly catch up first, if the machine allows.
-	within(grace, func() bool { return len(r.books.read().stalled(time.Now().Add(-tooSlow))) == 0 })
-
 	for _, m := range others {
 		r.balancer.add(r.cluster, m)
 	}
