@@ -46,7 +46,7 @@ func (m *meter) Observe(o kv.Observation) {
 		m.answered, m.committed = now, now
 	case answered:
 		m.answered = now
-	default:
+	case !errors.Is(o.Err, kv.ErrCancelled):
 		m.lastErr = o.Err
 		if errors.Is(o.Err, kv.ErrTimedOut) && (o.Commit || m.cfg.Sharded) {
 			m.add(o.Took / tripsPerWait)
