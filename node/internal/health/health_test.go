@@ -168,6 +168,20 @@ func TestConflictsDoNotCount(t *testing.T) {
 	})
 }
 
+func TestFailingIsWorseThanAnySlowness(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.a.outcome, c.b.commit, c.c.commit = kv.ErrTimedOut, time.Second, time.Second
+		c.pass(12 * time.Second)
+		c.expect((*node).Withdrawn, "a")
+
+		c.pass(2 * time.Minute)
+		c.expect((*node).Withdrawn, "a")
+		if c.a.absences != 1 {
+			t.Errorf("%d absences, want 1", c.a.absences)
+		}
+	})
+}
+
 func TestLastNodeWorks(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.a.commit = time.Second

@@ -85,6 +85,13 @@ func (m *meter) recordAnswer() {
 	m.answered = time.Now()
 }
 
+// lastCommit returns when the store last answered a commit.
+func (m *meter) lastCommit() time.Time {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.committed
+}
+
 // silenceErr returns an error if the store has stopped answering altogether.
 func (m *meter) silenceErr() error {
 	m.mu.Lock()

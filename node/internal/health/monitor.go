@@ -49,14 +49,20 @@ func (m *Monitor) Observer() kv.Observer { return &m.meter }
 // the node began to write its own.
 func (m *Monitor) Compare(live []schema.Member, took time.Duration) {
 	m.meter.recordAnswer()
-
-	peers := make(map[string]peer, len(live))
-	for _, member := range live {
-		peers[member.Node] = peer{Member: member, report: reportOf(member), read: time.Now()}
-	}
+	committed := m.meter.lastCommit()
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
+	peers := make(map[string]peer, len(live))
+	for _, member := range live {
+		p := peer{Member: member, report: reportOf(member), read: time.Now()}
+		if before := m.peers[p.Node]; before.read.After(committed) {
+			p.lead = before.lead + int(min(p.beatsSince(before), 1))
+		}
+		peers[p.Node] = p
+	}
+
 	m.peers, m.heartbeat = peers, took/tripsPerWait
 	m.judgeStore()
 }

@@ -66,6 +66,9 @@ type peer struct {
 	schema.Member
 	report report
 	read   time.Time
+	// lead is the number of times that it was seen to change since this node's last commit. Beat cannot tell that, because
+	// it also counts heartbeats that failed.
+	lead int
 }
 
 // reports is false for a node of release 0.5.0.

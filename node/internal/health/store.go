@@ -19,6 +19,8 @@ const (
 	// to seven. With fewer, stalls that hit all nodes at random would often single one out.
 	enoughEvidence = 7 * slowCommit
 	maxEvidence    = 2 * slowCommit
+	// decisiveLead is the number of heartbeats with which a peer, however slow, outdoes a node that commits nothing.
+	decisiveLead = 4
 	// maxLatency caps a sample, so that nodes do not differ by how long each has waited in a common outage.
 	maxLatency = 2 * time.Second
 	// maxSilence is how long the store may leave a heartbeat, and all else, unanswered before the node is not ready.
@@ -91,6 +93,7 @@ func (m *Monitor) latency() time.Duration {
 // averaged over all of them, so the verdict takes longer if some do not.
 func (m *Monitor) judgeStore() {
 	lag := m.secondWorst(func(s sample) time.Duration { return s.lag })
+	commitsNothing := time.Since(m.meter.lastCommit()) >= m.cfg.Heartbeat+maxSilence
 
 	var working, better int
 	var evidence time.Duration
@@ -99,6 +102,12 @@ func (m *Monitor) judgeStore() {
 			continue
 		}
 		working++
+
+		if commitsNothing && p.lead >= decisiveLead {
+			evidence += 2 * enoughEvidence // so that half of the peers suffice
+			better++
+			continue
+		}
 
 		limit := max(slowCommit, slowFactor*lag, m.limitBeside(p))
 		evidence += m.evidenceBeside(p, limit)
@@ -116,7 +125,7 @@ func (m *Monitor) judgeStore() {
 	case m.absence.active && working == 0:
 		m.absence.end()
 		m.log.Warn().Msg("the node takes work again, because no other node does")
-	case m.absence.mayEnd() && !faresWorse:
+	case m.absence.mayEnd() && !faresWorse && !commitsNothing:
 		m.absence.end()
 		m.log.Info().Msg("the node commits as well as its peers, and takes work again")
 	}

@@ -23,10 +23,12 @@ var machineFaults = []struct {
 	{"packet loss", withdraws(impairment{loss: 25}, 15*time.Second)},
 	{"long delay", withdraws(impairment{distance: 300 * time.Millisecond}, 12*time.Second)},
 	{"some rows out of reach", withdraws(impairment{lostRows: true}, 20*time.Second)},
+	{"commits hang on a slow store", (*trio).hangOnSlowStore},
 	{"fault comes and goes", (*trio).flap},
 
 	{"store slow for all", staysPut(func(c *trio) { c.impairAll(impairment{distance: 400 * time.Millisecond}) })},
 	{"commits slow for all", staysPut(func(c *trio) { c.impairAll(impairment{commit: 1500 * time.Millisecond}) })},
+	{"commits hang for all", (*trio).hangAll},
 	{"packet loss for all", staysPut(func(c *trio) { c.impairAll(impairment{loss: 5}) })},
 	{"queue on one node", staysPut(func(c *trio) { c.impairVictim(impairment{begin: 500 * time.Millisecond}) })},
 	{"farther region", staysPut(func(c *trio) { c.impairVictim(impairment{distance: 120 * time.Millisecond}) })},
@@ -91,6 +93,25 @@ func withdraws(fault impairment, unreadyWithin time.Duration) func(*trio) {
 
 		c.heal()
 		c.within(time.Minute, "the victim works again", c.victimWorks)
+	}
+}
+
+func (c *trio) hangOnSlowStore() {
+	c.impairAll(impairment{commit: 600 * time.Millisecond})
+	c.impairVictim(impairment{commit: forever})
+	c.within(12*time.Second, "the victim is not ready", func() bool { return !c.ready(c.victim) })
+	c.requireReady(c.sound...)
+	c.heal()
+}
+
+// hangAll requires that no node blames itself for an outage. Leases do expire.
+func (c *trio) hangAll() {
+	for _, fault := range []impairment{{commit: forever}, {}} {
+		c.impairAll(fault)
+		for range c.between(5, 25) {
+			c.sleep(time.Second)
+			c.requireReady(c.nodes...)
+		}
 	}
 }
 
