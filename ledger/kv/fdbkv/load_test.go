@@ -159,7 +159,27 @@ func useThreads(t *testing.T, path string, libraries int) {
 			running++
 		}
 	}
-	if len(names) > 0 && running != libraries*threads {
-		t.Errorf("%d client threads run, want %d", running, libraries*threads)
+	if len(names) == 0 {
+		return
 	}
+
+	// The client may disable a library of the same version before its threads start.
+	if running < threads || running > libraries*threads {
+		t.Errorf("%d client threads run, want %d to %d", running, threads, libraries*threads)
+	}
+	if got := loadedCopies(); got != libraries*threads {
+		t.Errorf("%d copies of libraries are loaded, want %d", got, libraries*threads)
+	}
+}
+
+// loadedCopies counts the files of the client's temporary directory that this process has mapped.
+func loadedCopies() int {
+	mappings, _ := os.ReadFile("/proc/self/maps")
+	files := map[string]bool{}
+	for line := range strings.Lines(string(mappings)) {
+		if _, name, ok := strings.Cut(line, os.Getenv(envTempDir)); ok {
+			files[name] = true
+		}
+	}
+	return len(files)
 }
