@@ -136,6 +136,7 @@ func TestWhoWithdraws(t *testing.T) {
 		want     string
 	}{
 		"one is slow":               {a: slow, b: quick, c: quick, want: "a"},
+		"one is slow, all are busy": {a: 300 * time.Millisecond, b: 120 * time.Millisecond, c: 120 * time.Millisecond, want: "a"},
 		"two are slow":              {a: slow, b: slow, c: quick, want: "ab"},
 		"all are slow":              {a: slow, b: slow / 2, c: slow / 3},
 		"all stall":                 {a: 10 * time.Second, b: 10 * time.Second, c: 10 * time.Second},

@@ -15,6 +15,9 @@ const (
 	slowCommit = 200 * time.Millisecond
 	// slowFactor is how many times longer than a peer's it must also take.
 	slowFactor = 4
+	// busyJitter is the part of a peer's latency that slowFactor does not multiply. A peer reports nearly its worst sample,
+	// which on a busy store would otherwise excuse a lost packet in every commit.
+	busyJitter = 80 * time.Millisecond
 	// A node withdraws once its slow samples add up to enoughEvidence, each counting for at most maxEvidence. That takes four
 	// to seven. With fewer, stalls that hit all nodes at random would often single one out.
 	enoughEvidence = 7 * slowCommit
@@ -145,7 +148,8 @@ func (m *Monitor) evidenceBeside(p peer, limit time.Duration) (sum time.Duration
 // limitBeside returns the latency from which this node fares clearly worse than a peer.
 func (m *Monitor) limitBeside(p peer) time.Duration {
 	if p.reports() {
-		return slowFactor * p.report.Latency
+		jitter := min(p.report.Latency, busyJitter)
+		return jitter + slowFactor*(p.report.Latency-jitter)
 	}
 
 	// An earlier release reports nothing. But had it shared this node's slow samples, each would have delayed its
