@@ -5,6 +5,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -67,4 +68,67 @@ func loseRegion(t *testing.T, dir string, regions func(string, ...string) string
 		t.Logf("round %d: %.1fs until orders and checkouts completed again; whole and back after %.0fs", round+1, silent.Seconds(), time.Since(start).Seconds())
 	}
 	w.end()
+}
+
+// The active region is lost for good, with all voters. The other region's nodes must sell, expire holds and deliver every
+// event, with no manual step.
+func TestRegionIsLostWithItsNodes(t *testing.T) {
+	if os.Getenv("COFFER_TEST_REGIONS") == "" {
+		t.Skip("COFFER_TEST_REGIONS is not set")
+	}
+	t.Setenv("COFFER_RELAY_PRIVATE_WEBHOOKS", "true")
+
+	dir, regions := regionsOf(t)
+	place := "fdb:" + filepath.Join(dir, "fdb.cluster")
+	west := startThree(t, place+"?datacenter=w1", "auto")
+	_, term := west.leader(west.nodes[0], 0)
+	east := west.startNonVoters(place + "?datacenter=e1")
+
+	survivor, events := east.nodes[0], newConsumer(t)
+	events.attach(t, survivor.client.Load())
+	east.fund(4)
+	east.loadCheckouts(1)
+	east.load(2)
+	east.more(30)
+
+	start := time.Now()
+	for _, n := range west.nodes {
+		west.kill(n)
+	}
+	regions("fail", "w1")
+	east.more(3)
+	t.Logf("orders completed again after %.0fs", time.Since(start).Seconds())
+
+	regions("fail", "w2") // the satellite must outlive the failover
+	east.leader(survivor, term)
+	t.Logf("a survivor led after %.0fs", time.Since(start).Seconds())
+	east.more(30)
+
+	east.stop.Store(true)
+	east.wg.Wait()
+	until(t, "all holds to expire", func() bool {
+		b, err := survivor.client.Load().GetBudget(t.Context(), "B")
+		return err == nil && b.GetBudget().GetBalances().GetReservedMinor() == 0
+	})
+	events.complete(t, survivor.client.Load())
+	east.end()
+}
+
+// startNonVoters starts three further nodes with the same list of peers.
+func (w *threeNodes) startNonVoters(place string) *threeNodes {
+	w.Helper()
+	others := &threeNodes{T: w.T, place: place, pace: 100 * time.Millisecond}
+	for i, voter := range w.nodes {
+		n := &process{id: "other-" + voter.id}
+		n.env = slices.Concat(voter.env, []string{"COFFER_NODE_ID=" + n.id, "COFFER_CLUSTER_DATA_DIR=", "COFFER_CLUSTER_ADVERTISE="})
+		others.nodes[i] = n
+		others.run(n)
+
+		w.Cleanup(func() {
+			if !n.gone {
+				others.kill(n)
+			}
+		})
+	}
+	return others
 }
