@@ -282,3 +282,15 @@ func TestLastRelayDelivers(t *testing.T) {
 		c.expect((*node).LeavesEvents, "")
 	})
 }
+
+func TestQuickCommitsDoNotHideALostPacket(t *testing.T) {
+	m := meter{cfg: Config{Heartbeat: time.Hour}, committed: time.Now()}
+	m.Observe(kv.Observation{Commit: true, Took: slowCommit})
+	for range 20 {
+		m.Observe(kv.Observation{Commit: true, Took: 15 * time.Millisecond})
+	}
+
+	if got := m.take(); got != slowCommit {
+		t.Errorf("the sample is %s, want %s", got, slowCommit)
+	}
+}

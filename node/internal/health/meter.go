@@ -24,8 +24,8 @@ type meter struct {
 	lastErr   error     // the last error of the engine
 
 	// These fields cover the current sample.
-	sum, squares float64       // of the latencies
-	longestGap   time.Duration // between answers to commits
+	slowest    time.Duration // of the latencies
+	longestGap time.Duration // between answers to commits
 }
 
 // Observe implements kv.Observer.
@@ -54,27 +54,19 @@ func (m *meter) Observe(o kv.Observation) {
 	}
 }
 
-func (m *meter) add(latency time.Duration) {
-	m.sum += float64(latency)
-	m.squares += float64(latency) * float64(latency)
-}
+func (m *meter) add(latency time.Duration) { m.slowest = max(m.slowest, latency) }
 
-// take returns the latency since the previous call.
-//
-// Each commit is weighted by its duration. Nothing completes during a stall, so in a plain mean the quick commits around
-// it would hide it.
+// take returns the worst latency since the previous call. Nothing completes during a stall, so in a mean the quick commits
+// around it would hide it.
 func (m *meter) take() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	// Even an idle node commits with each heartbeat, so a longer gap means that commits fail or that the process was paused.
 	gap := max(m.longestGap, time.Since(m.committed))
-	latency := max(0, gap-m.cfg.Heartbeat) / tripsPerWait
-	if m.sum > 0 {
-		latency = max(latency, time.Duration(m.squares/m.sum))
-	}
+	latency := max(m.slowest, (gap-m.cfg.Heartbeat)/tripsPerWait)
 
-	m.sum, m.squares, m.longestGap = 0, 0, 0
+	m.slowest, m.longestGap = 0, 0
 	return min(latency, maxLatency)
 }
 
