@@ -222,8 +222,12 @@ func TestLostBundleIsFoundAndRestored(t *testing.T) {
 	s.wantFinding("outbox_complete")
 
 	const secondHold = 4
+	budgets := []string{"A"}
 	for i := range bundledWallets {
-		restored, err := s.Outbox.Restore(t.Context(), ledger.BucketID{Budget: storetest.Budget(fmt.Sprint("W", i))}, secondHold)
+		budgets = append(budgets, fmt.Sprint("W", i))
+	}
+	for _, name := range budgets {
+		restored, err := s.Outbox.Restore(t.Context(), ledger.BucketID{Budget: storetest.Budget(name)}, secondHold)
 		s.check(err)
 		wantValue(t, "restored events", restored, 1)
 	}
