@@ -210,7 +210,7 @@ func (r *role) become(ctx context.Context, run func(context.Context) error) {
 func (r *role) end() {
 	if r.stop != nil {
 		r.stop()
-		<-r.result
+		<-r.result //nolint:errcheck // the function was cancelled, so its error means nothing
 	}
 }
 
