@@ -182,10 +182,8 @@ func TestSweepReadsWhatIsDue(t *testing.T) {
 		m.expect("the customer after the hold", m.export(2), "[]")
 		return reads
 	}
-
-	// A partition has a row of its own once it has been trimmed, so even the few wallets must reach all of them.
-	if few, many := measure(100), measure(200); many > few {
-		t.Errorf("a sweep takes %d reads beside 100 young orders, and %d beside 200", few, many)
+	if few, many := measure(10), measure(100); many > few {
+		t.Errorf("a sweep takes %d reads beside 10 young orders, and %d beside 100", few, many)
 	}
 }
 

@@ -14,8 +14,9 @@ import (
 // cursors in one round of reads, so that callers can skip idle partitions cheaply.
 func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 	r := tx.Snapshot()
-	trimPoints, pointerReads := readPartitionRows(r, s.keys.Trimmed), make([]kv.Rows, len(cursors))
+	trimPointReads, pointerReads := make([]kv.Value, len(cursors)), make([]kv.Rows, len(cursors))
 	for i, at := range cursors {
+		trimPointReads[i] = r.Get(s.keys.Trimmed(at.Partition))
 		pointerReads[i] = r.Range(bundles.Unread(s.keys, at), kv.RangeOptions{Limit: 1})
 	}
 	lastBundle := r.Range(s.keys.Bundles().All(), lastRow)
@@ -36,7 +37,7 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 			return nil, err
 		}
 		bundled, bundleErr := s.awaitUnread(lastBundle, at)
-		trimPoint, trimErr := s.keys.AwaitPosition(trimPoints(at.Partition), at.Partition)
+		trimPoint, trimErr := s.keys.AwaitPosition(trimPointReads[i], at.Partition)
 
 		// Damage and a bad cursor count as unread, so that ReadBlocks reports them.
 		damaged := bundleErr != nil || trimErr != nil
