@@ -27,19 +27,17 @@ func accept(v *View, c *Command, ch change) Decision {
 	}
 	scratch.attempt = ch.attempt
 	a := &scratch.attempt
+
 	if r := checkReceiptLimit(v.Row, c, a); r != nil {
 		return reject(r)
 	}
+
 	counts, increased := limitDeltas(v, a)
-	if increased && v.Limits == nil {
-		return Decision{Need: NeedLimits, Counts: counts}
-	}
-	// ReclaimCharge skips the check, because delivered work is charged even if a limit is exhausted.
-	reclaims := c.Op == OpReclaimCharge || v.reclaiming
-	if increased && !c.Op.Opens() && !reclaims {
-		if r := checkUsage(v.Limits, counts, a.Attributes, v.Now); r != nil {
-			r.State, r.Attempt = v.Row.Attempt(a.Number).State.String(), a.Number
-			r.Instead = "request less, or retry the command once the limit has room"
+	if increased {
+		if v.Limits == nil {
+			return Decision{Need: NeedLimits, Counts: counts}
+		}
+		if r := checkAddedUsage(v, c, a, counts); r != nil {
 			return reject(r)
 		}
 	}
@@ -52,6 +50,7 @@ func accept(v *View, c *Command, ch change) Decision {
 		State: a.State, Amount: ch.amount, Held: a.Leg.Held, Committed: a.Leg.Committed, Reversed: a.Leg.Reversed,
 		Expires: a.Expires, At: Later(v.Now, v.Bucket.Time), Bucket: v.Bucket.ID, Late: ch.late,
 	}}
+
 	d := Decision{Attempt: a, Counts: counts, Entry: &scratch.entry}
 	if r := v.pay(c, &d, &rc); r != nil {
 		return reject(r)
@@ -61,6 +60,22 @@ func accept(v *View, c *Command, ch change) Decision {
 	a.Receipts = append(slices.Clip(a.Receipts), rc)
 	d.Result = resultOf(c, rc.Outcome, false)
 	return d
+}
+
+// checkAddedUsage rejects a command that takes the attempt a beyond a limit. counts is the result of [limitDeltas].
+func checkAddedUsage(v *View, c *Command, a *Attempt, counts []int64) *Rejection {
+	// A new attempt has passed checkLimits, and delivered work is charged even if a limit is exhausted.
+	delivered := c.Op == OpReclaimCharge || v.reclaiming
+	if c.Op.Opens() || delivered {
+		return nil
+	}
+
+	r := checkUsage(v.Limits, counts, a.Attributes, v.Now)
+	if r != nil {
+		r.State, r.Attempt = v.Row.Attempt(a.Number).State.String(), a.Number
+		r.Instead = "request less, or retry the command once the limit has room"
+	}
+	return r
 }
 
 // pay gives the entry of d its Seq and balances. For a wallet, it also decides which credits pay or return.
@@ -84,12 +99,16 @@ func (v *View) pay(c *Command, d *Decision, rc *Receipt) (r *Rejection) {
 func limitDeltas(v *View, a *Attempt) (counts []int64, increased bool) {
 	prev := v.Row.Attempt(a.Number)
 	for i := range a.Uses {
-		if n := a.Usage(&a.Uses[i]) - prev.Usage(&a.Uses[i]); n != 0 {
-			if counts == nil {
-				counts = make([]int64, len(a.Uses))
-			}
-			counts[i], increased = n, increased || n > 0
+		delta := a.Usage(&a.Uses[i]) - prev.Usage(&a.Uses[i])
+		if delta == 0 {
+			continue
 		}
+
+		if counts == nil {
+			counts = make([]int64, len(a.Uses))
+		}
+		counts[i] = delta
+		increased = increased || delta > 0
 	}
 	return counts, increased
 }
@@ -102,36 +121,58 @@ func correlation(c *Command, a *Attempt) string { return cmp.Or(c.Correlation, a
 // in a caller cannot write bad balances.
 func apply(b *Bucket, d Balances, floor int64) (Balances, *Rejection) {
 	after, ok := b.Balances.Add(d)
-	if !ok || max(after.Funded, after.Available, after.Reserved, after.Committed, after.Reversed) > MaxSum {
+	if !ok || after.largest() > MaxSum {
 		return after, &Rejection{
-			Code: AmountOverflow, Field: "amount_minor", Value: itoa(max(d.Funded, d.Available, d.Reserved, d.Committed, d.Reversed)),
+			Code: AmountOverflow, Field: "amount_minor", Value: itoa(d.largest()),
 			Limit: itoa(MaxSum) + " minor units per bucket balance", Message: "would make a balance of bucket " + b.ID.String() + " overflow",
 		}
 	}
+
 	if err := after.Check(b.Floor(floor)); err != nil {
 		return after, &Rejection{Code: Corrupt, Message: "bucket " + b.ID.String() + " would break an invariant", Cause: err}
 	}
 	return after, nil
 }
 
-// checkReceiptLimit rejects a command if the attempt or its row already has too many receipts. Commands that settle or
-// undo an attempt have a higher limit, so that they are still possible when others are rejected. The argument a is the
+func (b Balances) largest() int64 {
+	return max(b.Funded, b.Available, b.Reserved, b.Committed, b.Reversed)
+}
+
+// checkReceiptLimit rejects a command if the attempt or its row already has too many receipts. The argument a is the
 // attempt as the command would leave it.
 func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
-	limit, rowLimit := MaxReceipts, 2*MaxReceipts
-	switch {
-	case c.Op == OpExtend || ((c.Op == OpCommit || c.Op == OpSettle) && (c.Partial || c.Increase)) || (c.Op == OpReclaim && c.Amount != 0):
-		limit, rowLimit = MaxRepeats, 2*MaxReceipts-MaxRepeats
-	case c.Op != OpResolve && (c.Op != OpReverse && !c.partialRefund() || a.Leg.Reversed == a.Leg.Committed):
-		limit, rowLimit = 2*MaxReceipts, MaxRowReceipts
-	}
-	// Adjust is exempt, because consecutive adjustments share one receipt.
-	if len(a.Receipts) < limit && row.receipts() < rowLimit || c.Op == OpAdjust {
+	if c.Op == OpAdjust { // consecutive adjustments share one receipt
 		return nil
 	}
+
+	limit, rowLimit := receiptLimits(c, a)
+	if len(a.Receipts) < limit && row.receipts() < rowLimit {
+		return nil
+	}
+
 	return &Rejection{
 		Code: OperationLimit, Field: "operation", Value: c.Op.String(),
 		Limit: fmt.Sprintf("%d operations per attempt, %d per benefit", limit, rowLimit), State: a.State.String(), Attempt: a.Number,
 		Message: fmt.Sprintf("exceeds the limit of operations: %d are already recorded for attempt %d", len(a.Receipts), a.Number),
+	}
+}
+
+// receiptLimits returns how many receipts of an attempt and of its row stop a command. Commands that a caller can send
+// again and again stop first, so that room always remains to end the attempt and to return its money.
+func receiptLimits(c *Command, a *Attempt) (attempt, row int) {
+	commits := c.Op == OpCommit || c.Op == OpSettle
+	commitsPart := commits && (c.Partial || c.Increase)
+	reclaimsPart := c.Op == OpReclaim && c.Amount != 0
+
+	refundsAmount := c.Op == OpReverse || c.partialRefund()
+	refundsPart := refundsAmount && a.Leg.Reversed != a.Leg.Committed
+
+	switch {
+	case c.Op == OpExtend, commitsPart, reclaimsPart:
+		return MaxRepeats, 2*MaxReceipts - MaxRepeats
+	case c.Op == OpResolve, refundsPart:
+		return MaxReceipts, 2 * MaxReceipts
+	default:
+		return 2 * MaxReceipts, MaxRowReceipts
 	}
 }

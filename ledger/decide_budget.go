@@ -1,100 +1,11 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
-	"time"
 )
-
-// BudgetView is the state that DecideBudget reads.
-type BudgetView struct {
-	Now time.Time
-	// Budget is the target budget, and Sink is the reversal sink that the command's policy names. Each is nil if
-	// absent.
-	Budget, Sink *Budget
-	// Limits has one element per name in Command.Limits, nil if that limit does not exist.
-	Limits []*Limit
-	// Buckets holds the budget's buckets, with the unallocated bucket last if it exists. It is empty for Create. For
-	// Move it holds only the source and destination, if they exist.
-	Buckets []*Bucket
-	// Receipt is the receipt stored under the command's idempotency key, or nil.
-	Receipt *BudgetReceipt
-	// Grant is the receipt stored under [Command.NamedGrant], or nil.
-	Grant *BudgetReceipt
-	// Payment is the reservation of [Command.PayingOrder], or nil.
-	Payment *Reservation
-	// Into is the wallet that [Command.Recipient] names, and IntoBucket its bucket. Both are nil if it is absent.
-	Into       *Budget
-	IntoBucket *Bucket
-	// Wallets is set if the budget is a wallet and the store has format 5 or higher. The decision then uses lots.
-	Wallets Wallets
-	// Format is the highest store format that the decision may write.
-	Format uint64
-	// Format3 allows store format 3 whatever Format is.
-	//
-	// Deprecated: Set Format.
-	Format3 bool
-}
-
-// BudgetReceipt records a budget command and its response, to make the command idempotent.
-type BudgetReceipt struct {
-	Op      Op
-	Budget  BudgetID
-	Request []byte
-	// State, Totals, Epoch, Policy, Limits and Version are the original response. For a move, Totals covers only the
-	// two buckets involved. Receipts written by earlier releases have no Policy, and have an Epoch only for RESHARD.
-	State   BudgetState
-	Totals  Balances
-	At      time.Time
-	Epoch   Epoch
-	Policy  Policy
-	Limits  []string
-	Version uint64
-	// Grants holds the wallet's grants after the command, or nil if it has none.
-	Grants []Grant
-	// Previous is the key of the previous command that changed the budget. It is empty if this command was the first
-	// change or changed nothing.
-	Previous string
-	// Plans holds the wallet's plans after the command.
-	Plans []Plan
-	// Removed is the amount that a VOID_GRANT or a merge removed or, for a FUND, the parts that were taken back.
-	// Voided is set on the receipt of a FUND once its grant is voided.
-	Removed int64
-	Voided  bool
-	// Actor is the sender of the command; see [Entry.Actor].
-	Actor string
-}
-
-// BucketEntry is an entry and the bucket it goes to.
-type BucketEntry struct {
-	Bucket BucketID
-	Entry  Entry
-}
-
-// BudgetDecision is the effect of a budget command.
-type BudgetDecision struct {
-	Result    Result
-	Rejection *Rejection
-	// Budget, if not nil, replaces the stored definition.
-	Budget *Budget
-	// Entries are appended to their buckets' ledgers. For Create, the buckets are new.
-	Entries []BucketEntry
-	// Receipt is stored under the command's key. It is nil for Create, where the budget serves as the receipt.
-	Receipt *BudgetReceipt
-	// Grants, if not nil, replaces the wallet's grants.
-	Grants []Grant
-	// Lapsed replaces the wallet's lapsed credits if Grants is not nil.
-	Lapsed []Grant
-	// Wallet, if not nil, replaces the wallet's state. Grants is then set too.
-	Wallet *WalletState
-	// Grant, if not nil, replaces BudgetView.Grant.
-	Grant *BudgetReceipt
-	// Lots, if not nil, is applied instead of Entries, Grants, Lapsed and Wallet.
-	Lots *WalletChanges
-
-	// prolonged is the amount of the unspent and allocated credits whose expiry changes.
-	prolonged int64
-}
 
 // DecideBudget returns the effect of a normalized, valid budget command. It is a pure function.
 func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
@@ -104,31 +15,21 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 	if rc := v.Receipt; rc != nil {
 		return replayBudget(v, c, rc)
 	}
+
 	b := v.Budget
 	if b == nil {
 		return BudgetDecision{Rejection: BudgetMissing(c.Budget)}
 	}
+
 	switch c.Op {
 	case OpFund, OpDefund:
-		if r := b.checkCurrency(c); r != nil {
-			return BudgetDecision{Rejection: r}
-		}
-		if r := b.checkTransfer(c); r != nil {
-			return BudgetDecision{Rejection: r}
-		}
-		if c.Op == OpFund {
-			return fund(v, c)
-		}
-		return defund(v, c)
+		return changeFunds(v, c)
 	case OpFreeze:
 		return switchState(v, c, EntryFreeze, BudgetFrozen, BudgetOpen)
 	case OpUnfreeze:
 		return switchState(v, c, EntryUnfreeze, BudgetOpen, BudgetFrozen)
 	case OpClose:
-		if c.Terms != nil {
-			return mergeWallet(v, c)
-		}
-		return closeWallet(v, c, switchState(v, c, EntryClose, BudgetClosed, BudgetOpen, BudgetFrozen))
+		return closeOrMerge(v, c)
 	case OpReshard:
 		return reshard(v, c)
 	case OpMove:
@@ -155,6 +56,16 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 	}
 }
 
+// closeOrMerge closes a budget. A command with terms names a wallet that takes over the credits.
+func closeOrMerge(v *BudgetView, c *Command) BudgetDecision {
+	if c.Terms != nil {
+		return mergeWallet(v, c)
+	}
+
+	closed := switchState(v, c, EntryClose, BudgetClosed, BudgetOpen, BudgetFrozen)
+	return closeWallet(v, c, closed)
+}
+
 // checkCurrency rejects a command whose currency differs from the budget's.
 func (b *Budget) checkCurrency(c *Command) *Rejection {
 	if c.Currency == b.Currency {
@@ -174,14 +85,17 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 	if v.Budget == nil {
 		return BudgetDecision{Rejection: &Rejection{Code: Corrupt, Message: fmt.Sprintf("budget %s has a receipt but no row", rc.Budget)}}
 	}
+
+	// The response shows the budget as the command left it, as far as the receipt has recorded that.
 	original := *v.Budget
 	original.State = rc.State
 	if rc.Epoch.Number != 0 {
 		original.Epoch = rc.Epoch
 	}
-	if rc.Policy.MaxLifetime != 0 { // skip receipts of earlier releases, which have no policy
+	if !rc.FromFormat1() {
 		original.Policy, original.Limits, original.Version = rc.Policy, rc.Limits, rc.Version
 	}
+
 	res := Result{Budget: rc.Budget, Definition: &original, Totals: rc.Totals, Grants: rc.Grants, Outcome: Outcome{Amount: rc.Removed}, Replayed: true}
 	if len(rc.Plans) > 0 {
 		res.Wallet = &WalletState{Plans: rc.Plans}
@@ -190,39 +104,42 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 }
 
 func create(v *BudgetView, c *Command) BudgetDecision {
-	request := c.Canonical()
-	if b := v.Budget; b != nil {
-		if fields := diffFields(OpCreate, b.Definition, request); fields != nil {
-			return BudgetDecision{Rejection: &Rejection{
-				Code: IdempotencyConflict, Field: "budget", Value: b.ID.String(), Fields: fields,
-				State: b.State.String(), Message: fmt.Sprintf("exists with different values for %s%s",
-					strings.Join(fields, ", "), describeValues(OpCreate, b.Definition, fields)),
-			}}
-		}
-		original := *b
-		original.State, original.Policy, original.Limits, original.Version = BudgetOpen, c.Policy, c.Limits, 0
-		original.Epoch = firstEpoch(c.Buckets, b.Epoch.ByOrder)
-		return BudgetDecision{Result: Result{Budget: b.ID, Definition: &original, Replayed: true}}
+	if v.Budget != nil {
+		return replayCreate(v.Budget, c)
 	}
 	if r := checkActiveCurrency("currency", c.Currency); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
+
 	b := &Budget{
 		ID: c.Budget, Kind: c.Kind, Currency: c.Currency, State: BudgetOpen, Policy: c.Policy, Limits: c.Limits,
-		Epoch: firstEpoch(c.Buckets, v.Format >= byOrderFormat), Created: v.Now, Definition: request,
+		Epoch: firstEpoch(c.Buckets, v.Format >= byOrderFormat), Created: v.Now, Definition: c.Canonical(),
 	}
-	r := checkSink(b, v.Sink)
-	if r == nil {
-		r = b.checkRegionChange("")
-	}
-	if r == nil {
-		r = checkLimitList(c.Limits, v.Limits, c.Currency)
-	}
+	r := cmp.Or(checkSink(b, v.Sink), b.checkRegionChange(""), checkLimitList(c.Limits, v.Limits, c.Currency))
 	if r != nil {
 		return BudgetDecision{Rejection: r}
 	}
+
 	entry := BucketEntry{Bucket: BucketID{Budget: b.ID}, Entry: Entry{Seq: 1, Type: EntryCreate, Correlation: c.Correlation}}
 	return BudgetDecision{Result: Result{Budget: b.ID, Definition: b}, Budget: b, Entries: []BucketEntry{entry}}
+}
+
+// replayCreate answers the creation of a budget that exists. The budget keeps its first request, and so is its own receipt.
+func replayCreate(b *Budget, c *Command) BudgetDecision {
+	if fields := diffFields(OpCreate, b.Definition, c.Canonical()); fields != nil {
+		return BudgetDecision{Rejection: &Rejection{
+			Code: IdempotencyConflict, Field: "budget", Value: b.ID.String(), Fields: fields,
+			State: b.State.String(), Message: fmt.Sprintf("exists with different values for %s%s",
+				strings.Join(fields, ", "), describeValues(OpCreate, b.Definition, fields)),
+		}}
+	}
+
+	original := *b
+	original.State = BudgetOpen
+	original.Version = 0
+	original.Policy, original.Limits = c.Policy, c.Limits
+	original.Epoch = firstEpoch(c.Buckets, b.Epoch.ByOrder)
+	return BudgetDecision{Result: Result{Budget: b.ID, Definition: &original, Replayed: true}}
 }
 
 // checkLimitList rejects limits that do not exist or that count another currency.
@@ -240,86 +157,17 @@ func checkLimitList(names []string, limits []*Limit, currency string) *Rejection
 	return nil
 }
 
-// fund spreads the amount evenly over the buckets, giving the remainder to the first ones. A transfer from another
-// region is accepted even by a closed budget, because the money has already left the sender.
-func fund(v *BudgetView, c *Command) BudgetDecision {
-	if _, isTransfer := TransferOf(c.ID); v.Budget.State == BudgetClosed && !isTransfer {
-		return illegalBudgetState(v.Budget, c, "OPEN or FROZEN")
-	}
-	if c.hasGrantTerms() || v.Budget.Kind == KindWallet {
-		return grant(v, c)
-	}
-	n := int64(v.Budget.Buckets())
-	shares := make([]int64, len(v.Buckets))
-	for i := range n {
-		shares[i] = c.Amount / n
-		if i < c.Amount%n {
-			shares[i]++
-		}
-	}
-	return applyShares(v, c, EntryFund, shares, 1)
-}
-
-func defund(v *BudgetView, c *Command) BudgetDecision {
-	available := make([]int64, len(v.Buckets))
-	total := int64(0)
-	for i, b := range v.Buckets {
-		available[i] = b.Available - b.ExpiredCredits(v.Now)
-		total += available[i] // cannot overflow; see MaxSum
-	}
-	if c.Amount > total {
-		return BudgetDecision{Rejection: &Rejection{
-			Code: InsufficientBudget, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(max(0, total)),
-			Requested: c.Amount, Available: total, Message: "exceeds what " + v.Budget.label() + " has available",
-		}}
-	}
-	if v.Budget.Kind == KindWallet {
-		return v.credits().defund(v, c)
-	}
-	return applyShares(v, c, EntryDefund, Apportion(c.Amount, available), -1)
-}
-
-// applyShares writes an entry for each bucket that has a nonzero share. It adds the shares to the buckets if sign is 1,
-// and subtracts them if sign is -1.
-func applyShares(v *BudgetView, c *Command, t EntryType, shares []int64, sign int64) BudgetDecision {
-	var d BudgetDecision
-	var totals Balances
-	for i, b := range v.Buckets {
-		after := b.Balances
-		if s := shares[i] * sign; s != 0 {
-			var r *Rejection
-			delta := Balances{Funded: s, Available: s}
-			if after, r = apply(b, delta, v.Budget.Policy.Floor()); r != nil {
-				if r.Code == AmountOverflow {
-					r.Value = itoa(c.Amount) // report the requested amount, not the bucket's share
-				}
-				return BudgetDecision{Rejection: r}
-			}
-			d.Entries = append(d.Entries, BucketEntry{Bucket: b.ID, Entry: Entry{
-				Seq: b.Seq + 1, Type: t, Delta: delta, After: after, Cause: c.ID, Correlation: c.Correlation,
-			}})
-		}
-		var ok bool
-		if totals, ok = totals.Add(after); !ok {
-			return BudgetDecision{Rejection: &Rejection{
-				Code: AmountOverflow, Field: "amount_minor", Value: itoa(c.Amount),
-				Limit: "9223372036854775807 minor units in total", Message: "makes the total of " + v.Budget.label() + " overflow",
-			}}
-		}
-	}
-	d.finish(v, c, v.Budget, totals)
-	return d
-}
-
 // finish builds the result and the receipt, given the budget as the command leaves it. If that budget is the same
 // pointer as v.Budget, the definition is unchanged. Otherwise it is stored as a new version.
 func (d *BudgetDecision) finish(v *BudgetView, c *Command, updated *Budget, totals Balances) {
 	previous := ""
 	if updated != v.Budget {
-		previous, updated.Changed = updated.Changed, c.ID
+		previous = updated.Changed
+		updated.Changed = c.ID
 		updated.Version++
 		d.Budget = updated
 	}
+
 	d.Result = Result{Budget: updated.ID, Definition: updated, Totals: totals, Grants: v.Buckets[0].Grants, Wallet: v.Buckets[0].Wallet}
 	d.Receipt = &BudgetReceipt{
 		Op: c.Op, Budget: updated.ID, Request: c.Canonical(), At: v.Now,
@@ -331,20 +179,17 @@ func (d *BudgetDecision) finish(v *BudgetView, c *Command, updated *Budget, tota
 // switchState changes the budget's state. It rejects a change to the current state, so that an operator who freezes a
 // frozen budget learns that someone else already did.
 func switchState(v *BudgetView, c *Command, t EntryType, to BudgetState, from ...BudgetState) BudgetDecision {
-	b := *v.Budget
-	legal, allowedNames := false, ""
-	for _, s := range from {
-		legal = legal || b.State == s
-		if allowedNames != "" {
-			allowedNames += " or "
+	if !slices.Contains(from, v.Budget.State) {
+		var names []string
+		for _, s := range from {
+			names = append(names, s.String())
 		}
-		allowedNames += s.String()
+		return illegalBudgetState(v.Budget, c, strings.Join(names, " or "))
 	}
-	if !legal {
-		return illegalBudgetState(v.Budget, c, allowedNames)
-	}
-	b.State = to
-	return appendMarker(v, c, t, &b)
+
+	updated := *v.Budget
+	updated.State = to
+	return appendMarker(v, c, t, &updated)
 }
 
 // appendMarker writes an entry that moves no money to the first bucket. It passes the updated budget on to

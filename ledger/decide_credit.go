@@ -11,10 +11,12 @@ func charge(v *View, c *Command) Decision {
 	if d, done := checkOpening(v, c, a); done {
 		return d
 	}
+
 	n := newAttempt(v, c, a)
 	n.State = StateCommitted
 	n.Leg.Committed = c.Amount
 	n.CommitSeq = v.Bucket.Seq + 1
+
 	return accept(v, c, change{
 		attempt: n, entry: EntryCharge, amount: c.Amount,
 		delta: Balances{Available: -c.Amount, Committed: c.Amount},
@@ -27,6 +29,7 @@ func checkNotCharged(row *Reservation, c *Command) *Rejection {
 	if a := row.Attempt(c.Attempt); a != nil && a.State != StateNone {
 		return illegalState(c, a, "none").Rejection
 	}
+
 	for i := range row.Attempts {
 		if a := &row.Attempts[i]; a.State.spent() {
 			return &Rejection{
@@ -55,7 +58,7 @@ func (c *Command) checkRefund() *Rejection {
 func refund(v *View, c *Command, a *Attempt) Decision {
 	amount := a.Leg.Committed - a.Leg.Reversed
 	switch {
-	case a.State != StateCommitted && a.State != StatePartlyReversed:
+	case !a.State.refundable():
 		return illegalState(c, a, "COMMITTED")
 	case c.partialRefund() && c.Amount > amount:
 		return reject(&Rejection{
@@ -70,9 +73,11 @@ func refund(v *View, c *Command, a *Attempt) Decision {
 			Message: fmt.Sprintf("attempt %d was delivered, so its charge cannot be refunded", a.Number),
 		})
 	}
+
 	n := *a
 	n.Leg.Reversed += amount
 	n.State = refundState(&n.Leg)
+
 	return accept(v, c, change{
 		attempt: n, entry: EntryRefund, amount: amount, refers: n.CommitSeq,
 		delta: Balances{Available: amount, Reversed: amount},
@@ -87,26 +92,33 @@ func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 		return collectUnpaid(v, c, settle, a)
 	}
 
-	failure := a.receipt(OpRefund, "")
 	switch a.State {
 	case StateCommitted, StatePartlyReversed:
 		return acceptWithoutEntry(v, c, a)
 	case StateReversed:
-		if failure == nil || failure.Void { // only partial refunds were made, and a reclaim does not undo those
-			return acceptWithoutEntry(v, c, a)
-		}
+		return reclaimRefunded(v, c, a)
 	case StateReleased, StateExpired:
+		next := *a
+		next.Leg.Lapsed = 0
+		return commitReturned(v, c, &next, next.Leg.Amount, false)
 	default:
 		return illegalState(c, a, "COMMITTED, REVERSED, RELEASED or EXPIRED")
 	}
-	if a.State != StateReversed {
-		n := *a
-		n.Leg.Lapsed = 0
-		return commitReturned(v, c, &n, n.Leg.Amount, false)
+}
+
+// reclaimRefunded takes back the refund of work that was reported as failed, and has succeeded after all.
+func reclaimRefunded(v *View, c *Command, a *Attempt) Decision {
+	// A partial refund lowers the price, so a success does not undo it.
+	failure := a.receipt(OpRefund, "")
+	onlyPartialRefunds := failure == nil || failure.Void
+	if onlyPartialRefunds {
+		return acceptWithoutEntry(v, c, a)
 	}
+
 	if h := v.Row.holder(a.Number); h != nil {
 		return reject(holdsMoneyRejection(h))
 	}
+
 	amount := failure.Outcome.Amount
 	v, r := v.takingBack(c, a, amount)
 	if r != nil {
@@ -115,11 +127,13 @@ func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 	if d := checkDebtCap(v, a, amount); d != nil {
 		return *d
 	}
-	n := *a
-	n.Leg.Reversed -= amount
-	n.State = refundState(&n.Leg)
+
+	next := *a
+	next.Leg.Reversed -= amount
+	next.State = refundState(&next.Leg)
+
 	return accept(v, c, change{
-		attempt: n, entry: EntryReclaim, amount: amount, refers: failure.Outcome.Seq,
+		attempt: next, entry: EntryReclaim, amount: amount, refers: failure.Outcome.Seq,
 		delta: Balances{Available: -amount, Reversed: -amount},
 	})
 }
@@ -152,11 +166,13 @@ func checkDebtCap(v *View, a *Attempt, amount int64) *Decision {
 	if amount == 0 || amount <= left {
 		return nil
 	}
+
 	d := reject(&Rejection{
 		Code: DebtCapReached, Field: "amount_minor", Value: itoa(amount), Limit: itoa(max(0, left)),
 		State: a.State.String(), Attempt: a.Number, Requested: amount, Available: left,
 		Message: fmt.Sprintf("would exceed the debt limit of wallet %s, %d minor units", v.payer().ID.Budget, v.Budget.Policy.Debt()),
 	})
+
 	if !a.CaseOpened {
 		n := *a
 		n.CaseOpened = true

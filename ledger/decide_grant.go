@@ -15,24 +15,37 @@ func (c *Command) hasGrantTerms() bool {
 
 // checkTerms validates the terms of a grant.
 func (c *Command) checkTerms() *Rejection {
-	if (c.TTL != 0 && c.TTL < time.Millisecond) || c.TTL > MaxGrantLife {
+	ttlInRange := c.TTL >= time.Millisecond && c.TTL <= MaxGrantLife
+	if c.TTL != 0 && !ttlInRange {
 		return Invalid("expires_in", c.TTL.String(), "1ms to "+MaxGrantLife.String()+", or unset for no expiry", "is out of range")
 	}
 	if c.Priority > MaxPriority {
 		return Invalid("priority", fmt.Sprint(c.Priority), fmt.Sprintf("0 to %d", MaxPriority), "is out of range")
 	}
-	if len(c.Kinds) > MaxKinds {
-		return Invalid("kinds", fmt.Sprint(len(c.Kinds)), fmt.Sprintf("up to %d", MaxKinds), "exceeds the maximum count")
+	if r := checkGrantKinds(c.Kinds); r != nil {
+		return r
 	}
-	for i, k := range c.Kinds {
+	return c.checkGrantTimes()
+}
+
+// checkGrantKinds requires sorted kinds without commas, because a receipt stores them as one comma-separated value.
+func checkGrantKinds(kinds []string) *Rejection {
+	if len(kinds) > MaxKinds {
+		return Invalid("kinds", fmt.Sprint(len(kinds)), fmt.Sprintf("up to %d", MaxKinds), "exceeds the maximum count")
+	}
+
+	for i, k := range kinds {
 		if r := checkID("kinds", k); r != nil {
 			return r
 		}
-		if len(k) > MaxKindBytes || strings.Contains(k, ",") || (i > 0 && c.Kinds[i-1] >= k) {
+
+		wellFormed := len(k) <= MaxKindBytes && !strings.Contains(k, ",")
+		ascends := i == 0 || kinds[i-1] < k
+		if !wellFormed || !ascends {
 			return Invalid("kinds", Excerpt(k), fmt.Sprintf("kinds of up to %d bytes without commas, each once", MaxKindBytes), "is not a valid kind, or is repeated")
 		}
 	}
-	return c.checkGrantTimes()
+	return nil
 }
 
 // walletDecision builds a decision that credits or debits a wallet in one or more entries.
@@ -56,18 +69,24 @@ func newWalletDecision(v *BudgetView) *walletDecision {
 // unrestricted funds.
 func (d *walletDecision) add(c *Command, t EntryType, amount int64, grantSeq uint64, cause string) *Rejection {
 	en := d.entry(c, t, amount, grantSeq, cause)
-	var r *Rejection
-	if en.After, r = apply(d.wallet[0], en.Delta, d.floor); r == nil {
-		d.Entries = append(d.Entries, d.wallet.add(0, en))
+	after, r := apply(d.wallet[0], en.Delta, d.floor)
+	if r != nil {
+		return r
 	}
-	return r
+
+	en.After = after
+	d.Entries = append(d.Entries, d.wallet.add(0, en))
+	return nil
 }
 
 // end completes the decision and sets the wallet's new grants.
 func (d *walletDecision) end(v *BudgetView, c *Command, grants []Grant) BudgetDecision {
-	d.finish(v, c, v.Budget, d.wallet[0].Balances)
-	d.Grants, d.Result.Grants, d.Receipt.Grants = grants, grants, grants
-	d.Result.Wallet, d.Receipt.Plans = d.wallet[0].Wallet, d.wallet[0].Plans()
+	wallet := d.wallet[0]
+	d.finish(v, c, v.Budget, wallet.Balances)
+
+	d.Grants = grants
+	d.Result.Grants, d.Result.Wallet = grants, wallet.Wallet
+	d.Receipt.Grants, d.Receipt.Plans = grants, wallet.Plans()
 	return d.BudgetDecision
 }
 
@@ -79,6 +98,7 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 			Message: fmt.Sprintf("is of kind %s, which does not support grants", v.Budget.Kind),
 		}}
 	}
+
 	expires := grantExpiry(c.terms(), c.TTL, v.Now)
 	if r := cmp.Or(checkFuture("expire_time", expires, v.Now), checkPaid(v, c)); r != nil {
 		return BudgetDecision{Rejection: r}
@@ -94,9 +114,16 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 // checkPaid rejects the grant of a redemption whose order was refunded while the grant waited for approval.
 func checkPaid(v *BudgetView, c *Command) *Rejection {
 	order, redeemed := c.PayingOrder()
-	if a := v.Payment.Attempt(1); !redeemed || a != nil && a.Leg.taken() >= c.Amount {
+	if !redeemed {
 		return nil
 	}
+
+	a := v.Payment.Attempt(1)
+	stillPaid := a != nil && a.Leg.taken() >= c.Amount
+	if stillPaid {
+		return nil
+	}
+
 	return &Rejection{
 		Code: GrantIllegalState, Field: "order_id", Value: order.Order, Message: "was to pay for these credits, and has been refunded or archived",
 		Instead: "redeem the code again with another key",
@@ -107,10 +134,18 @@ func checkPaid(v *BudgetView, c *Command) *Rejection {
 // refund can extend a grant's expiry, g may expire later than the FUND specified, but no later than refundExpiry.
 // refundExpiry is the latest expiry that a refund gave the grant, or zero if there was no such refund.
 func (r *BudgetReceipt) CreatedGrant(g *Grant, refundExpiry time.Time) bool {
+	if r.Op != OpFund {
+		return false
+	}
+
+	field := func(name string) string { return requestField(r.Op, r.Request, name) }
+	sameTerms := field("free") == flagValue(g.Free) &&
+		field("priority") == itoa(int64(g.Priority)) &&
+		field("kinds") == strings.Join(g.Kinds, ",")
+
 	fundedExpiry := r.GrantExpiry()
-	return r.Op == OpFund && requestField(r.Op, r.Request, "free") == flagValue(g.Free) &&
-		(g.Expires.Equal(fundedExpiry) || (fundedExpiry.Before(g.Expires) && !g.Expires.After(refundExpiry))) &&
-		requestField(r.Op, r.Request, "priority") == itoa(int64(g.Priority)) && requestField(r.Op, r.Request, "kinds") == strings.Join(g.Kinds, ",")
+	extendedByRefund := fundedExpiry.Before(g.Expires) && !g.Expires.After(refundExpiry)
+	return sameTerms && (g.Expires.Equal(fundedExpiry) || extendedByRefund)
 }
 
 // nothingDue answers a BREAKAGE that finds nothing to renew or write off.
@@ -118,7 +153,8 @@ func nothingDue(v *BudgetView) BudgetDecision {
 	b := v.Buckets[0]
 	nextDue := b.imminentRenewal(v.Now)
 	for _, due := range b.DueTimes() {
-		if due.Seq != 0 && (nextDue.IsZero() || due.At.Before(nextDue)) {
+		earliest := nextDue.IsZero() || due.At.Before(nextDue)
+		if due.Seq != 0 && earliest {
 			nextDue = due.At
 		}
 	}

@@ -6,40 +6,55 @@ import "fmt"
 // in the same transaction.
 func reverse(v *View, c *Command, a *Attempt) Decision {
 	// The refund of an order also passes a held edit, and takes back free units after the money is all refunded.
-	ofPaidOrder := c.Step != nil && a.CommitSeq != 0
-	if a.State != StateCommitted && a.State != StatePartlyReversed && !ofPaidOrder {
+	ofPaidOrder := c.Step != nil && a.hasCommit()
+	if !a.State.refundable() && !ofPaidOrder {
 		return illegalState(c, a, "COMMITTED or PARTLY_REVERSED")
 	}
+
 	if c.ZeroCost {
 		return reverseZeroCost(v, c, a)
 	}
-	next := *a
 	if r := a.checkRefundable(c.Amount); r != nil {
 		return reject(r)
 	}
-	if !a.Quoted() {
-		if len(c.Lines) > 0 {
-			return reject(&Rejection{
-				Code: QuoteMissing, Field: "lines", Value: Excerpt(c.Lines[0].ID), State: a.State.String(), Attempt: a.Number,
-				Message: fmt.Sprintf("cannot be used: attempt %d was reserved without a quote", a.Number),
-			})
-		}
-		return reverseAmount(v, c, &next, c.Amount)
+
+	if a.Quoted() {
+		return reverseQuoted(v, c, a)
 	}
+	if len(c.Lines) > 0 {
+		return reject(&Rejection{
+			Code: QuoteMissing, Field: "lines", Value: Excerpt(c.Lines[0].ID), State: a.State.String(), Attempt: a.Number,
+			Message: fmt.Sprintf("cannot be used: attempt %d was reserved without a quote", a.Number),
+		})
+	}
+
+	next := *a
+	return reverseAmount(v, c, &next, c.Amount)
+}
+
+// reverseQuoted divides a refund over the lines and funders of the attempt's quote. The split is stored, so that a
+// reinstatement can undo exactly this refund.
+func reverseQuoted(v *View, c *Command, a *Attempt) Decision {
 	if v.Allocation == nil {
 		return Decision{Need: NeedAllocation}
 	}
+
+	next := *a
 	after, split, r := v.Allocation.split(c, &next.Leg, originalShare)
 	if r != nil {
 		r.State, r.Attempt = a.State.String(), a.Number
 		return reject(r)
 	}
+
 	d := reverseAmount(v, c, &next, split.Amount())
-	if d.Need == NeedNothing && d.Rejection == nil {
+	if d.accepted() {
 		d.Allocation, d.Split = after, split
 	}
 	return d
 }
+
+// refundable reports whether an attempt in this state has ended its hold, and is not yet refunded in full.
+func (s State) refundable() bool { return s == StateCommitted || s == StatePartlyReversed }
 
 // checkRefundable rejects a refund of more than is spent.
 func (a *Attempt) checkRefundable(amount int64) *Rejection {
@@ -65,15 +80,20 @@ func reverseAmount(v *View, c *Command, next *Attempt, amount int64) Decision {
 		attempt: *next, entry: EntryReverse, amount: amount, refers: next.CommitSeq,
 		delta: Balances{Available: amount, Reversed: amount},
 	}
-	if v.Budget.State != BudgetClosed || v.Budget.Kind == KindWallet || amount == 0 {
+
+	// A closed campaign can no longer spend the money. A wallet keeps it even then, because it is the customer's.
+	closedCampaign := v.Budget.State == BudgetClosed && v.Budget.Kind != KindWallet
+	if !closedCampaign || amount == 0 {
 		return accept(v, c, ch)
 	}
+
 	if v.Sink == nil {
 		return Decision{Need: NeedSink}
 	}
 	return acceptWithSink(v, c, ch, amount, EntryMoveIn)
 }
 
+// refundState returns the state of an attempt that was committed and holds nothing.
 func refundState(l *Leg) State {
 	switch {
 	case l.Reversed == 0:
@@ -98,14 +118,16 @@ func reinstate(v *View, c *Command, a *Attempt) Decision {
 	if h := v.Row.holder(a.Number); h != nil {
 		return reject(holdsMoneyRejection(h))
 	}
+
 	if !a.Quoted() {
 		return reinstateAmount(v, c, a, rc)
 	}
 	if v.Allocation == nil || v.Split == nil {
 		return Decision{Need: NeedAllocation}
 	}
+
 	d := reinstateAmount(v, c, a, rc)
-	if d.Need == NeedNothing && d.Rejection == nil {
+	if d.accepted() {
 		d.Allocation = v.Allocation.clone()
 		d.Allocation.applySplit(v.Split, -1)
 	}
@@ -114,40 +136,50 @@ func reinstate(v *View, c *Command, a *Attempt) Decision {
 
 // reinstateAmount moves the money of a reinstatement.
 func reinstateAmount(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
-	next := *a
 	amount := rc.Outcome.Amount
+
+	next := *a
 	next.Leg.Reversed -= amount
 	if a.State != StateReserved { // an edit stays held
 		next.State = refundState(&next.Leg)
 	}
+
 	ch := change{
 		attempt: next, entry: EntryReinstate, amount: amount, refers: rc.Outcome.Seq,
 		delta: Balances{Available: -amount, Reversed: -amount},
 	}
-	if rc.Sink == nil {
-		lapsedView, r := v.takingBack(c, a, amount)
-		if r != nil {
-			return reject(r)
-		}
-		if d := checkFunds(lapsedView, amount, false); d != nil {
-			return *d
-		}
-		undo := *lapsedView
-		undo.undone = rc
-		return accept(&undo, c, ch)
+	if rc.Sink != nil {
+		return reinstateFromSink(v, c, ch, rc.Sink)
 	}
+
+	retaking, r := v.takingBack(c, a, amount)
+	if r != nil {
+		return reject(r)
+	}
+	if d := checkFunds(retaking, amount, false); d != nil {
+		return *d
+	}
+
+	undo := *retaking
+	undo.undone = rc
+	return accept(&undo, c, ch)
+}
+
+// reinstateFromSink takes a refund back from the bucket that received it, whichever sink the policy names now.
+func reinstateFromSink(v *View, c *Command, ch change, sink *BucketID) Decision {
 	if v.Sink == nil {
-		return Decision{Need: NeedSink, SinkBucket: rc.Sink, Short: amount}
+		return Decision{Need: NeedSink, SinkBucket: sink, Short: ch.amount}
 	}
-	if amount > v.Sink.Available {
+
+	if ch.amount > v.Sink.Available {
 		available := max(v.Sink.Available, v.TotalAvailable)
 		return reject(&Rejection{
 			Code: InsufficientBudget, Field: "refund_id", Value: Excerpt(c.ID), Limit: itoa(available),
-			Requested: amount, Available: available,
-			Message: fmt.Sprintf("refunded %d minor units to budget %s, which now has less than that available", amount, v.Sink.ID.Budget),
+			Requested: ch.amount, Available: available,
+			Message: fmt.Sprintf("refunded %d minor units to budget %s, which now has less than that available", ch.amount, v.Sink.ID.Budget),
 		})
 	}
-	return acceptWithSink(v, c, ch, -amount, EntryMoveOut)
+	return acceptWithSink(v, c, ch, -ch.amount, EntryMoveOut)
 }
 
 // acceptWithSink accepts a reversal or reinstatement that moves amount from the reservation's bucket to the sink, or
@@ -157,15 +189,18 @@ func acceptWithSink(v *View, c *Command, ch change, amount int64, sinkEntryType 
 	ch.delta.Funded -= amount
 	sink := v.Sink.ID
 	ch.sink = &sink
+
 	d := accept(v, c, ch)
-	if d.Rejection != nil || d.Need != NeedNothing {
+	if !d.accepted() {
 		return d
 	}
+
 	delta := Balances{Funded: amount, Available: amount}
 	after, r := apply(v.Sink, delta, 0)
 	if r != nil {
 		return reject(r)
 	}
+
 	source := v.Bucket.ID
 	d.Entry.Peer = &sink
 	d.SinkEntry = &Entry{
@@ -187,7 +222,8 @@ func (b *Budget) SinkBudget() BudgetID {
 // not closed and has the same currency as b, the result is one of its buckets. Otherwise the result is b's unallocated
 // bucket.
 func (b *Budget) SinkBucket(sink *Budget, k OrderKey) BucketID {
-	if sink != nil && sink.ID != b.ID && sink.State != BudgetClosed && sink.Currency == b.Currency {
+	hasOtherSink := sink != nil && sink.ID != b.ID
+	if hasOtherSink && sink.State != BudgetClosed && sink.Currency == b.Currency {
 		return sink.Route(k)
 	}
 	return BucketID{Budget: b.ID, Index: Unallocated}

@@ -15,6 +15,8 @@ const (
 // to an unfunded bucket. Retired buckets are emptied.
 func reshard(v *BudgetView, c *Command) BudgetDecision {
 	b := v.Budget
+	changesNothing := c.Buckets == b.Buckets() && !b.Epoch.Outdated(v.Format)
+
 	switch {
 	case b.Kind != KindPromotion:
 		return BudgetDecision{Rejection: &Rejection{
@@ -23,21 +25,26 @@ func reshard(v *BudgetView, c *Command) BudgetDecision {
 		}}
 	case b.State == BudgetClosed:
 		return illegalBudgetState(b, c, "OPEN or FROZEN")
-	case c.Buckets == b.Buckets() && !b.Epoch.Outdated(v.Format):
+	case changesNothing:
 		return BudgetDecision{Rejection: &Rejection{
 			Code: BudgetIllegalState, State: b.State.String(), Field: "buckets", Value: itoa(int64(c.Buckets)),
 			Limit: "a different number of buckets", Message: fmt.Sprintf("is already the bucket count of budget %s", b.ID),
 		}}
 	}
+
 	updated := *b
 	updated.Epoch = b.Epoch.next(uint16(c.Buckets), v.Format)
+
 	w := newWorkingBuckets(v.Buckets)
 	for i := b.TotalBuckets(); i < updated.TotalBuckets(); i++ {
 		w[uint16(i)] = &Bucket{ID: BucketID{Budget: b.ID, Index: uint16(i)}}
 	}
+
+	// The entry records the new number of buckets as its peer.
 	lastActive := BucketID{Budget: b.ID, Index: updated.Epoch.Buckets - 1}
-	var d BudgetDecision
-	d.Entries = append(d.Entries, w.add(0, Entry{Type: EntryReshard, After: w[0].Balances, Cause: c.ID, Correlation: c.Correlation, Peer: &lastActive}))
+	marker := w.add(0, Entry{Type: EntryReshard, After: w[0].Balances, Cause: c.ID, Correlation: c.Correlation, Peer: &lastActive})
+	d := BudgetDecision{Entries: []BucketEntry{marker}}
+
 	available := make([]int64, updated.TotalBuckets())
 	for i := range available {
 		available[i] = w[uint16(i)].Available
@@ -47,6 +54,7 @@ func reshard(v *BudgetView, c *Command) BudgetDecision {
 			return BudgetDecision{Rejection: r}
 		}
 	}
+
 	d.finish(v, c, &updated, totalOf(v.Buckets))
 	return d
 }
@@ -57,6 +65,7 @@ func moveBetween(v *BudgetView, c *Command) BudgetDecision {
 	b := v.Budget
 	w := newWorkingBuckets(v.Buckets)
 	from, to := w[c.From], w[c.To]
+
 	switch {
 	case b.State == BudgetClosed:
 		return illegalBudgetState(b, c, "OPEN or FROZEN")
@@ -73,10 +82,12 @@ func moveBetween(v *BudgetView, c *Command) BudgetDecision {
 			Requested: c.Amount, Available: from.Available, Message: fmt.Sprintf("exceeds what bucket %s has available", from.ID),
 		}}
 	}
+
 	var d BudgetDecision
 	if r := d.move(w, Move{From: c.From, To: c.To, Amount: c.Amount}, CauseMove+c.ID, c.Correlation); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
+
 	d.finish(v, c, b, totalOf(v.Buckets))
 	return d
 }
@@ -107,6 +118,7 @@ func (d *BudgetDecision) move(w workingBuckets, m Move, cause, correlation strin
 	if r != nil {
 		return r
 	}
+
 	out.Correlation, in.Correlation = correlation, correlation
 	d.Entries = append(d.Entries, w.add(m.From, out), w.add(m.To, in))
 	return nil

@@ -1,60 +1,62 @@
 package ledger
 
-import (
-	"cmp"
-	"fmt"
-)
+import "cmp"
 
 // commit moves an attempt from RESERVED to COMMITTED, or leaves it RESERVED while a remainder is held. It checks the
 // state, not the clock, so an overdue reservation can be committed until Expire runs.
 func commit(v *View, c *Command, a *Attempt) Decision {
-	if c.Increase {
+	changesOnlyQuote := c.exact() && c.Amount == 0 && a.hasCommit()
+	remainderExpired := a.State.spent() && a.Leg.Lapsed > 0
+
+	switch {
+	case c.Increase:
 		return increase(v, c, a)
-	}
-	if c.exact() && c.Amount == 0 && a.CommitSeq != 0 { // the commit changes only the quote
+	case changesOnlyQuote:
 		next := *a
 		next.CommitSeq = v.Bucket.Seq + 1
 		return accept(v, c, change{attempt: next, entry: EntryCommit})
-	}
-	if a.State == StateExpired || (a.State.spent() && a.Leg.Lapsed > 0) || settlesReleasedHold(v, c, a) {
+	case a.State == StateExpired, remainderExpired, settlesReleasedHold(v, c, a):
 		return commitLate(v, c, a)
-	}
-	if a.State != StateReserved {
+	case a.State != StateReserved:
 		return illegalState(c, a, "RESERVED")
+	default:
+		return commitHeld(v, c, a)
 	}
-	next := *a
+}
+
+// hasCommit reports whether the attempt was ever committed, even for an amount of zero.
+func (a *Attempt) hasCommit() bool { return a.CommitSeq != 0 }
+
+// commitHeld spends from a hold that has not ended. Unless the command is partial, the rest of the hold returns.
+func commitHeld(v *View, c *Command, a *Attempt) Decision {
+	// A settlement always states its amount, because work can cost nothing.
 	amount := c.Amount
-	if amount == 0 && c.Op == OpCommit && !c.exact() {
-		amount = next.Leg.Held
+	spendsWholeHold := amount == 0 && c.Op == OpCommit && !c.exact()
+	if spendsWholeHold {
+		amount = a.Leg.Held
 	}
-	fromHold := min(amount, next.Leg.Held)
+
+	fromHold := min(amount, a.Leg.Held)
 	excess := amount - fromHold
 	if excess > 0 {
-		// Committing more than the hold ends the hold, so it can happen only once per attempt. This check therefore
-		// limits the total excess of all commits.
-		if limit := v.Budget.Policy.OverCommit.Limit(next.Leg.Amount); excess > limit {
-			return reject(&Rejection{
-				Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(next.Leg.Held + limit),
-				State: a.State.String(), Attempt: a.Number, Message: "exceeds the reserved amount",
-			})
-		}
-		if d := checkMore(v, a); d != nil {
-			return *d
-		}
-		if d := checkExcess(v, c, a, excess); d != nil {
+		if d := checkOverCommit(v, c, a, excess); d != nil {
 			return *d
 		}
 	}
-	released := next.Leg.Held - fromHold
+
+	released := a.Leg.Held - fromHold
 	if c.Partial {
 		released = 0
 	}
+
+	next := *a
 	next.Leg.Held -= fromHold + released
 	next.Leg.Committed += amount
+	next.CommitSeq = v.Bucket.Seq + 1
 	if next.Leg.Held == 0 {
 		next.State = refundState(&next.Leg)
 	}
-	next.CommitSeq = v.Bucket.Seq + 1
+
 	entry := EntryCommit
 	if c.Op == OpSettle {
 		entry = EntrySettle
@@ -63,6 +65,24 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 		attempt: next, entry: entry, amount: amount,
 		delta: Balances{Available: released - excess, Reserved: -(fromHold + released), Committed: amount},
 	})
+}
+
+// checkOverCommit returns a decision unless a commit or settlement may exceed its hold by the given amount.
+func checkOverCommit(v *View, c *Command, a *Attempt, excess int64) *Decision {
+	// Committing more than the hold ends the hold, so it can happen only once per attempt. This check therefore limits
+	// the total excess of all commits.
+	limit := v.Budget.Policy.OverCommit.Limit(a.Leg.Amount)
+	if excess > limit {
+		return &Decision{Rejection: &Rejection{
+			Code: OverCommitRefused, Field: "amount_minor", Value: itoa(a.Leg.Held + excess), Limit: itoa(a.Leg.Held + limit),
+			State: a.State.String(), Attempt: a.Number, Message: "exceeds the reserved amount",
+		}}
+	}
+
+	if d := checkMore(v, a); d != nil {
+		return d
+	}
+	return checkExcess(v, c, a, excess)
 }
 
 // checkExcess returns a decision unless the budget can pay what a commit or settlement takes beyond its hold.
@@ -148,10 +168,11 @@ func spendLate(v *View, c *Command, a *Attempt, amount int64) Decision {
 // reclaim commits all or part of a released or expired amount, for an order that turned out to be paid. Earlier
 // commits are unaffected.
 func reclaim(v *View, c *Command, a *Attempt) Decision {
-	returned := a.Returned()
 	if !a.Reclaimable() {
 		return illegalState(c, a, "RELEASED or EXPIRED, or an unpaid remainder that was released or expired")
 	}
+
+	returned := a.Returned()
 	amount := cmp.Or(c.Amount, returned)
 	if amount > returned {
 		return reject(&Rejection{
@@ -159,31 +180,39 @@ func reclaim(v *View, c *Command, a *Attempt) Decision {
 			State: a.State.String(), Attempt: a.Number, Message: "exceeds the released or expired amount not yet reclaimed",
 		})
 	}
+
 	next := *a
 	next.Leg.Lapsed = max(0, next.Leg.Lapsed-amount)
 	return commitReturned(v, c, &next, amount, false)
 }
 
 // commitReturned commits money that a release or expiry had returned to the available balance. It modifies next,
-// the caller's copy of the attempt. A charge may put its wallet into debt here, because the work was delivered.
+// the caller's copy of the attempt.
 func commitReturned(v *View, c *Command, next *Attempt, amount int64, late bool) Decision {
 	if h := v.Row.holder(next.Number); h != nil {
 		return reject(holdsMoneyRejection(h))
 	}
+
 	v, r := v.takingBack(c, next, amount)
 	if r != nil {
 		return reject(r)
 	}
+
+	// Only a charge may put its wallet into debt, because its work was delivered.
+	var short *Decision
 	if c.Key.IsJob() {
-		if d := checkDebtCap(v, v.Row.Attempt(next.Number), amount); d != nil {
-			return *d
-		}
-	} else if d := checkFunds(v, amount, false); d != nil {
-		return *d
+		short = checkDebtCap(v, v.Row.Attempt(next.Number), amount)
+	} else {
+		short = checkFunds(v, amount, false)
 	}
+	if short != nil {
+		return *short
+	}
+
 	next.Leg.Committed += amount
 	next.State = refundState(&next.Leg)
 	next.CommitSeq = v.Bucket.Seq + 1
+
 	ch := change{
 		attempt: *next, entry: EntryReclaim, amount: amount, late: late,
 		delta: Balances{Available: -amount, Committed: amount},
@@ -192,34 +221,4 @@ func commitReturned(v *View, c *Command, next *Attempt, amount int64, late bool)
 		ch.cause = "late_commit"
 	}
 	return accept(v, c, ch)
-}
-
-// extend postpones the expiry of a hold. It never shortens a hold.
-func extend(v *View, c *Command, a *Attempt) Decision {
-	if a.State != StateReserved {
-		return illegalState(c, a, "RESERVED")
-	}
-	next := *a
-	until := v.Now.Add(c.TTL)
-	if limit := a.Revised().Add(v.Budget.Policy.MaxLifetime); until.After(limit) {
-		return reject(ttlTooLong("ttl", c.TTL, max(0, limit.Sub(v.Now)), "0s"))
-	}
-	if until.After(next.Expires) {
-		next.Expires = until
-	}
-	return accept(v, c, change{attempt: next, entry: EntryExtend})
-}
-
-// expire ends a hold that is past its expiry time.
-func expire(v *View, c *Command, a *Attempt) Decision {
-	if a.State != StateReserved {
-		return illegalState(c, a, "RESERVED")
-	}
-	if v.Now.Before(a.Expires) {
-		return reject(&Rejection{
-			Code: NotDue, State: a.State.String(), Attempt: a.Number, RetryAfter: a.Expires.Sub(v.Now),
-			Message: fmt.Sprintf("attempt %d expires at %s", a.Number, formatTime(a.Expires)),
-		})
-	}
-	return endHold(v, c, a, EntryExpire, StateExpired)
 }

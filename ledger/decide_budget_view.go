@@ -1,0 +1,93 @@
+package ledger
+
+import "time"
+
+// BudgetView is the state that DecideBudget reads.
+type BudgetView struct {
+	Now time.Time
+	// Budget is the target budget, and Sink is the reversal sink that the command's policy names. Each is nil if
+	// absent.
+	Budget, Sink *Budget
+	// Limits has one element per name in Command.Limits, nil if that limit does not exist.
+	Limits []*Limit
+	// Buckets holds the budget's buckets, with the unallocated bucket last if it exists. It is empty for Create. For
+	// Move it holds only the source and destination, if they exist.
+	Buckets []*Bucket
+	// Receipt is the receipt stored under the command's idempotency key, or nil.
+	Receipt *BudgetReceipt
+	// Grant is the receipt stored under [Command.NamedGrant], or nil.
+	Grant *BudgetReceipt
+	// Payment is the reservation of [Command.PayingOrder], or nil.
+	Payment *Reservation
+	// Into is the wallet that [Command.Recipient] names, and IntoBucket its bucket. Both are nil if it is absent.
+	Into       *Budget
+	IntoBucket *Bucket
+	// Wallets is set if the budget is a wallet and the store has format 5 or higher. The decision then uses lots.
+	Wallets Wallets
+	// Format is the highest store format that the decision may write.
+	Format uint64
+	// Format3 allows store format 3 whatever Format is.
+	//
+	// Deprecated: Set Format.
+	Format3 bool
+}
+
+// BudgetReceipt records a budget command and its response, to make the command idempotent.
+type BudgetReceipt struct {
+	Op      Op
+	Budget  BudgetID
+	Request []byte
+	// State, Totals, Epoch, Policy, Limits and Version are the original response. For a move, Totals covers only the
+	// two buckets involved. Receipts written by earlier releases have no Policy, and have an Epoch only for RESHARD.
+	State   BudgetState
+	Totals  Balances
+	At      time.Time
+	Epoch   Epoch
+	Policy  Policy
+	Limits  []string
+	Version uint64
+	// Grants holds the wallet's grants after the command, or nil if it has none.
+	Grants []Grant
+	// Previous is the key of the previous command that changed the budget. It is empty if this command was the first
+	// change or changed nothing.
+	Previous string
+	// Plans holds the wallet's plans after the command.
+	Plans []Plan
+	// Removed is the amount that a VOID_GRANT or a merge removed or, for a FUND, the parts that were taken back.
+	// Voided is set on the receipt of a FUND once its grant is voided.
+	Removed int64
+	Voided  bool
+	// Actor is the sender of the command; see [Entry.Actor].
+	Actor string
+}
+
+// BucketEntry is an entry and the bucket it goes to.
+type BucketEntry struct {
+	Bucket BucketID
+	Entry  Entry
+}
+
+// BudgetDecision is the effect of a budget command.
+type BudgetDecision struct {
+	Result    Result
+	Rejection *Rejection
+	// Budget, if not nil, replaces the stored definition.
+	Budget *Budget
+	// Entries are appended to their buckets' ledgers. For Create, the buckets are new.
+	Entries []BucketEntry
+	// Receipt is stored under the command's key. It is nil for Create, where the budget serves as the receipt.
+	Receipt *BudgetReceipt
+	// Grants, if not nil, replaces the wallet's grants.
+	Grants []Grant
+	// Lapsed replaces the wallet's lapsed credits if Grants is not nil.
+	Lapsed []Grant
+	// Wallet, if not nil, replaces the wallet's state. Grants is then set too.
+	Wallet *WalletState
+	// Grant, if not nil, replaces BudgetView.Grant.
+	Grant *BudgetReceipt
+	// Lots, if not nil, is applied instead of Entries, Grants, Lapsed and Wallet.
+	Lots *WalletChanges
+
+	// prolonged is the amount of the unspent and allocated credits whose expiry changes.
+	prolonged int64
+}

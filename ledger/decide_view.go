@@ -1,0 +1,139 @@
+package ledger
+
+import (
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
+)
+
+// View is the state that a decision reads. Decide modifies only Scratch.
+type View struct {
+	// Now is the server's clock, in whole milliseconds.
+	Now time.Time
+	// Budget is the reservation's budget, or the budget that a Reserve names. It is nil if absent.
+	Budget *Budget
+	// Bucket is the reservation's bucket, or nil if not yet known.
+	Bucket *Bucket
+	// Row is the reservation row, or an empty row if none is stored.
+	Row *Reservation
+	// Pulled is set once the store has handled NeedPull by moving funds from the budget's other buckets into Bucket.
+	// TotalAvailable is then the available balance of the whole budget. When a reinstatement takes money back from
+	// Sink, TotalAvailable is the available balance of the sink's budget instead.
+	Pulled         bool
+	TotalAvailable int64
+	// Sink is the bucket that takes the refunds of a closed budget. It is set after NeedSink, for a refund or its
+	// reinstatement.
+	Sink *Bucket
+	// Allocation is the attempt's allocation, and Split is the breakdown of the refund to reinstate. They are set
+	// after NeedAllocation.
+	Allocation *Allocation
+	Split      *Split
+	// Limits is nil until a decision returns NeedLimits. For a command that opens an attempt, it then holds the
+	// budget's active limits. For other commands, it holds one element for each element of Attempt.Uses.
+	Limits []LimitView
+	// Code is the state of the command's coupon code. It is nil until a decision returns NeedCode.
+	Code *CodeView
+	// Wallets is set if the budget is a wallet and the store has format 5 or higher. The decision then uses lots.
+	Wallets Wallets
+	// Format is the highest store format that the decision may write.
+	Format uint64
+	// Format3 allows store format 3 whatever Format is.
+	//
+	// Deprecated: Set Format.
+	Format3 bool
+	// Scratch, if not nil, is overwritten with the Attempt and Entry of an accepted command, which saves allocating
+	// them. The decision is then valid only until Scratch is used again.
+	Scratch *Scratch
+
+	// swap is copied from the command's Step.Swap.
+	swap bool
+	// byCard is set if a gift card pays from a wallet that has an overdraft, which the card may not use.
+	byCard bool
+	// kind is the value of the charge's "kind" attribute. ineligible is the amount in grants that cannot pay for the
+	// charge; see [Bucket.Ineligible].
+	kind       string
+	ineligible int64
+	// These fields are set by withLapsed when a refunded charge later succeeds. prepaid lists the expired credits that
+	// pay for the charge, and restored lists the entries that add those credits back to the wallet. Bucket already
+	// reflects both.
+	prepaid  []Grant
+	restored []Entry
+	// undone is the refund that the command takes back, or nil.
+	undone *Receipt
+	// owner is the wallet that has the lots of a merged wallet, or nil.
+	owner *Bucket
+	// retaken is the return that the command takes back from lots, or nil. The command may then leave the wallet with
+	// formerDebt, whatever the policy allows: that is what it owes now, or owed before that return.
+	retaken    *lots.Cause
+	formerDebt int64
+	// reclaiming is set while a ReclaimCharge runs an unpaid settlement.
+	reclaiming bool
+}
+
+// Scratch is memory for a decision; see [View].
+type Scratch struct {
+	attempt Attempt
+	entry   Entry
+}
+
+// Need identifies additional state that a decision requires.
+type Need uint8
+
+// Needs. The store adds the requested state to the view and calls Decide again.
+const (
+	NeedNothing Need = iota
+	// NeedPull requests that Decision.Short minor units be moved in from the budget's other buckets.
+	NeedPull
+	// NeedSink requests View.Sink. For a refund, the sink receives the money. For a reinstatement, it must pay back
+	// Decision.Short minor units.
+	NeedSink
+	// NeedAllocation requests the allocation of a quoted attempt, for a refund.
+	NeedAllocation
+	// NeedLimits requests the limits that the command counts against. For a command on an existing attempt,
+	// Decision.Counts holds the change in usage of each limit.
+	NeedLimits
+	// NeedCode requests the state of the command's coupon code.
+	NeedCode
+)
+
+// Decision is the effect of a command, as values for the store to write.
+type Decision struct {
+	// Need is NeedNothing if the decision is complete. Short is the missing amount for NeedPull and NeedSink.
+	Need  Need
+	Short int64
+	// SinkBucket is the sink if it is already known, as in a reinstatement.
+	SinkBucket *BucketID
+	// Counts is the change in limit usage per element of Attempt.Uses, or nil if nothing changes.
+	Counts []int64
+
+	Result Result
+	// Rejection is nil if the command is accepted. A recorded rejection comes with an Attempt to write.
+	Rejection *Rejection
+	// Attempt, if not nil, is added to the row or replaces the attempt with the same number.
+	Attempt *Attempt
+	// Entry, if not nil, is appended to the bucket's ledger. Entry.After holds the new balances.
+	Entry *Entry
+	// SinkEntry, if not nil, is appended to the ledger of View.Sink.
+	SinkEntry *Entry
+	// Allocation replaces the attempt's allocation. Split is stored with the refund.
+	Allocation *Allocation
+	Split      *Split
+	// Grants, if not nil, replaces the wallet's grants.
+	Grants []Grant
+	// Lapsed replaces the wallet's lapsed credits if Grants is not nil.
+	Lapsed []Grant
+	// Wallet, if not nil, replaces the wallet's state.
+	Wallet *WalletState
+	// Restored is appended to the ledger before Entry. It adds back the expired credits that pay for Entry.
+	Restored []Entry
+	// Lots, if not nil, is applied instead of Grants, Lapsed, Wallet and Restored. Its entries include Entry.
+	Lots *WalletChanges
+	// Amends is set if writing Attempt must set [Reservation.Amended].
+	Amends bool
+}
+
+// accepted reports whether the decision is complete and no rejection.
+func (d *Decision) accepted() bool { return d.Need == NeedNothing && d.Rejection == nil }
+
+// spendable returns the amount that a new reservation or charge may take.
+func (v *View) spendable() int64 { return v.available() + v.overdraftAllowance() }
