@@ -51,22 +51,17 @@ func (p *peers) sizes() (out []int) {
 	return out
 }
 
-// pair returns two nodes that share a store. The first forwards to the second.
+// pair returns two idle nodes that share a store. The first forwards to the second.
 func pair(t *testing.T) (a, b *harness, p *peers, id ledger.BudgetID) {
 	t.Helper()
-	return pairWith(t, DefaultConfig())
-}
-
-// pairWith is like pair, with a configuration for a. That cannot change later, because a lane outlives its replies.
-func pairWith(t *testing.T, cfg Config) (a, b *harness, p *peers, id ledger.BudgetID) {
-	t.Helper()
-	a = open(t, cfg)
+	a = open(t, DefaultConfig())
 	b = a.newPeer(store.Options{Writer: "n2"})
 	id = a.funded("hot", 4, 1_000_000, ledger.Policy{})
 	p = &peers{node: "n2", answer: func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
 		return b.Local().DoAll(context.Background(), cmds), nil
 	}}
 	a.SetPeers(p)
+	a.awaitLanes()
 	return a, b, p, id
 }
 
@@ -272,7 +267,8 @@ func TestForwardedReserveIsNotSkipped(t *testing.T) {
 	var there error
 	p.answer = func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
 		b.must(ledger.Command{Op: ledger.OpRelease, Key: orderKey(99), Budget: id}) // fill the router's cache
-		b.cfg.QueueLimit = 0                                                        // make every queue full
+		b.awaitLanes()
+		b.cfg.QueueLimit = 0 // make every queue full
 		replies := b.Local().DoAll(context.Background(), cmds)
 		there = replies[0].Err
 		return replies, errors.New("and cut off")

@@ -3,6 +3,7 @@ package shard
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -137,6 +138,20 @@ func execute(cfg Config, g *gate, st *storetest.Store) *harness {
 		st.Fatal(err)
 	}
 	return &harness{t: st.TB, gate: g, store: st, Executor: e}
+}
+
+// awaitLanes returns once no lane runs. A lane outlives its replies, so a test must wait before it changes a setting.
+func (h *harness) awaitLanes() {
+	for {
+		h.mu.Lock()
+		busy := len(h.batchers) > 0
+		h.mu.Unlock()
+
+		if !busy {
+			return
+		}
+		runtime.Gosched()
+	}
 }
 
 // queued returns the number of commands queued for a bucket.

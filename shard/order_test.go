@@ -186,10 +186,8 @@ func TestCallerLeavesCommandsOfSeveralQueues(t *testing.T) {
 // reserves, commits a part and releases the rest, so the commit fails if the release overtakes it.
 func TestOrderHoldsWhateverFails(t *testing.T) {
 	const seed, callers, calls, perCall = 11, 8, 30, 6
-	cfg := DefaultConfig()
-	cfg.BatchLimit = 5
-	a, b, p, id := pairWith(t, cfg)
-	b.cfg.BatchLimit = 2
+	a, b, p, id := pair(t)
+	a.cfg.BatchLimit, b.cfg.BatchLimit = 5, 2
 	var lost atomic.Int64
 	p.answer = func(call int, cmds []ledger.Command) ([]ledger.Reply, error) {
 		replies := b.Local().DoAll(context.Background(), cmds)

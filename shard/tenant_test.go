@@ -234,6 +234,7 @@ func TestTenantsTakeTurnsAtTheStore(t *testing.T) {
 	}
 	quiet := h.fundedFor("quiet", "b", 1)
 	const limit = 4
+	h.awaitLanes()
 	h.limiter.limit, h.gate.commits, h.gate.mark = limit, 0, "quiet"
 	opened := h.gate.shut()
 	h.load(1000, func(i int) ledger.Command { return of("hot", fund(hot[i%len(hot)], fmt.Sprint("more", i))) }) // a batch for each budget
