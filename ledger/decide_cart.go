@@ -3,6 +3,8 @@ package ledger
 import (
 	"fmt"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 )
 
 // Retarget redirects a refund, reinstatement or increase of a cart's benefit to the attempt that was paid. It does so
@@ -85,7 +87,7 @@ func (c *Command) amendsCart(d *Decision) bool {
 	case c.Step != nil:
 		return false
 	case c.Op == OpRelease:
-		return !isFactCommand(c.ID)
+		return !ownid.OfFact(c.ID)
 	}
 	return d.Entry != nil && (c.Op == OpReserve || c.Op == OpCommit || c.Op == OpReclaim)
 }

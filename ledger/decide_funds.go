@@ -97,5 +97,5 @@ func shareEntry(v *BudgetView, c *Command, t EntryType, b *Bucket, amount int64)
 		r.Value = itoa(c.Amount) // report the requested amount, not the bucket's share
 	}
 
-	return Entry{Seq: b.Seq + 1, Type: t, Delta: delta, After: after, Cause: c.ID, Correlation: c.Correlation}, r
+	return Entry{Seq: b.Seq + 1, Type: t, Delta: delta, After: after, Cause: c.ID, Correlation: fundsCorrelation(c.Correlation, false)}, r
 }

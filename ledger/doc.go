@@ -1,5 +1,5 @@
 // Package ledger defines Coffer's commands, state machines and decision functions. It is pure: it has no clock, I/O
-// or randomness, and imports no other Coffer package but ledger/internal/lots.
+// or randomness, and imports no other Coffer package but lots and ownid in ledger/internal.
 //
 // Every change is a [Command]. [Decide] takes a command and the state it reads (a [View]) and returns its effect (a
 // [Decision]). The store writes the decision in the transaction that read the state. Budget commands use

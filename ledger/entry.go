@@ -97,7 +97,7 @@ type Entry struct {
 	RefersTo uint64
 	// Cause is the command's payment ID, refund ID or idempotency key, or the reason for an internal command.
 	Cause string
-	// Correlation is the tracing ID of the command, or else of the reserve.
+	// Correlation is the tracing ID of the command, or else of the reserve; but see [Entry.OfFreeCredits].
 	Correlation string
 	// Peer is the other bucket of a move. For RESHARD it is the last active bucket of the new epoch.
 	Peer *BucketID

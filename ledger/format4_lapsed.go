@@ -107,10 +107,7 @@ func (v *View) prepay(g Grant, want int64, returnedAt time.Time, correlation str
 	if restored > 0 {
 		en := Entry{
 			Seq: b.Seq + 1, Type: EntryBreakage, Delta: Balances{Funded: restored, Available: restored},
-			RefersTo: g.Seq, Cause: g.Key, Correlation: correlation,
-		}
-		if g.Free {
-			en.Correlation = freeMark
+			RefersTo: g.Seq, Cause: g.Key, Correlation: fundsCorrelation(correlation, g.Free),
 		}
 		var r *Rejection
 		if en.After, r = apply(b, en.Delta, v.Budget.Policy.Floor()); r != nil {

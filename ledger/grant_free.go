@@ -6,7 +6,23 @@ import "slices"
 const freeMark = "$free"
 
 // OfFreeCredits reports whether the entry grants free credits, voids them, or takes them out of the wallet unspent.
-func (e *Entry) OfFreeCredits() bool { return e.Order == "" && e.Correlation == freeMark }
+func (e *Entry) OfFreeCredits() bool {
+	// The correlation of a note is its subject, such as a grant's name.
+	return e.Order == "" && e.Type != EntryNote && e.Correlation == freeMark
+}
+
+// fundsCorrelation returns the correlation of an entry that changes a budget's funds. That field records the origin of the
+// credits in every store format, so a tracing ID that equals the mark is escaped.
+func fundsCorrelation(tracingID string, free bool) string {
+	switch {
+	case free:
+		return freeMark
+	case tracingID == freeMark:
+		return escapedKeyPrefix + tracingID
+	default:
+		return tracingID
+	}
+}
 
 // freeGrants returns the Seq of the wallet's free grants, including lapsed ones.
 func (b *Bucket) freeGrants() (seqs []uint64) {
@@ -20,14 +36,13 @@ func (b *Bucket) freeGrants() (seqs []uint64) {
 
 // entry returns an entry that changes the wallet's funds by amount, without its Seq and balances.
 func (d *walletDecision) entry(c *Command, t EntryType, amount int64, grantSeq uint64, cause string) Entry {
-	en := Entry{
+	grantsFree := c.terms().Free && amount > 0
+	free := grantsFree || slices.Contains(d.free, grantSeq)
+
+	return Entry{
 		Type: t, Delta: Balances{Funded: amount, Available: amount},
-		RefersTo: grantSeq, Cause: cause, Correlation: c.Correlation,
+		RefersTo: grantSeq, Cause: cause, Correlation: fundsCorrelation(c.Correlation, free),
 	}
-	if c.terms().Free && amount > 0 || slices.Contains(d.free, grantSeq) {
-		en.Correlation = freeMark
-	}
-	return en
 }
 
 // overdraftKey is the key of the payer that stands for a debt.

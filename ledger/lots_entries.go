@@ -248,10 +248,8 @@ func abridge(grants []Grant) []Grant {
 
 // appendFunds appends an entry that changes a wallet's funds by amount.
 func (w *walletTx) appendFunds(o *openWallet, en Entry, amount int64, free bool) {
-	en.Delta, en.Correlation = Balances{Funded: amount, Available: amount}, w.correlation
-	if free {
-		en.Correlation = freeMark
-	}
+	en.Delta = Balances{Funded: amount, Available: amount}
+	en.Correlation = fundsCorrelation(w.correlation, free)
 	w.appendEntry(o, &en)
 }
 

@@ -43,11 +43,7 @@ func (lotRules) void(v *BudgetView, c *Command) BudgetDecision {
 // markVoided gives a void's entries the origin of its grant, whichever credits pay for the spent part instead. The journal
 // then reverses the account that the grant was booked to.
 func (w *walletTx) markVoided(g *namedGrant) {
-	correlation := w.correlation
-	if w.isFree(g) {
-		correlation = freeMark
-	}
-
+	correlation := fundsCorrelation(w.correlation, w.isFree(g))
 	for i := range w.entries {
 		w.entries[i].Entry.Correlation = correlation
 	}

@@ -2,7 +2,8 @@ package ledger
 
 import (
 	"slices"
-	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 )
 
 // withdrawalID is the ID of the receipt that records a late release; see [Attempt.Withdrawal]. The receipt is stored as
@@ -23,19 +24,16 @@ func (a *Attempt) Withdrawal() *Receipt {
 	return nil
 }
 
-// isFactCommand reports whether a command ID belongs to a command sent on behalf of a fact.
-func isFactCommand(id string) bool { return strings.HasPrefix(id, "fact:") }
-
 // Lapsed reports whether the hold expired or was released by a fact, as opposed to being released by the caller.
 func (a *Attempt) Lapsed() bool {
-	releasedByFact := func(r Receipt) bool { return r.Op == OpRelease && !r.Void && isFactCommand(r.ID) }
+	releasedByFact := func(r Receipt) bool { return r.Op == OpRelease && !r.Void && ownid.OfFact(r.ID) }
 	return a.State == StateExpired || a.State == StateReleased && slices.ContainsFunc(a.Receipts, releasedByFact)
 }
 
 // recordLateRelease adds a withdrawal receipt to a rejected release if the hold had already expired or been released
 // by a fact.
 func recordLateRelease(v *View, c *Command, a *Attempt, rejection Decision) Decision {
-	if !a.Lapsed() || c.Key.IsJob() || isFactCommand(c.ID) || a.receipt(OpRelease, withdrawalID) != nil || checkReceiptLimit(v.Row, c, a) != nil {
+	if !a.Lapsed() || c.Key.IsJob() || ownid.OfFact(c.ID) || a.receipt(OpRelease, withdrawalID) != nil || checkReceiptLimit(v.Row, c, a) != nil {
 		return rejection
 	}
 	next := *a

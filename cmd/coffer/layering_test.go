@@ -38,8 +38,9 @@ cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cm
 cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
 cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
-ledger: ledger/internal/lots
+ledger: ledger/internal/lots ledger/internal/ownid
 ledger/internal/lots:
+ledger/internal/ownid:
 ledger/approval: ledger ledger/casefile
 ledger/archive: ledger
 ledger/bounds:
@@ -47,10 +48,10 @@ ledger/capped:
 ledger/long:
 ledger/casefile: ledger ledger/money
 ledger/coupon: ledger
-ledger/difference: ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/payment
+ledger/difference: ledger/internal/ownid ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/payment
 ledger/event: ledger
 ledger/fact: ledger ledger/casefile ledger/internal/revision ledger/money ledger/work
-ledger/internal/revision: ledger ledger/money
+ledger/internal/revision: ledger/internal/ownid ledger ledger/money
 ledger/invariant:
 ledger/kv:
 ledger/kv/distant: ledger/kv

@@ -133,13 +133,23 @@ func (c *Case) repairID(a *ledger.Attempt) string {
 const RepairPrefix = "case:"
 
 // IsRepair reports whether c was built by [Case.Repair]. Such a command has a case ID as its correlation ID, and an
-// ID that starts with RepairPrefix unless the operation requires a specific ID.
+// ID that starts with RepairPrefix. If the operation requires another ID, the case must be that of this very attempt.
 func IsRepair(c *ledger.Command) bool {
-	if c.Op != ledger.OpReinstate && c.Op != ledger.OpReclaimCharge && !strings.HasPrefix(c.ID, RepairPrefix) {
-		return false
+	switch c.Op {
+	case ledger.OpReinstate:
+		return namesOwnCase(c, ReversedNotRefunded)
+	case ledger.OpReclaimCharge:
+		return namesOwnCase(c, UnpaidWork)
 	}
+
 	kind, _, ok := strings.Cut(c.Correlation, "/")
-	return ok && KindOf(kind) != 0
+	return ok && KindOf(kind) != 0 && strings.HasPrefix(c.ID, RepairPrefix+kind+"/")
+}
+
+// namesOwnCase reports whether the correlation ID of c is the ID that a case of its attempt has.
+func namesOwnCase(c *ledger.Command, kind Kind) bool {
+	own := Case{Kind: kind, Subject: SubjectOf(c.Key, c.Attempt)}
+	return c.Correlation == ledger.Truncate(own.ID(), ledger.MaxIDBytes)
 }
 
 // lastRefund returns the latest refund that was not reinstated, or nil.

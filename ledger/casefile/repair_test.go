@@ -91,3 +91,27 @@ func (o *order) do(c ledger.Command) {
 	}
 	o.row.Attempts = []ledger.Attempt{*d.Attempt}
 }
+
+// A tracing ID that merely resembles a case's ID must not make a command wait for that case.
+func TestOnlyItsOwnCaseMakesARepair(t *testing.T) {
+	order, job := ledger.OrderKey{Order: "o-1", Benefit: "coupon"}, ledger.JobKey("", "j-1")
+	for _, tc := range []struct {
+		op              ledger.Op
+		key             ledger.OrderKey
+		id, correlation string
+		want            bool
+	}{
+		{ledger.OpReclaimCharge, job, "", "UNPAID_WORK/j-1", true},
+		{ledger.OpReclaimCharge, job, "", "UNPAID_WORK/j-2", false},
+		{ledger.OpReclaimCharge, job, "", "LATE_COMMIT/j-1", false},
+		{ledger.OpReinstate, order, "r-1", "REVERSED_NOT_REFUNDED/o-1/coupon", true},
+		{ledger.OpReinstate, order, "r-1", "REVERSED_NOT_REFUNDED/trace", false},
+		{ledger.OpReclaim, order, "case:LATE_COMMIT/o-1/coupon#2", "LATE_COMMIT/o-1/coupon", true},
+		{ledger.OpReclaim, order, "case:123", "LATE_COMMIT/o-1/coupon", false},
+	} {
+		c := ledger.Command{Op: tc.op, Key: tc.key, ID: tc.id, Correlation: tc.correlation}
+		if got := IsRepair(&c); got != tc.want {
+			t.Errorf("%s %q with correlation %q is a repair: %t, want %t", c.Op, c.ID, c.Correlation, got, tc.want)
+		}
+	}
+}

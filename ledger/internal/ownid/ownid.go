@@ -1,0 +1,22 @@
+// Package ownid recognizes the command IDs that Coffer itself gives to commands on single benefits.
+//
+// A receipt has no other record of its sender, and callers choose their payment and operation IDs freely. So only the
+// exact form counts: a caller's "case:123" or "revision fee" is an ordinary ID. The manual lists these forms.
+package ownid
+
+import "regexp"
+
+var (
+	fact     = regexp.MustCompile(`^fact:([^/]+/.|[0-9a-f]{64}$)`)
+	revision = regexp.MustCompile(`^revision [0-9]+( quote| #[0-9]+)?$`)
+	repair   = regexp.MustCompile(`^case:[A-Z_]+/.`)
+)
+
+// OfFact reports whether id is that of a command that a fact has sent.
+func OfFact(id string) bool { return fact.MatchString(id) }
+
+// OfRevision reports whether id is that of a step of an order that no payment ID identifies.
+func OfRevision(id string) bool { return revision.MatchString(id) }
+
+// OfRepair reports whether id is that of the repair of a case.
+func OfRepair(id string) bool { return repair.MatchString(id) }
