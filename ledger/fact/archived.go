@@ -12,37 +12,61 @@ import (
 func (p *planner) archivedRejection(f *Row) *ledger.Rejection {
 	for i := range p.view.Reservations {
 		res := &p.view.Reservations[i]
-		affected := len(f.Lines) == 0 || slices.ContainsFunc(f.Lines, func(l Line) bool { return l.Benefit == res.Key.Benefit })
-		if res.Archive != 0 && affected && res.Key.IsJob() == f.Kind.isJob() {
+		if res.Archive == 0 || res.Key.IsJob() != f.Kind.isJob() {
+			continue
+		}
+
+		named := slices.ContainsFunc(f.Lines, func(l Line) bool { return l.Benefit == res.Key.Benefit })
+		if named || len(f.Lines) == 0 {
 			return res.Archived()
 		}
 	}
 	return nil
 }
 
-// archivedStake returns the amount that a fact without amounts would have moved if its benefits were not archived. In
-// general, that is the unspent amount if the fact reports a successful payment or job, and otherwise the spent amount.
+func (p *planner) isArchived(l Line) bool {
+	res := p.benefits[l.Benefit]
+	return res != nil && res.Archive != 0
+}
+
+// archivedStep decides the archived benefits of a fact, given their rejection.
+func (p *planner) archivedStep(f *Row, r *ledger.Rejection) (step, Stake) {
+	if p.doneInArchive(f) {
+		return step{reason: "the order is archived and already reflects this fact"}, Stake{}
+	}
+
+	st := step{permanent: true, code: r.Code, reason: rejectionText(r) + "; " + r.Advice()}
+	return st, p.archivedStake(f)
+}
+
+// archivedStake returns the amount that a fact without amounts would have moved if its benefits were not archived.
 func (p *planner) archivedStake(f *Row) (stake Stake) {
 	archive := p.archiveView()
 	for _, l := range archive.Select(f).Lines {
 		a := archive.reservation(l.Benefit).Attempt(l.Attempt)
-		if a == nil || l.Amount != 0 || !tookEffect(a) {
-			continue
+		if l.Amount == 0 && tookEffect(a) {
+			stake.add(wouldMove(f.Kind, a), a.Leg.Currency)
 		}
-		amount := a.Leg.Committed - a.Leg.Reversed
-		switch {
-		case f.Kind == PaymentSucceeded:
-			amount = a.Returned()
-		case f.Kind == RefundCancelled:
-			amount = a.Leg.Reversed
-		case f.Kind == JobSucceeded && !a.Delivered():
-			amount = a.Leg.Amount - amount
-		case f.Kind == JobSucceeded, f.Kind == OrderCompleted, f.Kind == JobFailed && a.Delivered():
-			amount = 0
-		}
-		stake.add(amount, a.Leg.Currency)
 	}
 	return stake
+}
+
+// wouldMove returns how much of an attempt that holds nothing a fact of the given kind would spend or return.
+func wouldMove(kind Kind, a *ledger.Attempt) int64 {
+	spent := a.Leg.Committed - a.Leg.Reversed
+
+	switch {
+	case kind == OrderCompleted, kind.isJob() && a.Delivered():
+		return 0
+	case kind == PaymentSucceeded:
+		return a.Returned()
+	case kind == JobSucceeded:
+		return a.Leg.Amount - spent
+	case kind == RefundCancelled:
+		return a.Leg.Reversed
+	default:
+		return spent
+	}
 }
 
 // archiveView returns a view of the order in which the archived rows are the reservations.
@@ -82,10 +106,14 @@ func stakeOf(problem *revision.Problem) (stake Stake) {
 // arrives after its order was archived. It returns false if some archived row was not read.
 func (p *planner) doneInArchive(f *Row) bool {
 	archive := p.archiveView()
-	if slices.ContainsFunc(p.view.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 && archive.reservation(r.Key.Benefit) == nil }) {
+	unread := func(r ledger.Reservation) bool { return r.Archive != 0 && archive.reservation(r.Key.Benefit) == nil }
+	if slices.ContainsFunc(p.view.Reservations, unread) {
 		return false
 	}
+
 	v := newPlanner(archive).plan(f)
+	applied := v.State == Applied && len(v.Send) == 0
+
 	// A fact about a charge can be applied without any effect: the failure of a delivered job changes nothing.
-	return v.State == Applied && len(v.Send) == 0 && (len(v.Effects) > 0 || f.Kind.isJob())
+	return applied && (len(v.Effects) > 0 || f.Kind.isJob())
 }

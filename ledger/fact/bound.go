@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"math"
 	"slices"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
@@ -17,25 +15,6 @@ import (
 // paymentOutcomes maps the kinds of facts about a payment to what they say.
 var paymentOutcomes = map[Kind]revision.Outcome{
 	PaymentSucceeded: revision.Succeeded, PaymentFailed: revision.Failed, PaymentDeclined: revision.Waiting,
-}
-
-// validateRevision checks the revision that a fact names.
-func (f *Fact) validateRevision() *ledger.Rejection {
-	_, aboutPayment := paymentOutcomes[f.Kind]
-	value := fmt.Sprint(f.Revision)
-	switch {
-	case f.Kind == PaymentDeclined && len(f.Lines) > 0:
-		return invalid("lines", fmt.Sprint(len(f.Lines)), "none", "is not valid for "+f.Kind.String())
-	case f.Revision == 0:
-		return nil
-	case f.Revision > math.MaxInt64:
-		return invalid("revision", value, "0 to 9223372036854775807", "is out of range")
-	case !aboutPayment:
-		return invalid("revision", value, "0", "is not valid for "+f.Kind.String())
-	case len(f.Lines) > 0:
-		return invalid("revision", value, "either a revision or lines", "cannot be combined with lines")
-	}
-	return nil
 }
 
 // Message returns what the fact tells its order's history, and false if it tells it nothing.
@@ -72,8 +51,13 @@ func (v *View) binding(f *Fact) *revision.Payment {
 	if v.History == nil || len(v.History.Payments) == 0 {
 		return nil
 	}
+
 	m, ok := f.Message()
-	if p := v.History.Payment(m.ID); ok && p != nil && p.Bound && p.Tracked {
+	if !ok {
+		return nil
+	}
+
+	if p := v.History.Payment(m.ID); p != nil && p.Bound && p.Tracked {
 		return p
 	}
 	return nil
@@ -103,50 +87,67 @@ func (v *View) bought(p *revision.Payment) (lines []Line) {
 // planBound decides a fact about a payment that is bound to a revision.
 func (p *planner) planBound(f *Row, binding *revision.Payment) Verdict {
 	v := Verdict{ID: f.ID, Version: f.Version, State: Applied}
-	var steps []lineStep
-	switch {
-	case f.Kind == PaymentSucceeded:
+
+	var steps []lineStep // a decline has none, because the holds stay for the next try
+	switch f.Kind {
+	case PaymentSucceeded:
 		steps, v.Stake = p.successSteps(f, binding)
-	case f.Kind == PaymentDeclined:
-	case binding.Bought && f.Ref != "" && f.Source != SourcePayment:
-		reason := fmt.Sprintf("revision %d was paid for by payment %.40q, which is now reported as failed", binding.Revision, f.Ref)
-		steps = []lineStep{{step: step{permanent: true, reason: reason}}}
-	default:
-		for _, l := range p.view.selectLatest(f).Lines {
-			st, _ := findRelease(p.subject(f, l))
-			steps = append(steps, lineStep{l.Benefit, st})
-		}
+	case PaymentFailed:
+		steps = p.failureSteps(f, binding)
 	}
 	return p.conclude(f, v, steps)
+}
+
+// failureSteps returns the releases that a failure has led to, or its contradiction of a purchase.
+func (p *planner) failureSteps(f *Row, binding *revision.Payment) (steps []lineStep) {
+	if binding.Bought && f.reportsContradiction() {
+		reason := fmt.Sprintf("revision %d was paid for by payment %.40q, which is now reported as failed", binding.Revision, f.Ref)
+		return []lineStep{{step: step{permanent: true, reason: reason}}}
+	}
+
+	for _, l := range p.view.selectLatest(f).Lines {
+		st, _ := findRelease(p.subject(f, l))
+		steps = append(steps, lineStep{l.Benefit, st})
+	}
+	return steps
 }
 
 // successSteps returns the commits that a success has led to, and its problem.
 func (p *planner) successSteps(f *Row, binding *revision.Payment) (steps []lineStep, stake Stake) {
 	if problem := p.view.History.Problem(binding, revision.BenefitsOf(p.view.Reservations)); problem != nil {
-		st := step{wait: problem.Waits, permanent: !problem.Waits, code: problem.Code, reason: problem.Reason}
-		if first := p.firstReport(binding); first != f {
-			st = step{reason: "fact " + excerpt(first.ID.String()) + " reports the same problem: " + problem.Reason}
-		}
-		if p.reopenedByUndo(binding) {
-			st = step{reason: "the undo of a refund reports the same problem: " + problem.Reason}
-		}
+		st := p.reportOnce(f, binding, problem)
 		if st.permanent {
 			stake = stakeOf(p.view.History.Problem(binding, p.withArchived()))
 		}
 		steps = append(steps, lineStep{step: st})
 	}
+
 	for _, l := range p.view.bought(binding) {
 		s := p.subject(f, l)
 		st, found := s.findCommit()
-		if found && s.orderCancelled && s.attempt.State.HoldsMoney() {
-			st = s.awaitRefund(st, " was paid for after its order had been cancelled: it needs a refund")
+		if found {
+			st = s.unlessCancelled(st)
 		}
-		if st.send != nil && p.view.Refused[KeyOf(st.send)] != nil {
-			st.send, st.wait = nil, true
+
+		// The only command here is the reversal of a zero-cost benefit.
+		if st.send != nil && p.view.refusal(st.send) != nil {
+			st.send = nil
+			st.wait = true
 		}
 		steps = append(steps, lineStep{l.Benefit, st})
 	}
 	return steps, stake
+}
+
+// reportOnce returns the step by which f reports a payment's problem, or refers to the fact that does.
+func (p *planner) reportOnce(f *Row, binding *revision.Payment, problem *revision.Problem) step {
+	if p.reopenedByUndo(binding) {
+		return step{reason: "the undo of a refund reports the same problem: " + problem.Reason}
+	}
+	if first := p.firstReport(binding); first != f {
+		return step{reason: "fact " + excerpt(first.ID.String()) + " reports the same problem: " + problem.Reason}
+	}
+	return problemStep(problem)
 }
 
 // reopenedByUndo reports whether a refund has closed the payment's case, and its undo has opened another.
@@ -161,21 +162,24 @@ func (p *planner) reopenedByUndo(binding *revision.Payment) bool {
 // firstReport returns the fact that carries the problem of a payment, so that one problem opens one case. That is the
 // earliest success for the same purchase that is not applied, or else the earliest of all.
 func (p *planner) firstReport(binding *revision.Payment) (first *Row) {
-	var open *Row
 	for i := range p.facts {
 		f := &p.facts[i]
 		other := p.view.binding(&f.Fact)
 		if f.Kind != PaymentSucceeded || other == nil {
 			continue
 		}
-		if other == binding || other.Bought && binding.Bought && other.Revision == binding.Revision {
-			first = cmp.Or(first, f)
-			if f.State != Applied {
-				open = cmp.Or(open, f)
-			}
+
+		boughtTogether := other.Bought && binding.Bought && other.Revision == binding.Revision
+		if other != binding && !boughtTogether {
+			continue
 		}
+
+		if f.State != Applied {
+			return f
+		}
+		first = cmp.Or(first, f)
 	}
-	return cmp.Or(open, first)
+	return first
 }
 
 // Missing returns what the payment of a fact has bought and the ledger has not spent.

@@ -34,15 +34,19 @@ func (v *View) orderRefund(f *Fact) *revision.Refund {
 // planOrderRefund keeps f open for as long as its problem lasts.
 func (p *planner) planOrderRefund(f *Row, r *revision.Refund) Verdict {
 	v := Verdict{ID: f.ID, Version: f.Version, State: Applied}
+
 	problem := p.view.History.RefundProblem(r, revision.BenefitsOf(p.view.Reservations))
-	if problem == nil || OfOrderRefund(f.Tenant, f.Order, r).ID != f.ID {
+	superseded := OfOrderRefund(f.Tenant, f.Order, r).ID != f.ID // a later problem has its own fact
+	if problem == nil || superseded {
 		return v
 	}
-	v.Stake = stakeOf(p.view.History.RefundProblem(r, p.withArchived()))
-	st := step{wait: problem.Waits, permanent: !problem.Waits, code: problem.Code, reason: problem.Reason}
+
+	st := problemStep(problem)
 	if ignoresDeadline(st) { // the order does not learn that an approval was denied or has expired
 		st.code = ""
 	}
+
+	v.Stake = stakeOf(p.view.History.RefundProblem(r, p.withArchived()))
 	return p.conclude(f, v, []lineStep{{step: st}})
 }
 
@@ -52,11 +56,15 @@ func (p *planner) planUndo(f *Row, r *revision.Refund) Verdict {
 		Op: ledger.OpUndoRefund, Key: ledger.OrderKey{Tenant: f.Tenant, Order: f.Order}, ID: r.ID,
 		Correlation: f.Correlation, By: ledger.Caller{Person: f.By}, Cart: &ledger.Cart{},
 	}
-	st := step{send: undo}
-	if r.Undone {
+
+	var st step
+	switch rej := p.view.refusal(undo); {
+	case r.Undone:
 		st = step{reason: "the order has undone refund " + excerpt(r.ID)}
-	} else if rej := p.view.Refused[KeyOf(undo)]; rej != nil {
-		st = step{wait: Transient(rej.Code), permanent: !Transient(rej.Code), code: rej.Code, reason: rejectionText(rej)}
+	case rej != nil:
+		st = refusedStep(rej.Code, rejectionText(rej))
+	default:
+		st = step{send: undo}
 	}
 	return p.conclude(f, Verdict{ID: f.ID, Version: f.Version, State: Applied}, []lineStep{{step: st}})
 }

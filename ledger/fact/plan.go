@@ -49,6 +49,9 @@ func KeyOf(c *ledger.Command) CommandKey {
 	return CommandKey{Op: c.Op, Benefit: c.Key.Benefit, Attempt: c.Attempt, ID: c.ID, Amount: c.Amount}
 }
 
+// refusal returns the rejection that c got after an earlier plan, or nil.
+func (v *View) refusal(c *ledger.Command) *ledger.Rejection { return v.Refused[KeyOf(c)] }
+
 // Verdict is the result of planning one fact.
 type Verdict struct {
 	ID
@@ -68,32 +71,41 @@ type Verdict struct {
 
 // Plan returns a verdict for each open fact of an order.
 func Plan(v *View) []Verdict {
-	rows := slices.Clone(v.Facts)
-	slices.SortStableFunc(rows, func(a, b Row) int {
-		return cmp.Or(
-			cmp.Compare(rules[a.Kind].rank, rules[b.Kind].rank), a.Received.Compare(b.Received),
-			strings.Compare(a.Source, b.Source), strings.Compare(a.Event, b.Event),
-		)
-	})
 	p := newPlanner(v)
-	p.facts = rows
+	p.facts = slices.Clone(v.Facts)
+	slices.SortStableFunc(p.facts, planningOrder)
+
 	plan := p.plan
 	if v.Revising() {
 		plan = p.awaitRevision
 	}
+
 	var out []Verdict
-	for i := range rows {
-		f := &rows[i]
+	for i := range p.facts {
+		f := &p.facts[i]
 		if !f.State.Open() {
 			continue
 		}
+
 		verdict := plan(f)
-		if len(verdict.Send) == 0 && !verdict.Blocked {
+		provisional := len(verdict.Send) > 0 || verdict.Blocked
+		if !provisional {
 			f.State = verdict.State // later facts see the new state
 		}
 		out = append(out, verdict)
 	}
 	return out
+}
+
+// planningOrder puts a payment before its refund, and a refund before its cancellation. The ID breaks ties, so that
+// concurrent planners agree.
+func planningOrder(a, b Row) int {
+	return cmp.Or(
+		cmp.Compare(rules[a.Kind].rank, rules[b.Kind].rank),
+		a.Received.Compare(b.Received),
+		strings.Compare(a.Source, b.Source),
+		strings.Compare(a.Event, b.Event),
+	)
 }
 
 // planner holds the state of one call to Plan.
@@ -117,34 +129,49 @@ type refundLine struct {
 
 func newPlanner(v *View) *planner {
 	p := &planner{
-		view: v, benefits: map[string]*ledger.Reservation{}, busy: map[string]bool{}, succeeded: map[uint32]bool{}, cancelled: map[refundLine]bool{},
+		view:           v,
+		benefits:       map[string]*ledger.Reservation{},
+		busy:           map[string]bool{},
+		succeeded:      map[uint32]bool{},
+		cancelled:      map[refundLine]bool{},
 		orderCancelled: map[Line]bool{},
 	}
+
 	for i := range v.Reservations {
 		p.benefits[v.Reservations[i].Key.Benefit] = &v.Reservations[i]
 	}
 	for i := range v.Facts {
-		f := &v.Facts[i]
-		switch {
-		case f.State == Resolved:
-		case f.Kind == JobSucceeded:
-			p.succeeded[f.Attempt] = true
-		case f.Kind == OrderCancelled && f.State == Applied && len(f.Lines) == 0:
-			p.orderCancelled[Line{Attempt: f.Attempt}] = true
-			p.orderCancelledAt = ledger.Later(p.orderCancelledAt, f.Settled)
-		case f.Kind == OrderCancelled && f.State == Applied:
-			for _, l := range f.Lines {
-				p.orderCancelled[l] = true
-			}
-		case f.Kind == RefundCancelled && len(f.Lines) == 0:
-			p.cancelled[refundLine{ref: f.Ref}] = true
-		case f.Kind == RefundCancelled:
-			for _, l := range v.refundLines(f) {
-				p.cancelled[refundLine{f.Ref, l.Benefit, l.Attempt}] = true
-			}
-		}
+		p.learn(&v.Facts[i])
 	}
 	return p
+}
+
+// learn records what f means for the order's other facts.
+func (p *planner) learn(f *Row) {
+	wholeOrder := len(f.Lines) == 0
+	appliedCancellation := f.Kind == OrderCancelled && f.State == Applied
+
+	switch {
+	case f.State == Resolved: // an operator has settled it elsewhere
+
+	case f.Kind == JobSucceeded:
+		p.succeeded[f.Attempt] = true
+
+	case appliedCancellation && wholeOrder:
+		p.orderCancelled[Line{Attempt: f.Attempt}] = true
+		p.orderCancelledAt = ledger.Later(p.orderCancelledAt, f.Settled)
+	case appliedCancellation:
+		for _, l := range f.Lines {
+			p.orderCancelled[l] = true
+		}
+
+	case f.Kind == RefundCancelled && wholeOrder:
+		p.cancelled[refundLine{ref: f.Ref}] = true
+	case f.Kind == RefundCancelled:
+		for _, l := range p.view.refundLines(f) {
+			p.cancelled[refundLine{f.Ref, l.Benefit, l.Attempt}] = true
+		}
+	}
 }
 
 // plan decides one fact.
@@ -166,123 +193,94 @@ func (p *planner) plan(f *Row) Verdict {
 
 // planLines decides a fact by the state of each benefit that it concerns.
 func (p *planner) planLines(f *Row) Verdict {
-	rule := rules[f.Kind]
 	v := Verdict{ID: f.ID, Version: f.Version, State: Applied}
 	sel := p.view.Select(f)
 	lines := sel.Lines
 	var steps []lineStep
-	if r := p.archivedRejection(f); r != nil { // skip the archived benefits, and plan the others below
-		if p.doneInArchive(f) {
-			steps = append(steps, lineStep{step: step{reason: "the order is archived and already reflects this fact"}})
-		} else {
-			steps = append(steps, lineStep{step: step{permanent: true, reason: rejectionText(r) + "; " + r.Advice(), code: r.Code}})
-			v.Stake = p.archivedStake(f)
-		}
-		lines = slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { res := p.benefits[l.Benefit]; return res != nil && res.Archive != 0 })
+
+	// No command reaches an archived benefit, so one step stands for all of them.
+	if r := p.archivedRejection(f); r != nil {
+		st, stake := p.archivedStep(f, r)
+		steps = append(steps, lineStep{step: st})
+		v.Stake = stake
+		lines = slices.DeleteFunc(slices.Clone(lines), p.isArchived)
 	}
-	if p.view.More && (len(f.Lines) == 0 && !f.Kind.isJob() || !p.allLoaded(lines)) {
-		v.State, v.Reason = Exception, fmt.Sprintf(
-			"the order has more than %d benefits, too many for this fact; commit, release or refund them one by one, and then resolve it", MaxLines)
-		return v
-	}
-	switch {
-	case sel.Conflict != "" && !p.refunded(f):
-		steps, v.Stake = append(steps, lineStep{step: step{permanent: true, reason: sel.Conflict}}), sel.Stake
-	case len(lines)+len(steps) > 0:
-	case p.refunded(f):
-		v.Reason = refundedInFull
-		return v
-	case f.Kind == PaymentFailed, f.Kind == PaymentDeclined, !p.view.Now.Before(f.Deadline):
-		v.Reason = "the order has no benefits"
-		return v
-	default: // a delayed reserve may still arrive
-		v.State, v.Reason = Pending, "the order has no reservation yet"
+
+	if p.concernsUnread(f, lines) {
+		const format = "the order has more than %d benefits, too many for this fact; " +
+			"commit, release or refund them one by one, and then resolve it"
+		v.State = Exception
+		v.Reason = fmt.Sprintf(format, MaxLines)
 		return v
 	}
+
+	// A refunded payment commits nothing, so it does not matter which cart it was for.
+	if sel.Conflict != "" && !p.refunded(f) {
+		steps = append(steps, lineStep{step: step{permanent: true, reason: sel.Conflict}})
+		v.Stake = sel.Stake
+	}
+
+	rule := rules[f.Kind]
 	for _, l := range lines {
 		s := p.subject(f, l)
 		steps = append(steps, lineStep{l.Benefit, p.step(s, &rule)})
 	}
+
+	if len(steps) == 0 {
+		v.State, v.Reason = p.withoutBenefits(f)
+		return v
+	}
 	return p.conclude(f, v, steps)
 }
 
-// lineStep is the step of one benefit, or of the whole fact if benefit is empty.
-type lineStep struct {
-	benefit string
-	step
+// concernsUnread reports whether f, with the given lines, may concern a reservation that the view has no room for.
+func (p *planner) concernsUnread(f *Row, lines []Line) bool {
+	if !p.view.More {
+		return false
+	}
+
+	wholeOrder := len(f.Lines) == 0 && !f.Kind.isJob()
+	return wholeOrder || slices.ContainsFunc(lines, func(l Line) bool { return p.benefits[l.Benefit] == nil })
 }
 
-// conclude completes the verdict v on a fact from the steps of its lines.
-func (p *planner) conclude(f *Row, v Verdict, steps []lineStep) Verdict {
-	var wait, permanent, done []step
-	for _, st := range steps {
-		switch {
-		case st.send != nil && p.busy[st.benefit]:
-			v.Blocked = true
-		case st.send != nil:
-			p.busy[st.benefit] = true
-			v.Send = append(v.Send, *st.send)
-		case st.permanent:
-			permanent = append(permanent, st.step)
-		case st.wait:
-			wait = append(wait, st.step)
-		default:
-			done = append(done, st.step)
-		}
-		v.Effects = append(v.Effects, st.effects...)
-	}
+// withoutBenefits decides a fact that applies to no benefit.
+func (p *planner) withoutBenefits(f *Row) (_ State, reason string) {
 	switch {
-	case len(permanent) > 0:
-		v.State, v.Reason, v.Code = Exception, summarizeReasons(permanent), permanent[0].code
-	case len(wait) > 0:
-		v.State, v.Reason, v.Code = Pending, summarizeReasons(wait), wait[0].code
-		if !p.view.Now.Before(f.Deadline) && !slices.ContainsFunc(wait, ignoresDeadline) {
-			v.State = Exception
-			v.Reason = fmt.Sprintf("still not applicable at its deadline, %s: %s", f.Deadline.UTC().Format("2006-01-02T15:04:05.000Z"), v.Reason)
-		}
-	default:
-		v.Reason = summarizeReasons(done)
+	case p.refunded(f):
+		return Applied, refundedInFull
+	case f.Kind == PaymentFailed, f.Kind == PaymentDeclined, p.overdue(f):
+		return Applied, "the order has no benefits"
+	default: // a delayed reserve may still arrive
+		return Pending, "the order has no reservation yet"
 	}
-	v.Reason = ledger.Truncate(v.Reason, maxReasonText)
-	return v
 }
 
-// ignoresDeadline reports whether a step waits for an approval or for the store to recover. Such waits never move the
-// fact to state EXCEPTION.
-func ignoresDeadline(s step) bool {
-	return s.code == ledger.ApprovalRequired || s.code != "" && s.code.Retryable()
-}
+func (p *planner) overdue(f *Row) bool { return !p.view.Now.Before(f.Deadline) }
 
 // refundedInFull is the reason given when a refunded payment commits nothing.
 const refundedInFull = "the payment was refunded in full, so nothing is spent"
 
 // refunded reports whether the order is fully refunded and f is the success or the refund of a registered payment.
 func (p *planner) refunded(f *Row) bool {
-	registered := f.Kind == PaymentSucceeded && p.view.payment(f) != nil || f.Kind == RefundSucceeded && f.Source == SourcePayment
-	return registered && p.view.RefundedInFull()
+	registeredSuccess := f.Kind == PaymentSucceeded && p.view.payment(f) != nil
+	registeredRefund := f.Kind == RefundSucceeded && f.Source == SourcePayment
+	return (registeredSuccess || registeredRefund) && p.view.RefundedInFull()
 }
 
-// allLoaded reports whether the view has the reservation of every line.
-func (p *planner) allLoaded(lines []Line) bool {
-	return !slices.ContainsFunc(lines, func(l Line) bool { return p.benefits[l.Benefit] == nil })
+// Revising reports whether a change of the whole order is pending or due, in which case the reservations do not form a valid
+// cart.
+func (v *View) Revising() bool {
+	return v.Unsettled || slices.ContainsFunc(v.Reservations, func(r ledger.Reservation) bool { return r.Fence != 0 })
 }
 
-// maxReasonText is the maximum length of a stored reason in bytes.
-const maxReasonText = 1024
+// awaitRevision plans a fact whose order is being revised. The fact stays pending, and the verdict resumes the
+// revision.
+func (p *planner) awaitRevision(f *Row) Verdict {
+	v := Verdict{ID: f.ID, Version: f.Version, State: Pending, Reason: "the order is being changed", Code: ledger.OrderPending}
 
-// summarizeReasons returns the first reason, followed by a count of the others.
-func summarizeReasons(steps []step) string {
-	var reasons []string
-	for _, s := range steps {
-		if s.reason != "" {
-			reasons = append(reasons, s.reason)
-		}
+	resume := ledger.ResumeOrder(f.Tenant, f.Order)
+	if p.view.refusal(&resume) == nil {
+		p.enqueue(&v, "", &resume)
 	}
-	switch len(reasons) {
-	case 0:
-		return ""
-	case 1:
-		return reasons[0]
-	}
-	return fmt.Sprintf("%s (and %d more)", reasons[0], len(reasons)-1)
+	return v
 }

@@ -2,7 +2,6 @@ package fact
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -26,8 +25,10 @@ type Stake struct {
 
 // add adds amount to the stake. It ignores an amount that is not positive, or whose currency differs from the stake's.
 func (s *Stake) add(amount int64, currency string) {
-	if amount > 0 && (s.Currency == "" || s.Currency == currency) {
-		s.Amount, s.Currency = s.Amount+amount, currency
+	sameCurrency := s.Currency == "" || s.Currency == currency
+	if amount > 0 && sameCurrency {
+		s.Amount += amount
+		s.Currency = currency
 	}
 }
 
@@ -89,148 +90,18 @@ func attemptWithReceipt(f *Row, res *ledger.Reservation, ops ...ledger.Op) *ledg
 	return nil
 }
 
-// committedAttempt returns the attempt that was committed or reclaimed under the fact's payment ID, or nil.
-func committedAttempt(f *Row, res *ledger.Reservation) *ledger.Attempt {
-	if a := attemptWithReceipt(f, res, ledger.OpCommit, ledger.OpReclaim); a != nil && a.Paid() {
-		return a
-	}
-	return nil
-}
-
-// spentBy returns the attempt that the payment f paid for, or nil. It is like committedAttempt, but also finds an
-// attempt that was committed under another ID and then refunded. It ignores attempts reserved after the fact arrived,
-// because those belong to another purchase.
-func (v *View) spentBy(f *Row, res *ledger.Reservation) *ledger.Attempt {
-	if a := committedAttempt(f, res); a != nil {
-		return a
-	}
-	if cur := v.current(res); cur != nil && !cur.Created.After(f.Received) {
-		return nil
-	}
-	for i := range slices.Backward(res.Attempts) {
-		if a := &res.Attempts[i]; a.State == ledger.StateReversed && !a.Created.After(f.Received) {
-			return a
-		}
-	}
-	return nil
-}
-
-// selectCart selects the attempts for a successful payment by comparing its recorded cart with the order's current
-// holds.
-func (v *View) selectCart(f *Row, cart Cart) Selection {
-	var sel, removed, added Selection
-	replaced, addedUnpaid := false, false
-	for res := range v.benefits {
-		// recorded is the benefit's attempt in the payment's cart, and cur its attempt in the current cart.
-		recorded, cur := res.Attempt(cart.attempt(res.Key.Benefit)), v.current(res)
-		switch spent := committedAttempt(f, res); {
-		case spent != nil:
-			sel.add(res, spent)
-		case recorded != nil && recorded.State == ledger.StateReversed:
-			sel.add(res, recorded)
-		case recorded == nil:
-			added.add(res, cur)
-			addedUnpaid = addedUnpaid || cur != nil && !cur.Paid()
-		case cur == recorded && cart.repriced(res.Key.Benefit, cur) && !v.ExcludesEdit(f, res.Key.Benefit, cur):
-			replaced = true
-		case cur == nil || cur == recorded:
-			if v.removedByCaller(recorded) || cur == nil {
-				removed.add(res, recorded)
-			} else {
-				sel.add(res, recorded)
-			}
-		case cur.Paid(), cur.Number == f.Attempt,
-			cur.Leg.Amount == cart.amount(res.Key.Benefit) && cur.Leg.Bucket.Budget == recorded.Leg.Bucket.Budget:
-			sel.add(res, cur) // the newer attempt is committed, is named by the fact, or has the same amount and budget
-		default:
-			replaced = true
-		}
-	}
-	swapped := len(removed.Lines) > 0 && len(added.Lines) > 0
-	switch {
-	case replaced, swapped && addedUnpaid:
-		v.recordConflict(f, cart, &sel)
-	case swapped: // the new benefits were already committed in place of the old ones
-		sel.Lines = append(sel.Lines, added.Lines...)
-	default:
-		sel.Lines = slices.Concat(sel.Lines, removed.Lines, added.Lines)
-	}
-	return sel
-}
-
-// recordConflict records in sel that the cart changed during a payment.
-func (v *View) recordConflict(f *Row, paid Cart, sel *Selection) {
-	sel.Conflict = fmt.Sprintf("the cart changed after payment %s started. It paid for %s; the order now has %s. "+
-		"Commit the new benefits if the customer received them, or release them if not", excerpt(f.Ref), v.describe(paid), v.describe(v.Cart()))
-	for _, l := range paid {
-		a := v.reservation(l.Benefit).Attempt(l.Attempt)
-		if a != nil && Cart(sel.Lines).attempt(l.Benefit) == 0 {
-			sel.Stake.add(l.Amount-a.Leg.Committed, a.Leg.Currency)
-		}
-	}
-}
-
-// selectPaid selects the attempts for a successful payment that has no recorded cart.
-func (v *View) selectPaid(f *Row) (sel Selection) {
-	for res := range v.benefits {
-		a := v.spentBy(f, res)
-		if a == nil {
-			a = explicitAttempt(f, res)
-		}
-		if a == nil {
-			a = v.current(res)
-		}
-		if last := latest(res, tookEffect); a == nil && last != nil && v.releasedWithOrder(last) {
-			a = last
-		}
-		sel.add(res, a)
-	}
-	return sel
-}
-
-// releasedWithOrder reports whether attempt a was released because the whole order was cancelled, and not because the
-// cart changed. The order counts as cancelled if nothing was reserved after the release, and the caller also released
-// every other benefit that was still active.
-func (v *View) releasedWithOrder(a *ledger.Attempt) bool {
-	release := cmp.Or(a.Withdrawal(), firstAccepted(a, ledger.OpRelease))
-	if release == nil {
-		return false
-	}
-	afterRelease := func(rc *ledger.Receipt) bool {
-		x, y := &rc.Outcome, &release.Outcome
-		return x.At.After(y.At) || x.At.Equal(y.At) && x.Bucket == y.Bucket && x.Seq > y.Seq
-	}
-	for res := range v.benefits {
-		for i := range res.Attempts {
-			other := &res.Attempts[i]
-			if slices.ContainsFunc(other.Receipts, func(rc ledger.Receipt) bool { return rc.Op == ledger.OpReserve && afterRelease(&rc) }) {
-				return false
-			}
-			if other == a || !tookEffect(other) || v.removedByCaller(other) {
-				continue
-			}
-			// A void receipt means that the caller removed the benefit from the cart after its hold had ended. If
-			// another benefit is still in the cart, the order was not cancelled.
-			if release.Void && other == v.current(res) {
-				return false
-			}
-			if end := firstAccepted(other, ledger.OpRelease, ledger.OpExpire); end == nil || end.Outcome.Committed > 0 || afterRelease(end) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
 // selectFailed selects the holds that a failed payment covered. A failure is reported only once no payment of the order
 // can succeed. Earlier failures were therefore not reported, so the holds of those payments are selected too.
 func (v *View) selectFailed(f *Row, failed *Payment) (sel Selection) {
 	for res := range v.benefits {
 		sel.add(res, attemptWithReceipt(f, res, ledger.OpRelease))
+
 		a := latest(res, tookEffect)
-		if a != nil && slices.ContainsFunc(v.Payments, func(p Payment) bool {
-			return (p.ID == failed.ID || p.Outcome == NotPaid) && p.Cart.attempt(res.Key.Benefit) == a.Number
-		}) {
+		inFailedCart := func(p Payment) bool {
+			hasFailed := p.ID == failed.ID || p.Outcome == NotPaid
+			return hasFailed && p.Cart.attempt(res.Key.Benefit) == a.Number
+		}
+		if a != nil && slices.ContainsFunc(v.Payments, inFailedCart) {
 			sel.add(res, a)
 		}
 	}
@@ -272,21 +143,23 @@ func (v *View) refundLines(f *Row) []Line {
 	for _, l := range f.Lines {
 		linesPerBenefit[l.Benefit]++
 	}
+
 	lines := slices.Clone(f.Lines)
 	for i, l := range lines {
 		res := v.reservation(l.Benefit)
 		if res == nil || linesPerBenefit[l.Benefit] > 1 {
 			continue
 		}
-		if a := res.Attempt(l.Attempt); l.Attempt > 1 && a != nil && a.Leg.Committed > 0 {
+
+		named := res.Attempt(l.Attempt)
+		explicit := l.Attempt > 1 && named != nil
+		if explicit && named.Leg.Committed > 0 {
 			continue
 		}
-		a := attemptWithReceipt(f, res, ledger.OpReverse)
-		if a == nil {
-			a = latest(res, tookEffect)
-		}
-		if a != nil {
-			lines[i].Attempt = a.Number
+
+		paid := cmp.Or(attemptWithReceipt(f, res, ledger.OpReverse), latest(res, tookEffect))
+		if paid != nil {
+			lines[i].Attempt = paid.Number
 		}
 	}
 	return lines
@@ -298,14 +171,21 @@ func (v *View) selectRefund(f *Row) (sel Selection) {
 	for res := range v.benefits {
 		sel.add(res, attemptWithReceipt(f, res, ledger.OpReverse))
 	}
+
+	// A refund that still waits has no receipts, so its fact names the benefits.
 	for i := range v.Facts {
-		if refund := &v.Facts[i]; refund.Kind == RefundSucceeded && refund.Ref == f.Ref && refund.State != Resolved {
-			for _, l := range v.refundLines(refund) {
-				res := v.reservation(l.Benefit)
-				sel.add(res, res.Attempt(l.Attempt))
-			}
+		refund := &v.Facts[i]
+		sameRefund := refund.Kind == RefundSucceeded && refund.Ref == f.Ref
+		if !sameRefund || refund.State == Resolved {
+			continue
+		}
+
+		for _, l := range v.refundLines(refund) {
+			res := v.reservation(l.Benefit)
+			sel.add(res, res.Attempt(l.Attempt))
 		}
 	}
+
 	if len(sel.Lines) == 0 {
 		return v.selectLatest(f)
 	}
