@@ -49,30 +49,33 @@ type Advice struct {
 // for at least as long. It prefers past payments with the same code and a similar amount, then those with the same
 // code, and finally uses all of them. It takes the first of these groups that has at least MinSamples samples.
 func Advise(past []Past, target Past) Advice {
-	var a Advice
-	for _, group := range []struct {
+	groups := []struct {
 		label   string
 		matches func(Past) bool
 	}{
 		{"channel, code and amount", func(p Past) bool { return p.Code == target.Code && p.Band == target.Band }},
 		{"channel and code", func(p Past) bool { return p.Code == target.Code }},
 		{"channel", func(Past) bool { return true }},
-	} {
-		n, succeeded := 0, 0
+	}
+
+	var a Advice
+	for _, group := range groups {
+		var count, succeeded int
 		for _, p := range past {
 			if p.Age >= target.Age && group.matches(p) {
-				n++
+				count++
 				if p.Succeeded {
 					succeeded++
 				}
 			}
 		}
-		if a = wilsonInterval(succeeded, n); n >= MinSamples {
-			a.Like = group.label
-			return a
+
+		a = wilsonInterval(succeeded, count)
+		a.Like = group.label
+		if count >= MinSamples {
+			break
 		}
 	}
-	a.Like = "channel"
 	return a
 }
 
@@ -82,10 +85,15 @@ func wilsonInterval(succeeded, count int) Advice {
 	if count == 0 {
 		return Advice{High: 1}
 	}
+
 	const z = 1.96
-	n, p := float64(count), float64(succeeded)/float64(count)
-	mid, half := p+z*z/(2*n), z*math.Sqrt(p*(1-p)/n+z*z/(4*n*n))
-	return Advice{Rate: p, Low: max(0, (mid-half)/(1+z*z/n)), High: min(1, (mid+half)/(1+z*z/n)), Count: count}
+	n := float64(count)
+	p := float64(succeeded) / n
+
+	mid := p + z*z/(2*n)
+	half := z * math.Sqrt(p*(1-p)/n+z*z/(4*n*n))
+	scale := 1 + z*z/n
+	return Advice{Rate: p, Low: max(0, (mid-half)/scale), High: min(1, (mid+half)/scale), Count: count}
 }
 
 // Calibration measures the accuracy of Advise by predicting each past payment from the earlier ones.

@@ -37,8 +37,27 @@ func (n Notice) Early(p *Payment, rej *ledger.Rejection) bool {
 		return n.Report.Source != ByPerson && (p == nil || rej.Code == ledger.RefundNotFound)
 	case n.Return == nil:
 		return false
+	case p == nil:
+		return true
 	}
-	return p == nil || rej.Code == ledger.PaymentIllegalState && (n.Return.Taken || p.active())
+
+	// The channel has already executed a chargeback, so it is kept even if its payment seems to have failed.
+	notSucceeded := rej.Code == ledger.PaymentIllegalState
+	return notSucceeded && (n.Return.Taken || p.active())
+}
+
+func (n Notice) validate() *ledger.Rejection {
+	if n.Report != nil {
+		return n.Report.validate()
+	}
+
+	probe := *n.Return // validate a copy, because validate fills in the attempt, which is not known yet
+	return probe.validate(1)
+}
+
+// dispensable reports whether the notice is a report without a final result, which a full backlog may drop.
+func (n Notice) dispensable() bool {
+	return n.Report != nil && n.Report.Result != ResultSucceeded && n.Report.Result != ResultFailed
 }
 
 // Add stores a notice, and reports whether the backlog changed. p is nil if the payment is not registered.
@@ -46,64 +65,85 @@ func (backlog *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rej
 	if rej := ledger.CheckID("payment_id", backlog.Payment); rej != nil {
 		return false, rej
 	}
+	if rej := n.validate(); rej != nil {
+		return false, rej
+	}
+
 	if n.Report != nil {
 		r := *n.Report
 		r.Text = ledger.Truncate(r.Text, MaxText)
-		n.Report, rej = &r, r.validate()
-	} else {
-		probe := *n.Return // validate a copy, because validate fills in the attempt, which is not known yet
-		rej = probe.validate(1)
+		n.Report = &r
 	}
-	if rej != nil {
-		return false, rej
+	if known, conflict := backlog.has(n); known {
+		return false, conflict
 	}
-	for _, o := range backlog.Notices {
-		switch a, b := o.Return, n.Return; {
-		case o.Report != nil && n.Report != nil && o.Report.sameContent(n.Report):
-			return false, nil
-		case a == nil || b == nil || a.ID != b.ID:
-		case a.Amount == b.Amount && a.Taken == b.Taken && slices.Equal(a.Lines, b.Lines):
-			return false, nil
-		default:
-			return false, Conflict(b.ID, "amount_minor", "lines", "chargeback")
-		}
-	}
+
 	if p != nil {
 		backlog.Order, backlog.Currency = p.Order, p.Currency
 	}
-	if len(backlog.Notices) >= MaxNotices { // make room by dropping a report with a non-final result
-		i := slices.IndexFunc(backlog.Notices, func(o Notice) bool {
-			return o.Report != nil && o.Report.Result != ResultSucceeded && o.Report.Result != ResultFailed
-		})
+
+	if len(backlog.Notices) >= MaxNotices {
+		i := slices.IndexFunc(backlog.Notices, Notice.dispensable)
 		if i < 0 {
-			changed, backlog.Overflow = !backlog.Overflow, true
+			changed = !backlog.Overflow
+			backlog.Overflow = true
 			return changed, nil
 		}
 		backlog.Notices = slices.Delete(slices.Clone(backlog.Notices), i, i+1)
 	}
+
 	backlog.Notices = append(slices.Clip(backlog.Notices), n)
 	return true, nil
+}
+
+// has reports whether the backlog has the same report or refund ID as n. conflict is set if that refund differs.
+func (backlog *Backlog) has(n Notice) (known bool, conflict *ledger.Rejection) {
+	for _, o := range backlog.Notices {
+		if o.Report != nil && n.Report != nil && o.Report.sameContent(n.Report) {
+			return true, nil
+		}
+
+		a, b := o.Return, n.Return
+		if a == nil || b == nil || a.ID != b.ID {
+			continue
+		}
+
+		if a.Amount == b.Amount && a.Taken == b.Taken && slices.Equal(a.Lines, b.Lines) {
+			return true, nil
+		}
+		return true, Conflict(b.ID, "amount_minor", "lines", "chargeback")
+	}
+	return false, nil
 }
 
 // Drain applies every notice that has become applicable to the payment in c, and removes those notices from the
 // backlog.
 func (v *View) Drain(c *Change, backlog *Backlog) {
-	backlog.Order, backlog.Currency, backlog.Notices = c.Payment.Order, c.Payment.Currency, slices.Clone(backlog.Notices)
+	backlog.Order, backlog.Currency = c.Payment.Order, c.Payment.Currency
+	backlog.Notices = slices.Clone(backlog.Notices)
+
 	view := *v
-	for i := 0; i < len(backlog.Notices); i++ {
+	for i := 0; i < len(backlog.Notices); {
 		view.All = view.With(&c.Payment)
-		var next Change
-		var rej *ledger.Rejection
-		if n := backlog.Notices[i]; n.Report != nil {
-			next, rej = view.Report(&c.Payment, *n.Report)
-		} else {
-			next, rej = view.Refund(&c.Payment, *n.Return)
+		next, rej := view.applyNotice(&c.Payment, backlog.Notices[i])
+		if rej != nil {
+			i++
+			continue
 		}
-		if rej == nil {
-			c.Payment, c.Why = next.Payment, cmp.Or(c.Why, next.Why)
-			backlog.Notices, i = slices.Delete(backlog.Notices, i, i+1), -1 // restart: an earlier notice may apply now
-		}
+
+		c.Payment = next.Payment
+		c.Why = cmp.Or(c.Why, next.Why)
+
+		backlog.Notices = slices.Delete(backlog.Notices, i, i+1)
+		i = 0 // an earlier notice may apply now
 	}
+}
+
+func (v *View) applyNotice(p *Payment, n Notice) (Change, *ledger.Rejection) {
+	if n.Report != nil {
+		return v.Report(p, *n.Report)
+	}
+	return v.Refund(p, *n.Return)
 }
 
 // Empty reports whether the backlog has no notices and has not overflowed.
@@ -114,21 +154,36 @@ func (backlog *Backlog) Cases() []casefile.Case {
 	if backlog.Empty() {
 		return nil
 	}
-	c := casefile.Case{Tenant: backlog.Tenant, Kind: casefile.UnappliedReport, Subject: backlog.Payment, Order: backlog.Order, Currency: backlog.Currency}
-	c.Evidence = fmt.Sprintf("payment %s is not registered, and these notices are waiting for it", excerpt(backlog.Payment))
-	if backlog.Order != "" {
-		c.Evidence = fmt.Sprintf("these notices cannot be applied to payment %s yet", excerpt(backlog.Payment))
+
+	c := casefile.Case{
+		Tenant: backlog.Tenant, Kind: casefile.UnappliedReport, Subject: backlog.Payment,
+		Order: backlog.Order, Currency: backlog.Currency, Evidence: backlog.describe(),
 	}
-	if backlog.Overflow {
-		c.Evidence = fmt.Sprintf("more than %d notices were deferred and the rest were dropped: check the payment with its channel; %s", MaxNotices, c.Evidence)
-	}
-	for i, n := range backlog.Notices {
-		c.Evidence += map[bool]string{true: ": ", false: ", "}[i == 0] + n.String()
+	for _, n := range backlog.Notices {
 		if n.Return != nil && backlog.Currency != "" {
 			c.Amount += min(n.Return.Amount, ledger.MaxSum)
 		}
 	}
 	return []casefile.Case{c}
+}
+
+// describe says why the notices wait, and lists them.
+func (backlog *Backlog) describe() string {
+	text := fmt.Sprintf("payment %s is not registered, and these notices are waiting for it", excerpt(backlog.Payment))
+	if backlog.Order != "" {
+		text = fmt.Sprintf("these notices cannot be applied to payment %s yet", excerpt(backlog.Payment))
+	}
+	if backlog.Overflow {
+		const format = "more than %d notices were deferred and the rest were dropped: check the payment with its channel; %s"
+		text = fmt.Sprintf(format, MaxNotices, text)
+	}
+
+	separator := ": "
+	for _, n := range backlog.Notices {
+		text += separator + n.String()
+		separator = ", "
+	}
+	return text
 }
 
 func (n Notice) String() string {

@@ -21,7 +21,7 @@ func Summaries(all []Payment, carts map[string]fact.Cart) []fact.Payment {
 
 func (p *Payment) outcome() fact.Outcome {
 	switch {
-	case p.State == Created || p.State.open():
+	case p.State.undecided():
 		return fact.MaySucceed
 	case p.State != Succeeded:
 		return fact.NotPaid

@@ -40,8 +40,10 @@ func (f *caseFinder) add(kind casefile.Kind, refund string, amount int64, format
 	if refund != "" {
 		subject += "/" + refund
 	}
+
 	f.out = append(f.out, casefile.Case{
-		Tenant: f.Tenant, Kind: kind, Subject: subject, Order: f.Order, Amount: amount, Currency: f.Currency, Evidence: fmt.Sprintf(format, args...),
+		Tenant: f.Tenant, Kind: kind, Subject: subject, Order: f.Order,
+		Amount: amount, Currency: f.Currency, Evidence: fmt.Sprintf(format, args...),
 	})
 }
 
@@ -51,61 +53,86 @@ func (p *Payment) money(minor int64) string { return money.Text(minor, p.Currenc
 // the payment itself if the ID is empty.
 func (f *caseFinder) checkContradiction(refund string, amount int64, t *Transfer) {
 	d := &t.Doubt
-	at := d.At.UTC().Format("2006-01-02 15:04:05 UTC")
-	switch {
-	case d.Result == 0:
-	case d.Currency == f.Currency: // an amount that could not be applied; see recordUnapplied
-		detail := "see the payment's history"
-		for _, r := range f.Reports {
-			if r.Standing == Contrary && r.Last.Equal(d.At) {
-				detail = r.Text
-			}
-		}
-		f.add(casefile.AmountDiffers, refund, d.Amount, "channel %s reported %s at %s, which was not applied: %s", excerpt(f.Channel), f.money(d.Amount), at, detail)
-	case d.Currency != "" || d.Amount != 0 && d.Amount != amount:
-		currency := cmp.Or(d.Currency, f.Currency)
-		f.add(casefile.AmountDiffers, refund, d.Amount, "channel %s reported at %s an amount of %s, but the amount is %s", excerpt(f.Channel), at, money.Text(d.Amount, currency), f.money(amount))
-		f.out[len(f.out)-1].Currency = currency
-	case d.Result == ResultSucceeded:
-		f.add(casefile.PaidAfterAll, refund, amount, "channel %s reported at %s that it succeeded, but it was %s", excerpt(f.Channel), at, t.State)
-	default:
-		f.add(casefile.StateDiffers, refund, amount, "channel %s reported at %s that it %s, but it was %s", excerpt(f.Channel), at, d.Result, t.State)
+	if d.Result == 0 {
+		return
 	}
+
+	channel := excerpt(f.Channel)
+	at := d.At.UTC().Format("2006-01-02 15:04:05 UTC")
+	otherAmount := d.Amount != 0 && d.Amount != amount
+
+	switch {
+	case d.Currency == f.Currency: // an amount that could not be applied; see recordUnapplied
+		const format = "channel %s reported %s at %s, which was not applied: %s"
+		f.add(casefile.AmountDiffers, refund, d.Amount, format, channel, f.money(d.Amount), at, f.explain(d))
+
+	case d.Currency != "", otherAmount:
+		const format = "channel %s reported at %s an amount of %s, but the amount is %s"
+		currency := cmp.Or(d.Currency, f.Currency)
+		f.add(casefile.AmountDiffers, refund, d.Amount, format, channel, at, money.Text(d.Amount, currency), f.money(amount))
+		f.out[len(f.out)-1].Currency = currency
+
+	case d.Result == ResultSucceeded:
+		const format = "channel %s reported at %s that it succeeded, but it was %s"
+		f.add(casefile.PaidAfterAll, refund, amount, format, channel, at, t.State)
+
+	default:
+		const format = "channel %s reported at %s that it %s, but it was %s"
+		f.add(casefile.StateDiffers, refund, amount, format, channel, at, d.Result, t.State)
+	}
+}
+
+// explain returns the text of the report behind a doubt, if the payment still has it.
+func (p *Payment) explain(d *Doubt) string {
+	for _, r := range slices.Backward(p.Reports) {
+		if r.Standing == Contrary && r.Last.Equal(d.At) {
+			return r.Text
+		}
+	}
+	return "see the payment's history"
 }
 
 // checkBookings adds cases for statement bookings that do not match the payment.
 func (f *caseFinder) checkBookings() {
-	if sum := f.netBooked(); f.State != Succeeded && sum < 0 {
-		f.addUnlessAccepted(casefile.OverRefunded, -sum, "channel %s has booked a debit of %s, but the payment is %s", excerpt(f.Channel), f.money(-sum), f.State)
+	net := f.netBooked()
+	unpaid := f.State != Succeeded
+
+	if unpaid && net < 0 {
+		const format = "channel %s has booked a debit of %s, but the payment is %s"
+		f.addUnlessAccepted(casefile.OverRefunded, -net, format, excerpt(f.Channel), f.money(-net), f.State)
 		return
-	} else if sum > 0 && !f.State.open() && f.State != Succeeded {
-		f.addUnlessAccepted(casefile.PaidAfterAll, sum, "channel %s has booked %s, but it is %s", excerpt(f.Channel), f.money(sum), f.State)
+	}
+	if unpaid && net > 0 && !f.State.open() {
+		const format = "channel %s has booked %s, but it is %s"
+		f.addUnlessAccepted(casefile.PaidAfterAll, net, format, excerpt(f.Channel), f.money(net), f.State)
 		return
 	}
-	mismatched := int64(0)
-	for i, booking := range f.Booked {
-		if booking.Amount > 0 && booking.Amount != f.Amount && !slices.ContainsFunc(f.Booked[:i], func(o Booked) bool { return o.Amount == booking.Amount }) {
-			mismatched += booking.Amount * int64(max(0, f.extraCredits(booking.Amount)-f.countBooked(-booking.Amount)))
-		}
+
+	if excess := f.excessOfOtherAmounts(); excess > 0 {
+		const format = "channel %s has booked %s, but the amount is %s"
+		f.addUnlessAccepted(casefile.AmountDiffers, excess, format, excerpt(f.Channel), f.money(excess), f.money(f.Amount))
 	}
-	if mismatched > 0 {
-		f.addUnlessAccepted(casefile.AmountDiffers, mismatched, "channel %s has booked %s, but the amount is %s", excerpt(f.Channel), f.money(mismatched), f.money(f.Amount))
-	}
-	if excess := f.Amount * int64(max(0, f.extraCredits(f.Amount)-f.countBooked(-f.Amount))); excess > 0 {
-		f.addUnlessAccepted(casefile.BookedTwice, excess, "channel %s has booked it %d times, which is %s too much", excerpt(f.Channel), f.countBooked(f.Amount), f.money(excess))
+	if excess := f.excess(f.Amount); excess > 0 {
+		const format = "channel %s has booked it %d times, which is %s too much"
+		f.addUnlessAccepted(casefile.BookedTwice, excess, format, excerpt(f.Channel), f.countBooked(f.Amount), f.money(excess))
 	}
 }
 
 // checkConsistency adds cases for a payment that is over-refunded, missing from statements, or a duplicate.
 func (f *caseFinder) checkConsistency(all []Payment) {
 	if refunded := f.RefundedAmount(); refunded > f.Amount {
-		f.addUnlessAccepted(casefile.OverRefunded, refunded-f.Amount, "%s was refunded, but only %s was paid", f.money(refunded), f.money(f.Amount))
+		const format = "%s was refunded, but only %s was paid"
+		f.addUnlessAccepted(casefile.OverRefunded, refunded-f.Amount, format, f.money(refunded), f.money(f.Amount))
 	}
+
 	if f.Absent && f.Unrefunded() > 0 {
-		f.addUnlessAccepted(casefile.MissingThere, f.Unrefunded(), "it is missing from the statements of channel %s that cover its date", excerpt(f.Channel))
+		const format = "it is missing from the statements of channel %s that cover its date"
+		f.addUnlessAccepted(casefile.MissingThere, f.Unrefunded(), format, excerpt(f.Channel))
 	}
+
 	if first := earlierDuplicate(all, f.Payment); first != nil {
-		f.addUnlessAccepted(casefile.PartPaidTwice, f.Unrefunded(), "payment %s has paid the same part of the order", excerpt(first.ID))
+		const format = "payment %s has paid the same part of the order"
+		f.addUnlessAccepted(casefile.PartPaidTwice, f.Unrefunded(), format, excerpt(first.ID))
 	}
 }
 
@@ -134,10 +161,16 @@ func earlierDuplicate(all []Payment, p *Payment) *Payment {
 	if p.Unrefunded() == 0 {
 		return nil
 	}
+
 	for i := range all {
 		o := &all[i]
-		overlaps := o.Round == p.Round && (o.Part == p.Part || o.Parts != p.Parts)
-		if o.ID != p.ID && overlaps && o.Unrefunded() > 0 && cmp.Or(o.Settled.Compare(p.Settled), cmp.Compare(o.ID, p.ID)) < 0 {
+		if o.ID == p.ID || o.Round != p.Round {
+			continue
+		}
+
+		overlaps := o.Part == p.Part || o.Parts != p.Parts
+		earlier := cmp.Or(o.Settled.Compare(p.Settled), cmp.Compare(o.ID, p.ID)) < 0
+		if overlaps && earlier && o.Unrefunded() > 0 {
 			return o
 		}
 	}

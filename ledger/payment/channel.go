@@ -122,7 +122,8 @@ func (c *Channel) validateSchedule() *ledger.Rejection {
 	previous := time.Second - 1 // so that the first offset must be at least 1 s
 	for i, d := range c.Ladder {
 		if d <= previous || d > MaxWait || i == MaxRungs {
-			return invalid("ladder", fmt.Sprint(c.Ladder), fmt.Sprintf("up to %d times from 1s to %s, each later than the one before", MaxRungs, MaxWait), "is not a valid query schedule")
+			allowed := fmt.Sprintf("up to %d times from 1s to %s, each later than the one before", MaxRungs, MaxWait)
+			return invalid("ladder", fmt.Sprint(c.Ladder), allowed, "is not a valid query schedule")
 		}
 		previous = d
 	}
@@ -136,15 +137,22 @@ func (c *Channel) validateEndpoint() *ledger.Rejection {
 		}
 		return nil
 	}
-	if c.Queue != "" {
-		return invalid("queue", excerpt(c.Queue), "a url or a queue", "cannot be combined with url")
-	}
-	u, err := url.Parse(c.URL)
+
 	switch {
-	case err != nil || u.Host == "" || len(c.URL) > MaxURL || u.Scheme != "https" && (u.Scheme != "http" || !c.Insecure):
+	case c.Queue != "":
+		return invalid("queue", excerpt(c.Queue), "a url or a queue", "cannot be combined with url")
+	case !c.hasValidURL():
 		return invalid("url", excerpt(c.URL), "https://…, or with insecure also http://…", "is not a valid endpoint")
 	case c.KeyID == "" || c.Secret == "" || len(c.Secret) > MaxSecret:
 		return invalid("secret", "***", "a key_id and a secret, which sign status queries", "is missing or too long")
 	}
 	return nil
+}
+
+func (c *Channel) hasValidURL() bool {
+	u, err := url.Parse(c.URL)
+	if err != nil || u.Host == "" || len(c.URL) > MaxURL {
+		return false
+	}
+	return u.Scheme == "https" || u.Scheme == "http" && c.Insecure
 }

@@ -14,21 +14,25 @@ func (p *Payment) Facts() []fact.Fact {
 	var out []fact.Fact
 	add := func(kind fact.Kind, refund, suffix string, lines []fact.Line) {
 		out = append(out, fact.Fact{
-			ID:   p.factID(refund, suffix),
-			Kind: kind, Order: p.Order, Ref: cmp.Or(refund, p.ID), Attempt: p.Attempt, Lines: lines, Correlation: p.Correlation,
+			ID: p.factID(refund, suffix), Kind: kind, Order: p.Order, Ref: cmp.Or(refund, p.ID),
+			Attempt: p.Attempt, Lines: lines, Correlation: p.Correlation,
 		}.Normalize())
 	}
+
 	if p.Told&ToldFailed != 0 {
 		add(fact.PaymentFailed, "", "failed", nil)
 	}
 	if p.Told&ToldSucceeded != 0 {
 		add(fact.PaymentSucceeded, "", "succeeded", nil)
 	}
+
 	for i := range p.Refunds {
 		r := &p.Refunds[i]
-		if len(r.Lines) == 0 || r.State != Succeeded && !r.Undone {
+		everSucceeded := r.State == Succeeded || r.Undone
+		if len(r.Lines) == 0 || !everSucceeded {
 			continue
 		}
+
 		add(fact.RefundSucceeded, r.ID, "refunded", r.Lines)
 		if r.Undone {
 			lines := slices.Clone(r.Lines)
@@ -70,3 +74,54 @@ func (p *Payment) factID(refund, suffix string) fact.ID {
 	digest := sha256.Sum256(fmt.Appendf(nil, "%d/%s/%s", len(p.ID), p.ID, refund))
 	return fact.ID{Tenant: p.Tenant, Source: fact.SourcePayment, Event: fmt.Sprintf("%x-%s", digest[:16], suffix)}
 }
+
+// updateFacts decides whether the order's success or failure fact is due, and records the last fact that p has
+// published in p.Told. The order has succeeded once all its parts are paid, and has failed once none of its payments is
+// paid or may still be paid.
+func (v *View) updateFacts(p *Payment) {
+	payments := v.With(p)
+	paidParts := map[string]bool{}
+	anyActive := false
+
+	for i := range payments {
+		other := &payments[i]
+		if other.Round != p.Round {
+			continue
+		}
+		if v.speaksFor(other, p) {
+			return
+		}
+
+		if other.active() {
+			anyActive = true
+		}
+		if other.Unrefunded() > 0 {
+			paidParts[other.Part] = true
+		}
+	}
+
+	switch {
+	case p.Unrefunded() > 0 && len(paidParts) >= int(p.Parts):
+		p.Told |= ToldSucceeded
+	case !anyActive:
+		p.Told |= ToldFailed
+	}
+}
+
+// speaksFor reports whether other, which may be p itself, has published a success that leaves p nothing to publish.
+func (v *View) speaksFor(other, p *Payment) bool {
+	switch {
+	case !other.toldSuccess():
+		return false
+	case !v.sameRevision(other, p): // each revision's success has its own problems to report
+		return false
+	case other.ID == p.ID:
+		return true
+	case other.Attempt >= p.Attempt && other.Unrefunded() > 0: // if p is a duplicate payment, Cases reports it
+		return true
+	default: // the refund of p must not be published as the order's failure
+		return p.State == Succeeded && p.Unrefunded() == 0
+	}
+}
+
+func (p *Payment) toldSuccess() bool { return p.Told&ToldSucceeded != 0 }

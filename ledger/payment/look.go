@@ -50,12 +50,18 @@ func (a *Answer) Report(refund string) (Report, error) {
 func (p *Payment) schedule(v *View, restart bool) {
 	switch {
 	case !p.hasOpenTransfer():
-		p.Since, p.Due, p.Rung = time.Time{}, time.Time{}, 0
+		p.Since, p.Due = time.Time{}, time.Time{}
+		p.Rung = 0
 	case restart:
-		p.Since, p.Due, p.Rung = v.Now, v.Channel.due(v.Now, 0), 0
+		p.Since = v.Now
+		p.Rung = 0
+		p.Due = v.Channel.due(p.Since, p.Rung)
 	}
+
 	p.Stuck = p.Stuck && p.scheduleExhausted(v)
 }
+
+func (p *Payment) checkIsDue(now time.Time) bool { return !p.Due.IsZero() && !now.Before(p.Due) }
 
 // scheduleExhausted reports whether the payment or one of its refunds is still open after its last scheduled query.
 func (p *Payment) scheduleExhausted(v *View) bool {
@@ -70,9 +76,10 @@ func (p *Payment) scheduleExhausted(v *View) bool {
 // still in flight, and returns a status query for each of them that has no outcome yet. Several missed checks result in
 // a single query.
 func (v *View) CheckStatus(p *Payment) Change {
-	if p.Due.IsZero() || v.Now.Before(p.Due) {
+	if !p.checkIsDue(v.Now) {
 		return Change{Payment: *p, Replayed: true}
 	}
+
 	next := p.clone()
 	for !next.Due.After(v.Now) {
 		next.Rung++
@@ -80,22 +87,23 @@ func (v *View) CheckStatus(p *Payment) Change {
 	}
 	next.Stuck = next.scheduleExhausted(v)
 	next.Version++
-	c := Change{Why: "a result was received"}
+
+	if next.State == Processing {
+		next.Lost, next.Code = v.Now, ""
+	}
+
+	var questions []Question
 	if next.State.open() {
-		if next.State == Processing {
-			next.Lost, next.Code = v.Now, ""
-		}
 		next.markTimedOut(v.Now, "", &next.Transfer)
-		c.Questions = append(c.Questions, next.statusQuery("", next.Amount, &next.Transfer))
+		questions = append(questions, next.statusQuery("", next.Amount, &next.Transfer))
 	}
 	for i := range next.Refunds {
 		if r := &next.Refunds[i]; r.State.open() {
 			next.markTimedOut(v.Now, r.ID, &r.Transfer)
-			c.Questions = append(c.Questions, next.statusQuery(r.ID, r.Amount, &r.Transfer))
+			questions = append(questions, next.statusQuery(r.ID, r.Amount, &r.Transfer))
 		}
 	}
-	c.Payment = next
-	return c
+	return Change{Payment: next, Questions: questions, Why: "a result was received"}
 }
 
 // markTimedOut makes an in-flight transfer unknown.
@@ -108,15 +116,17 @@ func (p *Payment) markTimedOut(now time.Time, refund string, t *Transfer) {
 
 func (p *Payment) statusQuery(refund string, amount int64, t *Transfer) Question {
 	return Question{
-		Payment: p.ID, Refund: refund, Order: p.Order, Channel: p.Channel, Reference: t.Ref, Amount: amount, Currency: p.Currency, Started: t.Started, Number: p.Rung,
+		Payment: p.ID, Refund: refund, Order: p.Order, Channel: p.Channel, Reference: t.Ref,
+		Amount: amount, Currency: p.Currency, Started: t.Started, Number: p.Rung,
 	}
 }
 
 // Postpone delays a due status check by d, for a channel that cannot be queried now.
 func (v *View) Postpone(p *Payment, d time.Duration) Change {
-	if p.Due.IsZero() || v.Now.Before(p.Due) {
+	if !p.checkIsDue(v.Now) {
 		return Change{Payment: *p, Replayed: true}
 	}
+
 	next := p.clone()
 	next.Due = v.Now.Add(d)
 	next.Version++

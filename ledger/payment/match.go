@@ -37,24 +37,32 @@ func (p *Payment) references(fromStatements bool) (refs []string) {
 }
 
 func (p *Payment) isPaymentReference(ref string) bool {
-	return slices.ContainsFunc(p.Reports, func(r Report) bool { return r.Refund == "" && r.Ref == ref })
+	return p.hasReport(func(r Report) bool { return r.Refund == "" && r.Ref == ref })
 }
 
 // provesDistinct reports whether a reference from a statement (booked) and a reference from another source (reported)
 // prove that two refunds are different. Unequal references prove nothing if the two sources also use different
 // references for the payment itself, as a bank and a gateway do.
 func (p *Payment) provesDistinct(booked, reported string) bool {
-	if booked == "" || reported == "" || booked == reported || p.isPaymentReference(booked) || p.isPaymentReference(reported) {
+	if booked == reported || !p.identifiesRefund(booked) || !p.identifiesRefund(reported) {
 		return false
 	}
+
 	statementRefs, reportRefs := p.references(true), p.references(false)
-	return len(statementRefs) == 0 || len(reportRefs) == 0 || slices.ContainsFunc(statementRefs, func(ref string) bool { return slices.Contains(reportRefs, ref) })
+	if len(statementRefs) == 0 || len(reportRefs) == 0 {
+		return true // nothing shows that the sources differ
+	}
+	return slices.ContainsFunc(statementRefs, func(ref string) bool { return slices.Contains(reportRefs, ref) })
 }
+
+// identifiesRefund reports whether ref can tell refunds apart. Some channels repeat the payment's reference on each.
+func (p *Payment) identifiesRefund(ref string) bool { return ref != "" && !p.isPaymentReference(ref) }
 
 // matchesRefund reports whether a booking identifies the refund by its ID or reference.
 func (p *Payment) matchesRefund(report *Report, r *Refund) bool {
-	return report.Refund != "" && (r.ID == report.Refund || r.ID == p.namedPlaceholderID(report.Refund)) ||
-		report.Ref != "" && r.Ref == report.Ref && !p.isPaymentReference(report.Ref)
+	byID := report.Refund != "" && (r.ID == report.Refund || r.ID == p.namedPlaceholderID(report.Refund))
+	byReference := r.Ref == report.Ref && p.identifiesRefund(report.Ref)
+	return byID || byReference
 }
 
 // bestRefund returns the first refund with the highest positive score, or nil.
@@ -71,13 +79,15 @@ func (p *Payment) bestRefund(score func(*Refund) int) (best *Refund) {
 // refundForDebit returns the refund that most likely matches a debit, or nil.
 func (p *Payment) refundForDebit(amount int64, report *Report) *Refund {
 	return p.bestRefund(func(r *Refund) int {
-		inStatement := slices.ContainsFunc(p.Reports, func(o Report) bool { return o.Refund == r.ID && o.Source == ByStatement })
+		inStatement := p.hasReport(func(o Report) bool { return o.Refund == r.ID && o.Source == ByStatement })
+		hadItsDebit := r.Booked || r.Undone && inStatement
+
 		switch {
-		case r.Booked || r.Amount != amount || r.Undone && inStatement:
+		case hadItsDebit, r.Amount != amount:
 			return 0
 		case p.matchesRefund(report, r):
 			return 5
-		case report.Refund != "" || p.provesDistinct(report.Ref, r.Ref):
+		case report.Refund != "", p.provesDistinct(report.Ref, r.Ref): // the debit names another refund
 			return 0
 		case r.Undone: // prefer a refund that later failed, because it was debited before its replacement
 			return 4
@@ -142,14 +152,19 @@ func (v *View) matchDebit(p *Payment, amount int64, report *Report) {
 // addPlaceholder adds a refund for a debit that the merchant has not reported.
 func (v *View) addPlaceholder(p *Payment, amount int64, report *Report) {
 	if !p.hasRoom(0) {
-		p.recordUnapplied(v.Now, amount, Report{Refund: placeholderPrefix + "excess", Result: ResultSucceeded, Source: ByStatement, Ref: report.Ref, Text: refundsFull})
+		p.recordUnapplied(v.Now, amount, Report{
+			Refund: placeholderPrefix + "excess", Result: ResultSucceeded, Source: ByStatement, Ref: report.Ref, Text: refundsFull,
+		})
 		return
 	}
+
 	id := p.namedPlaceholderID(report.Refund)
 	if report.Refund == "" || p.refund(id) != nil {
 		id = p.placeholderID(len(p.Refunds))
 	}
-	p.Refunds = append(p.Refunds, Refund{Transfer: Transfer{State: Processing, Started: v.Now}, ID: id, Amount: amount, Taken: true, Booked: true})
+
+	sent := Transfer{State: Processing, Started: v.Now}
+	p.Refunds = append(p.Refunds, Refund{Transfer: sent, ID: id, Amount: amount, Taken: true, Booked: true})
 	v.applyBookedResult(p, &p.Refunds[len(p.Refunds)-1], ResultSucceeded, report)
 }
 
@@ -172,29 +187,43 @@ func (v *View) matchCredit(p *Payment, amount int64, report *Report) {
 	v.applyBookedResult(p, r, ResultFailed, report)
 }
 
-// applyBookedResult records and applies a statement's result for a refund.
+// applyBookedResult records and applies a statement's result for a refund, which is a success or a failure.
 func (v *View) applyBookedResult(p *Payment, refund *Refund, result Result, report *Report) {
-	e := to(map[Result]State{ResultSucceeded: Succeeded, ResultFailed: Failed}[result])
+	e := to(Failed)
+	if result == ResultSucceeded {
+		e = to(Succeeded)
+	}
+
 	switch {
 	case refund.State == e.to:
 		e = agrees
 	case refund.Undone:
 		e = late // the refund is known to have failed after this debit, so do not mark it as succeeded again
 	}
+
 	r := *report
-	r.Refund, r.Result, r.Standing = refund.ID, result, e.standing
+	r.Refund = refund.ID
+	r.Result = result
+	r.Standing = e.standing
+
 	p.recordReport(v.Now, r)
 	v.apply(p, refund, e, &r)
 }
 
 // placeholderFor returns the placeholder that matches a newly registered refund or chargeback, or nil.
 func (p *Payment) placeholderFor(r *Return) *Refund {
-	anyAmount := r.Amount == 0 && (r.Taken || p.Unrefunded() == 0)
-	if o := p.refund(p.namedPlaceholderID(r.ID)); o != nil && (r.Amount == 0 || r.Amount == o.Amount) {
-		return o
+	named := p.refund(p.namedPlaceholderID(r.ID))
+	if named != nil && r.allowsAmount(named.Amount) {
+		return named
 	}
+
+	// A refund without an amount asks for the remainder, so it is a new one unless nothing remains.
+	anyAmount := r.Amount == 0 && (r.Taken || p.Unrefunded() == 0)
+
 	for i := range p.Refunds {
-		if o := &p.Refunds[i]; o.Booked && o.State == Succeeded && o.ID == p.placeholderID(i) && (anyAmount || r.Amount == o.Amount) {
+		o := &p.Refunds[i]
+		unclaimedDebit := o.Booked && o.State == Succeeded && o.ID == p.placeholderID(i)
+		if unclaimedDebit && (anyAmount || r.Amount == o.Amount) {
 			return o
 		}
 	}
@@ -205,32 +234,42 @@ func (p *Payment) placeholderFor(r *Return) *Refund {
 // rematch moves the debit there. It may append to p.Refunds, which invalidates pointers into that slice.
 func (v *View) rematch(p *Payment, refund *Refund, r *Report) {
 	namedID := p.namedPlaceholderID(refund.ID)
-	hasReport := func(match func(Report) bool) bool { return slices.ContainsFunc(p.Reports, match) }
-	if !refund.Booked || r.Ref != "" && r.Ref == refund.Ref || hasReport(func(o Report) bool { return o.Refund == namedID }) {
+	matchedByID := p.hasReport(func(o Report) bool { return o.Refund == namedID })
+	sameReference := r.Ref != "" && r.Ref == refund.Ref
+	if !refund.Booked || matchedByID || sameReference {
 		return
 	}
+
 	bookedRef := ""
-	if hasReport(func(o Report) bool { return o.Source == ByStatement && o.Ref == refund.Ref }) {
+	if p.hasReport(func(o Report) bool { return o.Source == ByStatement && o.Ref == refund.Ref }) {
 		bookedRef = refund.Ref
 	}
+
 	// The refund may have taken over the debit of a placeholder when it was registered. If it now fails without ever
 	// having been reported as successful, that debit must belong to a different refund.
-	differentRefund := !refund.Taken && r.Result == ResultFailed &&
-		!hasReport(func(o Report) bool { return o.Refund == refund.ID && o.Result == ResultSucceeded })
-	if !differentRefund && !p.provesDistinct(bookedRef, r.Ref) {
+	everSucceeded := p.hasReport(func(o Report) bool { return o.Refund == refund.ID && o.Result == ResultSucceeded })
+	neverDebited := !refund.Taken && r.Result == ResultFailed && !everSucceeded
+	if !neverDebited && !p.provesDistinct(bookedRef, r.Ref) {
 		return
 	}
+
+	// If another refund has this one's debit, the two only exchange their references.
 	for i := range p.Refunds {
-		if o := &p.Refunds[i]; r.Ref != "" && o.Ref == r.Ref && o.Booked && o.Amount == refund.Amount {
+		o := &p.Refunds[i]
+		hasReference := r.Ref != "" && o.Ref == r.Ref
+		if hasReference && o.Booked && o.Amount == refund.Amount {
 			o.Ref, refund.Ref = refund.Ref, o.Ref
 			return
 		}
 	}
-	refund.Booked, refund.Ref = false, r.Ref
-	report := Report{Source: ByStatement, Ref: bookedRef, Text: "booked in a statement"}
-	if differentRefund {
-		v.addPlaceholder(p, refund.Amount, &report)
+
+	refund.Booked = false
+	refund.Ref = r.Ref
+
+	debit := Report{Source: ByStatement, Ref: bookedRef, Text: "booked in a statement"}
+	if neverDebited {
+		v.addPlaceholder(p, refund.Amount, &debit)
 	} else {
-		v.matchDebit(p, refund.Amount, &report)
+		v.matchDebit(p, refund.Amount, &debit)
 	}
 }

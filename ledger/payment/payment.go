@@ -188,8 +188,14 @@ const (
 // clone returns a copy of p that may be modified. The copy shares p.Accepted, which is never modified in place.
 func (p *Payment) clone() Payment {
 	next := *p
-	next.Refunds, next.Reports, next.Booked = slices.Clone(p.Refunds), slices.Clone(p.Reports), slices.Clone(p.Booked)
+	next.Refunds = slices.Clone(p.Refunds)
+	next.Reports = slices.Clone(p.Reports)
+	next.Booked = slices.Clone(p.Booked)
 	return next
+}
+
+func (p *Payment) hasReport(match func(Report) bool) bool {
+	return slices.ContainsFunc(p.Reports, match)
 }
 
 func (p *Payment) refund(id string) *Refund {
@@ -206,26 +212,24 @@ func (p *Payment) Status() State {
 	if p.State != Succeeded {
 		return p.State
 	}
-	pending, refunded, chargedBack := false, int64(0), false
-	for i := range p.Refunds {
-		switch r := &p.Refunds[i]; r.State {
-		case Unknown:
-			return RefundUnknown
-		case Processing:
-			pending = true
-		case Succeeded:
-			refunded, chargedBack = refunded+r.Amount, chargedBack || r.Taken
-		}
+
+	hasRefund := func(s State) bool {
+		return slices.ContainsFunc(p.Refunds, func(r Refund) bool { return r.State == s })
 	}
+	chargedBack := func(r Refund) bool { return r.State == Succeeded && r.Taken }
+
 	switch {
-	case pending:
+	case hasRefund(Unknown):
+		return RefundUnknown
+	case hasRefund(Processing):
 		return Refunding
-	case refunded < p.Amount:
+	case p.RefundedAmount() < p.Amount:
 		return Succeeded
-	case chargedBack:
+	case slices.ContainsFunc(p.Refunds, chargedBack):
 		return Revoked
+	default:
+		return Refunded
 	}
-	return Refunded
 }
 
 // Fingerprint returns a fingerprint of the payment's state, refunds and bookings. Inconclusive queries do not change
@@ -271,7 +275,7 @@ func (p *Payment) hasOpenTransfer() bool {
 }
 
 // active reports whether the payment has paid its part of the order or may still do so.
-func (p *Payment) active() bool { return p.State == Created || p.State.open() || p.Unrefunded() > 0 }
+func (p *Payment) active() bool { return p.State.undecided() || p.Unrefunded() > 0 }
 
 // Shown is the payment status to display to a customer.
 type Shown uint8
@@ -315,13 +319,13 @@ func (p *Payment) Check() error {
 	if p.hasOpenTransfer() == p.Due.IsZero() {
 		return fmt.Errorf("it is %s and its next check is at %v", p.Status(), p.Due.UTC())
 	}
-	if (p.State == Created || p.State.open()) != p.Settled.IsZero() {
+	if p.State.undecided() != p.Settled.IsZero() {
 		return fmt.Errorf("it is %s and was settled at %v", p.State, p.Settled.UTC())
 	}
 	if len(p.Refunds) > 0 && p.State != Succeeded {
 		return fmt.Errorf("it is %s and has %d refunds", p.State, len(p.Refunds))
 	}
-	if p.Told&ToldSucceeded != 0 && p.State != Succeeded {
+	if p.toldSuccess() && p.State != Succeeded {
 		return fmt.Errorf("it is %s, but has produced a success fact", p.State)
 	}
 	return nil

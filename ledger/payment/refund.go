@@ -50,15 +50,18 @@ func (v *View) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 	if rej := r.validate(p.Attempt); rej != nil {
 		return Change{}, rej
 	}
+
 	if old := p.refund(r.ID); old != nil {
-		if r.Amount != 0 && r.Amount != old.Amount || r.Taken != old.Taken || !slices.Equal(r.Lines, old.Lines) {
+		same := r.allowsAmount(old.Amount) && r.Taken == old.Taken && slices.Equal(r.Lines, old.Lines)
+		if !same {
 			return Change{}, Conflict(r.ID, "amount_minor", "lines", "chargeback")
 		}
 		return Change{Payment: *p, Replayed: true}, nil
 	}
-	next := p.clone()
+
+	// The benefits know a refund only by its ID, so that must be unique across the order's payments.
 	for i := range v.All {
-		if v.All[i].refund(r.ID) != nil { // a refund ID must be unique across the order's payments
+		if v.All[i].refund(r.ID) != nil {
 			return Change{}, Conflict(r.ID, "payment_id")
 		}
 	}
@@ -67,24 +70,37 @@ func (v *View) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 			Code: ledger.PaymentIllegalState, State: p.State.String(), Message: "only a payment that succeeded can be refunded",
 		}
 	}
+
+	next := p.clone()
 	next.Version++
-	if o := next.placeholderFor(&r); o != nil && p.countLines()+len(r.Lines) <= maxLines {
-		o.ID, o.Taken, o.Lines = r.ID, r.Taken, r.Lines
+
+	// One event counts once, also if a statement has reported it first.
+	placeholder := next.placeholderFor(&r)
+	linesFit := p.countLines()+len(r.Lines) <= maxLines
+	if placeholder != nil && linesFit {
+		placeholder.ID = r.ID
+		placeholder.Taken = r.Taken
+		placeholder.Lines = r.Lines
 		return Change{Payment: next}, nil
 	}
+
 	if r.Taken {
 		return v.chargeback(p, next, r), nil
 	}
-	if r.Amount == 0 {
-		r.Amount = p.Unrefunded()
-	}
+
+	r.Amount = cmp.Or(r.Amount, p.Unrefunded())
 	if rej := p.checkRefund(&r); rej != nil {
 		return Change{}, rej
 	}
-	next.Refunds = append(next.Refunds, Refund{Transfer: Transfer{State: Processing, Started: v.Now}, ID: r.ID, Amount: r.Amount, Lines: r.Lines})
+
+	sent := Transfer{State: Processing, Started: v.Now}
+	next.Refunds = append(next.Refunds, Refund{Transfer: sent, ID: r.ID, Amount: r.Amount, Lines: r.Lines})
 	next.schedule(v, true)
 	return Change{Payment: next, Why: "the money was refunded"}, nil
 }
+
+// allowsAmount reports whether the request states the given amount, or none.
+func (r *Return) allowsAmount(amount int64) bool { return r.Amount == 0 || r.Amount == amount }
 
 // checkRefund rejects a refund that the merchant must not send.
 func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
@@ -96,13 +112,15 @@ func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
 	}
 	if refunds >= MaxRefunds || !p.hasRoom(len(r.Lines)) {
 		return &ledger.Rejection{
-			Code: ledger.PaymentLimit, Field: "payment_id", Value: excerpt(p.ID), Limit: fmt.Sprintf("%d refunds of a payment", MaxRefunds), Message: "has the maximum number of refunds",
+			Code: ledger.PaymentLimit, Field: "payment_id", Value: excerpt(p.ID),
+			Limit: fmt.Sprintf("%d refunds of a payment", MaxRefunds), Message: "has the maximum number of refunds",
 		}
 	}
+
 	if r.Amount == 0 || r.Amount > p.Unrefunded() {
 		return &ledger.Rejection{
-			Code: ledger.RefundExceedsPaid, Field: "amount_minor", Value: fmt.Sprint(r.Amount), Limit: fmt.Sprintf("up to %d", p.Unrefunded()), State: p.Status().String(),
-			Message: "exceeds the paid amount not yet refunded",
+			Code: ledger.RefundExceedsPaid, Field: "amount_minor", Value: fmt.Sprint(r.Amount), State: p.Status().String(),
+			Limit: fmt.Sprintf("up to %d", p.Unrefunded()), Message: "exceeds the paid amount not yet refunded",
 		}
 	}
 	return nil
@@ -114,14 +132,19 @@ func (v *View) chargeback(p *Payment, next Payment, r Return) Change {
 	// The amount defaults to the unrefunded amount. If that is 0, it is the amount that only pending refunds cover, or
 	// else the payment's full amount.
 	r.Amount = cmp.Or(r.Amount, p.Unrefunded(), max(0, p.Amount-p.RefundedAmount()), p.Amount)
+
 	if !p.hasRoom(len(r.Lines)) {
-		if slices.ContainsFunc(p.Reports, func(o Report) bool { return o.Refund == r.ID && o.Text == refundsFull }) {
+		repeated := p.hasReport(func(o Report) bool { return o.Refund == r.ID && o.Text == refundsFull })
+		if repeated {
 			return Change{Payment: *p, Replayed: true}
 		}
+
 		next.recordUnapplied(v.Now, r.Amount, Report{Refund: r.ID, Result: ResultSucceeded, Source: ByCaller, Text: refundsFull})
 		return Change{Payment: next, Standing: Contrary, Why: "a chargeback could not be applied"}
 	}
-	next.Refunds = append(next.Refunds, Refund{Transfer: Transfer{State: Succeeded, Started: v.Now, Settled: v.Now}, ID: r.ID, Amount: r.Amount, Taken: true, Lines: r.Lines})
+
+	executed := Transfer{State: Succeeded, Started: v.Now, Settled: v.Now}
+	next.Refunds = append(next.Refunds, Refund{Transfer: executed, ID: r.ID, Amount: r.Amount, Taken: true, Lines: r.Lines})
 	v.updateFacts(&next)
 	next.schedule(v, false)
 	return Change{Payment: next, Why: "the money was refunded"}

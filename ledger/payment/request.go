@@ -3,6 +3,7 @@ package payment
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
@@ -65,9 +66,11 @@ func (v *View) Start(r Request) (Change, *ledger.Rejection) {
 	}
 	if len(v.All) >= MaxPerOrder {
 		return Change{}, &ledger.Rejection{
-			Code: ledger.PaymentLimit, Field: "order_id", Value: excerpt(r.Order), Limit: fmt.Sprintf("%d payments of an order", MaxPerOrder), Message: "has the maximum number of payments",
+			Code: ledger.PaymentLimit, Field: "order_id", Value: excerpt(r.Order),
+			Limit: fmt.Sprintf("%d payments of an order", MaxPerOrder), Message: "has the maximum number of payments",
 		}
 	}
+
 	p := Payment{Request: r, Transfer: Transfer{State: Created, Started: v.Now}, Version: 1}
 	if rej := v.bind(&p); rej != nil {
 		return Change{}, rej
@@ -75,45 +78,69 @@ func (v *View) Start(r Request) (Change, *ledger.Rejection) {
 	if rej := v.checkPart(&r, p.Round); rej != nil {
 		return Change{}, rej
 	}
+
 	if !r.Waits {
-		p.State = Processing
-		p.schedule(v, true)
+		p.markSent(v)
 	}
 	return Change{Payment: p}, nil
 }
 
+// markSent puts the payment in flight, and starts its status queries.
+func (p *Payment) markSent(v *View) {
+	p.State = Processing
+	p.Started = v.Now
+	p.schedule(v, true)
+}
+
 // checkPart rejects a payment for a part that is already paid or may still be paid.
 func (v *View) checkPart(r *Request, round uint64) *ledger.Rejection {
-	if old := v.Find(r.Supersedes); r.Supersedes != "" && (old == nil || old.Part != r.Part) {
-		return invalid("supersedes", excerpt(r.Supersedes), "an earlier payment of the same part of the order", "does not name such a payment")
+	if r.Supersedes != "" {
+		if old := v.Find(r.Supersedes); old == nil || old.Part != r.Part {
+			const allowed = "an earlier payment of the same part of the order"
+			return invalid("supersedes", excerpt(r.Supersedes), allowed, "does not name such a payment")
+		}
 	}
-	superseded := map[string]bool{r.Supersedes: true}
-	for i := range v.All {
-		superseded[v.All[i].Supersedes] = true
-	}
+
 	parts := map[string]bool{r.Part: true}
 	for i := range v.All {
 		p := &v.All[i]
 		if !p.active() || p.Round != round || p.ID == r.ID {
 			continue
 		}
-		parts[p.Part] = true
-		switch {
-		case p.Parts != r.Parts:
-			return invalid("parts", fmt.Sprint(r.Parts), fmt.Sprint(p.Parts), "differs from the value in payment "+excerpt(p.ID)+" of the same order")
-		case p.Part != r.Part || superseded[p.ID] && p.State != Succeeded:
-		case p.State == Succeeded:
-			return &ledger.Rejection{
-				Code: ledger.PaymentIllegalState, State: p.Status().String(), Message: fmt.Sprintf("this part of the order is paid by payment %s", excerpt(p.ID)),
-			}
-		default:
-			return &ledger.Rejection{
-				Code: ledger.PaymentUnknown, State: p.State.String(), Message: fmt.Sprintf("payment %s of the same part may still succeed", excerpt(p.ID)),
-			}
+
+		if rej := v.checkBeside(r, p); rej != nil {
+			return rej
 		}
+		parts[p.Part] = true
 	}
+
 	if len(parts) > int(r.Parts) {
 		return invalid("part", excerpt(r.Part), fmt.Sprintf("the names of %d parts", r.Parts), "exceeds the order's number of parts")
 	}
 	return nil
+}
+
+// checkBeside rejects a request that could charge the customer twice, given another active payment of its round.
+func (v *View) checkBeside(r *Request, p *Payment) *ledger.Rejection {
+	superseded := r.Supersedes == p.ID || slices.ContainsFunc(v.All, func(o Payment) bool { return o.Supersedes == p.ID })
+
+	switch {
+	case p.Parts != r.Parts:
+		message := "differs from the value in payment " + excerpt(p.ID) + " of the same order"
+		return invalid("parts", fmt.Sprint(r.Parts), fmt.Sprint(p.Parts), message)
+	case p.Part != r.Part:
+		return nil
+	case p.State == Succeeded:
+		return &ledger.Rejection{
+			Code: ledger.PaymentIllegalState, State: p.Status().String(),
+			Message: fmt.Sprintf("this part of the order is paid by payment %s", excerpt(p.ID)),
+		}
+	case superseded: // if both succeed, Cases reports it
+		return nil
+	default:
+		return &ledger.Rejection{
+			Code: ledger.PaymentUnknown, State: p.State.String(),
+			Message: fmt.Sprintf("payment %s of the same part may still succeed", excerpt(p.ID)),
+		}
+	}
 }

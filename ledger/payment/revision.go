@@ -17,15 +17,20 @@ func (v *View) bind(p *Payment) *ledger.Rejection {
 	if r := h.CheckStart(p.ID, p.Revision); r != nil {
 		return r
 	}
+
 	if known := h.Payment(p.ID); known != nil {
 		p.Revision = max(p.Revision, known.Revision)
 	} else {
 		p.Revision = h.Resolve(p.Revision, p.Parts)
 	}
-	if paid, ok := h.Paid(); ok && p.Revision > paid {
+
+	// The payment for an edit is no duplicate of those that paid the order, so it belongs to a new round.
+	paid, isPaid := h.Paid()
+	if isPaid && p.Revision > paid {
 		p.Round = paid + 1
 		return nil
 	}
+
 	for i := range v.All {
 		p.Round = max(p.Round, v.All[i].Round)
 	}
@@ -41,31 +46,29 @@ func (v *View) sameRevision(x, y *Payment) bool {
 // restart answers a request for a payment that is registered already. A higher revision moves the payment, and may change
 // its amount while it waits for the customer.
 func (v *View) restart(cur *Payment, r Request) (Change, *ledger.Rejection) {
-	moves := r.Revision > cur.Revision && v.History.Payment(cur.ID) != nil && (cur.State == Created || cur.State.open())
+	if r.Revision != 0 && r.Revision < cur.Revision {
+		return Change{}, revision.Stale(r.Revision, fmt.Sprint("at least ", cur.Revision), "is older than the revision of the payment")
+	}
+
+	movable := cur.State.undecided() && v.History.Payment(cur.ID) != nil
+	moves := movable && r.Revision > cur.Revision
+
 	next := cur.clone()
 	if moves {
 		next.Revision = r.Revision
 	}
 	if moves && cur.State == Created {
-		next.Amount, next.Waits = r.Amount, r.Waits
+		next.Amount = r.Amount
+		next.Waits = r.Waits
 	}
-	if r.Revision != 0 && r.Revision < cur.Revision {
-		return Change{}, revision.Stale(r.Revision, fmt.Sprint("at least ", cur.Revision), "is older than the revision of the payment")
-	}
-	fields := diffFields(&next.Request, &r)
-	if r.Revision > next.Revision {
-		fields = append(fields, "revision")
-	}
-	if fields != nil {
-		rej := Conflict(r.ID, fields...)
-		if cur.State == Created && v.History != nil {
-			rej.Instead = "to change the amount, hold the order again and name that revision"
-		}
+
+	if rej := v.checkRepeat(&next, &r); rej != nil {
 		return Change{}, rej
 	}
 	if !moves {
 		return Change{Payment: *cur, Replayed: true}, nil
 	}
+
 	if rej := v.bind(&next); rej != nil {
 		return Change{}, rej
 	}
@@ -74,12 +77,29 @@ func (v *View) restart(cur *Payment, r Request) (Change, *ledger.Rejection) {
 			return Change{}, rej
 		}
 	}
+
 	if next.State == Created && !next.Waits {
-		next.State, next.Started = Processing, v.Now
-		next.schedule(v, true)
+		next.markSent(v)
 	}
 	next.Version++
 	return Change{Payment: next}, nil
+}
+
+// checkRepeat rejects a request that differs from p, which has already taken over all that the request may change.
+func (v *View) checkRepeat(p *Payment, r *Request) *ledger.Rejection {
+	fields := diffFields(&p.Request, r)
+	if r.Revision > p.Revision {
+		fields = append(fields, "revision")
+	}
+	if fields == nil {
+		return nil
+	}
+
+	rej := Conflict(r.ID, fields...)
+	if p.State == Created && v.History != nil {
+		rej.Instead = "to change the amount, hold the order again and name that revision"
+	}
+	return rej
 }
 
 // Message returns the payment's state as a message to its order's history.
@@ -88,14 +108,18 @@ func (p *Payment) Message() revision.Message {
 		ID: p.ID, Revision: p.Revision, Registered: true, Tracked: true, Part: p.Part, Parts: p.Parts,
 		Cause: revision.Cause{Correlation: p.Correlation},
 	}
+
 	switch {
 	case p.State == Created:
+		m.Outcome = revision.Waiting
 	case p.State.open():
 		m.Outcome = revision.InFlight
 	case p.State == Succeeded:
-		m.Outcome, m.Refunded = revision.Succeeded, p.outcome() == fact.Refunded
+		m.Outcome = revision.Succeeded
+		m.Refunded = p.outcome() == fact.Refunded
 	default:
-		m.Outcome, m.Cause.Failure = revision.Failed, fact.CommandID(p.factID("", "failed"))
+		m.Outcome = revision.Failed
+		m.Cause.Failure = fact.CommandID(p.factID("", "failed"))
 	}
 	return m
 }

@@ -51,14 +51,19 @@ func (s *Statement) Validate() *ledger.Rejection {
 
 // Cases returns a case if the statement has unresolved unmatched bookings.
 func (s *Statement) Cases() []casefile.Case {
-	if s.Unknown == 0 || s.Resolution != "" {
+	if s.reconciled() {
 		return nil
 	}
+
+	const format = "%d of %d bookings in statement %s of channel %s match no registered payment"
 	return []casefile.Case{{
 		Tenant: s.Tenant, Kind: casefile.MissingHere, Subject: s.Channel + "/" + s.ID, Amount: s.UnknownAmount, Currency: s.Currency,
-		Evidence: fmt.Sprintf("%d of %d bookings in statement %s of channel %s match no registered payment", s.Unknown, s.Bookings, excerpt(s.Name), excerpt(s.Channel)),
+		Evidence: fmt.Sprintf(format, s.Unknown, s.Bookings, excerpt(s.Name), excerpt(s.Channel)),
 	}}
 }
+
+// reconciled reports whether every booking has a payment or an operator's explanation.
+func (s *Statement) reconciled() bool { return s.Unknown == 0 || s.Resolution != "" }
 
 // Day returns the start of t's day in UTC.
 func Day(t time.Time) time.Time { return t.UTC().Truncate(24 * time.Hour) }
@@ -67,8 +72,12 @@ func Day(t time.Time) time.Time { return t.UTC().Truncate(24 * time.Hour) }
 // window begins one day earlier, to allow for time zones, and ends at start.Add(within). A statement with unresolved
 // unmatched bookings does not count, because one of those bookings may be the payment.
 func Covered(statements []Statement, start time.Time, within time.Duration) bool {
-	for d, last := Day(start).AddDate(0, 0, -1), Day(start.Add(within)); !d.After(last); d = d.AddDate(0, 0, 1) {
-		if !slices.ContainsFunc(statements, func(s Statement) bool { return len(s.Cases()) == 0 && !d.Before(s.From) && !d.After(s.To) }) {
+	first := Day(start).AddDate(0, 0, -1)
+	last := Day(start.Add(within))
+
+	for day := first; !day.After(last); day = day.AddDate(0, 0, 1) {
+		coversDay := func(s Statement) bool { return s.reconciled() && !day.Before(s.From) && !day.After(s.To) }
+		if !slices.ContainsFunc(statements, coversDay) {
 			return false
 		}
 	}

@@ -38,6 +38,9 @@ func (s State) stored() bool { return s > 0 && s <= Closed }
 // open reports whether the transfer was sent and has no outcome yet.
 func (s State) open() bool { return s == Processing || s == Unknown }
 
+// undecided reports whether the transfer has no outcome yet, whether or not it was sent.
+func (s State) undecided() bool { return s == Created || s.open() }
+
 // Result is the reported outcome of a payment or refund.
 type Result uint8
 
@@ -98,6 +101,9 @@ type effect struct {
 }
 
 func to(s State) effect { return effect{s, Applied} }
+
+// fits reports whether the report changes or confirms the state.
+func (e effect) fits() bool { return e.standing == Applied || e.standing == Agrees }
 
 var (
 	agrees   = effect{standing: Agrees}

@@ -1,0 +1,51 @@
+package payment
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// View is the input of a decision: all payments of one order, read in one transaction.
+type View struct {
+	Now time.Time
+	// All holds the order's payments.
+	All []Payment
+	// Channel is the channel of the payment being decided.
+	Channel Channel
+	// History holds the order's revisions and what its payments buy. It is nil below store format 4.
+	History *revision.History
+}
+
+// Change is the result of a decision.
+type Change struct {
+	// Payment is the updated payment.
+	Payment Payment
+	// Replayed is set if nothing changed.
+	Replayed bool
+	// Standing classifies the effect of a report.
+	Standing Standing
+	// Questions lists the status queries to send to the channel.
+	Questions []Question
+	// Why is the resolution text for cases that the change closes.
+	Why string
+	// Unsettled is set by the store if the change has left work for the order, which ledger.ResumeOrder does.
+	Unsettled bool
+}
+
+// Find returns the order's payment with the given ID, or nil.
+func (v *View) Find(id string) *Payment {
+	for i := range v.All {
+		if v.All[i].ID == id {
+			return &v.All[i]
+		}
+	}
+	return nil
+}
+
+// With returns the order's payments with p added or replaced.
+func (v *View) With(p *Payment) []Payment {
+	all := slices.DeleteFunc(slices.Clone(v.All), func(o Payment) bool { return o.ID == p.ID })
+	return append(all, *p)
+}
