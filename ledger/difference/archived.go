@@ -27,14 +27,18 @@ func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (
 		if !rejected || !slices.Contains(causes[kind], row.Kind) || f.refundCancelled(row) {
 			continue
 		}
+
 		for _, l := range f.view.Select(row).Lines {
-			switch {
-			case l.Benefit != b.key || l.Attempt != b.Number:
-			case l.Amount == 0: // the fact's case covers the whole benefit
+			if l.Benefit != b.key || l.Attempt != b.Number {
+				continue
+			}
+			if l.Amount == 0 { // the fact's case covers the whole benefit
 				return amount
-			case !counted[row.Ref]:
-				// Count each payment or refund ID once, even if several sources report it.
-				counted[row.Ref] = row.Ref != ""
+			}
+
+			// Count each payment or refund ID once, even if several sources report it.
+			if row.Ref == "" || !counted[row.Ref] {
+				counted[row.Ref] = true
 				sum += l.Amount
 			}
 		}
@@ -45,7 +49,13 @@ func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (
 // refundCancelled reports whether row is a refund that another fact cancelled. A cancellation that an operator has
 // resolved is ignored, unless the refund is resolved as well.
 func (f *finder) refundCancelled(row *fact.Row) bool {
-	return row.Kind == fact.RefundSucceeded && slices.ContainsFunc(f.Facts, func(c fact.Row) bool {
-		return c.Kind == fact.RefundCancelled && c.Ref == row.Ref && (c.State != fact.Resolved || row.State == fact.Resolved)
+	if row.Kind != fact.RefundSucceeded {
+		return false
+	}
+
+	return slices.ContainsFunc(f.Facts, func(c fact.Row) bool {
+		cancels := c.Kind == fact.RefundCancelled && c.Ref == row.Ref
+		resolvedAlone := c.State == fact.Resolved && row.State != fact.Resolved
+		return cancels && !resolvedAlone
 	})
 }

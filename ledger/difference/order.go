@@ -36,14 +36,18 @@ func (o *Order) view() *fact.View {
 // MeansOfPayment returns the budgets whose kind [Of] needs to know. A wallet is a means of payment, not a discount, so it
 // is not expected to follow the failure or the refund of another payment. Most orders have neither.
 func (o *Order) MeansOfPayment() (budgets []ledger.BudgetID) {
-	failedOrRefunded := slices.ContainsFunc(o.Facts, func(f fact.Row) bool { return f.Kind == fact.PaymentFailed }) ||
-		slices.ContainsFunc(o.Payments, func(p payment.Payment) bool { return len(p.Refunds) > 0 }) ||
-		o.File != nil && o.File.Refunded > 0
+	failed := slices.ContainsFunc(o.Facts, func(f fact.Row) bool { return f.Kind == fact.PaymentFailed })
+	refunded := slices.ContainsFunc(o.Payments, func(p payment.Payment) bool { return len(p.Refunds) > 0 })
+	refundedInFile := o.File != nil && o.File.Refunded > 0
+
+	spendingInDoubt := failed || refunded || refundedInFile
+	refundsAreKnown := len(o.Payments) > 0 || o.File != nil
+
 	for i := range o.Reservations {
 		for j := range o.Reservations[i].Attempts {
 			leg := &o.Reservations[i].Attempts[j].Leg
-			differs := failedOrRefunded && leg.Committed > 0 || leg.Reversed > 0 && (len(o.Payments) > 0 || o.File != nil)
-			if differs && !slices.Contains(budgets, leg.Bucket.Budget) {
+			mayDiffer := leg.Committed > 0 && spendingInDoubt || leg.Reversed > 0 && refundsAreKnown
+			if mayDiffer && !slices.Contains(budgets, leg.Bucket.Budget) {
 				budgets = append(budgets, leg.Bucket.Budget)
 			}
 		}
@@ -87,15 +91,11 @@ func (o *Order) Changed() (last time.Time) {
 
 // At returns the order as of time t. File is kept unchanged.
 func (o *Order) At(t time.Time) *Order {
-	past := &Order{Tenant: o.Tenant, ID: o.ID, File: o.File, Carts: o.Carts, History: o.History, Wallets: o.Wallets, RegistersPayments: o.RegistersPayments}
+	past := *o
+	past.Reservations, past.Payments, past.Facts = nil, nil, nil
+
 	for i := range o.Reservations {
-		res := ledger.Reservation{Key: o.Reservations[i].Key, Archive: o.Reservations[i].Archive}
-		for j := range o.Reservations[i].Attempts {
-			if a, ok := attemptAt(&o.Reservations[i].Attempts[j], t); ok {
-				res.Attempts = append(res.Attempts, a)
-			}
-		}
-		if len(res.Attempts) > 0 {
+		if res := reservationAt(&o.Reservations[i], t); len(res.Attempts) > 0 {
 			past.Reservations = append(past.Reservations, res)
 		}
 	}
@@ -109,6 +109,17 @@ func (o *Order) At(t time.Time) *Order {
 			past.Facts = append(past.Facts, *f)
 		}
 	}
+	return &past
+}
+
+// reservationAt returns a reservation with the attempts that it had at time t.
+func reservationAt(res *ledger.Reservation, t time.Time) ledger.Reservation {
+	past := ledger.Reservation{Key: res.Key, Archive: res.Archive}
+	for i := range res.Attempts {
+		if a, existed := attemptAt(&res.Attempts[i], t); existed {
+			past.Attempts = append(past.Attempts, a)
+		}
+	}
 	return past
 }
 
@@ -118,22 +129,33 @@ func attemptAt(a *ledger.Attempt, t time.Time) (ledger.Attempt, bool) {
 	if !slices.ContainsFunc(a.Receipts, later) {
 		return *a, !a.Created.After(t)
 	}
+
 	past := *a
 	past.Receipts = slices.DeleteFunc(slices.Clone(a.Receipts), later)
-	past.State, past.Leg.Held, past.Leg.Lapsed, past.Leg.Committed, past.Leg.Reversed = ledger.StateNone, 0, 0, 0, 0
+
+	// An outcome has the attempt's state and totals, except for the lapsed amount.
+	last := ledger.Outcome{State: ledger.StateNone}
+	var lapsed int64
 	for i := range past.Receipts {
 		r := &past.Receipts[i]
 		if !tookEffect(r) {
 			continue
 		}
-		past.State, past.Leg.Held, past.Leg.Committed, past.Leg.Reversed = r.Outcome.State, r.Outcome.Held, r.Outcome.Committed, r.Outcome.Reversed
+
+		last = r.Outcome
 		switch {
 		case r.Op == ledger.OpExpire:
-			past.Leg.Lapsed = r.Outcome.Amount
+			lapsed = r.Outcome.Amount
 		case r.Outcome.Late, r.Op == ledger.OpReclaim:
-			past.Leg.Lapsed = max(0, past.Leg.Lapsed-r.Outcome.Amount)
+			lapsed = max(0, lapsed-r.Outcome.Amount)
 		}
 	}
+
+	past.State = last.State
+	past.Leg.Held = last.Held
+	past.Leg.Committed = last.Committed
+	past.Leg.Reversed = last.Reversed
+	past.Leg.Lapsed = lapsed
 	return past, past.State != ledger.StateNone
 }
 
@@ -143,19 +165,28 @@ func tookEffect(r *ledger.Receipt) bool { return !r.Void && r.Rejection == "" }
 // paymentAt returns a payment and its refunds as of time t.
 func paymentAt(p *payment.Payment, t time.Time) payment.Payment {
 	past := *p
+	past.Refunds = nil
 	if p.Settled.After(t) {
-		past.State, past.Settled, past.Told, past.Refunds = payment.Processing, time.Time{}, 0, nil
+		unsettle(&past.Transfer)
+		past.Told = 0
 		return past
 	}
-	past.Refunds = nil
+
 	for _, r := range p.Refunds {
 		if r.Started.After(t) {
 			continue
 		}
 		if r.Settled.After(t) {
-			r.State, r.Settled, r.Undone = payment.Processing, time.Time{}, false
+			unsettle(&r.Transfer)
+			r.Undone = false
 		}
 		past.Refunds = append(past.Refunds, r)
 	}
 	return past
+}
+
+// unsettle puts a payment or refund back in flight, so that no conclusion is drawn from it.
+func unsettle(t *payment.Transfer) {
+	t.State = payment.Processing
+	t.Settled = time.Time{}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/money"
@@ -15,34 +14,52 @@ import (
 // duplicate payment and its refund cancel out.
 func (f *finder) checkPayments() {
 	l := f.File
-	if l == nil || !l.Money || !f.RegistersPayments || f.paymentPending() {
+	hasAmounts := l != nil && l.Money
+	if !hasAmounts || !f.RegistersPayments {
 		return
 	}
-	netPaid, currency := int64(0), l.Currency
+	if f.paymentPending() || f.anyRefundPending() {
+		return
+	}
+
+	registered, currency := f.netPaid()
+	if registered == 0 && f.paidElsewhere() {
+		return
+	}
+
+	stated := l.Paid - l.Refunded
+	statedCurrency := cmp.Or(l.Currency, currency)
+
+	discrepancy := max(stated-registered, registered-stated)
+	if statedCurrency != currency { // the amounts cannot be subtracted
+		discrepancy = max(stated, registered)
+	}
+	if discrepancy == 0 {
+		return
+	}
+
+	const format = "the order file says that %s was paid and not refunded, but the registered payments total %s"
+	f.add(casefile.PaymentDiffers, wholeOrder(statedCurrency), discrepancy, format,
+		money.Text(stated, statedCurrency), money.Text(registered, currency))
+}
+
+// netPaid returns the sum of the successful payments less their refunds. Without any, the currency is the order file's.
+func (f *finder) netPaid() (sum int64, currency string) {
+	currency = f.File.Currency
 	for i := range f.Payments {
-		p := &f.Payments[i]
-		if refundPending(p) {
-			return
-		}
-		if p.State == payment.Succeeded {
-			netPaid, currency = netPaid+p.Amount-p.RefundedAmount(), p.Currency
+		if p := &f.Payments[i]; p.State == payment.Succeeded {
+			sum += p.Amount - p.RefundedAmount()
+			currency = p.Currency
 		}
 	}
-	paidElsewhere := slices.ContainsFunc(f.Facts, func(r fact.Row) bool {
-		return r.Kind == fact.PaymentSucceeded && r.Source != fact.SourcePayment &&
-			!slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == r.Ref })
+	return sum, currency
+}
+
+// paidElsewhere reports whether another system has reported the success of a payment that is not registered.
+func (f *finder) paidElsewhere() bool {
+	return slices.ContainsFunc(f.Facts, func(r fact.Row) bool {
+		return r.Kind == fact.PaymentSucceeded && r.Source != fact.SourcePayment && f.unregistered(r.Ref)
 	})
-	fileNetPaid, fileCurrency := l.Paid-l.Refunded, cmp.Or(l.Currency, currency)
-	discrepancy := max(fileNetPaid-netPaid, netPaid-fileNetPaid)
-	if fileCurrency != currency {
-		discrepancy = max(fileNetPaid, netPaid)
-	}
-	if discrepancy == 0 || paidElsewhere && netPaid == 0 {
-		return
-	}
-	wholeOrder := &benefit{Attempt: &ledger.Attempt{Leg: ledger.Leg{Currency: fileCurrency}}}
-	f.add(casefile.PaymentDiffers, wholeOrder, discrepancy, "the order file says that %s was paid and not refunded, but the registered payments total %s",
-		money.Text(fileNetPaid, fileCurrency), money.Text(netPaid, currency))
 }
 
 // paymentPending reports whether a payment of the order may still succeed.
@@ -54,4 +71,13 @@ func (f *finder) paymentPending() bool {
 func refundPending(p *payment.Payment) bool {
 	st := p.Status()
 	return st == payment.Refunding || st == payment.RefundUnknown
+}
+
+func (f *finder) anyRefundPending() bool {
+	return slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return refundPending(&p) })
+}
+
+// unregistered reports whether the order has no registered payment with the given ID.
+func (f *finder) unregistered(id string) bool {
+	return !slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == id })
 }

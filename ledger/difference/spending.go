@@ -9,72 +9,83 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
-	"github.com/coffer-ledger/coffer/ledger/money"
-	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
 // checkSpending compares the order's payment state with the benefit's spent and held amounts.
 func (f *finder) checkSpending(b *benefit) {
-	if owed, evidence := f.owed(b); owed > 0 {
-		f.add(casefile.PaidNotCommitted, b, owed, "%s says that the order is paid, and %s", evidence.source, b.describe())
+	if owed, source := f.owed(b); owed > 0 {
+		f.add(casefile.PaidNotCommitted, b, owed, "%s says that the order is paid, and %s", source, b.describe())
 		return
 	}
+
 	if unpaid, reason := f.unpaid(b); unpaid > 0 {
-		f.add(casefile.CommittedNotPaid, b, unpaid, "%s of budget %s is spent, and %s", money.Text(b.spent(), b.Leg.Currency), b.Leg.Bucket.Budget, reason)
+		const format = "%s of budget %s is spent, and %s"
+		f.add(casefile.CommittedNotPaid, b, unpaid, format, b.money(b.spent()), b.Leg.Bucket.Budget, reason)
 	}
+
 	if s := f.closingClaim(b); s != nil && b.Leg.Held > 0 {
 		f.add(casefile.OrphanHold, b, b.Leg.Held, "%s says %s, and %s", s.source, s.Kind, b.describe())
 	}
 }
 
-// owed returns the amount of a benefit that was paid for but not committed, and the claim that shows it.
-func (f *finder) owed(b *benefit) (owed int64, evidence *claim) {
+// owed returns the amount of a benefit that was paid for but not committed, and the source that shows it.
+func (f *finder) owed(b *benefit) (owed int64, source string) {
 	if b.replaced || b.CaseOpened {
-		return 0, nil // duplicate payments and late commits have their own cases
+		return 0, "" // duplicate payments and late commits have their own cases
 	}
-	if allRefunded, _ := f.refundStatus(b); allRefunded {
-		return 0, nil
+	if f.refundExtent(b) == allRefunded {
+		return 0, ""
 	}
-	if owed = b.missing; owed > 0 {
-		evidence = &claim{source: "the order file"}
-	}
-	claimed, counted := int64(0), map[string]bool{}
+
+	owed, source = b.missing, "the order file"
+
+	var claimed int64
+	counted := map[string]bool{}
 	for i := range f.claims {
 		s := &f.claims[i]
-		amount, ok := s.appliesTo(b)
-		if !ok || s.Kind != fact.PaymentSucceeded || s.bound {
+		amount, applies := s.appliesTo(b)
+		if !applies || s.Kind != fact.PaymentSucceeded || s.bound {
 			continue
 		}
-		uncommitted := int64(0)
+
+		var uncommitted int64
 		switch {
-		case amount == 0 && s.fromFile && f.History.Started():
-			uncommitted = f.History.Unspent(b.key, b.Number, revision.BenefitsOf(f.Reservations))
-		case amount == 0 && f.view.ExcludesEdit(&fact.Row{Fact: s.Fact, Received: s.at}, b.key, b.Attempt):
 		case amount == 0:
-			uncommitted = s.unspent(b)
+			uncommitted = f.unspent(s, b)
 		case s.fromFile:
 			uncommitted = amount - b.Leg.Committed
-		case !counted[s.Ref]:
-			counted[s.Ref] = s.Ref != "" // count each payment ID once, even if several claims name it
+		case s.Ref == "" || !counted[s.Ref]: // payments add up, but each ID counts once, even if several claims name it
+			counted[s.Ref] = true
 			claimed += amount
 			uncommitted = claimed - b.Leg.Committed
 		}
+
 		if uncommitted > owed {
-			owed, evidence = uncommitted, s
+			owed, source = uncommitted, s.source
 		}
 	}
-	return owed, evidence
+	return owed, source
 }
 
 // unspent returns how much of b should have been committed but was not, given that s claims a successful payment
-// without an amount. That is the hold that existed at the time of the payment, plus any released or expired amount. An
-// order file does not say when the payment was made, so for its claims a released benefit is assumed to have been
-// removed from the cart beforehand.
-func (s *claim) unspent(b *benefit) (sum int64) {
-	if s.at.IsZero() || !b.Created.After(s.at) {
+// without an amount. That is the hold that existed at the time of the payment, plus any released or expired amount.
+func (f *finder) unspent(s *claim, b *benefit) (sum int64) {
+	// An unpaid edit is nobody's debt.
+	if s.fromFile && f.History.Started() {
+		return f.History.Unspent(b.key, b.Number, revision.BenefitsOf(f.Reservations))
+	}
+	if f.view.ExcludesEdit(&fact.Row{Fact: s.Fact, Received: s.at}, b.key, b.Attempt) {
+		return 0
+	}
+
+	if !s.precedes(b.Created) {
 		sum = b.Leg.Held
 	}
-	if _, released := b.holdEnded(); !s.fromFile || !released {
+
+	// An order file does not say when the payment was made, so a released benefit is assumed to have left the cart before.
+	_, released := b.holdEnded()
+	leftCart := s.fromFile && released
+	if !leftCart {
 		sum += b.Returned()
 	}
 	return sum
@@ -82,32 +93,51 @@ func (s *claim) unspent(b *benefit) (sum int64) {
 
 // unpaid returns the amount of a benefit that is spent although the order was not paid, and the evidence.
 func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
-	spent, reason := b.spent(), ""
+	spent := b.spent()
 	if spent <= 0 {
 		return 0, ""
 	}
-	for i := range slices.Backward(f.claims) { // the order file is last, and takes precedence
+
+	// Any success outweighs the failures and cancellations. The order file is the last claim, and takes precedence.
+	for i := range slices.Backward(f.claims) {
 		s := &f.claims[i]
-		claimed, applies := s.appliesTo(b)
-		switch {
-		case s.Kind == fact.PaymentSucceeded && s.fromFile && !applies && b.current:
+		if s.Kind != fact.PaymentSucceeded {
+			continue
+		}
+
+		switch claimed, applies := s.appliesTo(b); {
+		case s.fromFile && !applies && b.current:
 			return spent, s.source + " does not list it"
-		case s.Kind == fact.PaymentSucceeded && s.fromFile && claimed > 0 && b.Leg.Committed > claimed:
-			return min(spent, b.Leg.Committed-claimed), s.source + " has " + money.Text(claimed, b.Leg.Currency) + " of it"
-		case s.Kind == fact.PaymentSucceeded && applies:
+		case s.fromFile && claimed > 0 && b.Leg.Committed > claimed:
+			return min(spent, b.Leg.Committed-claimed), s.source + " has " + b.money(claimed) + " of it"
+		case applies:
 			return 0, ""
-		case reason != "":
-		case s.Kind == fact.OrderCancelled && s.fromFile && f.File.Paid == 0:
-			reason = s.source + " says that the order was cancelled and not paid"
-		case f.isWallet(b): // it can pay an order alone
-		case s.Kind == fact.PaymentFailed && (applies || len(s.Lines) == 0 && b.current && f.wasFor(s, b)) && f.spentOnFailedPayment(b, s):
-			reason = s.source + " has failed, and no other payment is known"
 		}
 	}
-	if reason == "" {
-		return 0, ""
+
+	for i := range slices.Backward(f.claims) {
+		switch s := &f.claims[i]; {
+		case s.Kind == fact.OrderCancelled && s.fromFile && f.File.Paid == 0:
+			return spent, s.source + " says that the order was cancelled and not paid"
+		case s.Kind == fact.PaymentFailed && f.leavesUnpaid(s, b):
+			return spent, s.source + " has failed, and no other payment is known"
+		}
 	}
-	return spent, reason
+	return 0, ""
+}
+
+// leavesUnpaid reports whether nothing pays for the spent benefit b, given the claim s that a payment failed.
+func (f *finder) leavesUnpaid(s *claim, b *benefit) bool {
+	implied := len(s.Lines) == 0 && b.current && f.wasFor(s, b)
+
+	switch {
+	case f.isWallet(b): // it can pay an order alone
+		return false
+	case s.concerns(b), implied:
+		return f.spentOnFailedPayment(b, s)
+	default:
+		return false
+	}
 }
 
 // wasFor reports whether b may have been part of what the payment of the claim s was for.
@@ -127,13 +157,21 @@ func (f *finder) spentOnFailedPayment(b *benefit, s *claim) bool {
 	if f.paymentPending() {
 		return false
 	}
+
+	// The failure of a registered payment is published only once no other can succeed, so it speaks for them all.
+	registered := s.Source == fact.SourcePayment
+
 	for i := range b.Receipts {
 		r := &b.Receipts[i]
-		if !tookEffect(r) || r.Op != ledger.OpCommit && r.Op != ledger.OpReclaim {
+		spends := r.Op == ledger.OpCommit || r.Op == ledger.OpReclaim
+		if !spends || !tookEffect(r) {
 			continue
 		}
-		registeredOrNoID := r.ID == "" || slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == r.ID })
-		if r.ID != s.Ref && (s.Source != fact.SourcePayment || !registeredOrNoID) && !strings.HasPrefix(r.ID, "fact:") {
+
+		named := r.ID == s.Ref
+		attributed := registered && (r.ID == "" || !f.unregistered(r.ID))
+		byAnonymousFact := strings.HasPrefix(r.ID, "fact:")
+		if !named && !attributed && !byAnonymousFact {
 			return false // paid in another way
 		}
 	}
@@ -153,25 +191,29 @@ func (b *benefit) heldSince() time.Time {
 func (f *finder) closingClaim(b *benefit) *claim {
 	for i := range f.claims {
 		s := &f.claims[i]
-		if _, applies := s.appliesTo(b); !applies || !s.at.IsZero() && b.heldSince().After(s.at) {
-			continue
-		}
-		switch s.Kind {
-		case fact.OrderCompleted:
-			if !f.hasPaidRevision() { // otherwise the hold is an edit, which is paid or expires by itself
-				return s
-			}
-		case fact.OrderCancelled:
-			if f.view.CoveredBy(b.key, b.Attempt, "") == "" {
-				return s
-			}
-		case fact.PaymentFailed: // a partly committed hold is not closed, because further payments may follow
-			if !s.bound && b.Leg.Committed == 0 && !f.paymentPending() && f.view.CoveredBy(b.key, b.Attempt, s.Ref) == "" {
-				return s
-			}
+		if s.concerns(b) && !s.precedes(b.heldSince()) && f.closes(s, b) {
+			return s
 		}
 	}
 	return nil
+}
+
+// closes reports whether a claim about the hold of b rules out its payment.
+func (f *finder) closes(s *claim, b *benefit) bool {
+	switch s.Kind {
+	case fact.OrderCompleted:
+		return !f.hasPaidRevision() // otherwise the hold is an edit, which is paid or expires by itself
+
+	case fact.OrderCancelled:
+		return f.view.CoveredBy(b.key, b.Attempt, "") == ""
+
+	case fact.PaymentFailed:
+		paymentMayFollow := b.Leg.Committed != 0 || f.paymentPending()
+		return !s.bound && !paymentMayFollow && f.view.CoveredBy(b.key, b.Attempt, s.Ref) == ""
+
+	default:
+		return false
+	}
 }
 
 func (f *finder) hasPaidRevision() (paid bool) {

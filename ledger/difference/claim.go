@@ -9,49 +9,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// Line is an order's record in an order file.
-type Line struct {
-	// State is zero if the file does not give one.
-	State State
-	// Money is set if the file has payment columns. Paid and Refunded are then the customer's total payments and
-	// refunds.
-	Money          bool
-	Paid, Refunded int64
-	Currency       string
-	// Benefits lists the order's benefits with their amounts. A single unnamed element is the total of all benefits.
-	Benefits []fact.Line
-}
-
-// State is the final state of an order in an order file.
-type State uint8
-
-// States of orders.
-const (
-	Paid State = iota + 1
-	Cancelled
-)
-
-var stateNames = [...]string{"", "PAID", "CANCELLED"}
-
-func (s State) String() string {
-	if int(s) < len(stateNames) {
-		return stateNames[s]
-	}
-	return "UNKNOWN"
-}
-
-// Valid reports whether s is zero or a known state.
-func (s State) Valid() bool { return int(s) < len(stateNames) }
-
-// benefitTotal returns the total of all benefits. ok is false unless the file gives a total instead of listing the
-// benefits.
-func (l *Line) benefitTotal() (sum int64, ok bool) {
-	if l == nil || len(l.Benefits) != 1 || l.Benefits[0].Benefit != "" {
-		return 0, false
-	}
-	return l.Benefits[0].Amount, true
-}
-
 // claim is an assertion about the order, taken from a fact, a payment or an order file.
 type claim struct {
 	fact.Fact
@@ -73,29 +30,37 @@ func (s *claim) appliesTo(b *benefit) (amount int64, ok bool) {
 	if s.fromFile && len(s.Lines) == 0 {
 		return 0, b.current
 	}
+
 	for _, l := range s.selected {
-		if l.Benefit == b.key && (s.fromFile && b.current || l.Attempt == b.Number) {
+		sameAttempt := l.Attempt == b.Number || s.fromFile && b.current
+		if l.Benefit == b.key && sameAttempt {
 			return l.Amount, true
 		}
 	}
 	return 0, false
 }
 
+// concerns is like appliesTo, without the amount.
+func (s *claim) concerns(b *benefit) bool {
+	_, applies := s.appliesTo(b)
+	return applies
+}
+
+// precedes reports whether the claim is known to be older than t.
+func (s *claim) precedes(t time.Time) bool { return !s.at.IsZero() && t.After(s.at) }
+
 // collectClaims returns all claims about the order, except facts that an operator resolved.
 func (f *finder) collectClaims() (claims []claim) {
 	add := func(m fact.Fact, source string, at time.Time) {
-		bound, bought := f.view.Bound(&m)
-		// The last registered payment to fail speaks for those that failed before it.
-		bought = bought || m.Source == fact.SourcePayment && slices.ContainsFunc(f.Payments, f.boughtAndFailed)
-		if bound && !bought && m.Kind == fact.PaymentFailed {
-			return // the order has ended the payment's revision by itself
+		if f.isSettledFailure(&m) {
+			return
 		}
-		// The history of an archived order is gone, but its payments remember that they had one.
-		bound = bound || m.Source == fact.SourcePayment && !f.History.Started() &&
-			slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == m.Ref && p.Revision != 0 })
+
+		bound := f.isBound(&m) || f.wasBound(&m)
 		selected := f.view.Select(&fact.Row{Fact: m, Received: at}).Lines
 		claims = append(claims, claim{Fact: m, source: source, at: at, selected: selected, bound: bound})
 	}
+
 	resolved := map[fact.ID]bool{}
 	for i := range f.Facts {
 		switch row := &f.Facts[i]; {
@@ -107,21 +72,53 @@ func (f *finder) collectClaims() (claims []claim) {
 			add(row.Fact, "fact "+quote(row.ID.String()), row.Received)
 		}
 	}
+
 	for i := range f.Payments {
 		p := &f.Payments[i]
 		for _, m := range p.Facts() {
-			source, at := "payment "+quote(p.ID), p.Settled
-			for j := range p.Refunds {
-				if r := &p.Refunds[j]; r.ID == m.Ref && len(m.Lines) > 0 {
-					source, at = "refund "+quote(r.ID), r.Settled
-				}
-			}
 			if !resolved[m.ID] {
+				source, at := originOf(p, &m)
 				add(m, source, at)
 			}
 		}
 	}
+
 	return append(claims, f.File.collectClaims()...)
+}
+
+// originOf names the payment or refund behind a fact of p, and returns when it settled.
+func originOf(p *payment.Payment, m *fact.Fact) (source string, at time.Time) {
+	ofRefund := len(m.Lines) > 0
+	for i := range slices.Backward(p.Refunds) {
+		if r := &p.Refunds[i]; ofRefund && r.ID == m.Ref {
+			return "refund " + quote(r.ID), r.Settled
+		}
+	}
+	return "payment " + quote(p.ID), p.Settled
+}
+
+// isSettledFailure reports whether m is the failure of a bound payment that has bought nothing. The order has then ended
+// the payment's revision by itself.
+func (f *finder) isSettledFailure(m *fact.Fact) bool {
+	if m.Kind != fact.PaymentFailed {
+		return false
+	}
+
+	// The last registered payment to fail speaks for those that failed before it.
+	if m.Source == fact.SourcePayment && slices.ContainsFunc(f.Payments, f.boughtAndFailed) {
+		return false
+	}
+
+	bound, bought := f.view.Bound(m)
+	return bound && !bought
+}
+
+// wasBound is like isBound for an archived order. Its history is gone, but its payments remember that they had one.
+func (f *finder) wasBound(m *fact.Fact) bool {
+	if m.Source != fact.SourcePayment || f.History.Started() {
+		return false
+	}
+	return slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == m.Ref && p.Revision != 0 })
 }
 
 // boughtAndFailed reports whether a registered payment has failed although a commit named it.
@@ -134,25 +131,6 @@ func (f *finder) boughtAndFailed(p payment.Payment) bool {
 func (f *finder) isBound(m *fact.Fact) bool {
 	bound, _ := f.view.Bound(m)
 	return bound
-}
-
-func (l *Line) collectClaims() []claim {
-	if l == nil || l.State == 0 {
-		return nil
-	}
-	s := claim{source: "the order file", fromFile: true}
-	s.Currency = l.Currency
-	if l.State == Cancelled {
-		s.Kind = fact.OrderCancelled
-		return []claim{s}
-	}
-	completed := s
-	s.Kind, completed.Kind = fact.PaymentSucceeded, fact.OrderCompleted
-	if _, totalOnly := l.benefitTotal(); totalOnly {
-		return []claim{completed} // checkTotal compares the total with the ledger
-	}
-	s.Lines, s.selected = l.Benefits, l.Benefits
-	return []claim{s, completed}
 }
 
 func quote(s string) string { return fmt.Sprintf("%.60q", s) }

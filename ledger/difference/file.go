@@ -1,0 +1,67 @@
+package difference
+
+import "github.com/coffer-ledger/coffer/ledger/fact"
+
+// Line is an order's record in an order file.
+type Line struct {
+	// State is zero if the file does not give one.
+	State State
+	// Money is set if the file has payment columns. Paid and Refunded are then the customer's total payments and
+	// refunds.
+	Money          bool
+	Paid, Refunded int64
+	Currency       string
+	// Benefits lists the order's benefits with their amounts. A single unnamed element is the total of all benefits.
+	Benefits []fact.Line
+}
+
+// State is the final state of an order in an order file.
+type State uint8
+
+// States of orders.
+const (
+	Paid State = iota + 1
+	Cancelled
+)
+
+var stateNames = [...]string{"", "PAID", "CANCELLED"}
+
+func (s State) String() string {
+	if int(s) < len(stateNames) {
+		return stateNames[s]
+	}
+	return "UNKNOWN"
+}
+
+// Valid reports whether s is zero or a known state.
+func (s State) Valid() bool { return int(s) < len(stateNames) }
+
+// benefitTotal returns the total of all benefits. ok is false unless the file gives a total instead of listing the
+// benefits.
+func (l *Line) benefitTotal() (sum int64, ok bool) {
+	if l == nil || len(l.Benefits) != 1 || l.Benefits[0].Benefit != "" {
+		return 0, false
+	}
+	return l.Benefits[0].Amount, true
+}
+
+// collectClaims returns what the order file says about the order. l may be nil.
+func (l *Line) collectClaims() []claim {
+	if l == nil || l.State == 0 {
+		return nil
+	}
+	if l.State == Cancelled {
+		return []claim{l.claim(fact.OrderCancelled, nil)}
+	}
+
+	completed := l.claim(fact.OrderCompleted, nil)
+	if _, totalOnly := l.benefitTotal(); totalOnly {
+		return []claim{completed} // checkTotal compares the total with the ledger
+	}
+	return []claim{l.claim(fact.PaymentSucceeded, l.Benefits), completed}
+}
+
+func (l *Line) claim(kind fact.Kind, lines []fact.Line) claim {
+	m := fact.Fact{Kind: kind, Lines: lines, Currency: l.Currency}
+	return claim{Fact: m, source: "the order file", selected: lines, fromFile: true}
+}
