@@ -96,7 +96,7 @@ func (f refunder) hearRepeat(c *ledger.Command, r *revision.Refund) error {
 	resent := c.Cart.Via != "" // by the executor, which has just run the steps
 	sameDirection := r.Undone == (c.Op == ledger.OpUndoRefund)
 	if !resent && sameDirection && len(f.History.Outstanding(r, f.Benefits)) > 0 {
-		r.Tried = false
+		r.Advance(revision.Retry)
 	}
 	return nil
 }
@@ -130,14 +130,14 @@ func (f refunder) hearUndo(c *ledger.Command, known *revision.Refund) error {
 	if known != nil {
 		r = *known
 	}
-	if !r.Priced {
+	if r.Waits() {
 		r.Revision, _ = f.History.Paid()
 	}
 
-	r.Undone = true
+	r.Advance(revision.Undo)
 	r.Shares = f.refunded(&r)
 	r.By, r.Correlation = c.By.Person, c.Correlation
-	r.Tried, r.Reported = false, false
+	r.Reported = false
 	r.Announced = !r.Announced // subscribers need no undo of a refund that they have not heard of
 
 	if err := f.tx.Admit(f.command(&r, c.By), amountsOf(r.Shares)); err != nil {

@@ -32,7 +32,7 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 		return err
 	}
 
-	r.Priced = true
+	r.Advance(revision.Fits)
 	r.Spare, r.Scope = d.spare, d.scope
 	r.Shares, r.Kept, r.Postponed = d.shares, d.kept, d.postponed
 	r.Revision, _ = f.History.Paid()

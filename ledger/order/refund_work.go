@@ -22,7 +22,7 @@ func startRefundWork(c call) error {
 	}
 
 	// Undos go before the refunds that wait, which may fit afterwards.
-	r := f.latestUntried()
+	r := f.latestDue()
 	if r == nil {
 		r, err = f.priceWaiting()
 	}
@@ -33,10 +33,10 @@ func startRefundWork(c call) error {
 	return err
 }
 
-// latestUntried returns the last refund or undo whose shares are fixed and whose steps have not run, or nil.
-func (f refunder) latestUntried() *revision.Refund {
+// latestDue returns the last refund or undo whose shares are fixed and whose steps have not run, or nil.
+func (f refunder) latestDue() *revision.Refund {
 	for i := range slices.Backward(f.History.Refunds) {
-		if r := &f.History.Refunds[i]; !r.Waits() && !r.Tried {
+		if r := &f.History.Refunds[i]; r.Due() {
 			return r
 		}
 	}
@@ -118,7 +118,7 @@ func refundSteps(o *Order) (steps []ledger.Command) {
 // endRefund records which shares have moved. The others become the refund's problem, and reject nothing.
 func endRefund(o *Order, refusals []ledger.Refusal) outcome {
 	r := o.History.Refund(o.Pending.Command.ID)
-	r.Tried = true
+	r.Advance(revision.StepsRan)
 
 	r.Code = ledger.Gone // only an archived share is left over without a rejection
 	if len(refusals) > 0 {

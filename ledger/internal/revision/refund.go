@@ -16,8 +16,16 @@ type Refund struct {
 	Request ledger.RefundRequest
 	// By and Correlation attribute the entries of the refund or, once it is undone, of the undo.
 	By, Correlation string
-	// Priced is set once the refund fits and its Shares are fixed. Revision is the one that was paid at that time.
-	Priced   bool
+
+	// Priced, Undone and Tried are the stored form of the [RefundState]. Only [Refund.Advance] changes them.
+	Priced, Undone, Tried bool
+	// Code and Reason say why the refund waits. In any other state, Code is that of a rejected step.
+	Code   ledger.Code
+	Reason string
+
+	// The next fields say what the refund returns. They are fixed when it fits.
+
+	// Revision is the one that was paid at that time.
 	Revision uint64
 	Shares   []Share
 	// Unmatched selects the lines of the request that no quote has.
@@ -27,16 +35,15 @@ type Refund struct {
 	// Postponed is set if a benefit has no share because of its [History.Cover].
 	Postponed bool
 	// Spare is set if the refund returns a payment that the order does not need; see [History.IsSpare].
-	Spare  bool
-	Scope  Scope
-	Undone bool
+	Spare bool
+	Scope Scope
+
+	// The remaining fields keep a side effect from being repeated when the steps run again.
+
 	// Released is set once a refund of everything has ended the unpaid edit, if there was one.
 	Released bool
-	// Tried is set once the steps of the refund, or of its undo, have run. Announced is set once that has an event.
-	Tried, Announced bool
-	// Code and Reason say why the refund waits. Once it is priced, Code is that of a rejected step.
-	Code   ledger.Code
-	Reason string
+	// Announced is set once the refund, or its undo, needs no further event.
+	Announced bool
 	// Reported is set while a fact reports the refund's problem. Reports counts those facts.
 	Reported bool
 	Reports  uint32
@@ -92,17 +99,13 @@ func (r *Refund) Share(benefit string) *Share {
 	return nil
 }
 
-// Waits reports whether the refund has yet to be priced.
-func (r *Refund) Waits() bool { return !r.Priced && !r.Undone }
-
 // HasWaitingRefund reports whether any refund has yet to be priced. h may be nil.
 func (h *History) HasWaitingRefund() bool { return h.findRefund((*Refund).Waits) != nil }
 
 // Whole reports whether r is a refund of the whole order that is in effect.
 func (r *Refund) Whole() bool {
 	coversOrder := r.Request.Everything && !r.Spare && r.Scope != OnePayment
-	inEffect := r.Priced && !r.Undone
-	return coversOrder && inEffect
+	return coversOrder && r.inEffect()
 }
 
 // Has reports whether op has taken effect on a share of r. It returns false if the benefit is archived.

@@ -16,7 +16,7 @@ func (h *History) Cover(r *Refund, benefit *ledger.Reservation) *Refund {
 }
 
 func (h *History) covers(cover, r *Refund, benefit *ledger.Reservation) bool {
-	if !cover.Priced || cover.Undone || slices.Contains(cover.Kept, benefit.Key.Benefit) {
+	if !cover.inEffect() || slices.Contains(cover.Kept, benefit.Key.Benefit) {
 		return false
 	}
 
@@ -33,7 +33,8 @@ func (h *History) covers(cover, r *Refund, benefit *ledger.Reservation) bool {
 
 // mayBePostponed reports whether r is an undo, or a provider's report of a partial refund. Neither can be rejected.
 func (r *Refund) mayBePostponed() bool {
-	return r.Undone || !r.Priced && !r.Request.Everything && r.Request.Payment != ""
+	reportedInPart := r.Request.Payment != "" && !r.Request.Everything
+	return r.Undone || r.Waits() && reportedInPart
 }
 
 // revisionOf returns the revision whose purchase r concerns.
@@ -51,12 +52,14 @@ func (h *History) revisionOf(r *Refund) uint64 {
 
 // Uncover takes up what was postponed, after the undo of a refund of the whole order.
 func (h *History) Uncover() {
+	unmoved := func(s Share) bool { return !s.Done }
+
 	for i := range h.Refunds {
 		switch r := &h.Refunds[i]; {
-		case r.Undone:
-			r.Tried = r.Tried && !slices.ContainsFunc(r.Shares, func(s Share) bool { return !s.Done })
+		case r.Undone && slices.ContainsFunc(r.Shares, unmoved):
+			r.Advance(Retry)
 		case r.Postponed:
-			r.Priced, r.Tried = false, false
+			r.Advance(Uncovered)
 		}
 	}
 }

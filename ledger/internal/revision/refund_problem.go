@@ -15,7 +15,7 @@ func (h *History) RefundProblem(r *Refund, benefits Benefits) *Problem {
 		mayFit := r.Code != ledger.Gone // nothing comes back from the archive
 		return &Problem{Waits: mayFit, Code: r.Code, Reason: "refund " + ledger.Excerpt(r.ID) + " waits: " + r.Reason}
 	}
-	if shares := h.Outstanding(r, benefits); r.Tried && len(shares) > 0 {
+	if shares := h.Outstanding(r, benefits); !r.Due() && len(shares) > 0 {
 		return r.unmoved(shares, benefits)
 	}
 	if r.Undone {

@@ -1,0 +1,76 @@
+package revision
+
+// RefundState is the progress of a refund.
+type RefundState uint8
+
+// States of refunds.
+const (
+	RefundWaiting RefundState = iota + 1 // it does not fit yet
+	RefundDue                            // its shares are fixed, and their steps are to run
+	RefundTried                          // the steps have run; a share that is still outstanding is its problem
+	UndoDue                              // it is undone, and what it has returned is to be taken back
+	UndoTried                            // like RefundTried, for the steps of the undo
+)
+
+// RefundEvent is something that happens to a refund.
+type RefundEvent uint8
+
+// Events of refunds.
+const (
+	Fits      RefundEvent = iota // it has been priced
+	StepsRan                     // its steps have been accepted or rejected
+	Retry                        // a share that has not moved gets another try
+	Uncovered                    // the refund that has postponed part of it may be undone, so it is priced again
+	Undo                         // its money has not reached the customer
+	refundEvents
+)
+
+// refundTransitions is the state machine of a refund. An event that is not listed changes nothing, so an undo is final.
+var refundTransitions = [...][refundEvents]RefundState{
+	RefundWaiting: {Fits: RefundDue, Undo: UndoDue},
+	RefundDue:     {StepsRan: RefundTried, Uncovered: RefundWaiting, Undo: UndoDue},
+	RefundTried:   {Retry: RefundDue, Uncovered: RefundWaiting, Undo: UndoDue},
+	UndoDue:       {StepsRan: UndoTried},
+	UndoTried:     {Retry: UndoDue},
+}
+
+// State returns the state of the refund. A new one is waiting.
+func (r *Refund) State() RefundState {
+	switch {
+	case r.Undone && r.Tried:
+		return UndoTried
+	case r.Undone:
+		return UndoDue
+	case !r.Priced:
+		return RefundWaiting
+	case r.Tried:
+		return RefundTried
+	default:
+		return RefundDue
+	}
+}
+
+// Advance moves the refund to the state that follows an event.
+func (r *Refund) Advance(e RefundEvent) {
+	next := refundTransitions[r.State()][e]
+	if next == 0 {
+		return
+	}
+
+	r.Undone = next == UndoDue || next == UndoTried
+	r.Tried = next == RefundTried || next == UndoTried
+
+	// An undone refund remembers whether it was priced, because only then can it have closed a payment's case.
+	if !r.Undone {
+		r.Priced = next != RefundWaiting
+	}
+}
+
+// Waits reports whether the refund has yet to be priced.
+func (r *Refund) Waits() bool { return r.State() == RefundWaiting }
+
+// Due reports whether the steps of the refund, or of its undo, are to run.
+func (r *Refund) Due() bool { return r.State() == RefundDue || r.State() == UndoDue }
+
+// inEffect reports whether the refund is priced and not undone.
+func (r *Refund) inEffect() bool { return r.State() == RefundDue || r.State() == RefundTried }
