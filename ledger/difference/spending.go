@@ -2,12 +2,12 @@ package difference
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
@@ -170,7 +170,7 @@ func (f *finder) spentOnFailedPayment(b *benefit, s *claim) bool {
 
 		named := r.ID == s.Ref
 		attributed := registered && (r.ID == "" || !f.unregistered(r.ID))
-		byAnonymousFact := strings.HasPrefix(r.ID, "fact:")
+		byAnonymousFact := ownid.OfFact(r.ID)
 		if !named && !attributed && !byAnonymousFact {
 			return false // paid in another way
 		}

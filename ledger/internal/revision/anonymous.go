@@ -6,7 +6,7 @@ import "fmt"
 // the first success that fits claims the commit.
 
 // AnonymousID returns the ID of a command that only its revision identifies, such as a commit without a payment ID.
-func AnonymousID(number uint64) string { return fmt.Sprint(anonymousPrefix, number) }
+func AnonymousID(number uint64) string { return fmt.Sprint("revision ", number) }
 
 // unclaimed reports whether p is a commit without a payment ID that no success has claimed.
 func (p *Payment) unclaimed() bool { return p.Anonymous && p.Bought && !p.Claimed }

@@ -2,9 +2,9 @@ package revision
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 )
 
 // origin is the kind of sender of a commit on a single benefit.
@@ -16,17 +16,12 @@ const (
 	fromRepair                // the repair of a case
 )
 
-// A receipt stores its origin as a prefix of its command ID.
-const (
-	anonymousPrefix = "revision "
-	repairPrefix    = "case:"
-)
-
+// originOf derives the origin from the form of the command ID, since a receipt has no other record of it.
 func originOf(rc *ledger.Receipt) origin {
 	switch {
-	case strings.HasPrefix(rc.ID, anonymousPrefix):
+	case ownid.OfRevision(rc.ID):
 		return fromOrder
-	case strings.HasPrefix(rc.ID, repairPrefix):
+	case ownid.OfRepair(rc.ID):
 		return fromRepair
 	default:
 		return fromPayment
