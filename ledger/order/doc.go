@@ -25,26 +25,26 @@
 //
 // # Rules
 //
-// Those about payments are listed in package revision.
+// Each rule has its examples in testdata, in the script of its name. Those about payments are listed in package revision.
 //
-//	A revision's number is used once, and its retry gets the same answer.    checkRetry, useUp
-//	Amounts exclude refunds, and cannot fall below what was paid.            amount, checkAmount, isAmbiguous
-//	A paid benefit keeps its budget and code, and stays if it is omitted.    checkSameSource, line
-//	Up-to benefits share a total in the order given.                         shareOfTotal
-//	Only an attribute that a limit or a code reads moves a hold.             findMoved
-//	An order has a coupon code once; a gift card may pay several benefits.   codeConflict, exceptGiftCards
-//	What a payment pins stays held, and can block a revision.                remaining, replacesPinned, blamePins
-//	A rejected revision leaves the order as it was.                          undoSteps
-//	A commit is all or nothing, unless the customer has paid.                endRetake
-//	A release ends what is unpaid, and is rejected if all is paid.           beginRelease
-//	CheckCode answers as the next revision would.                            Trial
-//	A refund fits as a whole. A provider's report waits until it does.       divide, hearRefund
-//	A refunded line takes no part in later scaling.                          withoutRefunds
-//	The shares of benefits with one total never exceed a line.               divideTogether
-//	An undo adds its amount and its lines to an unpaid edit.                 draft.record
-//	A zero-cost use returns with the whole order.                            addFree
-//	An overfull order only finishes what it has begun.                       leaveOutExcess
-//	Of concurrent duplicates, one response is the first.                     complete
+//   - retry: A revision's number is used once, and its retry gets the same answer. (checkRetry, useUp)
+//   - amounts: Amounts exclude refunds, and cannot fall below what was paid. (amount, checkAmount, isAmbiguous)
+//   - paid-benefit: A paid benefit keeps its budget and code, and stays if it is omitted. (checkSameSource, line)
+//   - shared-total: Up-to benefits share a total in the order given. (shareOfTotal)
+//   - attributes: Only an attribute that a limit or a code reads moves a hold. (findMoved)
+//   - code-once: An order has a coupon code once; a gift card may pay several benefits. (codeConflict, exceptGiftCards)
+//   - pinned-holds: What a payment pins stays held, and can block a revision. (remaining, replacesPinned, blamePins)
+//   - rejected-revision: A rejected revision leaves the order as it was. (undoSteps)
+//   - commit: A commit is all or nothing, unless the customer has paid. (endRetake)
+//   - release: A release ends what is unpaid, and is rejected if all is paid. (beginRelease)
+//   - check-code: CheckCode answers as the next revision would. (Trial)
+//   - refund: A refund fits as a whole. A provider's report waits until it does. (divide, hearRefund)
+//   - refunded-line: A refunded line takes no part in later scaling. (withoutRefunds)
+//   - line-shares: The shares of benefits with one total never exceed a line. (divideTogether)
+//   - undo-beside-edit: An undo adds its amount and its lines to an unpaid edit. (draft.record)
+//   - zero-cost: A zero-cost use returns with the whole order. (addFree)
+//   - overfull: An overfull order only finishes what it has begun. (leaveOutExcess)
+//   - duplicates: Of concurrent duplicates, one response is the first. (complete)
 //
 // # Fencing
 //

@@ -7,14 +7,16 @@
 //
 // # The rules
 //
-//  1. [Tx.Spend] takes eligible lots in spending order. The rest is a debt.
-//  2. Credits that become available repay debts, the oldest first (repay).
-//  3. [Tx.Return] cancels the charge's debt, and then returns its allocations, the last one first.
-//  4. What returns to an ended lot expires, unless it rolls over or gets a grace period (giveBack).
-//  5. [Tx.TakeBack] takes back what one return gave, expired or not.
-//  6. [Tx.Void] takes back a lot. What the lot has paid becomes a debt.
-//  7. Credits keep their origin through [Tx.Carry], a grace period, [Tx.Transfer] and [Tx.Merge].
-//  8. [Tx.Extend] changes the lot, spent or not.
+// The examples of each rule are in the script of its name, in testdata.
+//
+//  1. spend: [Tx.Spend] takes eligible lots in spending order. The rest is a debt.
+//  2. repay: Credits that become available repay debts, the oldest first (repay).
+//  3. return: [Tx.Return] cancels the charge's debt, and then returns its allocations, the last one first.
+//  4. late-return: What returns to an ended lot expires, unless it rolls over or gets a grace period (giveBack).
+//  5. take-back: [Tx.TakeBack] takes back what one return gave, expired or not.
+//  6. void: [Tx.Void] takes back a lot. What the lot has paid becomes a debt.
+//  7. origin: Credits keep their origin through [Tx.Carry], a grace period, [Tx.Transfer] and [Tx.Merge].
+//  8. extend: [Tx.Extend] changes the lot, spent or not.
 //
 // Whether a command may run, and how much debt it may cause, is for the caller to decide.
 //

@@ -10,24 +10,28 @@
 //
 // # Rules
 //
-//	A revision states the final cost, so spending it twice spends nothing.   Benefits.Lacks
-//	A payment is bound to the revision that it names, or the current one.    Resolve, bind
-//	Until it succeeds, a message that names a higher revision moves it.      heeds, move
-//	A success claims a commit that named no payment.                         claim
-//	A split payment buys when all its parts have succeeded.                  partsPaid
-//	A payment in flight pins its revision; one that waits does not.          pins, pinned
-//	The order holds the most that its current or a pinned revision needs.    surplus
-//	A final failure ends its revision, unless another payment may buy it.    fail
-//	A success is never rejected. What it cannot spend is a problem.          succeed, faultOf, Problem
-//	A purchase voids each later revision that lowers or removes anything.    voidLesser
-//	A plain commit needs the current revision, or one that it pins.          Commit, keptByOwnPin
-//	An unpaid revision is nobody's debt.                                     Release, Unspent
-//	Only a plain commit that names an edit lets a payment buy it too.        buyEdit
-//	One cart is bought once, under however many revisions.                   samePurchase, isOneTooMany
-//	Reversing a payment returns what that payment bought.                    ScopeOf, BoughtBy, Unreturned
-//	The refund of a payment that the order does not need returns nothing.    IsSpare
-//	A refund waits for its payment.                                          Awaits
-//	Refunds and undos have the same outcome in any order.                    Cover, Uncover
+// Each rule has a script of its name in testdata, with its examples.
+//
+//   - final-cost: A revision states the final cost, so spending it twice spends nothing (Benefits.Lacks).
+//   - bound-payment: A payment is bound to the revision that it names, or the current one (Resolve, bind).
+//   - moved-payment: Until it succeeds, a message that names a higher revision moves it (heeds, move).
+//   - claimed-commit: A success claims a commit that named no payment (claim).
+//   - split-payment: A split payment buys when all its parts have succeeded (partsPaid).
+//   - pinned-revision: A payment in flight pins its revision; one that waits does not (pins, pinned).
+//   - largest-need: The order holds the most that its current or a pinned revision needs (surplus).
+//   - final-failure: A final failure ends its revision, unless another payment may buy it (fail).
+//   - reported-success: A success is never rejected. What it cannot spend is a problem (succeed, faultOf, Problem).
+//   - void-revision: A purchase voids each later revision that lowers or removes anything (voidLesser).
+//   - plain-commit: A plain commit needs the current revision, or one that it pins (Commit, keptByOwnPin).
+//   - unpaid-revision: An unpaid revision is nobody's debt (Release, Unspent).
+//   - same-payment-edit: Only a plain commit that names an edit lets a payment buy it too (buyEdit).
+//   - one-purchase: One cart is bought once, under however many revisions (samePurchase, isOneTooMany).
+//   - reversed-payment: Reversing a payment returns what that payment bought (ScopeOf, BoughtBy, Unreturned).
+//   - spare-payment: The refund of a payment that the order does not need returns nothing (IsSpare).
+//   - waiting-refund: A refund waits for its payment (Awaits).
+//   - any-order: Refunds and undos have the same outcome in any order (Cover, Uncover).
+//
+// A refund has one of five states; refund_state.go has their table.
 //
 // Commands on single benefits do not read the history, which keeps them fast. They mark their reservation instead, and
 // [History.Amend] folds them into the current revision before anything else happens to the order.
