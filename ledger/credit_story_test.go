@@ -25,6 +25,14 @@ func (w *world) openJob(op Op, amount int64) Command {
 	return c
 }
 
+func (w *world) chargeAnotherJob(amount int64) {
+	w.t.Helper()
+	own := w.row
+	w.row = Reservation{Key: JobKey("t1", "other")}
+	w.ok(w.openJob(OpCharge, amount))
+	w.row = own
+}
+
 // interleavings calls visit with every order of n failures (false) and n
 // successes (true).
 func interleavings(n int, visit func(order []bool)) {
@@ -134,7 +142,7 @@ func TestRefusedChargeIsRecorded(t *testing.T) {
 	if r := w.refused(InsufficientBudget, w.openJob(OpCharge, 26)); r.Available != 25 || r.Limit != "25" || !strings.HasPrefix(r.Message, "exceeds what wallet ") {
 		t.Errorf("the refusal is %+v", r)
 	}
-	w.bucket.Funded, w.bucket.Available = 100, 100
+	w.fund(80)
 	if r := w.refused(InsufficientBudget, w.openJob(OpCharge, 26)); !r.Replayed {
 		t.Error("a refused charge is not refused again")
 	}
@@ -156,7 +164,7 @@ func TestOverdraftAndDebt(t *testing.T) {
 	}
 	w.ok(Command{Op: OpRefund})
 	// Meanwhile another charge spends the refund and more.
-	w.bucket.Available, w.bucket.Committed = -2, w.bucket.Committed+22
+	w.chargeAnotherJob(22)
 	r := w.refused(DebtCapReached, Command{Op: OpReclaimCharge})
 	if r.Requested != 25 || r.Available != 10 || r.Limit != "10" {
 		t.Errorf("the refusal is %+v", r)
@@ -167,7 +175,7 @@ func TestOverdraftAndDebt(t *testing.T) {
 	if d := w.do(Command{Op: OpReclaimCharge}); d.Rejection == nil || d.Rejection.Code != DebtCapReached || d.Attempt != nil {
 		t.Errorf("the same again is %+v, want the refusal alone", d)
 	}
-	w.bucket.Funded, w.bucket.Available = w.bucket.Funded+15, w.bucket.Available+15
+	w.fund(15)
 	w.ok(Command{Op: OpReclaimCharge})
 	if w.bucket.Available != -12 || w.bucket.Check(-12) != nil || w.bucket.Check(-11) == nil {
 		t.Errorf("available is %d", w.bucket.Available)
@@ -236,7 +244,7 @@ func TestDeliveredAfterTheHold(t *testing.T) {
 			w.ok(w.openJob(OpHold, 50))
 			w.now = w.now.Add(10 * time.Minute)
 			w.ok(tc.end)
-			w.bucket.Available, w.bucket.Committed = 0, w.bucket.Committed+50 // spent meanwhile
+			w.chargeAnotherJob(50)
 			if d := w.ok(tc.pay); d.Entry.Type != EntryReclaim || w.bucket.Available != tc.want {
 				t.Errorf("%s leaves %d, want %d", d.Entry.Type, w.bucket.Available, tc.want)
 			}

@@ -10,8 +10,12 @@ import (
 
 // Once every charge is refunded, each grant and the general balance have what they were given, whichever repaid debt.
 func TestRefundingEverythingRestoresEveryGrant(t *testing.T) {
+	withAndWithoutLots(t, testRefundingEverythingRestoresEveryGrant)
+}
+
+func testRefundingEverythingRestoresEveryGrant(t *testing.T, format uint64) {
 	for seed := range uint64(300) {
-		p, d := newTestWallet(t), draws(seed)
+		p, d := newTestWallet(t).in(format), draws(seed)
 		p.budget.Policy.Overdraft = 40
 		given := map[string]int64{}
 		for step := range 30 {
@@ -45,7 +49,7 @@ func TestRefundingEverythingRestoresEveryGrant(t *testing.T) {
 }
 
 func TestSmallRepaymentsKeepALargeOne(t *testing.T) {
-	p := newTestWallet(t)
+	p := newTestWallet(t).in(format4)
 	p.budget.Policy.Overdraft = 60
 	p.job(OpCharge, "j", 60)
 	p.give("large", 40, 0, time.Hour)

@@ -35,7 +35,7 @@ func TestReshardLevelsAndRetires(t *testing.T) {
 	v := budgetWorld(BudgetOpen, 103)
 	v.Buckets[0].Reserved, v.Buckets[0].Funded = 50, 153
 	d := DecideBudget(v, reshardTo(4, "up"))
-	if d.Rejection != nil || d.Budget.Epoch != (Epoch{Number: 2, Buckets: 4}) || d.Receipt.Epoch != d.Budget.Epoch || d.Result.Definition.Epoch != d.Budget.Epoch {
+	if d.Rejection != nil || d.Budget.Epoch != (Epoch{Number: 2, Buckets: 4, ByOrder: true}) || d.Receipt.Epoch != d.Budget.Epoch || d.Result.Definition.Epoch != d.Budget.Epoch {
 		t.Fatalf("%+v", d)
 	}
 	first := d.Entries[0]
@@ -56,7 +56,7 @@ func TestReshardLevelsAndRetires(t *testing.T) {
 	}
 	d = DecideBudget(v, reshardTo(2, "down"))
 	v.apply(t, &d)
-	if v.Budget.Epoch != (Epoch{Number: 3, Buckets: 2, Retired: 2}) || v.Budget.TotalBuckets() != 4 {
+	if v.Budget.Epoch != (Epoch{Number: 3, Buckets: 2, Retired: 2, ByOrder: true}) || v.Budget.TotalBuckets() != 4 {
 		t.Errorf("epoch %+v", v.Budget.Epoch)
 	}
 	for i, want := range []int64{52, 51, 0, 0} {
@@ -68,11 +68,11 @@ func TestReshardLevelsAndRetires(t *testing.T) {
 	v.Buckets[3].Available, v.Buckets[3].Funded = 7, 7
 	d = DecideBudget(v, reshardTo(8, "up again"))
 	v.apply(t, &d)
-	if v.Budget.Epoch != (Epoch{Number: 4, Buckets: 8}) || v.Buckets[7].Available != 13 || v.Buckets[0].Available != 14 {
+	if v.Budget.Epoch != (Epoch{Number: 4, Buckets: 8, ByOrder: true}) || v.Buckets[7].Available != 13 || v.Buckets[0].Available != 14 {
 		t.Errorf("epoch %+v, %+v", v.Budget.Epoch, v.Buckets[7])
 	}
 	// A duplicate returns the epoch that the original started.
-	r := BudgetReceipt{Op: OpReshard, Budget: v.Budget.ID, Request: reshardTo(4, "up").Canonical(), State: BudgetOpen, Epoch: Epoch{Number: 2, Buckets: 4}}
+	r := BudgetReceipt{Op: OpReshard, Budget: v.Budget.ID, Request: reshardTo(4, "up").Canonical(), State: BudgetOpen, Epoch: Epoch{Number: 2, Buckets: 4, ByOrder: true}}
 	v.Receipt = &r
 	if d := DecideBudget(v, reshardTo(4, "up")); !d.Result.Replayed || d.Result.Definition.Epoch != r.Epoch || d.Entries != nil || d.Budget != nil {
 		t.Errorf("the replay is %+v", d)

@@ -193,7 +193,7 @@ func (m *coins) back(job string, n int, now time.Time, grace time.Duration) {
 func TestGrantsAgainstCoins(t *testing.T) {
 	accepted := map[Op]int{}
 	rapid.Check(t, func(rt *rapid.T) {
-		p, m := newTestWallet(t), &coins{jobs: map[string][]coin{}, returned: map[string][]coin{}, grace: map[string]time.Time{}}
+		p, m := newTestWallet(t).in(format4), &coins{jobs: map[string][]coin{}, returned: map[string][]coin{}, grace: map[string]time.Time{}}
 		p.budget.Policy.RefundGrace = time.Duration(rapid.IntRange(0, 1).Draw(rt, "grace")) * 5 * time.Hour
 		p.budget.Policy.OverCommit = OverCommit{Amount: 1000}
 		over, debt := int(p.budget.Policy.Overdraft), int(p.budget.Policy.DebtCap)
@@ -212,7 +212,7 @@ func TestGrantsAgainstCoins(t *testing.T) {
 				continue
 			case 1, 2, 3:
 				c := Command{Op: OpFund, ID: fmt.Sprint("f", step), Amount: int64(n), Priority: uint16(d.n(3)), TTL: time.Duration(d.n(3)*d.n(5)) * time.Hour, Kinds: gpu}
-				op, ok, did = OpFund, true, p.wallet(c).Rejection == nil
+				op, ok, did = OpFund, true, p.onBudget(c).Rejection == nil
 				one := coin{order: step}
 				if c.hasGrantTerms() {
 					one = coin{grant: c.ID, priority: c.Priority, labels: gpu, order: step}
@@ -229,7 +229,7 @@ func TestGrantsAgainstCoins(t *testing.T) {
 				}
 			case 4:
 				op, ok = OpBreakage, true
-				p.wallet(Command{Op: op})
+				p.onBudget(Command{Op: op})
 				did = true
 				for _, c := range m.has {
 					if c.expired(p.now) {

@@ -8,7 +8,7 @@ import (
 
 func (p *testWallet) accepted(c Command) {
 	p.t.Helper()
-	if d := p.wallet(c); d.Rejection != nil {
+	if d := p.onBudget(c); d.Rejection != nil {
 		p.t.Fatalf("%s: %v", c.Op, d.Rejection)
 	}
 }
@@ -22,7 +22,7 @@ func (p *testWallet) setPlan(amount, rollover int64, immediate bool) {
 
 func (p *testWallet) nextDay() {
 	p.now = p.now.Add(24 * time.Hour)
-	p.wallet(Command{Op: OpBreakage})
+	p.onBudget(Command{Op: OpBreakage})
 }
 
 func (p *testWallet) voidPeriod(keepSpent bool) {
@@ -35,7 +35,7 @@ func (p *testWallet) lower(row *Reservation, amount int64) {
 	p.t.Helper()
 	p.row = *row
 	c := Command{Op: OpAdjust, Key: row.Key, Attempt: 1, Amount: amount, Step: &Step{Revision: 1}}
-	d := Decide(&View{Now: p.now, Budget: &p.budget, Bucket: &p.bucket, Row: &p.row, Format: p.format()}, &c)
+	d := Decide(p.view(), &c)
 	if d.Entry == nil {
 		p.t.Fatalf("lowering gives %+v", d)
 	}
@@ -59,7 +59,7 @@ func (p *testWallet) run(steps ...string) {
 		case "defund":
 			p.accepted(Command{Op: OpDefund, ID: job, Amount: amount})
 		case "raise":
-			p.format3 = false
+			p.format = format4
 		default:
 			if d := p.job(ops[verb], job, amount); d.Rejection != nil {
 				p.t.Fatalf("%s: %v", step, d.Rejection)
@@ -94,15 +94,14 @@ func TestCreditsKeepTheirOrigin(t *testing.T) {
 		{100, []string{"hold a 40", "raise", "day", "release a"}, 200, 200},
 		{100, []string{"day", "charge a 30", "void", "raise", "day", "refund a"}, 200, 100},
 	} {
-		for format3, want := range map[bool]int64{false: c.want, true: c.format3} {
-			p := newTestWallet(t)
-			p.format3 = format3
+		for format, want := range map[uint64]int64{format4: c.want, format3: c.format3} {
+			p := newTestWallet(t).in(format)
 			p.setPlan(100, c.rollover, false)
 			p.run(c.steps...)
 			if got := p.bucket.Current(p.now).Available; got != want {
-				t.Errorf("%q from format 3 (%v) leaves %d, want %d", c.steps, format3, got, want)
+				t.Errorf("%q from format %d leaves %d, want %d", c.steps, format, got, want)
 			}
-			if p.format3 && len(p.bucket.Wallet.Periods) > 0 {
+			if p.format == format3 && len(p.bucket.Wallet.Periods) > 0 {
 				t.Errorf("%q records periods in format 3", c.steps)
 			}
 		}
@@ -110,12 +109,21 @@ func TestCreditsKeepTheirOrigin(t *testing.T) {
 }
 
 // Credits beyond the cap get the refund grace, and voided ones do not.
-func TestGraceAfterRollover(t *testing.T) {
-	p := newTestWallet(t)
+func TestGraceAfterRollover(t *testing.T) { withAndWithoutLots(t, testGraceAfterRollover) }
+
+func testGraceAfterRollover(t *testing.T, format uint64) {
+	p := newTestWallet(t).in(format)
 	p.budget.Policy.RefundGrace = time.Hour
 	p.setPlan(100, 70, false)
 	p.run("hold a 40", "day", "release a")
-	p.has("pro/2026-03-01 30, pro/2026-03-02 170, own 0")
+
+	// A lot that rolls over takes the name of the new period, and passes it on to the credits in grace.
+	graced := "pro/2026-03-02"
+	if format == format4 {
+		graced = "pro/2026-03-01"
+	}
+	p.has(graced + " 30, pro/2026-03-02 170, own 0")
+
 	p.run("hold b 200", "void-unspent", "release b")
 	if got := p.bucket.Current(p.now).Available; got != 100 {
 		t.Errorf("the wallet has %d, want 100", got)
@@ -123,7 +131,7 @@ func TestGraceAfterRollover(t *testing.T) {
 }
 
 func TestPeriodsAreRememberedWhileAHoldLasts(t *testing.T) {
-	p := newTestWallet(t)
+	p := newTestWallet(t).in(format4)
 	p.setPlan(100, MaxSum, false)
 	p.run("hold a 40")
 	for range 400 {
@@ -138,8 +146,8 @@ func TestPeriodsAreRememberedWhileAHoldLasts(t *testing.T) {
 // A void never takes forgotten credits for spent ones.
 func TestVoidOfAGrantOlderThanTheLapsedCredits(t *testing.T) {
 	for life, want := range map[time.Duration]Code{1000 * 24 * time.Hour: "", 36 * time.Hour: GrantIllegalState} {
-		p := newTestWallet(t)
-		fund := p.wallet(Command{Op: OpFund, ID: "g", Amount: 100, TTL: life}).Receipt
+		p := newTestWallet(t).in(format4)
+		fund := p.onBudget(Command{Op: OpFund, ID: "g", Amount: 100, TTL: life}).Receipt
 		p.run("charge a 30", "charge b 10", "defund out 20")
 		p.setPlan(5, 0, false)
 		for range 2 * MaxLapsed {
@@ -147,7 +155,7 @@ func TestVoidOfAGrantOlderThanTheLapsedCredits(t *testing.T) {
 		}
 		p.run("refund b")
 		c := Command{Op: OpVoidGrant, Budget: p.budget.ID, ID: "void", Terms: &Terms{Name: "g"}}
-		d := DecideBudget(&BudgetView{Now: p.now, Budget: &p.budget, Buckets: []*Bucket{&p.bucket}, Grant: fund, Format: 4}, &c)
+		d := DecideBudget(&BudgetView{Now: p.now, Budget: &p.budget, Buckets: []*Bucket{&p.bucket}, Grant: fund, Format: format4}, &c)
 		switch {
 		case d.Rejection != nil && d.Rejection.Code != want:
 			t.Errorf("a grant for %s: %v", life, d.Rejection)

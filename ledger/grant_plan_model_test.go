@@ -89,7 +89,7 @@ func (w *planWalk) step(id string) {
 		w.accepted(Command{Op: OpEndPlan, ID: id, Terms: &Terms{Name: "pro"}})
 		w.terms = planEvent{}
 	case n == 7:
-		w.wallet(Command{Op: OpBreakage})
+		w.onBudget(Command{Op: OpBreakage})
 	case n < 12:
 		w.open(id)
 	case len(w.draws) > 0:
@@ -160,7 +160,7 @@ func (w *planWalk) giveBack(id string, d *planDraw) {
 func TestPlansAgainstRewrittenHistory(t *testing.T) {
 	counts := map[string]int{}
 	rapid.Check(t, func(rt *rapid.T) {
-		w := &planWalk{testWallet: newTestWallet(t), random: draws(rapid.Uint64().Draw(rt, "seed")), counts: counts}
+		w := &planWalk{testWallet: newTestWallet(t).in(format4), random: draws(rapid.Uint64().Draw(rt, "seed")), counts: counts}
 		w.give("paid", paidCredits, 0, 0)
 		for step := range 150 {
 			w.step(fmt.Sprint("s", step))

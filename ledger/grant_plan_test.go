@@ -6,9 +6,13 @@ import (
 )
 
 func TestRenewalRollsOverUpToTheCap(t *testing.T) {
+	withAndWithoutLots(t, testRenewalRollsOverUpToTheCap)
+}
+
+func testRenewalRollsOverUpToTheCap(t *testing.T, format uint64) {
 	for spent, want := range map[int64]int64{10: 130, 70: 130, 71: 129, 100: 100} {
-		p := newTestWallet(t)
-		d := p.wallet(Command{Op: OpSetPlan, ID: "subscribe", Amount: 100, Terms: &Terms{Name: "pro", Per: PerDay, Rollover: 30}})
+		p := newTestWallet(t).in(format)
+		d := p.onBudget(Command{Op: OpSetPlan, ID: "subscribe", Amount: 100, Terms: &Terms{Name: "pro", Per: PerDay, Rollover: 30}})
 		p.bucket.Wallet = d.Wallet
 		p.job(OpCharge, "j", spent)
 		if got := p.bucket.Current(p.now.Add(24 * time.Hour)).Available; got != want {
@@ -19,12 +23,12 @@ func TestRenewalRollsOverUpToTheCap(t *testing.T) {
 
 // Of a grant of 100, 30 are spent and 20 paid out. The void takes the other 50, and recovers only the 30.
 func TestVoidTakesBackWhatTheCustomerGot(t *testing.T) {
-	p := newTestWallet(t)
+	p := newTestWallet(t).in(format4)
 	p.give("earlier", 40, 0, 0)
 	p.job(OpCharge, "other", 40) // a void never recovers more than the wallet has spent in all
-	bought := p.wallet(Command{Op: OpFund, ID: "bought", Amount: 100, Priority: 1})
+	bought := p.onBudget(Command{Op: OpFund, ID: "bought", Amount: 100, Priority: 1})
 	p.job(OpCharge, "j", 30)
-	p.wallet(Command{Op: OpDefund, ID: "payout", Amount: 20})
+	p.onBudget(Command{Op: OpDefund, ID: "payout", Amount: 20})
 	p.give("own", 500, 0, 0)
 	p.has("bought 50, own 500")
 

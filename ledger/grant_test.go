@@ -21,6 +21,12 @@ func newTestWallet(t testing.TB) *testWallet {
 	return &testWallet{world: w, jobs: map[string]*Reservation{}}
 }
 
+// in makes the wallet decide in a store format.
+func (p *testWallet) in(format uint64) *testWallet {
+	p.format = format
+	return p
+}
+
 // job sends a command on a charge.
 func (p *testWallet) job(op Op, id string, amount int64, kind ...string) Decision {
 	p.t.Helper()
@@ -45,40 +51,10 @@ func (p *testWallet) job(op Op, id string, amount int64, kind ...string) Decisio
 	return d
 }
 
-// wallet sends a command on the wallet.
-func (p *testWallet) wallet(c Command) BudgetDecision {
-	p.t.Helper()
-	c.Budget = p.budget.ID
-	if c.Op != OpBreakage {
-		c.Currency = "BRL"
-	}
-	c = c.Normalize()
-	if r := c.Validate(); r != nil {
-		p.t.Fatal(r)
-	}
-	d := DecideBudget(&BudgetView{Now: p.now, Budget: &p.budget, Buckets: []*Bucket{&p.bucket}, Format: p.format()}, &c)
-	if d.Wallet != nil {
-		p.bucket.Wallet = d.Wallet
-	}
-	floor := p.bucket.Floor(p.budget.Policy.Floor())
-	for i := range d.Entries {
-		en := &d.Entries[i].Entry
-		if after, _ := p.bucket.Balances.Add(en.Delta); after != en.After || en.Seq != p.bucket.Seq+1 || after.Check(floor) != nil {
-			p.t.Fatalf("%s leaves %+v after %+v", en.Type, en.After, p.bucket.Balances)
-		}
-		p.bucket.Balances, p.bucket.Seq = en.After, en.Seq
-		p.entries = append(p.entries, *en)
-	}
-	if d.Grants != nil {
-		p.bucket.Grants, p.bucket.Lapsed = d.Grants, d.Lapsed
-	}
-	return d
-}
-
 // give creates a grant, which must be accepted.
 func (p *testWallet) give(key string, amount int64, priority uint16, life time.Duration, kinds ...string) {
 	p.t.Helper()
-	if d := p.wallet(Command{Op: OpFund, ID: key, Amount: amount, Priority: priority, TTL: life, Kinds: kinds}); d.Rejection != nil {
+	if d := p.onBudget(Command{Op: OpFund, ID: key, Amount: amount, Priority: priority, TTL: life, Kinds: kinds}); d.Rejection != nil {
 		p.t.Fatal(d.Rejection)
 	}
 }
@@ -104,8 +80,10 @@ func paidBy(grants []Grant) (s string) {
 
 // Grants are spent by priority, then by expiry, and unrestricted funds last. Grants for other kinds are skipped.
 // Refunds return to their source.
-func TestGrantsAreSpentInOrder(t *testing.T) {
-	p := newTestWallet(t)
+func TestGrantsAreSpentInOrder(t *testing.T) { withAndWithoutLots(t, testGrantsAreSpentInOrder) }
+
+func testGrantsAreSpentInOrder(t *testing.T, format uint64) {
+	p := newTestWallet(t).in(format)
 	p.give("own", 100, 0, 0)
 	p.give("late", 10, 1, 48*time.Hour)
 	p.give("soon", 10, 1, 24*time.Hour)
@@ -137,7 +115,7 @@ func TestGrantsAreSpentInOrder(t *testing.T) {
 
 // Expired credits cannot be spent, even before their BREAKAGE, which is written once.
 func TestExpiredGrant(t *testing.T) {
-	p := newTestWallet(t)
+	p := newTestWallet(t).in(format4)
 	p.budget.Policy.Overdraft = 0
 	for _, life := range []time.Duration{-1, time.Millisecond - 1} { // less than a millisecond would be truncated to "no expiry"
 		c := Command{Op: OpFund, Budget: p.budget.ID, ID: "short", Amount: 1, Currency: p.budget.Currency, TTL: life}
@@ -147,18 +125,18 @@ func TestExpiredGrant(t *testing.T) {
 	}
 	p.give("g", 1000, 0, time.Hour)
 	p.now = p.now.Add(time.Hour - time.Millisecond)
-	if d := p.wallet(Command{Op: OpBreakage}); d.Rejection == nil || d.Rejection.Code != NotDue || d.Rejection.RetryAfter != time.Millisecond {
+	if d := p.onBudget(Command{Op: OpBreakage}); d.Rejection == nil || d.Rejection.Code != NotDue || d.Rejection.RetryAfter != time.Millisecond {
 		t.Errorf("before the expiry: %v", d.Rejection)
 	}
 	p.now = p.now.Add(time.Millisecond)
 	if d := p.job(OpCharge, "j", 1); d.Rejection == nil || d.Rejection.Code != InsufficientBudget || d.Rejection.Available != 0 {
 		t.Errorf("a charge of expired money: %+v", d.Rejection)
 	}
-	if d := p.wallet(Command{Op: OpDefund, ID: "out", Amount: 1}); d.Rejection == nil || d.Rejection.Available != 0 {
+	if d := p.onBudget(Command{Op: OpDefund, ID: "out", Amount: 1}); d.Rejection == nil || d.Rejection.Available != 0 {
 		t.Errorf("expired money is taken out: %+v", d.Rejection)
 	}
 	for i := range 2 {
-		if d := p.wallet(Command{Op: OpBreakage}); d.Rejection != nil || d.Result.Replayed != (i == 1) {
+		if d := p.onBudget(Command{Op: OpBreakage}); d.Rejection != nil || d.Result.Replayed != (i == 1) {
 			t.Errorf("breakage %d: %+v", i, d)
 		}
 	}
@@ -174,12 +152,12 @@ func TestExpiredGrant(t *testing.T) {
 // A refund to an expired grant follows the wallet's policy, and a later success uses the same credits.
 func TestRefundToAnExpiredGrant(t *testing.T) {
 	for _, grace := range []time.Duration{0, time.Hour} {
-		p := newTestWallet(t)
+		p := newTestWallet(t).in(format4)
 		p.budget.Policy.RefundGrace = grace
 		p.give("g", 50, 3, time.Hour, "gpu")
 		p.job(OpCharge, "j", 30, "gpu")
 		p.now = p.now.Add(2 * time.Hour)
-		p.wallet(Command{Op: OpBreakage})
+		p.onBudget(Command{Op: OpBreakage})
 		p.has("own 0")
 		p.job(OpRefund, "j", 0)
 		p.has("g 30, own 0")
@@ -193,14 +171,14 @@ func TestRefundToAnExpiredGrant(t *testing.T) {
 
 // A wallet lists the lapsed credits of its last MaxLapsed grants. Older ones pay for no late success.
 func TestLapsedCreditsAreBounded(t *testing.T) {
-	p := newTestWallet(t)
+	p := newTestWallet(t).in(format4)
 	for i := range MaxLapsed + 1 {
 		id := fmt.Sprint("j", i)
 		p.give("g"+id, 10, 0, time.Hour)
 		p.job(OpCharge, id, 10)
 		p.now = p.now.Add(time.Hour)
 		p.job(OpRefund, id, 0)
-		p.wallet(Command{Op: OpBreakage})
+		p.onBudget(Command{Op: OpBreakage})
 	}
 	if n := len(p.bucket.Lapsed); n != MaxLapsed {
 		t.Errorf("%d grants are listed", n)
@@ -212,8 +190,10 @@ func TestLapsedCreditsAreBounded(t *testing.T) {
 }
 
 // A grant first repays the wallet's debt, unless it is restricted to kinds.
-func TestGrantsAndDebt(t *testing.T) {
-	p := newTestWallet(t)
+func TestGrantsAndDebt(t *testing.T) { withAndWithoutLots(t, testGrantsAndDebt) }
+
+func testGrantsAndDebt(t *testing.T, format uint64) {
+	p := newTestWallet(t).in(format)
 	p.give("a", 20, 0, time.Hour)
 	p.job(OpCharge, "j", 20)
 	p.job(OpRefund, "j", 0)
@@ -241,32 +221,34 @@ func TestGrantsAndDebt(t *testing.T) {
 }
 
 // Defunding uses reverse spending order, unrestricted funds first.
-func TestWithdrawGrants(t *testing.T) {
-	p := newTestWallet(t)
+func TestWithdrawGrants(t *testing.T) { withAndWithoutLots(t, testWithdrawGrants) }
+
+func testWithdrawGrants(t *testing.T, format uint64) {
+	p := newTestWallet(t).in(format)
 	p.give("own", 10, 0, 0)
 	p.give("a", 10, 0, time.Hour)
 	p.give("b", 10, 1, time.Hour)
-	if d := p.wallet(Command{Op: OpDefund, ID: "out", Amount: 25}); d.Rejection != nil {
+	if d := p.onBudget(Command{Op: OpDefund, ID: "out", Amount: 25}); d.Rejection != nil {
 		t.Fatal(d.Rejection)
 	}
 	p.has("a 5, b 0, own 0")
-	if d := p.wallet(Command{Op: OpDefund, ID: "more", Amount: 6}); d.Rejection == nil || d.Rejection.Available != 5 {
+	if d := p.onBudget(Command{Op: OpDefund, ID: "more", Amount: 6}); d.Rejection == nil || d.Rejection.Available != 5 {
 		t.Errorf("%+v", d.Rejection)
 	}
 }
 
 // The number of grants is limited, and exhausted grants are evicted.
 func TestGrantLimit(t *testing.T) {
-	p := newTestWallet(t)
+	p := newTestWallet(t).in(format4)
 	for i := range MaxGrants {
 		p.give(fmt.Sprint("g", i), 1, 0, time.Hour)
 	}
 	full := Command{Op: OpFund, ID: "more", Amount: 1, Priority: 1}
-	if d := p.wallet(full); d.Rejection == nil || d.Rejection.Code != GrantLimit {
+	if d := p.onBudget(full); d.Rejection == nil || d.Rejection.Code != GrantLimit {
 		t.Errorf("%+v", d.Rejection)
 	}
 	p.job(OpCharge, "j", 2)
-	if d := p.wallet(full); d.Rejection != nil || len(p.bucket.Grants) != MaxGrants-1 {
+	if d := p.onBudget(full); d.Rejection != nil || len(p.bucket.Grants) != MaxGrants-1 {
 		t.Errorf("%+v, %d grants", d.Rejection, len(p.bucket.Grants))
 	}
 	p.give("last", 1, 0, time.Hour)

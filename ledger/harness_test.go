@@ -24,24 +24,15 @@ type world struct {
 	// alloc and splits belong to the last attempt.
 	alloc  *Allocation
 	splits map[string]*Split
-	// format2 and format3 restrict decisions to the formats that releases 0.2.0 and 0.3.0 read.
-	format2, format3 bool
-}
-
-func (w *world) format() uint64 {
-	switch {
-	case w.format2:
-		return 2
-	case w.format3:
-		return 3
-	}
-	return 4
+	// format is the store format in which commands are decided.
+	format  uint64
+	lotRows lotRows
 }
 
 func newWorld(t testing.TB) *world {
 	id := BudgetID{Tenant: "t1", Key: "spring"}
 	return &world{
-		t: t, now: start,
+		t: t, now: start, format: newestFormat,
 		budget: Budget{
 			ID: id, Currency: "BRL", State: BudgetOpen, Epoch: Epoch{Number: 1, Buckets: 1},
 			Policy: Policy{Exhaustion: Strict, MaxLifetime: time.Hour},
@@ -69,7 +60,9 @@ func (w *world) do(c Command) Decision {
 	if r := c.Validate(); r != nil {
 		w.t.Fatalf("the test's own command is invalid: %v", r)
 	}
-	v := &View{Now: w.now, Budget: &w.budget, Bucket: &w.bucket, Row: &w.row, Format: w.format()}
+
+	w.refresh()
+	v := w.view()
 	d := Decide(v, &c)
 	if d.Need == NeedAllocation {
 		v.Allocation, v.Split = w.alloc, w.splits[c.ID]
@@ -98,41 +91,29 @@ func (w *world) do(c Command) Decision {
 
 func (w *world) apply(d *Decision) {
 	w.t.Helper()
-	for _, en := range d.Restored {
-		if after, _ := w.bucket.Balances.Add(en.Delta); after != en.After || en.Seq != w.bucket.Seq+1 {
-			w.t.Errorf("%+v follows %+v", en, w.bucket)
-		}
-		w.bucket.Balances, w.bucket.Seq = en.After, en.Seq
-		w.entries = append(w.entries, en)
-	}
-	for i, en := range []*Entry{d.Entry, d.SinkEntry} {
+	for _, en := range []*Entry{d.Entry, d.SinkEntry} {
 		if en == nil {
 			continue
 		}
-		b := []*Bucket{&w.bucket, &w.sink}[i]
 		w.row.EventSeq++
-		if en.Seq != b.Seq+1 || en.EventSeq != w.row.EventSeq {
-			w.t.Errorf("%s has number %d after %d and event %d, want %d", en.Type, en.Seq, b.Seq, en.EventSeq, w.row.EventSeq)
+		if en.EventSeq != w.row.EventSeq {
+			w.t.Errorf("%s is event %d, want %d", en.Type, en.EventSeq, w.row.EventSeq)
 		}
-		after, ok := b.Balances.Add(en.Delta)
-		if !ok || after != en.After || after.Check(b.Floor(w.budget.Policy.Floor())) != nil {
-			w.t.Errorf("%s leaves %+v after %+v and %+v: %v", en.Type, en.After, b.Balances, en.Delta, after.Check(w.budget.Policy.Floor()))
-		}
-		b.Balances, b.Seq = en.After, en.Seq
-		w.entries = append(w.entries, *en)
 	}
+
+	if d.Lots != nil {
+		w.applyLots(d.Lots)
+	} else {
+		w.applyWithoutLots(d)
+	}
+	w.appendEntry(&w.sink, d.SinkEntry)
+
 	if d.Attempt != nil {
 		if a := w.row.Attempt(d.Attempt.Number); a != nil {
 			*a = *d.Attempt
 		} else {
 			w.row.Attempts = append(w.row.Attempts, *d.Attempt)
 		}
-	}
-	if d.Grants != nil {
-		w.bucket.Grants, w.bucket.Lapsed = d.Grants, d.Lapsed
-	}
-	if d.Wallet != nil {
-		w.bucket.Wallet = d.Wallet
 	}
 	if d.Allocation != nil {
 		w.alloc = d.Allocation
@@ -142,6 +123,75 @@ func (w *world) apply(d *Decision) {
 			w.splits = map[string]*Split{}
 		}
 		w.splits[d.Entry.Cause] = d.Split
+	}
+}
+
+func (w *world) applyWithoutLots(d *Decision) {
+	w.t.Helper()
+	for i := range d.Restored {
+		w.appendEntry(&w.bucket, &d.Restored[i])
+	}
+	w.appendEntry(&w.bucket, d.Entry)
+
+	if d.Grants != nil {
+		w.bucket.Grants, w.bucket.Lapsed = d.Grants, d.Lapsed
+	}
+	if d.Wallet != nil {
+		w.bucket.Wallet = d.Wallet
+	}
+}
+
+// appendEntry checks that an entry follows from a bucket, and applies it. en may be nil.
+func (w *world) appendEntry(b *Bucket, en *Entry) {
+	if en == nil {
+		return
+	}
+
+	if en.Seq != b.Seq+1 {
+		w.t.Errorf("%s has number %d after %d", en.Type, en.Seq, b.Seq)
+	}
+	if after, ok := b.Balances.Add(en.Delta); !ok || after != en.After {
+		w.t.Errorf("%s leaves %+v after %+v and %+v", en.Type, en.After, b.Balances, en.Delta)
+	}
+	if err := en.After.Check(b.Floor(w.budget.Policy.Floor())); err != nil {
+		w.t.Errorf("%s leaves %+v: %v", en.Type, en.After, err)
+	}
+
+	b.Balances, b.Seq = en.After, en.Seq
+	w.entries = append(w.entries, *en)
+}
+
+// onBudget decides a budget command and applies the decision.
+func (w *world) onBudget(c Command) BudgetDecision {
+	w.t.Helper()
+	c.Budget = w.budget.ID
+	if c.Op != OpBreakage {
+		c.Currency = "BRL"
+		w.refresh()
+	}
+	c = c.Normalize()
+	if r := c.Validate(); r != nil {
+		w.t.Fatal(r)
+	}
+
+	d := DecideBudget(w.budgetView(), &c)
+	if d.Lots != nil {
+		w.applyLots(d.Lots)
+		return d
+	}
+
+	w.applyWithoutLots(&Decision{Wallet: d.Wallet, Grants: d.Grants, Lapsed: d.Lapsed})
+	for i := range d.Entries {
+		w.appendEntry(&w.bucket, &d.Entries[i].Entry)
+	}
+	return d
+}
+
+// fund adds plain funds.
+func (w *world) fund(amount int64) {
+	w.t.Helper()
+	if d := w.onBudget(Command{Op: OpFund, ID: "more", Amount: amount}); d.Rejection != nil {
+		w.t.Fatal(d.Rejection)
 	}
 }
 

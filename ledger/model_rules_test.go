@@ -133,22 +133,8 @@ func (m *model) lapse(a *modelAttempt, to State) {
 }
 
 func (m *model) commit(r *modelRow, c *Command, a *modelAttempt) Code {
-	if a.state == StateExpired || (a.committed > 0 && a.lapsed > 0 && a.state != StateReserved) {
-		amount := c.Amount
-		if amount == 0 {
-			amount = a.lapsed
-		}
-		if amount > a.lapsed {
-			return OverCommitRefused
-		}
-		code := m.spend(r, c, a, amount)
-		if code == "" {
-			a.delivered = a.delivered || m.wallet
-			if a.lapsed -= amount; !c.Partial {
-				a.lapsed = 0
-			}
-		}
-		return code
+	if m.lateLimit(a) > 0 {
+		return m.commitLate(r, c, a)
 	}
 	if a.state != StateReserved {
 		return IllegalState
@@ -229,6 +215,10 @@ func (m *model) reclaim(r *modelRow, c *Command, a *modelAttempt) Code {
 }
 
 func (m *model) success(r *modelRow, c *Command, a *modelAttempt) Code {
+	if a.unpaid != nil && a.unpaid.Amount <= m.lateLimit(a) {
+		return m.collectUnpaid(r, a)
+	}
+
 	switch a.state {
 	case StateCommitted:
 		a.delivered = true

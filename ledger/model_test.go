@@ -20,6 +20,7 @@ type modelAttempt struct {
 	released                                  int64 // excludes reclaimed amounts
 	expires, limit                            time.Time
 	delivered                                 bool
+	unpaid                                    *Command // a late settlement that the debt cap has rejected
 	quote                                     *Quote
 	paid, back                                [][]int64 // by line and funder
 	quoted                                    []int64   // quoted amount per cell
@@ -47,6 +48,8 @@ type modelDone struct {
 	request string
 	answer  Code
 }
+
+func doneKey(c *Command) string { return fmt.Sprint(c.Key, c.Attempt, c.Op, c.ID) }
 
 type modelRow struct {
 	row      Reservation
@@ -136,9 +139,9 @@ func (m *model) step(t *rapid.T, d *draws) {
 		m.w.now = m.w.now.Add(time.Duration(d.n(10)) * time.Minute)
 	}
 	if d.n(25) == 0 {
-		v := int64(d.n(60))
+		v := int64(1 + d.n(59))
 		m.available += v
-		m.w.bucket.Available, m.w.bucket.Funded = m.w.bucket.Available+v, m.w.bucket.Funded+v
+		m.w.fund(v)
 	}
 	c := m.command(d)
 	r := m.rows[c.Key]
@@ -153,7 +156,7 @@ func (m *model) step(t *rapid.T, d *draws) {
 		return
 	}
 	got := m.send(r, &c)
-	key, req := fmt.Sprint(c.Key, c.Attempt, c.Op, c.ID), string(c.Canonical())
+	key, req := doneKey(&c), string(c.Canonical())
 	if first, again := m.done[key]; again {
 		want := first.answer
 		if first.request != req {
@@ -314,11 +317,14 @@ func rounded(mode Rounding, a, n, d int64) int64 {
 
 // The ledger matches the model over more than 100,000 random commands, including invalid ones and duplicates, on a
 // wallet and a budget.
-func TestLedgerAgainstModel(t *testing.T) {
+func TestLedgerAgainstModel(t *testing.T) { withAndWithoutLots(t, testLedgerAgainstModel) }
+
+func testLedgerAgainstModel(t *testing.T, format uint64) {
 	steps, accepted := 0, map[Op]int{}
 	rapid.Check(t, func(rt *rapid.T) {
 		for _, wallet := range []bool{true, false} {
 			m := newModel(t, wallet)
+			m.w.format = format
 			for _, seed := range rapid.SliceOfN(rapid.Uint64(), 8, 8).Draw(rt, "seeds") {
 				d := draws(seed)
 				for range 80 {
