@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/internal/memkv"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -55,7 +56,7 @@ func setting(t *testing.T, name string, fallback int) int {
 // position is a state of the model, and the store after the same events.
 type position struct {
 	state   *model.State
-	rows    memory
+	rows    memkv.Snapshot
 	charges []ledger.OrderKey
 	path    events
 }
@@ -63,23 +64,24 @@ type position struct {
 // search is a store that can return to earlier positions.
 type search struct {
 	*product
-	engine                *memory
+	engine                *memkv.Store
 	origin                *position
 	transitions, failures int
 }
 
 func newSearch(t *testing.T, s *model.State, format uint64) *search {
 	t.Helper()
-	engine, clock := &memory{version: 1}, &storetest.Clock{}
+	engine, clock := new(memkv.Store), &storetest.Clock{}
 	st := storetest.Open(t, engine, store.Options{Now: clock.Now, MaxFormat: format})
 	st.Clock = clock
 
 	p := newProduct(t, st, s)
-	return &search{product: p, engine: engine, origin: &position{state: s, rows: *engine}}
+	return &search{product: p, engine: engine, origin: &position{state: s, rows: engine.Save()}}
 }
 
 func (x *search) restore(at *position) {
-	*x.engine, x.charges = at.rows, at.charges
+	x.engine.Restore(at.rows)
+	x.charges = at.charges
 	x.setClock(at.state.Today, len(at.state.Lots))
 }
 
@@ -88,7 +90,7 @@ func (x *search) try(from *position, e model.Event) (*position, error) {
 	x.restore(from)
 	x.transitions++
 	next, err := x.step(from.state, e)
-	return &position{next, *x.engine, x.charges, append(slices.Clip(from.path), e)}, err
+	return &position{next, x.engine.Save(), x.charges, append(slices.Clip(from.path), e)}, err
 }
 
 // passes reports whether err is nil, and otherwise fails the test.

@@ -1,4 +1,6 @@
-package explorer
+// Package memkv is an engine for tests that return to earlier states, which costs nothing here. It enforces no limits,
+// and any two overlapping transactions that write are in conflict.
+package memkv
 
 import (
 	"bytes"
@@ -6,36 +8,64 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
+	"sync"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// memory is an engine for one writer. A commit replaces its sorted rows, so a copy of the value is a snapshot, to which
-// the search can return at no cost.
-type memory struct {
-	rows    []*kv.KeyValue
-	version kv.Version
+// Store implements kv.Store. The zero value is empty and ready to use.
+type Store struct {
+	mu      sync.Mutex
+	current Snapshot
 }
 
-func (m *memory) Begin(context.Context) (kv.Tx, error) { return &memoryTx{memory: *m, engine: m}, nil }
+// Snapshot is the content of a Store. A commit replaces the sorted rows, so a snapshot never changes.
+type Snapshot struct {
+	rows    []*kv.KeyValue
+	commits kv.Version
+}
 
-func (*memory) Watch(context.Context, []byte) (kv.Watch, error) { return nil, errors.ErrUnsupported }
+// Version returns the version at which a transaction reads m. It grows with each commit that writes.
+func (m Snapshot) Version() kv.Version { return m.commits + 1 }
 
-func (*memory) Close() error { return nil }
+// Save returns the store's content.
+func (s *Store) Save() Snapshot {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.current
+}
 
-func (m *memory) find(key []byte) (int, bool) {
+// Restore replaces the store's content with that of any Store. No transaction may be open.
+func (s *Store) Restore(m Snapshot) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.current = m
+}
+
+// Begin implements kv.Store.
+func (s *Store) Begin(context.Context) (kv.Tx, error) {
+	return &memoryTx{view: s.Save(), engine: s}, nil
+}
+
+// Watch is not supported.
+func (*Store) Watch(context.Context, []byte) (kv.Watch, error) { return nil, errors.ErrUnsupported }
+
+// Close implements kv.Store.
+func (*Store) Close() error { return nil }
+
+func (m Snapshot) find(key []byte) (int, bool) {
 	return slices.BinarySearchFunc(m.rows, key, func(row *kv.KeyValue, key []byte) int { return bytes.Compare(row.Key, key) })
 }
 
-func (m *memory) span(r kv.Range) (from, to int) {
+func (m Snapshot) span(r kv.Range) (from, to int) {
 	from, _ = m.find(r.Begin)
 	to, _ = m.find(r.End)
 	return from, max(from, to)
 }
 
 type memoryTx struct {
-	memory
-	engine  *memory
+	view    Snapshot
+	engine  *Store
 	written bool
 }
 
@@ -54,16 +84,16 @@ type readRows struct {
 func (r readRows) Wait() ([]kv.KeyValue, bool, error) { return r.rows, r.more, nil }
 
 func (tx *memoryTx) Get(key []byte) kv.Value {
-	if i, found := tx.find(key); found {
-		return readValue{tx.rows[i].Value, true}
+	if i, found := tx.view.find(key); found {
+		return readValue{tx.view.rows[i].Value, true}
 	}
 	return readValue{}
 }
 
 func (tx *memoryTx) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
 	var rows []kv.KeyValue
-	from, to := tx.span(r)
-	for _, row := range tx.rows[from:to] {
+	from, to := tx.view.span(r)
+	for _, row := range tx.view.rows[from:to] {
 		rows = append(rows, *row)
 	}
 
@@ -78,10 +108,10 @@ func (tx *memoryTx) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
 
 func (tx *memoryTx) replace(r kv.Range, rows ...*kv.KeyValue) {
 	if !tx.written {
-		tx.rows, tx.written = slices.Clone(tx.rows), true
+		tx.view.rows, tx.written = slices.Clone(tx.view.rows), true
 	}
-	from, to := tx.span(r)
-	tx.rows = slices.Replace(tx.rows, from, to, rows...)
+	from, to := tx.view.span(r)
+	tx.view.rows = slices.Replace(tx.view.rows, from, to, rows...)
 }
 
 func (tx *memoryTx) Set(key, value []byte) {
@@ -110,7 +140,7 @@ func (tx *memoryTx) Add(key, operand []byte) {
 func (tx *memoryTx) stamped(b []byte, offset int) []byte {
 	b = bytes.Clone(b)
 	clear(b[offset : offset+kv.StampBytes-2])
-	binary.BigEndian.PutUint64(b[offset:], uint64(tx.version+1))
+	binary.BigEndian.PutUint64(b[offset:], uint64(tx.view.Version()+1))
 	return b
 }
 
@@ -126,12 +156,19 @@ func (tx *memoryTx) Commit(context.Context) (stamp kv.Stamp, _ error) {
 	if !tx.written {
 		return stamp, nil
 	}
-	*tx.engine = memory{tx.rows, tx.version + 1}
+
+	tx.engine.mu.Lock()
+	defer tx.engine.mu.Unlock()
+	if tx.engine.current.commits != tx.view.commits {
+		return stamp, kv.ErrConflict
+	}
+
+	tx.engine.current = Snapshot{tx.view.rows, tx.view.commits + 1}
 	return kv.Stamp(tx.stamped(stamp[:], 0)), nil
 }
 
 func (tx *memoryTx) Snapshot() kv.Reader              { return tx }
-func (tx *memoryTx) ReadVersion() (kv.Version, error) { return tx.version, nil }
+func (tx *memoryTx) ReadVersion() (kv.Version, error) { return tx.view.Version(), nil }
 func (*memoryTx) AddReadConflict(kv.Range)            {}
 func (*memoryTx) AddWriteConflict(kv.Range)           {}
 func (*memoryTx) Cancel()                             {}
