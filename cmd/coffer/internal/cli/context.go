@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 // Globals holds the flags that every command accepts.
@@ -23,6 +24,8 @@ type Context struct {
 	Env           []string
 	// Version and Commit identify the binary. Commit is empty if the build did not record it.
 	Version, Commit string
+	// ClientOptions apply to every connection. Tests use them to reach a server in the same process.
+	ClientOptions []client.Option
 	Globals
 	ServerFlags
 

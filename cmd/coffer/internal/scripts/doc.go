@@ -1,0 +1,60 @@
+// Package scripts runs the text files that specify the money rules. It has only tests; CONTRIBUTING.md shows how to
+// add a script.
+//
+// A script is a sequence of steps in the format of github.com/cockroachdb/datadriven: command lines, "----", the
+// expected result, and a blank line. The lines go through the real command line to the real API, on a store in memory.
+// Time starts at 2030-01-01T00:00:00Z, and passes only when the script says so.
+//
+// # Results
+//
+// A result has the response to each command, each balance that has changed, and each case that has opened or closed.
+// What a script does not mention must therefore not happen. Rejections, whole orders, their refunds, payments, facts and
+// checks of codes print a line. So do the marks "replayed", "deferred" and "note". To see other fields, name them as
+// --json does:
+//
+//	wallet get ann | wallet.free_minor wallet.grants.0.amount_minor
+//	wallet grant ann --amount 900 | id=approval_id
+//
+// A rejection has the fields of ErrorDetail. The second form prints nothing, and later lines use its value as {id}.
+//
+// # Words
+//
+// Scripts have these words beside the commands of coffer:
+//
+//	story TITLE                   returns to the state before the first story, and is otherwise like given
+//	given                         starts a step that prints only rejections, named fields and cases
+//	replay                        starts a step that prints only what it asks for, as explorers write it
+//	quote FILE LINE=MINOR[/UNITS] writes a quote with any number of lines
+//	file FILE 'TEXT'              writes any other file
+//	repeat N COMMAND              runs a command with {n} from 1 to N
+//	meanwhile COMMAND             runs a command after the first transaction of the line above
+//	wait DURATION                 is like "clock advance", but no scanner runs
+//	expire [ORDER BENEFIT]        runs the expiry scanner once, or expires one hold
+//	outcome                       prints whether the last command was accepted
+//	balances [NAME...]            prints balances
+//	cases                         prints the open cases
+//	events ORDER                  prints the events of a whole order
+//	raise                         raises the store to the newest format
+//
+// # Variants
+//
+// Each step runs on several nodes. The first has the newest store format, and gives the result. Two more must agree
+// with it: on one, campaigns never share a transaction, so that orders go through their phases; the other gets a
+// correlation ID with each request.
+//
+// Each older format has a node as well, until it answers UPGRADE_REQUIRED. Before each step, a copy of it is raised to
+// the newest format and runs the rest of the story. An older format's result is listed if it differs, and that of a
+// raised store if it differs from both:
+//
+//	rejected: CODE_REFUSED
+//	formats 3-4:
+//	revision 2: coupon reserved 10.00
+//	raised from 3:
+//	rejected: STALE_REVISION
+//
+// After "story" or "given", since=5 leaves out the formats that lack the rule altogether. format=4 or format=newest
+// keeps only that node, for a story that is large or raises the format itself. The cost of a story grows with the
+// square of its steps, so put its lead-up into one step.
+//
+// The checks of checks_test.go run on every node after every step, and the audit at the end of each story.
+package scripts

@@ -1,0 +1,217 @@
+package scripts
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/ledger/money"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// printResponse prints the fields with the given paths, or else a summary.
+func (n *node) printResponse(x exchange, paths []string) error {
+	m := x.response
+	if x.rejection != nil {
+		m = x.rejection
+	}
+	if x.rejection != nil && n.detail >= surprises {
+		n.printf("%s", describeRejection(x.rejection))
+	}
+
+	if len(paths) > 0 {
+		return n.printFields(m, paths)
+	}
+	if x.rejection == nil && n.detail == allChanges {
+		for _, line := range describe(m) {
+			n.printf("%s", line)
+		}
+	}
+	return nil
+}
+
+func describeRejection(d *cofferv1.ErrorDetail) string {
+	var benefits []string
+	for _, b := range d.GetBenefits() {
+		benefits = append(benefits, b.GetBenefitKey()+": "+b.GetDetail().GetReason())
+	}
+
+	if benefits == nil {
+		return "rejected: " + d.GetReason()
+	}
+	return fmt.Sprintf("rejected: %s (%s)", d.GetReason(), strings.Join(benefits, ", "))
+}
+
+// describe returns the lines that summarize an accepted response.
+func describe(response proto.Message) []string {
+	switch r := response.(type) {
+	case interface{ GetOrder() *cofferv1.Order }:
+		return marked(describeOrder(r.GetOrder()), r.GetOrder(), r.GetOrder().GetRefund())
+
+	case interface{ GetPayment() *cofferv1.Payment }:
+		p := r.GetPayment()
+		return marked("payment "+p.GetPaymentId()+" "+short(p.GetState()), r)
+
+	case *cofferv1.SubmitFactsResponse:
+		result := r.GetResults()[0]
+		return marked(describeFact(result.GetFact()), result)
+
+	case interface{ GetFact() *cofferv1.Fact }:
+		return marked(describeFact(r.GetFact()), r)
+
+	case *cofferv1.CheckCodeResponse:
+		return marked("valid")
+
+	case interface{ GetOutcome() *cofferv1.Outcome }:
+		return marked("", r, r.GetOutcome())
+
+	default:
+		return marked("", r)
+	}
+}
+
+// marked returns a summary, if it is not empty, and a line for each mark that the messages have.
+func marked(summary string, messages ...any) (lines []string) {
+	if summary != "" {
+		lines = append(lines, summary)
+	}
+
+	for _, mark := range []protoreflect.Name{"replayed", "deferred", "note"} {
+		has := func(message any) bool {
+			m := message.(proto.Message).ProtoReflect()
+			f := m.Descriptor().Fields().ByName(mark)
+			return f != nil && m.Has(f)
+		}
+		if slices.ContainsFunc(messages, has) {
+			lines = append(lines, string(mark))
+		}
+	}
+	return lines
+}
+
+func describeOrder(o *cofferv1.Order) string {
+	var items []string
+	if r := o.GetRefund(); r != nil {
+		for _, s := range r.GetShares() {
+			items = append(items, s.GetBenefitKey()+" "+major(s.GetAmountMinor(), s.GetCurrency()))
+		}
+		return list("refund "+r.GetRefundId()+" "+short(r.GetState()), items)
+	}
+
+	for _, b := range o.GetBenefits() {
+		items = append(items, b.GetBenefitKey()+" "+short(b.GetState())+" "+major(b.GetAmountMinor(), b.GetCurrency()))
+	}
+	return list(fmt.Sprint("revision ", o.GetRevision()), items)
+}
+
+func describeFact(f *cofferv1.Fact) string {
+	return strings.TrimSpace("fact " + short(f.GetState()) + " " + f.GetCode())
+}
+
+func list(heading string, items []string) string {
+	if len(items) == 0 {
+		return heading
+	}
+	return heading + ": " + strings.Join(items, ", ")
+}
+
+// major writes an amount as a flag takes it.
+func major(minor int64, currency string) string {
+	return strings.ReplaceAll(money.Major(minor, currency), ",", "")
+}
+
+func short(e protoreflect.Enum) string { return enumName(e.Descriptor(), e.Number()) }
+
+// enumName returns the name of a value in lower case, without the name of its type.
+func enumName(enum protoreflect.EnumDescriptor, number protoreflect.EnumNumber) string {
+	prefix := strings.TrimSuffix(string(enum.Values().Get(0).Name()), "UNSPECIFIED")
+	return strings.ToLower(strings.TrimPrefix(string(enum.Values().ByNumber(number).Name()), prefix))
+}
+
+// printFields prints the fields of m on one line. It stores those of the form NAME=PATH instead.
+func (n *node) printFields(m proto.Message, paths []string) error {
+	var printed []string
+	for _, arg := range paths {
+		name, path, stores := strings.Cut(arg, "=")
+		names := strings.Split(cmp.Or(path, name), ".")
+		text, err := fieldText(m.ProtoReflect(), names)
+
+		switch {
+		case err != nil && n == n.script.nodes[0]:
+			return err
+		case err != nil: // only one of the two nodes has rejected the command, which the results show
+		case stores:
+			n.values[name] = text
+		default:
+			printed = append(printed, names[len(names)-1]+"="+text)
+		}
+	}
+
+	if printed != nil {
+		n.printf("%s", strings.Join(printed, " "))
+	}
+	return nil
+}
+
+// fieldText returns the value at a path. In a list, the path goes on with an index, or else through every item.
+func fieldText(m protoreflect.Message, path []string) (string, error) {
+	f := m.Descriptor().Fields().ByName(protoreflect.Name(path[0]))
+	if f == nil || f.IsMap() {
+		return "", fmt.Errorf("%s has no field %s to print: %v", m.Descriptor().Name(), path[0], m.Interface())
+	}
+
+	rest := path[1:]
+	if !f.IsList() {
+		return valueText(f, m.Get(f), rest)
+	}
+
+	items := m.Get(f).List()
+	if i, err := strconv.Atoi(cmp.Or(rest...)); err == nil {
+		if i < 0 || i >= items.Len() {
+			return "none", nil
+		}
+		return valueText(f, items.Get(i), rest[1:])
+	}
+
+	texts := make([]string, items.Len())
+	for i := range texts {
+		text, err := valueText(f, items.Get(i), rest)
+		if err != nil {
+			return "", err
+		}
+		texts[i] = text
+	}
+	return fmt.Sprint(texts), nil
+}
+
+func valueText(f protoreflect.FieldDescriptor, v protoreflect.Value, path []string) (string, error) {
+	switch {
+	case len(path) > 0 && f.Message() == nil:
+		return "", fmt.Errorf("%s has no fields", f.Name())
+	case len(path) > 0:
+		return fieldText(v.Message(), path)
+	case f.Enum() != nil:
+		return enumName(f.Enum(), v.Enum()), nil
+	case f.Message() == nil:
+		return v.String(), nil
+	case !v.Message().IsValid():
+		return "none", nil
+	}
+
+	switch m := v.Message().Interface().(type) {
+	case *timestamppb.Timestamp:
+		return m.AsTime().Format(time.RFC3339Nano), nil
+	case *durationpb.Duration:
+		return m.AsDuration().String(), nil
+	default:
+		return "", fmt.Errorf("name a field of %s: %v", f.Name(), m)
+	}
+}

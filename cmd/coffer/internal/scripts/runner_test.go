@@ -1,0 +1,139 @@
+package scripts
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// readFile returns a file of the repository.
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, path))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// try runs lines as one step.
+func (s *script) try(lines ...string) error {
+	s.position = lines[0]
+	_, err := s.run(newStep(lines, allChanges))
+	return err
+}
+
+func wantError(t *testing.T, err error, text string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Errorf("the error is %v, want one with %q", err, text)
+	}
+}
+
+var purchase = []string{
+	"budget create A --currency USD",
+	"budget fund A --amount 100 --key a",
+	"order hold o --benefit a,budget=A,amount=10",
+	"order commit o --payment p",
+}
+
+func (s *script) storedFormats() (formats []uint64) {
+	for _, n := range s.nodes {
+		n.resume()
+		status, err := n.store.Cluster.FormatStatus(n.ctx)
+		s.must(err)
+		formats = append(formats, status.Format)
+	}
+	return formats
+}
+
+func TestDefaultIsTheNewestFormat(t *testing.T) {
+	withScript(t, func(s *script) {
+		if got := s.storedFormats()[0]; got != schema.MaxFormat {
+			s.t.Errorf("scripts decide in format %d, want %d", got, schema.MaxFormat)
+		}
+	})
+}
+
+func TestOlderFormatsAreRaisedBeforeEachStep(t *testing.T) {
+	withScript(t, func(s *script) {
+		for _, line := range purchase {
+			s.must(s.try(line))
+		}
+
+		got := map[uint64][]string{}
+		for i, stored := range s.storedFormats() {
+			if n := s.nodes[i]; stored == schema.MaxFormat && n.format < stored {
+				got[n.format] = append(got[n.format], n.raisedAt)
+			}
+		}
+
+		for format := uint64(schema.Format2); format < schema.MaxFormat; format++ {
+			want := purchase[1:]
+			if format == schema.Format2 { // which has no carts
+				want = purchase[1:3]
+			}
+			if !slices.Equal(got[format], want) {
+				s.t.Errorf("format %d was raised before %q, want %q", format, got[format], want)
+			}
+		}
+	})
+}
+
+func TestMistakesFail(t *testing.T) {
+	withScript(t, func(s *script) {
+		s.must(s.try(purchase...))
+
+		for line, want := range map[string]string{
+			"order comit o":                "comit",
+			"order commit o --payed":       "--payed",
+			"order get o | order.revison":  "has no field revison",
+			"order hold o --benefit a,x=1": "is unknown",
+			"balances B":                   "B is no budget",
+		} {
+			wantError(s.t, s.try(line), want)
+		}
+	})
+}
+
+func TestNoticesARefundThatNobodyAskedFor(t *testing.T) {
+	withScript(t, func(s *script) {
+		s.must(s.try(purchase...))
+
+		n := s.nodes[0]
+		n.interlude = func() {
+			key := ledger.OrderKey{Tenant: tenant, Order: "o", Benefit: "a"}
+			n.exec.Do(n.ctx, ledger.Command{Op: ledger.OpReverse, Key: key, ID: "unasked", Amount: 1})
+		}
+		wantError(s.t, s.try("order refund o --refund r --benefit a=4"), "returned 401 minor units, and refunds account for 400")
+	})
+}
+
+func TestNoticesAnEffectOfACorrelationID(t *testing.T) {
+	withScript(t, func(s *script) {
+		s.must(s.try(purchase...))
+		wantError(s.t, s.try("order get o a | attempts.correlation_id"), "with the correlation ID")
+	})
+}
+
+func TestNoticesALostRow(t *testing.T) {
+	withScript(t, func(s *script) {
+		s.must(s.try(purchase...))
+
+		n := s.nodes[0]
+		n.resume()
+		s.must(n.store.DB().Transact(n.ctx, func(tx kv.Tx, _ kv.Attempt) error {
+			tx.ClearRange(n.store.DB().Keys.OrderPrefix(tenant, "o").All())
+			return nil
+		}))
+		n.rows = n.engine.Save()
+
+		wantError(s.t, n.audit(), "the audit fails")
+	})
+}

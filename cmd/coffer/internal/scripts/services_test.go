@@ -1,0 +1,190 @@
+package scripts
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"time"
+
+	"connectrpc.com/connect/v2"
+	"github.com/rs/zerolog"
+
+	"github.com/coffer-ledger/coffer/internal/memkv"
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/node/scan"
+	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/shard/executors"
+	"github.com/coffer-ledger/coffer/shard/payments"
+)
+
+const tenant = "default"
+
+// start is the time at which each script begins.
+var start = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// services is a server without its listeners and background loops. It is slow to build, so the nodes of one format
+// take turns with it.
+type services struct {
+	ctx     context.Context
+	current *node
+
+	engine memkv.Store
+	store  *store.Store
+	chain  executors.Chain
+	api    *rpc.Server
+	client *connect.Client
+
+	work   *scan.Work
+	expiry *scan.Expiry
+	// lateExpiry finds what is due but indexed for later.
+	lateExpiry *scan.Expiry
+}
+
+func (s *services) open(format uint64) (err error) {
+	now := func() time.Time { return s.current.now }
+	s.store, err = store.Open(s.ctx, &s.engine, store.Options{MaxFormat: format, Now: now})
+	if err != nil {
+		return err
+	}
+
+	config := executors.DefaultConfig()
+	config.Meter = func(executors.Executor) executors.Executor { return s }
+	s.chain, err = executors.New(config, s.store, zerolog.Nop())
+	if err != nil {
+		return err
+	}
+
+	registered := payments.New(s.store.Jobs, s.chain.Facts, s.chain.Internal, nil, zerolog.Nop())
+	return errors.Join(s.openAPI(registered), s.openScanners(registered))
+}
+
+func (s *services) openAPI(registered *payments.Payments) (err error) {
+	st := s.store
+	config := rpc.DefaultConfig()
+	config.DefaultTenant, config.Reflection = tenant, false
+
+	s.api, err = rpc.NewServer(config, rpc.Deps{
+		Executor: s.chain.Internal, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
+		Limits: st.Limits, Approvals: st.Approvals, Cases: st.Cases, Orders: st.Reconciler, Reports: st.Reports(),
+		Facts: s.chain.Facts, FactLists: st.Jobs, Payments: registered, PaymentStore: st.Jobs, Queue: st.Jobs,
+		Coupons: st.Coupons, CodeChecker: st, Imports: st, Privacy: st.Privacy,
+		Status:    func(context.Context) rpc.Status { return rpc.Status{} },
+		TestClock: s, Outermost: s.intercept, Log: zerolog.Nop(),
+	})
+	if err == nil {
+		s.client = s.api.InProcess()
+	}
+	return err
+}
+
+func (s *services) openScanners(registered *payments.Payments) error {
+	st, exec, log := s.store, s.chain.Internal, zerolog.Nop()
+
+	var errs [3]error
+	s.work, errs[0] = scan.NewWork(scan.DefaultWorkConfig(), st.Jobs, s.chain.Facts, log)
+	s.expiry, errs[1] = scan.New(scan.DefaultConfig(), st, exec, log)
+	s.lateExpiry, errs[2] = scan.New(scan.DefaultConfig(), lookahead{st}, exec, log)
+	if err := errors.Join(errs[:]...); err != nil {
+		return err
+	}
+
+	s.work.Handle(jobs.LaneOrders, s.chain.Orders.Due)
+	s.work.Handle(jobs.LaneCodes, st.Coupons.Expire)
+	s.work.Handle(jobs.LaneApprovals, st.Approvals.Expire)
+	s.expiry.BeforeExpire(registered.ExtendHolds)
+	s.lateExpiry.BeforeExpire(registered.ExtendHolds)
+	return nil
+}
+
+// DoAll is the innermost executor of the chain.
+func (s *services) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+	n := s.current
+	replies := n.exec.DoAll(ctx, cmds)
+
+	if interlude := n.interlude; interlude != nil {
+		n.interlude = nil
+		interlude()
+	}
+	return replies
+}
+
+// RoundTrip serves a request of the command line without a network.
+func (s *services) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	s.api.ServeHTTP(w, r)
+	return w.Result(), nil
+}
+
+// Ahead implements rpc.TestClock.
+func (s *services) Ahead() time.Duration { return time.Until(s.current.now) }
+
+// Advance implements rpc.TestClock. Like the clock of "coffer dev", it stops wherever something expires or renews.
+func (s *services) Advance(_ context.Context, d time.Duration, _ string) (replayed bool, _ error) {
+	n := s.current
+	target := n.now.Add(d)
+
+	for {
+		due, found, err := s.store.OldestDue(s.ctx)
+		if err != nil {
+			return false, err
+		}
+
+		if !found || due.After(target) || n.now.Equal(target) {
+			n.now = target
+			if found && due.Sub(target) <= ledger.RenewalSpread {
+				err = s.lateExpiry.Pass(s.ctx)
+			}
+			return false, errors.Join(err, s.work.CatchUp(s.ctx))
+		}
+
+		const maxStops = 400
+		n.now = n.now.Add(min(max(due.Sub(n.now), d/maxStops), target.Sub(n.now)))
+		if err := s.expiry.Pass(s.ctx); err != nil {
+			return false, err
+		}
+	}
+}
+
+// lookahead is a scan.Index that shows rows ledger.RenewalSpread early. The ledger rejects what is not due.
+type lookahead struct{ *store.Store }
+
+func (l lookahead) Now() time.Time { return l.Store.Now().Add(ledger.RenewalSpread) }
+
+func (l lookahead) DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, n int) ([]schema.DueBlock, error) {
+	return l.BlocksDueBy(ctx, l.Now(), slot, after, n)
+}
+
+func (lookahead) DropDue(context.Context, []schema.DueBlock) error { return nil }
+
+// reconcile does what a server does in the background: it evaluates open facts again, and reconciles the orders.
+func (n *node) reconcile() error {
+	for _, id := range n.orders {
+		if err := n.settleFacts(id); err != nil {
+			return err
+		}
+
+		results, _, err := n.store.Reconciler.Orders(n.ctx, []reconciler.Key{{Tenant: tenant, Order: id}}, reconciler.Look{})
+		if err != nil {
+			return err
+		}
+		if results[0].Err != nil {
+			return results[0].Err
+		}
+	}
+	return nil
+}
+
+func (s *services) settleFacts(order string) error {
+	view, err := s.store.Jobs.OrderFacts(s.ctx, tenant, order)
+	if err != nil || !slices.ContainsFunc(view.Facts, func(f fact.Row) bool { return f.State.Open() }) {
+		return err
+	}
+	return s.chain.Facts.Settle(s.ctx, tenant, order)
+}
