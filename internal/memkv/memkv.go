@@ -17,6 +17,7 @@ import (
 type Store struct {
 	mu      sync.Mutex
 	current Snapshot
+	era     uint64
 }
 
 // Snapshot is the content of a Store. A commit replaces the sorted rows, so a snapshot never changes.
@@ -40,6 +41,14 @@ func (s *Store) Restore(m Snapshot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.current = m
+	s.era++
+}
+
+// Era counts the calls of Restore, after which no cached row is valid; see kv.EraOf.
+func (s *Store) Era() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.era
 }
 
 // Begin implements kv.Store.
