@@ -17,6 +17,9 @@ type check func(n *node, history []exchange) error
 // checks run after every step. That a correlation ID has no effect is checked by a variant; see script.compare.
 var checks = []check{
 	purchasesStaySpent,
+	deliveredWorkIsBilled,
+	redemptionsArePaid,
+	closedPeriodsStay,
 }
 
 // purchasesStaySpent checks that what a payment bought stays spent until a refund asks for it.

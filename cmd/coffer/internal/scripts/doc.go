@@ -36,6 +36,20 @@
 //	events ORDER                  prints the events of a whole order
 //	raise                         raises the store to the newest format
 //
+// # Wallets
+//
+// A void prints the minor units that it has removed, and a refund or release those that have expired at once. These
+// words show more:
+//
+//	credits WALLET        prints the unspent grants in spending order, the plain credits and the debt
+//	origins [YYYY-MM]     prints the report of all wallets by origin, in minor units, so far or for a month
+//	entries WALLET FIRST  prints the entries from the number FIRST on, in minor units
+//	notices WALLET        prints the grants that have announced their expiry
+//	holdings WALLET...    is like credits, in the terms of the wallet explorer's model
+//	funds                 is like origins, in those terms
+//	scan WALLET           writes off and renews what is due in one wallet
+//	audit                 runs the audit at once
+//
 // # Variants
 //
 // Each step runs on several nodes. The first has the newest store format, and gives the result. Two more must agree

@@ -37,6 +37,8 @@ type node struct {
 	values map[string]string
 	// before and seen are the observations around the last step.
 	before, seen observation
+	// closed is the report of the time that had passed by the last step.
+	closed closedPeriod
 
 	// result is what the last step has printed, and detail how much it prints.
 	result string

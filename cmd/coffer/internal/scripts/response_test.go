@@ -71,7 +71,10 @@ func describe(response proto.Message) []string {
 		return marked("valid")
 
 	case interface{ GetOutcome() *cofferv1.Outcome }:
-		return marked("", r, r.GetOutcome())
+		return marked(describeExpired(r.GetOutcome()), r, r.GetOutcome())
+
+	case *cofferv1.VoidGrantResponse:
+		return marked(fmt.Sprint(r.GetRemovedMinor(), " removed"), r)
 
 	default:
 		return marked("", r)

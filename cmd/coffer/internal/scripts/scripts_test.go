@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 
@@ -41,7 +42,10 @@ func TestScripts(t *testing.T) {
 // withScript calls f with a new script, in parallel with other tests. No timeout or backoff takes real time.
 func withScript(t *testing.T, f func(*script)) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) { f(newScript(t)) })
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(time.Second) // a finished progress bar ends its goroutine at its next tick
+		f(newScript(t))
+	})
 }
 
 // script is the state of one file.

@@ -32,6 +32,15 @@ var words = map[string]func(n *node, args []string) error{
 	"raise":    func(n *node, _ []string) error { return n.raise() },
 	"repeat":   repeat,
 	"wait":     wait,
+
+	"audit":    auditNow,
+	"credits":  showCredits,
+	"entries":  showEntries,
+	"funds":    showFunds,
+	"holdings": showHoldings,
+	"notices":  showNotices,
+	"origins":  showOrigins,
+	"scan":     scanWallet,
 }
 
 func showBalances(n *node, names []string) error {
