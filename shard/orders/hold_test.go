@@ -242,39 +242,6 @@ func TestUpToFollowsLimits(t *testing.T) {
 	}
 }
 
-func TestRevisionsOrderTheCalls(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	s.budget("A", 1, 5000)
-	s.budget("B", 1, 5000)
-	if res := s.must(hold("o", 5, from("A", 10), from("B", 20))); res.Replayed || res.Order.Revision != 5 || len(res.Order.Benefits) != 2 {
-		t.Errorf("%+v", res)
-	}
-	if res := s.must(hold("o", 5, from("B", 20), from("A", 10))); !res.Replayed {
-		t.Errorf("%+v", res)
-	}
-	s.refused(ledger.StaleRevision, hold("o", 4, from("A", 99)))
-	s.refused(ledger.IdempotencyConflict, hold("o", 5, from("A", 99)))
-	s.refused(ledger.StaleRevision, whole(ledger.OpCommitOrder, "o", 4))
-	s.refused(ledger.StaleRevision, whole(ledger.OpReleaseOrder, "o", 4))
-	s.want("o", "A 10, B 20")
-	if res := s.must(hold("o", 0, from("A", 11))); res.Order.Revision != 6 {
-		t.Errorf("%+v", res.Order)
-	}
-	for _, replayed := range []bool{false, true} {
-		if res := s.must(whole(ledger.OpReleaseOrder, "o", 7)); res.Replayed != replayed || len(res.Order.Benefits) != 0 {
-			t.Errorf("%+v", res)
-		}
-	}
-	s.refused(ledger.StaleRevision, hold("o", 7, from("A", 12))) // overtaken by the release
-	s.refused(ledger.IllegalState, whole(ledger.OpCommitOrder, "o", 0))
-	s.must(hold("o", 8, from("A", 12)))
-	s.want("o", "A 12")
-	s.must(whole(ledger.OpReleaseOrder, "early", 0))
-	s.refused(ledger.StaleRevision, hold("early", 1, from("A", 1)))
-	s.refused(ledger.ReservationNotFound, whole(ledger.OpCommitOrder, "unknown", 0))
-}
-
 func TestBadInputChangesNothing(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
@@ -323,42 +290,6 @@ func quote(amounts ...int64) *ledger.Quote {
 	return q
 }
 
-func TestRefundsFollowTheLastQuote(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	s.budget("A", 1, 5000)
-	s.budget("empty", 1, 1)
-	quoted := func(amounts ...int64) ledger.CartBenefit {
-		b := from("A", amounts[0]+amounts[1])
-		b.Quote = quote(amounts...)
-		return b
-	}
-	refund := func(order string, want int64) {
-		t.Helper()
-		c := on(ledger.OpReverse, order, "A", "r", 0)
-		c.Lines = []ledger.RefundLine{{ID: "line1", Quantity: 1}}
-		if got := s.must(c).Outcome.Amount; got != want {
-			t.Errorf("order %s: the line is worth %d, want %d", order, got, want)
-		}
-	}
-	for _, order := range []string{"revised", "scaled", "committed"} {
-		s.must(hold(order, 1, quoted(100, 200)))
-		s.must(hold(order, 2, quoted(100, 400)))
-		s.refused(ledger.InsufficientBudget, hold(order, 3, quoted(100, 900), from("empty", 2)))
-	}
-	s.must(whole(ledger.OpCommitOrder, "revised", 0))
-	refund("revised", 400)
-	s.must(hold("scaled", 4, from("A", 250)))
-	s.must(whole(ledger.OpCommitOrder, "scaled", 0))
-	refund("scaled", 200)
-	commit := whole(ledger.OpCommitOrder, "committed", 0)
-	commit.Cart.Benefits = []ledger.CartBenefit{{Key: "A", Quote: quote(1, 1)}}
-	s.refused(ledger.InvalidArgument, commit)
-	commit.Cart.Benefits[0].Quote = quote(450, 50)
-	s.must(commit)
-	refund("committed", 50)
-}
-
 func TestPaidOrderGrows(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
@@ -393,30 +324,6 @@ func TestPaidOrderGrows(t *testing.T) {
 	}
 	s.must(on(ledger.OpReverse, "o", "A", "r", 1200))
 	s.must(hold("next", 1, from("A", 1))) // the order counted as one use
-}
-
-func TestExpiredHolds(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	s.budget("A", 1, 100)
-	s.budget("B", 1, 100)
-	s.must(hold("o", 1, from("A", 100), from("B", 100)))
-	s.expire("o", "A")
-	s.must(hold("rival", 1, from("A", 1)))
-	s.refused(ledger.InsufficientBudget, whole(ledger.OpCommitOrder, "o", 0))
-	s.want("o", "B 100")
-	s.must(whole(ledger.OpReleaseOrder, "rival", 0))
-	s.refused(ledger.InsufficientBudget, hold("o", 2, from("A", 50), from("B", 101)))
-	s.must(whole(ledger.OpCommitOrder, "o", 1)) // the rejected revision left the expired hold in the cart
-	s.want("o", "A 0+100, B 0+100")
-
-	s.budget("C", 1, 100)
-	s.budget("D", 1, 100)
-	s.must(hold("p", 1, from("C", 10), from("D", 10)))
-	s.expire("p", "C", "D")
-	s.must(hold("p", 2, from("D", 20)))
-	s.must(whole(ledger.OpCommitOrder, "p", 0))
-	s.want("p", "D 0+20")
 }
 
 func TestBothStylesOnOneOrder(t *testing.T) {

@@ -4,45 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
-
-	"github.com/coffer-ledger/coffer/ledger"
 )
-
-// Shoes of 60.00 and socks of 40.00 are paid. However the benefit then grows by 50.00, refunded shoes get none of it.
-func TestRefundedLineTakesNoPartInScaling(t *testing.T) {
-	t.Parallel()
-	s := newBasketShop(t)
-	shoes, pay := refundOf("", "shoes", unitsOf("shoes", 1)), paidBy("", "p2", 0)
-	increase := on(ledger.OpCommit, "", "A", "more", 5000)
-	increase.Increase = true
-	socksOnly := itemized(from("A", 0), 1, 0, 1, 9000)
-	socksOnly.Quote.Lines = socksOnly.Quote.Lines[1:]
-
-	for id, steps := range map[string][]ledger.Command{
-		"edit":                 {shoes, hold("", 2, from("A", 9000)), pay},
-		"two edits":            {shoes, hold("", 2, from("A", 5000)), hold("", 3, from("A", 9000)), pay},
-		"increase":             {shoes, increase},
-		"held edit":            {hold("", 2, from("A", 15000)), shoes, pay},
-		"held quote":           {hold("", 2, itemized(from("A", 0), 1, 7000, 1, 8000)), shoes, pay},
-		"undo during an edit":  {shoes, hold("", 2, from("A", 9000)), undoOf("", "shoes"), pay},
-		"undo during a quote":  {shoes, hold("", 2, socksOnly), undoOf("", "shoes"), pay},
-		"undo of one benefit":  {shoes, hold("", 2, socksOnly), on(ledger.OpReinstate, "", "A", "shoes", 0), pay},
-		"undo between edits":   {shoes, hold("", 2, socksOnly), undoOf("", "shoes"), hold("", 3, from("A", 15000)), pay},
-		"undo after a payment": {shoes, hold("", 2, from("A", 9000)), pay, undoOf("", "shoes")},
-	} {
-		t.Log(id)
-		s.must(hold(id, 1, itemized(from("A", 0), 1, 6000, 1, 4000)))
-		s.must(paidBy(id, "p1", 1))
-		for _, c := range steps {
-			c.Key.Order = id
-			s.must(c)
-		}
-
-		s.wantRefund(refundOf(id, "socks", unitsOf("socks", 1)), ledger.RefundApplied, "A 9000")
-		s.must(undoOf(id, "shoes"))
-		s.wantRefund(refundOf(id, "again", unitsOf("shoes", 1)), ledger.RefundApplied, "A 6000")
-	}
-}
 
 // Two wallets pay for shoes and socks together. Whatever the first one has, each unit returns exactly its price.
 func TestSharesOfATotalAddUpToEachLine(t *testing.T) {

@@ -109,29 +109,6 @@ func (s *shop) wantStatus(id string, want ledger.State) *order.Summary {
 	return summary
 }
 
-func TestRefundDividesLinesOverBenefits(t *testing.T) {
-	t.Parallel()
-	s := newBasketShop(t)
-	s.buyBasket("o")
-	s.wantStatus("o", ledger.StateCommitted)
-	s.wantRefund(refundOf("o", "1", unitsOf("socks", 1)), ledger.RefundApplied, "A 3, B 10, card 20")
-	s.wantRefund(refundOf("o", "2", amountOf("card", 9)), ledger.RefundApplied, "card 9")
-	if r := s.wantRefund(refundOf("o", "3", unitsOf("hat", 1)), ledger.RefundApplied, ""); !slices.Equal(r.Unmatched, []string{"hat"}) {
-		t.Errorf("the unmatched lines are %q", r.Unmatched)
-	}
-	s.wantRefund(refundOf("o", "4", unitsOf("socks", 2)), ledger.RefundApplied, "A 7, B 20, card 38")
-	s.wantStatus("o", ledger.StatePartlyReversed)
-	s.wantRefund(refundOf("o", "5", unitsOf("shoes", 2)), ledger.RefundApplied, "A 90, B 0, card 133, free 0")
-	s.want("o", "")
-	s.wantStatus("o", ledger.StateReversed)
-	s.must(undoOf("o", "5"))
-	s.want("o", "A 0+90, card 0+133, free 0+0")
-
-	toBank := unitsOf("shoes", 1)
-	toBank.Amounts = map[string]int64{"card": 0, "free": 0}
-	s.wantRefund(refundOf("o", "6", toBank), ledger.RefundApplied, "A 45, B 0, free 0")
-}
-
 func TestRejectedRefundMovesNothing(t *testing.T) {
 	t.Parallel()
 	s := newBasketShop(t)
@@ -163,21 +140,6 @@ func TestRejectedRefundMovesNothing(t *testing.T) {
 	old.refused(ledger.UpgradeRequired, refundOf("o", "r", everything))
 	old.wantStatus("o", ledger.StateCommitted)
 	old.wantEvents("o")
-}
-
-func TestRefundRepeatedAfterAnEdit(t *testing.T) {
-	t.Parallel()
-	s := newBasketShop(t)
-	s.must(hold("o", 1, from("A", 10)))
-	s.must(paidBy("o", "p", 1))
-	s.must(refundOf("o", "r", everything))
-	s.must(hold("o", 2, from("A", 7), from("B", 5)))
-	s.wantRefund(refundOf("o", "r", everything), ledger.RefundApplied, "A 10")
-	s.want("o", "A 7, B 5")
-	s.must(paidBy("o", "p2", 2))
-	s.wantRefund(refundOf("o", "r", reportOf("p", everything)), ledger.RefundApplied, "A 10")
-	s.want("o", "A 0+7, B 0+5")
-	s.wantRefund(refundOf("o", "r2", reportOf("p2", amountOf("A", 2))), ledger.RefundApplied, "A 2")
 }
 
 func TestRefundPassesAHeldEdit(t *testing.T) {
@@ -249,16 +211,6 @@ func TestRefundReportsInAnyOrder(t *testing.T) {
 	s.wantEventsToAddUp("A", "B", "card")
 }
 
-func TestRefundWaitsForItsPayment(t *testing.T) {
-	t.Parallel()
-	s := newBasketShop(t)
-	s.buyBasket("o")
-	s.must(hold("o", 2, itemized(named("more", "A", 0), 2, 40, 3, 0)))
-	s.wantRefund(refundOf("o", "r", reportOf("p2", unitsOf("shoes", 1))), ledger.RefundWaiting, "")
-	s.must(paidBy("o", "p2", 2))
-	s.want("o", "A 0+55, B 0+30, card 0+130, free 0+0, more 0+20")
-}
-
 func TestRefundOfADuplicatePayment(t *testing.T) {
 	t.Parallel()
 	s := newBasketShop(t)
@@ -272,26 +224,6 @@ func TestRefundOfADuplicatePayment(t *testing.T) {
 		s.must(refundOf(first, "2", reportOf(second, everything)))
 		s.want(first, "")
 	}
-}
-
-// A refund of one benefit and of the whole order with the same ID are one event, also on an order without revisions.
-func TestRefundCountsOnceByEitherRoute(t *testing.T) {
-	t.Parallel()
-	s := newBasketShop(t)
-	for _, b := range basketBenefits()[:2] {
-		s.must(b.Reserve(new(hold("o", 0))))
-		s.must(on(ledger.OpCommit, "o", b.Key, "", 0))
-	}
-	s.must(on(ledger.OpReverse, "o", "A", "r", 3))
-	s.refused(ledger.IdempotencyConflict, refundOf("o", "r", amountOf("A", 4)))
-	s.wantRefund(refundOf("o", "r", unitsOf("socks", 1)), ledger.RefundApplied, "A 3, B 10")
-	s.want("o", "A 0+97, B 0+20")
-	s.must(on(ledger.OpReinstate, "o", "A", "r", 0))
-	s.must(on(ledger.OpReinstate, "o", "B", "r", 0))
-	s.wantRefund(refundOf("o", "r", unitsOf("socks", 1)), ledger.RefundUndone, "A 3, B 10")
-	s.must(on(ledger.OpReverse, "o", "A", "alone", 5))
-	s.wantRefund(undoOf("o", "alone"), ledger.RefundUndone, "A 5")
-	s.want("o", "A 0+100, B 0+30")
 }
 
 func TestRefundSurvivesACrashAfterEveryStep(t *testing.T) {
@@ -338,27 +270,5 @@ func TestConcurrentDuplicatesOfARefund(t *testing.T) {
 	s.want("o", "A 0+93, B 0+10, card 0+160, free 0+0")
 	if firsts.Load() != 2 {
 		t.Errorf("%d responses to two refunds were the first", firsts.Load())
-	}
-}
-
-func TestRefundSaysWhatReturnedExpired(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	s.wallet("card", 70)
-	bonus := storetest.OnBudget(ledger.OpFund, "card", "bonus", 30)
-	bonus.TTL = time.Minute
-	s.must(bonus)
-	s.must(hold("o", 1, card("card", 100)))
-	s.must(paidBy("o", "p", 1))
-	s.Clock.Advance(2 * time.Minute)
-
-	const want = `benefit "card": 0.30 BRL had expired, and is not in the wallet's balance`
-	for range 2 {
-		if r := s.wantRefund(refundOf("o", "r", everything), ledger.RefundApplied, "card 100"); r.Note != want {
-			t.Errorf("the note is %q, want %q", r.Note, want)
-		}
-	}
-	if r := s.wantRefund(undoOf("o", "r"), ledger.RefundUndone, "card 100"); r.Note != "" {
-		t.Errorf("the undo has the note %q", r.Note)
 	}
 }

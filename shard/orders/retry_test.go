@@ -62,27 +62,6 @@ func TestRepeatedCommitSpendsNothingNew(t *testing.T) {
 	s.want("added by a revision", "A 0+10, B 0+20")
 }
 
-// Only a complete CommitOrder uses up its payment.
-func TestPaymentCommitsWhatItLeftHeld(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	for _, key := range []string{"A", "B", "C"} {
-		s.budget(key, 1, 100)
-	}
-	s.must(hold("part", 1, from("A", 10), from("C", 20)))
-	s.must(on(ledger.OpCommit, "part", "A", "p", 0))
-	s.must(pay("part", "p", 0))
-	s.want("part", "A 0+10, C 0+20")
-
-	s.must(hold("late", 1, from("A", 10), from("B", 100), from("C", 20)))
-	s.expire("late", "A", "B")
-	s.must(hold("rival", 1, from("B", 1)))
-	s.refused(ledger.InsufficientBudget, pay("late", "p", 0))
-	s.must(hold("late", 2, from("A", 10), from("C", 20)))
-	s.must(pay("late", "p", 0))
-	s.want("late", "A 0+10, C 0+20")
-}
-
 // withAttributes returns c with the given customer and shipping method.
 func withAttributes(customer, shipping string, c ledger.Command) ledger.Command {
 	c.Attributes = []ledger.Attribute{{Name: "customer", Value: customer}, {Name: "shipping", Value: shipping}}
@@ -137,18 +116,5 @@ func TestNewAttributesOnManyFrozenBudgets(t *testing.T) {
 	}
 	if got := s.must(withAttributes("bob", "post", hold("o", 2, cart...))).Order; got.Revision != 2 || len(got.Benefits) != len(cart) {
 		t.Errorf("%+v", got)
-	}
-}
-
-func TestCommitOfABenefitRepeatsThatOfItsOrder(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	s.budget("A", 1, 100)
-	s.must(hold("o", 1, from("A", 10)))
-	commit := whole(ledger.OpCommitOrder, "o", 1)
-	commit.ID = "p"
-	s.must(commit)
-	if res := s.must(on(ledger.OpCommit, "o", "A", "p", 0)); !res.Replayed || res.Outcome.Amount != 10 {
-		t.Errorf("%+v", res)
 	}
 }

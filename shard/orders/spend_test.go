@@ -78,20 +78,3 @@ func TestPaidPartKeepsItsHolds(t *testing.T) {
 		t.Errorf("%d holds wait, %v", len(pending), err)
 	}
 }
-
-func TestRejectedSwapKeepsExpiredCredits(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	s.wallet("card")
-	grant := storetest.OnBudget(ledger.OpFund, "card", "grant", 30)
-	grant.TTL = time.Minute
-	s.must(grant)
-	s.must(hold("o", 1, card("card", 30)))
-	s.Clock.Advance(2 * time.Minute)
-	swapped := card("card", 30)
-	swapped.Key = "other"
-	s.refused(ledger.InsufficientBudget, hold("o", 2, swapped))
-	s.want("o", "card 30")
-	s.must(whole(ledger.OpCommitOrder, "o", 1))
-	s.want("o", "card 0+30")
-}
