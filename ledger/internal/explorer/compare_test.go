@@ -56,7 +56,7 @@ func (p *product) holdings(wallet int) holdings {
 	for _, g := range v.Grants {
 		terms := model.Terms{Priority: int(g.Priority), Ends: model.Never, Restricted: len(g.Kinds) > 0, Free: g.Free}
 		if !g.Expires.IsZero() {
-			terms.Ends = int(g.Expires.Sub(storetest.Start) / day)
+			terms.Ends = int(g.Expires.Sub(firstDay) / day)
 		}
 		h.credits[terms] += int(g.Amount)
 		plain -= int(g.Amount)
@@ -81,7 +81,7 @@ func (p *product) compareWallets(s *model.State) error {
 func (p *product) scan() error {
 	for _, id := range wallets {
 		var r *ledger.Rejection
-		err := p.Do(ledger.Command{Op: ledger.OpBreakage, Budget: id}).Err
+		err := p.do(ledger.Command{Op: ledger.OpBreakage, Budget: id})
 		if notDue := errors.As(err, &r) && r.Code == ledger.NotDue; err != nil && !notDue {
 			return errors.New(storetest.Causes(err))
 		}
@@ -116,7 +116,7 @@ func (p *product) compareJournal(s *model.State) error {
 
 // compareReports compares the debt, and what each origin has spent or still has. It leaves the clock a minute ahead.
 func (p *product) compareReports(s *model.State) error {
-	q := reports.Query{Tenant: wallets[0].Tenant, Period: report.Period{From: storetest.Start, Cutoff: p.Clock.Now(), Zone: time.UTC}}
+	q := reports.Query{Tenant: wallets[0].Tenant, Period: report.Period{From: firstDay, Cutoff: p.Clock.Now(), Zone: time.UTC}}
 	p.Clock.Advance(time.Minute)
 	origins, err := p.Reports().Origins(p.t.Context(), q)
 	if err != nil {

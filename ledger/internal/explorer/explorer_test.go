@@ -5,6 +5,8 @@
 // The store is visited once per state of the model, so the search cannot see state that only the store has. Seeded walks
 // look for that, and reach long histories.
 //
+// A failure is printed as a script that expects the model's results.
+//
 // To cover a new rule, add it to the model, and its events to a scenario.
 package explorer
 
@@ -99,7 +101,7 @@ func (x *search) passes(at *position, err error) bool {
 		return true
 	}
 
-	x.t.Errorf("%v, after:%s", err, describe(at.path))
+	x.t.Errorf("%v%s%s", err, saveAdvice, x.script(x.origin.state, schema.MaxFormat, at.path))
 	x.failures++
 	if x.failures == maxShown {
 		x.t.FailNow()

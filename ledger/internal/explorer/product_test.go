@@ -15,7 +15,12 @@ const (
 	currency, planName, specialKind = "BRL", "plan", "gpu"
 
 	day = 24 * time.Hour
+	// overCommit is more than any settlement exceeds its hold by.
+	overCommit = 100
 )
+
+// firstDay is when a script starts too.
+var firstDay = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
 var wallets = [2]ledger.BudgetID{storetest.Budget("first"), storetest.Budget("second")}
 
@@ -29,14 +34,24 @@ type product struct {
 	usesBoth bool
 	// charges has the key of each of the model's charges.
 	charges []ledger.OrderKey
+	// observe, if set, sees each command before it runs.
+	observe func(ledger.Command)
+}
+
+func (p *product) do(c ledger.Command) error {
+	if p.observe != nil {
+		p.observe(c)
+	}
+	return p.Do(c).Err
 }
 
 func newProduct(t *testing.T, st *storetest.Store, s *model.State) *product {
 	t.Helper()
+	st.Clock.Advance(firstDay.Sub(st.Clock.Now()))
 	for i, w := range s.Wallets {
 		create := storetest.Create(wallets[i].Key, 1, ledger.Policy{
 			Overdraft: int64(w.Overdraft), DebtCap: int64(w.DebtCap), RefundGrace: time.Duration(w.Grace) * day,
-			SettleIntoDebt: w.SettleIntoDebt, LateCommit: ledger.LateReclaim, OverCommit: ledger.OverCommit{Amount: 100},
+			SettleIntoDebt: w.SettleIntoDebt, LateCommit: ledger.LateReclaim, OverCommit: ledger.OverCommit{Amount: overCommit},
 		})
 		create.Kind = ledger.KindWallet
 		st.Must(create)
@@ -48,7 +63,7 @@ func timeOf(days int) time.Time {
 	if days == model.Never {
 		return time.Time{}
 	}
-	return storetest.Start.Add(time.Duration(days) * day)
+	return firstDay.Add(time.Duration(days) * day)
 }
 
 // setClock lets a millisecond pass with each lot, so that the lots of different wallets have an order of age too.
@@ -57,14 +72,17 @@ func (p *product) setClock(days, lots int) {
 }
 
 // passDay leaves expiries and renewals to the next command, unless a merge could make the time of a renewal matter.
-func (p *product) passDay(s *model.State) {
+func (p *product) passDay(s *model.State) error {
 	p.setClock(s.Today+1, len(s.Lots))
 	for i, w := range s.Wallets {
 		if p.usesBoth && w.Plan.Running && !s.Wallets[1-i].Merged {
-			p.Must(ledger.Command{Op: ledger.OpBreakage, Budget: wallets[i]})
+			if err := p.do(ledger.Command{Op: ledger.OpBreakage, Budget: wallets[i]}); err != nil {
+				return err
+			}
 			p.Clock.Advance(time.Millisecond)
 		}
 	}
+	return nil
 }
 
 // send runs the event e of the state s, and returns its rejection.
@@ -72,14 +90,13 @@ func (p *product) send(s *model.State, e model.Event) error {
 	p.setClock(s.Today, len(s.Lots))
 	switch e.Kind {
 	case model.PassDay:
-		p.passDay(s)
-		return nil
+		return p.passDay(s)
 	case model.Spend, model.Hold, model.Pay, model.Reserve:
 		return p.open(len(s.Charges), e)
 	case model.Settle, model.Release, model.Expire, model.Fail, model.Reclaim, model.Refund, model.Undo:
-		return p.Do(p.onCharge(&s.Charges[e.Charge], e)).Err
+		return p.do(p.onCharge(&s.Charges[e.Charge], e))
 	default:
-		return p.Do(p.onWallet(s, e)).Err
+		return p.do(p.onWallet(s, e))
 	}
 }
 
@@ -104,10 +121,10 @@ func (p *product) open(index int, e model.Event) error {
 	}
 
 	p.charges = append(p.charges[:index:index], c.Key)
-	if err := p.Do(c).Err; err != nil || e.Kind != model.Pay {
+	if err := p.do(c); err != nil || e.Kind != model.Pay {
 		return err
 	}
-	return p.Do(ledger.Command{Op: ledger.OpCommit, Key: c.Key}).Err
+	return p.do(ledger.Command{Op: ledger.OpCommit, Key: c.Key})
 }
 
 var (
@@ -150,7 +167,7 @@ func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
 	case model.Grant:
 		return grant(c, len(s.Lots)+1, e)
 	case model.SetPlan:
-		c.Op, c.Currency, terms.Starts = ledger.OpSetPlan, currency, storetest.Start
+		c.Op, c.Currency, terms.Starts = ledger.OpSetPlan, currency, firstDay
 		terms.Name, terms.Per, terms.Rollover = planName, ledger.PerDay, int64(e.Rollover)
 	case model.EndPlan:
 		c.Op, terms.Name = ledger.OpEndPlan, planName

@@ -2,8 +2,6 @@ package explorer
 
 import (
 	"cmp"
-	"fmt"
-	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
 )
@@ -102,32 +100,4 @@ func (sc *scenario) enabled(s *model.State) (all events) {
 		}
 	}
 	return all
-}
-
-// describe lists events without their zero fields.
-func describe(path events) string {
-	var text strings.Builder
-	for _, e := range path {
-		text.WriteString("\n\t" + string(e.Kind))
-		for _, f := range []struct {
-			name  string
-			value any
-		}{
-			{"amount", e.Amount},
-			{"wallet", e.Wallet},
-			{"lot", e.Lot},
-			{"charge", e.Charge},
-			{"return", e.Return},
-			{"rollover", e.Rollover},
-			{"priority", e.Priority},
-			{"ends", e.Ends},
-			{"restricted", e.Restricted},
-			{"free", e.Free},
-		} {
-			if f.value != 0 && f.value != false && f.value != model.Never {
-				fmt.Fprint(&text, " ", f.name, "=", f.value)
-			}
-		}
-	}
-	return text.String()
 }

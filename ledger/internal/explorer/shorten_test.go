@@ -59,7 +59,7 @@ func (w *walk) replay(all []recorded) (_ events, err error) {
 				return at.path, err
 			}
 			x.RaiseFormat()
-			at.rows, at.path, raised = x.engine.Save(), append(at.path, model.Event{Kind: "raise the format"}), true
+			at.rows, at.path, raised = x.engine.Save(), append(at.path, raise), true
 		}
 
 		s, e := at.state, r.Event

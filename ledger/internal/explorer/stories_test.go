@@ -43,18 +43,18 @@ func TestStories(t *testing.T) {
 // repay the debt with them, before or after the raise.
 func TestRenewalBesideExpiredCreditsAndDebt(t *testing.T) {
 	t.Parallel()
-	for _, raise := range []bool{false, true} {
+	for _, raised := range []bool{false, true} {
 		s := model.New(lenient, lenient)
 		w := &walk{product: newProduct(t, storetest.NewAtFormat(t, schema.Format4), s), origin: s, state: s, format: schema.Format4}
 		for _, e := range (events{trial, nextDay, paidPlan, charge2, charge2, nextDay}) {
 			w.take(targets(w.state, e)[0])
 		}
 
-		if raise {
+		if raised {
 			w.RaiseFormat()
 		}
 		if err := cmp.Or(w.scan(), w.compareWallets(w.state), w.audit()); err != nil {
-			t.Errorf("raised %v: %v", raise, err)
+			t.Errorf("raised %v: %v", raised, err)
 		}
 	}
 }

@@ -100,11 +100,12 @@ func (w *walk) check(err error) {
 		return
 	}
 
-	w.t.Errorf("event %d: %v%s", len(w.path), err, describe(w.path[len(w.path)-1:]))
-	if path, err := w.shorten(w.path); err != nil {
-		w.t.Errorf("with the policies %+v and %+v: %v, after:%s", w.origin.Wallets[0].Policy, w.origin.Wallets[1].Policy, err, describe(path))
+	w.t.Errorf("event %d: %v", len(w.path), err)
+	path, shortened := w.shorten(w.path)
+	if shortened == nil {
+		w.t.Fatalf("a replay in memory, without the refused events, has no difference after %+v", w.path[len(w.path)-1])
 	}
-	w.t.FailNow()
+	w.t.Fatalf("%v%s%s", shortened, saveAdvice, w.script(w.origin, w.format, path))
 }
 
 func TestWalks(t *testing.T) {
@@ -150,6 +151,7 @@ func TestWalksSurviveTheRaise(t *testing.T) {
 		before := []holdings{w.holdings(0), w.holdings(1)}
 
 		w.RaiseFormat()
+		w.path = append(w.path, raise)
 		for i, want := range before {
 			if !w.state.Wallets[i].Merged {
 				w.Must(storetest.OnBudget(ledger.OpFund, wallets[i].Key, fmt.Sprint("convert", i), 1))
@@ -178,9 +180,9 @@ func (w *walk) wander(n int) {
 		var r *ledger.Rejection
 		switch err := w.send(w.state, e); {
 		case err == nil:
-			w.state = next
+			w.state, w.path = next, append(w.path, e)
 		case !errors.As(err, &r), r.Code == ledger.Corrupt, slices.Contains(returning, e.Kind):
-			w.t.Fatal(storetest.Causes(err), describe(events{e}))
+			w.t.Fatalf("%s%s%s", storetest.Causes(err), saveAdvice, w.transcribe(w.origin, w.format, append(w.path, e)))
 		}
 	}
 }
