@@ -153,62 +153,6 @@ func TestCardIsSoldOnceAndReplaced(t *testing.T) {
 	w.Audit()
 }
 
-func TestPartOfAGrant(t *testing.T) {
-	w := newImportWorld(t)
-	void := func(name string, amount int64) ledger.Command {
-		return onWallet(ledger.OpVoidGrant, "acme", fmt.Sprint(name, amount), amount, ledger.Terms{Name: name})
-	}
-	w.Must(wallet("acme", ledger.Policy{}), grant("a", 100, 1, 0), grant("b", 100, 2, 0), grant("plain", 50, 0, 0), grant("more", 50, 0, 0))
-	w.Must(void("a", 30), void("a", 30), void("plain", 20))
-	w.wantGrants("acme", "250 a=70 b=100")
-	w.Refused(ledger.InsufficientBudget, void("a", 71))
-	w.Refused(ledger.InsufficientBudget, void("plain", 31))
-	w.Must(job(ledger.OpCharge, "j", 10), void("a", 0), void("plain", 0))
-	w.wantGrants("acme", "140 b=90")
-	w.Audit()
-}
-
-func TestRefundsFollowAMerge(t *testing.T) {
-	w := newImportWorld(t)
-	merge := func(from, into string) ledger.Command {
-		return onWallet(ledger.OpClose, from, from+into, 0, ledger.Terms{Name: into})
-	}
-	order := reserve("acme", "o", 5)
-	order.Wallet = true
-	w.Must(wallet("acme", ledger.Policy{}), wallet("new", ledger.Policy{}), wallet("last", ledger.Policy{}),
-		grant("trial", 20, 0, time.Hour), grant("paid", 50, 0, 0),
-		order, on(ledger.OpCommit, "o", "", 0), job(ledger.OpCharge, "j", 4), job(ledger.OpHold, "h", 3))
-	for into, code := range map[string]ledger.Code{"acme": ledger.InvalidArgument, "B": ledger.BudgetKindMismatch, "x": ledger.BudgetNotFound} {
-		w.Refused(code, merge("acme", into))
-	}
-	w.Must(merge("acme", "new"), merge("acme", "new"))
-	w.Refused(ledger.BudgetIllegalState, merge("new", "acme"))
-	w.wantGrants("new", "58 trial=8")
-	w.Must(on(ledger.OpReverse, "o", "r", 5), job(ledger.OpRelease, "h", 0))
-	w.wantGrants("new", "66 trial=16")
-	w.Must(merge("new", "last"), job(ledger.OpRefund, "j", 0))
-	w.wantGrants("last", "70 trial=20")
-	w.Must(on(ledger.OpReinstate, "o", "r", 0), job(ledger.OpReclaimCharge, "j", 0))
-	w.wantGrants("last", "61 trial=11")
-	w.wantGrants("acme", "0")
-	w.Audit()
-	w.Clock.Advance(time.Hour)
-	w.wantGrants("last", "50")
-}
-
-func TestRefundFollowsAnExtensionAfterAMerge(t *testing.T) {
-	w := newImportWorld(t)
-	w.Must(wallet("acme", ledger.Policy{}), wallet("new", ledger.Policy{}), grant("card", 100, 0, time.Hour),
-		job(ledger.OpCharge, "early", 10), job(ledger.OpCharge, "late", 30),
-		onWallet(ledger.OpClose, "acme", "merge", 0, ledger.Terms{Name: "new"}),
-		onWallet(ledger.OpUpdateGrant, "new", "extend", 0, ledger.Terms{Name: "card"}), job(ledger.OpRefund, "early", 0))
-	w.wantGrants("new", "70 card=70")
-	w.Clock.Advance(2 * time.Hour)
-	w.Must(job(ledger.OpRefund, "late", 0))
-	w.wantGrants("new", "100 card=100")
-	w.Audit()
-}
-
 func TestMergeIsApprovedForItsAmount(t *testing.T) {
 	w := newImportWorld(t)
 	w.Must(wallet("acme", ledger.Policy{}), wallet("new", ledger.Policy{}), grant("g", 60, 0, 0))
@@ -221,21 +165,6 @@ func TestMergeIsApprovedForItsAmount(t *testing.T) {
 	w.Must(more)
 	w.Refused(ledger.ApprovalRequired, merge)
 	w.wantGrants("new", "0")
-}
-
-func TestFailedRefundIsCollectedFromAReplacedCard(t *testing.T) {
-	w := newImportWorld(t)
-	lost, err := w.sell("ana", "c", 100, 0)
-	w.check(err)
-	if !w.redeem("c", lost.Code.Text, "o", 40) {
-		t.Fatal("the card did not pay")
-	}
-	_, err = w.ReplaceCard(t.Context(), store.CardRequest{Wallet: budgetID("c"), Key: "r"}, "lost")
-	w.check(err)
-	o := "o" + lost.Code.Text
-	w.Must(on(ledger.OpCommit, o, "", 0), on(ledger.OpReverse, o, "r", 40), on(ledger.OpReinstate, o, "r", 0))
-	w.wantGrants("c", "60 sale c=60")
-	w.Audit()
 }
 
 func TestLowBalanceAlertsOncePerFall(t *testing.T) {

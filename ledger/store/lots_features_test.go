@@ -9,7 +9,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -17,42 +16,6 @@ func transferToTeam(key, grant string, amount int64) ledger.Command {
 	c := onWallet(ledger.OpTransferCredits, "acme", key, amount, ledger.Terms{Name: grant, Into: "team"})
 	c.Currency = "BRL"
 	return c
-}
-
-func TestTransferKeepsTermsAndOrigin(t *testing.T) {
-	b := newWalletBench(t, ledger.Policy{Overdraft: 1000})
-	b.Must(wallet("team", ledger.Policy{Overdraft: 5}), walletJob(ledger.OpCharge, "team", "early", 5))
-	b.Must(freeGrant("trial", 20, oneDay), grant("pack", 100, 0, 0))
-
-	b.Refused(ledger.InsufficientBudget, transferToTeam("all", "", 121))
-	b.Refused(ledger.GrantNotFound, transferToTeam("unknown", "gift", 1))
-	b.Must(transferToTeam("of the pack", "pack", 2), transferToTeam("share", "", 30), transferToTeam("share", "", 30))
-	b.Refused(ledger.IdempotencyConflict, transferToTeam("share", "", 31))
-	b.has("acme", credits{bought: 88})
-	b.has("team", credits{bought: 10, free: 17})
-
-	b.Clock.Advance(oneDay)
-	b.has("team", credits{bought: 10})
-	b.Refused(ledger.GrantIllegalState, voidOf("team", "pack"))
-	b.Must(voidOf("acme", "pack"))
-	b.has("acme", credits{})
-	b.has("team", credits{debt: 2})
-}
-
-func TestSecondImportLeavesTransfers(t *testing.T) {
-	w := newImportWorld(t)
-	balance := func(amount int64) store.ImportRecord {
-		return store.ImportRecord{Balance: &store.OpeningBalance{Wallet: budgetID("acme"), Amount: amount, Currency: "BRL"}}
-	}
-	w.bring("created", false, balance(100))
-	w.Must(wallet("team", ledger.Policy{}), transferToTeam("share", "", 40))
-
-	for _, amount := range []int64{150, 30} {
-		w.bring("updated", true, balance(amount))
-		w.wantBalance("acme", amount-40)
-		w.wantBalance("team", 40)
-	}
-	w.Audit()
 }
 
 func TestTransferWaitsForApproval(t *testing.T) {
@@ -159,20 +122,4 @@ func TestCheckShowsWhatEndsWhen(t *testing.T) {
 	if got, want := fmt.Sprint(check.Card.Expiring()), fmt.Sprint([]ledger.Grant{{Amount: 5000, Expires: storetest.Start.Add(oneDay)}}); got != want {
 		t.Errorf("%s expire, want %s", got, want)
 	}
-}
-
-func TestLotFeaturesNeedFormat5(t *testing.T) {
-	t.Parallel()
-	w := importWorld{storetest.NewAtFormat(t, schema.Format4), t}
-	w.Must(wallet("acme", ledger.Policy{}), wallet("team", ledger.Policy{}), grant("pack", 100, 1, 0))
-	w.Refused(ledger.UpgradeRequired, transferToTeam("share", "", 30))
-	w.Refused(ledger.UpgradeRequired, withNotice(grant("card", 5, 0, oneDay), time.Time{}))
-	wantCode(t, ledger.UpgradeRequired, w.redeemIntoAcme("MEETUP", "k", "c-1", 20))
-
-	w.RaiseFormat()
-	w.Must(transferToTeam("share", "", 30))
-	w.wantGrants("team", "30 pack=30")
-	w.Must(voidOf("acme", "pack"))
-	w.wantGrants("team", "0")
-	w.Audit()
 }

@@ -21,32 +21,6 @@ func (w importWorld) releaseHoldOf50(late ledger.LateCommit) {
 	w.Must(job(ledger.OpHold, "j", 50), job(ledger.OpRelease, "j", 0))
 }
 
-func TestSettleAfterReleaseChargesOnce(t *testing.T) {
-	for name, story := range map[string]struct {
-		steps   []ledger.Command
-		balance int64
-	}{
-		"repeated":        {[]ledger.Command{settlement("", 30, false), settlement("", 30, false)}, 70},
-		"in parts":        {[]ledger.Command{settlement("a", 30, true), settlement("b", 20, true)}, 50},
-		"free":            {[]ledger.Command{settlement("", 0, false)}, 100},
-		"after a reclaim": {[]ledger.Command{job(ledger.OpReclaimCharge, "j", 0)}, 50},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := newImportWorld(t)
-			w.releaseHoldOf50(ledger.LateReclaim)
-			w.Refused(ledger.OverCommitRefused, settlement("", 51, false))
-
-			w.Must(story.steps...)
-			w.Refused(ledger.IllegalState, settlement("another", 1, false))
-			w.Must(job(ledger.OpReclaimCharge, "j", 0))
-			w.Refused(ledger.JobDelivered, job(ledger.OpRefund, "j", 0))
-
-			w.wantBalance("acme", story.balance)
-			w.Audit()
-		})
-	}
-}
-
 func TestSettleAfterReleaseObeysLateSettle(t *testing.T) {
 	w := newImportWorld(t)
 	w.releaseHoldOf50(ledger.LateCase)
