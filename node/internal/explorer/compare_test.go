@@ -36,6 +36,9 @@ type position struct {
 	last     message
 	refused  bool
 	length   int
+	// got and want are the responses of the product and the model to last.
+	got  response
+	want model.Response
 
 	state model.State
 	rows  []kv.KeyValue
@@ -79,6 +82,7 @@ func (p *product) step(from *position, m message) (*position, *difference) {
 	p.engine.restore(from.rows)
 	p.now.Store(int64(to.now))
 	got := p.send(from, m)
+	to.got, to.want = got, want
 	if d := compareResponse(to, got, want); d != nil {
 		return nil, d
 	}
@@ -211,6 +215,9 @@ type response struct {
 	replayed bool
 	order    *ledger.Order
 	payment  *payment.Payment
+	// refund is the command for a model.Refund, and repaired has the cases of a model.Repair.
+	refund   *ledger.Command
+	repaired []string
 }
 
 var statuses = map[payment.State]model.Status{
@@ -243,13 +250,17 @@ func compareResponse(at *position, r response, want model.Response) *difference 
 	return nil
 }
 
-func compareRefusal(at *position, err error, reasons model.Reasons) *difference {
-	var names []string
+func reasonNames(reasons model.Reasons) (names []string) {
 	for bit, name := range model.ReasonNames {
 		if reasons&(1<<bit) != 0 {
 			names = append(names, name)
 		}
 	}
+	return names
+}
+
+func compareRefusal(at *position, err error, reasons model.Reasons) *difference {
+	names := reasonNames(reasons)
 	var r *ledger.Rejection
 	if errors.As(err, &r) && slices.Contains(names, string(r.Code)) {
 		return nil

@@ -15,7 +15,6 @@ import (
 	"os"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -104,13 +103,7 @@ func TestFindsTheFaultsOfFormat3(t *testing.T) {
 	if len(s.differences) == 0 {
 		t.Fatal("no difference found")
 	}
-	const want = `coffer order hold o-1 --revision 1 --attribute customer=c-0 --benefit gift,code=GIFT-CARD-0001,minor=2
-coffer payment start p-1 --order o-1 --minor 1 --currency BRL --channel acme
-coffer order hold o-1 --revision 2 --attribute customer=c-0 --empty
-`
-	if got := s.differences[0].String(); !strings.Contains(got, want) {
-		t.Errorf("the first difference is %s\nwant the sequence\n%s", got, want)
-	}
+	wantSample(t, "fault-of-format-3", script(s.differences[0].at))
 }
 
 // Likewise, format 4 keeps the behavior from before refunds followed payments.
@@ -140,17 +133,27 @@ type search struct {
 	differences []*difference
 }
 
-func (s *search) run(p *product, sc scenario) {
+// follow returns the position after some events, or nil if the product differs.
+func (s *search) follow(p *product, events []model.Event) *position {
 	at := p.origin
-	for _, e := range sc.start {
+	for _, e := range events {
 		e, possible := resolve(&at.state, e)
 		if !possible {
-			p.t.Fatalf("%+v is not possible after:\n%s", e, script(at))
+			p.t.Fatalf("%+v is not possible after:\n%s", e, commands(at))
 		}
 		if at = s.step(p, at, e); at == nil {
-			return
+			return nil
 		}
 	}
+	return at
+}
+
+func (s *search) run(p *product, sc scenario) {
+	at := s.follow(p, sc.start)
+	if at == nil {
+		return
+	}
+
 	s.seen = map[model.State]bool{at.state: true}
 	frontier := []*position{at}
 	for range sc.depth {
@@ -321,5 +324,6 @@ func (d *difference) resembles(o *difference) bool {
 }
 
 func (d *difference) String() string {
-	return fmt.Sprintf("%s differs after:\n%s\nproduct: %s\nmodel:   %s", d.what, script(d.at), d.product, d.model)
+	return fmt.Sprintf("%s differs\nproduct: %s\nmodel:   %s\nas a script for ledger/order/testdata:\n%s",
+		d.what, d.product, d.model, script(d.at))
 }

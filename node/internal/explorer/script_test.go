@@ -9,20 +9,33 @@ import (
 )
 
 // setup creates the model's world. The verbs take the first budget's funds and the grant's expiry.
-const setup = `coffer limit create once --by customer --uses 1
-coffer budget create RECLAIM --currency BRL --late-commit reclaim && coffer budget fund RECLAIM --minor %d --key a
-coffer budget create REJECT --currency BRL --limit once && coffer budget fund REJECT --minor 2 --key b
-coffer budget create SHIPPING --currency BRL --late-commit reclaim --limit once && coffer code create SHIPPING FREESHIP
-coffer wallet create wallet --currency BRL && coffer wallet grant wallet --minor 2 --key c%s
-coffer code create RECLAIM SINGLE-USE-0001 --unique && coffer code create wallet GIFT-CARD-0001
-`
+const setup = `limit create once --by customer --uses 1
+budget create RECLAIM --currency BRL --max-lifetime 90d --late-commit reclaim
+budget create REJECT --currency BRL --max-lifetime 90d --limit once
+budget create SHIPPING --currency BRL --max-lifetime 90d --late-commit reclaim --limit once
+wallet create wallet --currency BRL --max-lifetime 90d
+budget fund RECLAIM --minor %d --key a
+budget fund REJECT --minor 2 --key b
+wallet grant wallet --minor 2 --key c%s
+code create RECLAIM SINGLE-USE-0001 --unique
+code create SHIPPING FREESHIP
+code create wallet GIFT-CARD-0001
+# The history.`
 
-// script returns the commands that lead to a position.
+// script returns a file for cmd/coffer/internal/scripts that leads to a position, and expects what the model does.
 func script(at *position) string {
-	if at.previous != nil {
-		return script(at.previous) + "\n" + commandLine(at.previous, at.last)
+	e := expectation{commands: commands(at)}
+	e.addResponse(at)
+	e.addView(at.state.View())
+	return "replay format=newest\n" + e.commands + "\n----\n" + e.result
+}
+
+// commands returns the lines that lead to a position.
+func commands(at *position) string {
+	if at.previous == nil {
+		return fmt.Sprintf(setup, model.Funds+at.state.Extra, flag(at.state.Perishable, "expires-in", grantLife))
 	}
-	return fmt.Sprintf(setup, model.Funds+at.state.Extra, flag(at.state.Perishable, "expires-in", grantLife))
+	return commands(at.previous) + "\n" + commandLines(at)
 }
 
 // flag returns a flag with its value, if it has one, or "" unless set.
@@ -33,59 +46,80 @@ func flag(set bool, name string, value ...any) string {
 	return strings.TrimSuffix(fmt.Sprint(" --", name, " ", fmt.Sprint(value...)), " ")
 }
 
-func commandLine(at *position, m message) string {
+// commandLines returns the lines for the last message of a position.
+func commandLines(to *position) string {
+	at, m := to.previous, to.last
 	id, revision := paymentIDs[m.Payment], flag(m.Revision != 0, "revision", m.Revision)
 	switch m.Kind {
 	case model.Hold:
-		return "coffer order hold o-1" + revision + cartFlags(orderCommand(m))
+		return quoteFiles(m.Cart) + "order hold o-1" + revision + cartFlags(orderCommand(m))
 	case model.Commit, model.CommitPaid:
-		return "coffer order commit o-1" + flag(id != "", "payment", id) + revision + flag(m.Kind == model.CommitPaid, "paid")
+		return "order commit o-1" + flag(id != "", "payment", id) + revision + flag(m.Kind == model.CommitPaid, "paid")
 	case model.Release:
-		return "coffer order release o-1"
+		return "order release o-1"
 	case model.Start:
 		r := startRequest(at, m)
-		return fmt.Sprintf("coffer payment start %s --order o-1 --minor %d --currency BRL --channel acme", id, r.Amount) + revision +
+		return fmt.Sprintf("payment start %s --order o-1 --minor %d --currency BRL --channel acme", id, r.Amount) + revision +
 			flag(r.Waits, "not-sent") + flag(r.Supersedes != "", "supersedes", r.Supersedes) + flag(r.Parts > 0, "parts 2 --part", r.Part)
 	case model.Report:
-		return fmt.Sprintf("coffer payment report %s --result %s", id, results[m.Result])
+		return fmt.Sprintf("payment report %s --result %s", id, results[m.Result])
 	case model.Fact:
 		kind := strings.ToLower(strings.ReplaceAll(factKinds[m.Result].String(), "_", "-"))
-		return fmt.Sprintf("coffer fact submit shop %s %s o-1", m.name("evt"), kind) + flag(id != "", "reference", id) + revision
+		return fmt.Sprintf("fact submit shop %s %s o-1", m.name("evt"), kind) + flag(id != "", "reference", id) + revision
 	case model.Refund:
-		return fmt.Sprintf("coffer order refund o-1 %s --refund %s", keyNames[m.Key], m.name("r")) +
-			flag(m.Line == 0, "minor", 1) + flag(m.Line != 0, "line", strings.Join(lineIDs(m.Line), ""))
+		refund := to.got.refund
+		return fmt.Sprintf("order refund o-1 %s --refund %s", keyNames[m.Key], m.name("r")) +
+			flag(refund.Attempt > 1, "attempt", refund.Attempt) + flag(refund.Amount > 0, "minor", refund.Amount) +
+			flag(refund.ZeroCost, "all") + flag(m.Line != 0, "item", strings.Join(lineIDs(m.Line), ""))
 	case model.RefundOrder, model.Undo:
-		return "coffer order refund o-1 --refund " + orderRefundCommand(m).ID + flag(id != "", "payment", id) +
+		return "order refund o-1 --refund " + orderRefundCommand(m).ID + flag(id != "", "payment", id) +
 			flag(m.Extent == model.ByLine, "item", strings.Join(lineIDs(m.Line), ""), "=1") +
 			flag(m.Extent == model.ByAmount, "benefit", keyNames[m.Key], "=0.01") +
 			flag(m.Extent >= model.Everything, "all") + flag(m.Extent == model.Reversal, "keep-wallets") +
 			flag(m.Kind == model.Undo, "undo")
 	case model.Chargeback:
-		return fmt.Sprintf("coffer payment refund %s --refund %s --chargeback", id, m.name("r"))
+		return fmt.Sprintf("payment refund %s --refund %s --chargeback", id, m.name("r"))
 	case model.RefundPayment:
-		line := fmt.Sprintf("coffer payment refund %s --refund %s", id, m.name("r"))
+		line := fmt.Sprintf("payment refund %s --refund %s", id, m.name("r"))
 		for _, l := range refundLines(m) {
 			line += fmt.Sprintf(" --line %s=%d", l.Benefit, l.Amount)
 		}
-		return fmt.Sprintf("%s && coffer payment report %s --refund %s --result succeeded", line, id, m.name("r"))
+		if to.refused {
+			return line
+		}
+		return fmt.Sprintf("%s\npayment report %s --refund %s --result succeeded", line, id, m.name("r"))
 	case model.Revoke:
-		return "coffer code revoke " + codes[m.Source] + " --reason stolen"
+		return "code revoke " + codes[m.Source] + " --reason stolen"
 	case model.Take:
 		b := cartBenefit(couponKey, model.Item{Source: m.Source, Amount: m.Amount})
-		return fmt.Sprintf("coffer order hold %[1]s --attribute customer=c-0 --benefit %[2]s && coffer order commit %[1]s", m.name("rival"), benefitText(b))
+		line := fmt.Sprintf("order hold %s --attribute customer=c-0 --benefit %s", m.name("rival"), benefitText(b))
+		if to.refused {
+			return line
+		}
+		return line + "\norder commit " + m.name("rival")
 	case model.Return:
-		return fmt.Sprintf("coffer order refund %s coupon --refund r --all", at.taking(m).name("rival"))
+		return fmt.Sprintf("order refund %s coupon --refund r --all", at.taking(m).name("rival"))
 	case model.Check:
-		return fmt.Sprintf("coffer code check %s --order o-1 --customer c-%d", codes[m.Source], m.Cart.Customer)
+		return fmt.Sprintf("code check %s --order o-1 --customer c-%d", codes[m.Source], m.Cart.Customer)
 	case model.Repair:
-		return "coffer case repair … # each case of o-1, until no repair is accepted"
-	case model.ExpireGrant:
-		return "# the grant expires"
-	case model.Expire:
-		return "# the holds' time to live passes"
+		lines := "# The suggested repairs."
+		for _, id := range to.got.repaired {
+			lines += "\ncase repair '" + id + "'"
+		}
+		return lines
 	default:
-		return "# max_lifetime and facts.deadline pass"
+		return fmt.Sprintf("wait %s\nexpire", to.now-at.now)
 	}
+}
+
+// quoteFiles returns the lines that write the quotes of a cart.
+func quoteFiles(c model.Cart) (lines string) {
+	for _, item := range c.Items {
+		if ids := lineIDs(item.Lines); ids != nil {
+			lines += fmt.Sprintf("quote %s.json %s=1\n", strings.Join(ids, ""), strings.Join(ids, "=1 "))
+		}
+	}
+	return lines
 }
 
 func cartFlags(c ledger.Command) (flags string) {
@@ -113,6 +147,7 @@ func benefitText(b ledger.CartBenefit) string {
 	default:
 		text += fmt.Sprint(",minor=", b.Amount)
 	}
+	text += ",currency=" + currency
 	if b.Quote == nil {
 		return text
 	}

@@ -44,7 +44,8 @@ func (p *product) send(at *position, m message) response {
 		p.must(err)
 		return response{err: stored[0].Err}
 	case model.Refund:
-		return response{err: p.do(p.refundCommand(m)).Err}
+		c := p.refundCommand(m)
+		return response{err: p.do(c).Err, refund: &c}
 	case model.RefundOrder, model.Undo:
 		return response{err: p.do(orderRefundCommand(m)).Err}
 	case model.Chargeback:
@@ -63,7 +64,7 @@ func (p *product) send(at *position, m message) response {
 	case model.Check:
 		return response{err: p.checkCode(m)}
 	case model.Repair:
-		return response{err: p.repair()}
+		return p.repair()
 	default:
 		return response{err: p.expiry.Pass(ctx)}
 	}
@@ -224,24 +225,28 @@ func (p *product) checkCode(m message) error {
 const maxRepairs = 12
 
 // repair applies suggested repairs until the ledger accepts none.
-func (p *product) repair() error {
+func (p *product) repair() (r response) {
 	for range maxRepairs {
-		if !p.repairOne() {
-			return nil
+		id, accepted := p.repairOne()
+		if !accepted {
+			return r
 		}
+		r.repaired = append(r.repaired, id)
 		p.catchUp()
 	}
-	return errors.New("the repairs do not end")
+
+	r.err = errors.New("the repairs do not end")
+	return r
 }
 
-func (p *product) repairOne() (accepted bool) {
+func (p *product) repairOne() (caseID string, accepted bool) {
 	for _, c := range p.openCases() {
 		explanation, err := p.store.Explain(p.t.Context(), tenant, orderID, "")
 		p.must(err)
 		command, _, suggested := explanation.Repair(&c)
 		if suggested && p.do(command).Err == nil {
-			return true
+			return c.ID(), true
 		}
 	}
-	return false
+	return "", false
 }
