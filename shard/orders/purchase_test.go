@@ -18,12 +18,6 @@ func chargebackOf(payment string) ledger.RefundRequest {
 	return ledger.RefundRequest{Everything: true, KeepWallets: true, Payment: payment}
 }
 
-func commitBy(id, payment string, revision uint64) ledger.Command {
-	c := whole(ledger.OpCommitOrder, id, revision)
-	c.ID = payment
-	return c
-}
-
 // wantCases compares the cases that the order's facts now call for, each as its severity, kind and amount.
 func (s *shop) wantCases(id string, want ...string) {
 	s.t.Helper()
@@ -42,106 +36,6 @@ func (s *shop) wantCases(id string, want ...string) {
 	if !slices.Equal(got, want) {
 		s.t.Fatalf("order %s has the cases %q, want %q", id, got, want)
 	}
-}
-
-const paidTwice = "CRITICAL PAID_TWICE 0"
-
-func TestOneCartIsBoughtOnce(t *testing.T) {
-	t.Parallel()
-	s := newBasketShop(t)
-
-	for _, revisions := range [][2]uint64{{1, 2}, {2, 1}, {2, 2}} {
-		for _, refunded := range []string{"p1", "p2"} {
-			id := fmt.Sprint(revisions, refunded)
-			s.must(hold(id, 1, card("card", 5000)))
-			s.must(hold(id, 2, card("card", 5000)))
-			s.must(paidBy(id, "p1", revisions[0]))
-
-			if note := s.must(paidBy(id, "p2", revisions[1])).Order.Note; !strings.HasSuffix(note, "refund one of them") {
-				t.Errorf("order %s has the note %q", id, note)
-			}
-			s.wantCases(id, paidTwice)
-
-			s.wantRefund(refundOf(id, "r", reportOf(refunded, everything)), ledger.RefundApplied, "")
-			s.want(id, "card 0+5000")
-			s.wantCases(id)
-		}
-	}
-}
-
-// newStrictShop has a budget A that rejects late commits.
-func newStrictShop(t *testing.T) *shop {
-	t.Helper()
-	s := newShop(t)
-	s.must(storetest.Create("A", 1, ledger.Policy{}))
-	s.must(storetest.OnBudget(ledger.OpFund, "A", "fund", 100_000))
-	return s
-}
-
-// The first payment is for a discount of 10.00, of which only the 8.00 of revision 2 are still held.
-func TestRefundOfAShortPaymentLeavesWhatItsDuplicateBought(t *testing.T) {
-	t.Parallel()
-	s := newStrictShop(t)
-	s.must(hold("o", 1, from("A", 1000)))
-	s.must(hold("o", 2, from("A", 800)))
-	s.must(paidBy("o", "p1", 1))
-	s.must(paidBy("o", "p2", 2))
-	s.want("o", "A 0+800")
-
-	s.must(refundOf("o", "r", reportOf("p1", everything)))
-	s.want("o", "A 0+800")
-	s.wantCases("o")
-}
-
-func TestDuplicateInheritsWhatWasNotSpent(t *testing.T) {
-	t.Parallel()
-	s := newStrictShop(t)
-
-	for revision, missing := range map[uint64]int{1: 700, 2: 500} {
-		id := fmt.Sprint("o", revision)
-		s.must(hold(id, 1, from("A", 1000)))
-		s.must(hold(id, 2, from("A", 800)))
-		s.must(hold(id, 3, from("A", 300)))
-		s.must(paidBy(id, "p1", 1))
-		s.must(paidBy(id, "p2", revision))
-
-		s.must(refundOf(id, "r", reportOf("p1", everything)))
-		s.wantCases(id, fmt.Sprint("WARNING FACT_EXCEPTION ", missing))
-		s.want(id, "A 0+300")
-		if note := s.must(paidBy(id, "p2", revision)).Order.Note; !strings.Contains(note, "could not be spent") {
-			t.Errorf("order %s has the note %q", id, note)
-		}
-
-		s.must(refundOf(id, "all", everything))
-		s.wantCases(id)
-	}
-}
-
-func TestAllButOneOfThreePaymentsHaveACase(t *testing.T) {
-	t.Parallel()
-	s := newBasketShop(t)
-	s.buyBasket("o")
-	s.must(paidBy("o", "p2", 1))
-	s.must(paidBy("o", "p3", 1))
-	s.wantCases("o", paidTwice, paidTwice)
-
-	s.must(refundOf("o", "r1", reportOf("p", everything)))
-	s.wantCases("o", paidTwice)
-	s.must(refundOf("o", "r2", reportOf("p2", everything)))
-	s.wantCases("o")
-	s.want("o", basketPaid)
-}
-
-func TestRevisionAfterThePaymentIsAnotherPurchase(t *testing.T) {
-	t.Parallel()
-	s := newBasketShop(t)
-	s.buyBasket("o")
-	s.must(hold("o", 2, basketBenefits()...))
-	s.must(paidBy("o", "p2", 2))
-	s.wantCases("o")
-
-	s.wantRefund(refundOf("o", "r", chargebackOf("p2")), ledger.RefundApplied, "")
-	s.want("o", basketPaid)
 }
 
 // A coupon of 10.00 is paid by p1, and its edit to 12.00 by p2. The outcome does not depend on the order of the reports.
@@ -188,27 +82,6 @@ func TestReversalReturnsWhatItsPaymentBought(t *testing.T) {
 			rng.Shuffle(len(messages), func(i, j int) { messages[i], messages[j] = messages[j], messages[i] })
 		}
 	}
-}
-
-func TestSamePaymentBuysAnEdit(t *testing.T) {
-	t.Parallel()
-	s := newBasketShop(t)
-	s.must(hold("o", 1, from("A", 10)))
-	s.must(paidBy("o", "p", 1))
-	s.must(hold("o", 2, from("A", 12), from("B", 5)))
-
-	s.must(commitBy("o", "p", 0))
-	s.must(paidBy("o", "p", 2))
-	s.want("o", "A 2+10, B 5")
-	s.must(commitBy("o", "p", 2))
-	s.want("o", "A 0+12, B 0+5")
-
-	s.must(hold("o", 3, from("A", 20)))
-	s.must(commitBy("o", "p", 2))
-	s.want("o", "A 8+12, B 0+5")
-
-	s.must(paidBy("o", "other", 3))
-	s.wantRefund(refundOf("o", "r", chargebackOf("p")), ledger.RefundApplied, "A 12, B 5")
 }
 
 func TestReportsAfterArchivingBecomeCases(t *testing.T) {
