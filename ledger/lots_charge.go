@@ -23,6 +23,14 @@ func (v *View) withOwner() *View {
 	budget.Policy.Overdraft, budget.Policy.DebtCap = owner.budget.Policy.Overdraft, owner.budget.Policy.DebtCap
 	budget.Policy.SettleIntoDebt = owner.budget.Policy.SettleIntoDebt
 	merged.Budget, merged.owner = &budget, &owner.Bucket
+
+	// In store format 4, a merged wallet could go into debt under its own limits, which may exceed its successor's.
+	if debt := v.Bucket.Debt(); debt > v.Bucket.Wallet.MaxDebt {
+		indebted := *v.Bucket
+		indebted.Wallet = v.Bucket.Wallet.clone()
+		indebted.Wallet.MaxDebt = debt
+		merged.Bucket = &indebted
+	}
 	return &merged
 }
 
