@@ -136,7 +136,10 @@ func (n *node) runCommandLine(ctx context.Context, args []string) error {
 		}
 	}()
 
-	parsed, err := parse(reader, n.script.withPaths(args))
+	restore := hideOtherCommands(reader.Parser.Model.Node, args)
+	defer restore()
+
+	parsed, err := reader.Read(n.script.withPaths(args))
 	if err != nil {
 		return err
 	}
@@ -151,20 +154,20 @@ func (n *node) runCommandLine(ctx context.Context, args []string) error {
 	})
 }
 
-// parse reads a command line. It hides the other commands meanwhile, because the parser would reset all their flags.
-func parse(reader *commandline.Reader, args []string) (*kong.Context, error) {
-	group := reader.Parser.Model.Node
-	for _, name := range args {
-		parent, all := group, group.Children
-		i := slices.IndexFunc(all, func(c *kong.Node) bool { return c.Name == name })
-		if i < 0 {
-			break
-		}
-
-		parent.Children, group = all[i:i+1], all[i]
-		defer func() { parent.Children = all }()
+// hideOtherCommands leaves a group only the command that args name. The parser would visit the flags of all the others.
+func hideOtherCommands(group *kong.Node, args []string) (restore func()) {
+	all := group.Children
+	i := slices.IndexFunc(all, func(c *kong.Node) bool { return len(args) > 0 && c.Name == args[0] })
+	if i < 0 {
+		return func() {}
 	}
-	return reader.Read(args)
+
+	group.Children = all[i : i+1]
+	restoreChild := hideOtherCommands(all[i], args[1:])
+	return func() {
+		restoreChild()
+		group.Children = all
+	}
 }
 
 // intercept records the calls that the server gets from send.
