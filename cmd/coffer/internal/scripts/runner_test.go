@@ -92,7 +92,7 @@ func TestMistakesFail(t *testing.T) {
 
 		for line, want := range map[string]string{
 			"order comit o":                "comit",
-			"order commit o --payed":       "--payed",
+			"order commit o --typed":       "--typed",
 			"order get o | order.revison":  "has no field revison",
 			"order hold o --benefit a,x=1": "is unknown",
 			"balances B":                   "B is no budget",
