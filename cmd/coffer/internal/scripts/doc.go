@@ -3,7 +3,8 @@
 //
 // A script is a sequence of steps in the format of github.com/cockroachdb/datadriven: command lines, "----", the
 // expected result, and a blank line. The lines go through the real command line to the real API, on a store in memory.
-// Time starts at 2030-01-01T00:00:00Z, and passes only when the script says so.
+// Time starts at 2030-01-01T00:00:00Z, and passes only when the script says so. The caller is anonymous, so a script
+// cannot use approvals.
 //
 // # Results
 //
@@ -13,7 +14,7 @@
 // --json does:
 //
 //	wallet get ann | wallet.free_minor wallet.grants.0.amount_minor
-//	wallet grant ann --amount 900 | id=approval_id
+//	case list | id=cases.0.case_id
 //
 // A rejection has the fields of ErrorDetail. The second form prints nothing, and later lines use its value as {id}.
 //

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cockroachdb/datadriven"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -99,6 +101,8 @@ func TestMistakesFail(t *testing.T) {
 		} {
 			wantError(s.t, s.try(line), want)
 		}
+
+		wantError(s.t, s.selectNodes("given", []datadriven.CmdArg{{Key: "wallet"}}), "on the next line")
 	})
 }
 

@@ -85,7 +85,7 @@ func (s *script) directive(_ *testing.T, d *datadriven.TestData) string {
 	lines := strings.Split(strings.ReplaceAll(d.Input, "\\\n", " "), "\n")
 	detail, hasHeading := headings[d.Cmd]
 	if hasHeading {
-		s.must(s.selectNodes(d.CmdArgs))
+		s.must(s.selectNodes(d.Cmd, d.CmdArgs))
 	} else {
 		lines, detail = slices.Insert(lines, 0, firstLine(d)), allChanges
 	}

@@ -67,11 +67,15 @@ func (s *script) startNodes() {
 	}
 }
 
-// selectNodes applies the options since and format. The other arguments are a title.
-func (s *script) selectNodes(args []datadriven.CmdArg) error {
+// selectNodes applies the options since and format. Only a story has other arguments, which are its title.
+func (s *script) selectNodes(heading string, args []datadriven.CmdArg) error {
 	for _, arg := range args {
-		if len(arg.Vals) == 0 {
+		isOption := len(arg.Vals) > 0
+		if !isOption && heading == "story" {
 			continue
+		}
+		if !isOption {
+			return fmt.Errorf("%s is no option of %s: begin the commands on the next line", arg, heading)
 		}
 
 		format, _ := strconv.ParseUint(arg.Vals[0], 10, 64)
