@@ -13,7 +13,7 @@ const module = "github.com/coffer-ledger/coffer/"
 
 // layering lists the internal packages that each directory may import, excluding tests. The longest matching
 // directory wins, and a name ending in "/..." includes all subdirectories. Any directory may import the packages in
-// everywhere. Only tests import internal/memkv, ledger/long, ledger/kv/testengine and ledger/store/storetest.
+// everywhere. Only tests import ledger/kv/memkv, ledger/long, ledger/kv/testengine and ledger/store/storetest.
 const layering = `
 bench: bench/fdbserver bench/internal/cpucap bench/internal/loopback bench/internal/redisserver bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard shard/executors shard/orders
 bench/drill: proto/gen rpc/client
@@ -38,7 +38,6 @@ cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cm
 cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
 cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
-internal/memkv: ledger/kv
 ledger: ledger/internal/lots ledger/internal/ownid
 ledger/internal/lots:
 ledger/internal/ownid:
@@ -61,6 +60,7 @@ ledger/kv/embedded/folder: ledger/kv
 ledger/kv/fdbkv: ledger/kv
 ledger/kv/internal/limits: ledger/kv
 ledger/kv/kvtest: ledger/kv
+ledger/kv/memkv: ledger/kv
 ledger/kv/pgkv: ledger/kv ledger/kv/internal/limits
 ledger/kv/testengine: ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/fdbkv ledger/kv/pgkv
 ledger/money: ledger

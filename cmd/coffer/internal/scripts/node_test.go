@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/commandline"
-	"github.com/coffer-ledger/coffer/internal/memkv"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/memkv"
 	"github.com/coffer-ledger/coffer/shard"
 )
 

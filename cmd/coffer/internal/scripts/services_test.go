@@ -11,9 +11,9 @@ import (
 	"connectrpc.com/connect/v2"
 	"github.com/rs/zerolog"
 
-	"github.com/coffer-ledger/coffer/internal/memkv"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/kv/memkv"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
