@@ -151,7 +151,7 @@ func (v *View) openingAmount(c *Command) int64 {
 // with two differences for usage limits: it does not count as a second use, and it counts in the period of the original
 // reserve.
 func increase(v *View, c *Command, a *Attempt) Decision {
-	if a.State != StateCommitted && a.State != StatePartlyReversed {
+	if !a.State.refundable() {
 		return illegalState(c, a, "COMMITTED or PARTLY_REVERSED if it is an increase")
 	}
 	if r := v.Budget.checkOpen(v.Now); r != nil {

@@ -33,9 +33,17 @@ func (a *Attempt) Lapsed() bool {
 // recordLateRelease adds a withdrawal receipt to a rejected release if the hold had already expired or been released
 // by a fact.
 func recordLateRelease(v *View, c *Command, a *Attempt, rejection Decision) Decision {
-	if !a.Lapsed() || c.Key.IsJob() || ownid.OfFact(c.ID) || a.receipt(OpRelease, withdrawalID) != nil || checkReceiptLimit(v.Row, c, a) != nil {
+	// A charge is in no cart, and after a fact's release the customer can still pay.
+	leavesCart := a.Lapsed() && !c.Key.IsJob() && !ownid.OfFact(c.ID)
+	if !leavesCart {
 		return rejection
 	}
+
+	recorded := a.receipt(OpRelease, withdrawalID) != nil
+	if recorded || checkReceiptLimit(v.Row, c, a) != nil {
+		return rejection
+	}
+
 	next := *a
 	next.Receipts = append(slices.Clip(next.Receipts), Receipt{Op: OpRelease, ID: withdrawalID, Void: true, Outcome: Outcome{State: next.State, At: v.Now}})
 	rejection.Attempt = &next
