@@ -110,11 +110,8 @@ func TestNoticesARefundThatNobodyAskedFor(t *testing.T) {
 	withScript(t, func(s *script) {
 		s.must(s.try(purchase...))
 
-		n := s.nodes[0]
-		n.interlude = func() {
-			key := ledger.OrderKey{Tenant: tenant, Order: "o", Benefit: "a"}
-			n.exec.Do(n.ctx, ledger.Command{Op: ledger.OpReverse, Key: key, ID: "unasked", Amount: 1})
-		}
+		key := ledger.OrderKey{Tenant: tenant, Order: "o", Benefit: "a"}
+		s.secretly(ledger.Command{Op: ledger.OpReverse, Key: key, ID: "unasked", Amount: 1})
 		wantError(s.t, s.try("order refund o --refund r --benefit a=4"), "returned 401 minor units, and refunds account for 400")
 	})
 }
