@@ -118,9 +118,10 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "notice_ms", def: "0", omitTrailing: true},
 		{name: "paid_by_order", omitTrailing: true},
 	},
-	OpSetPlan:   {{name: "free"}},
-	OpVoidGrant: {{name: "amount_minor", def: "0"}, {name: "replaced", omitTrailing: true}},
-	OpClose:     {{name: "merge_into"}},
+	OpRefundOrder: {{name: "payment_id"}, {name: "payment_amount_minor"}, {name: "reversal"}},
+	OpSetPlan:     {{name: "free"}},
+	OpVoidGrant:   {{name: "amount_minor", def: "0"}, {name: "replaced", omitTrailing: true}},
+	OpClose:       {{name: "merge_into"}},
 }
 
 // addedValues returns the values of the version 2 fields, or nil if all have their defaults. The values of a reserve
@@ -166,6 +167,8 @@ func (c *Command) addedValues(buf *[8]string) []string {
 	case OpFund:
 		values = []string{itoa(c.TTL.Milliseconds()), itoa(int64(c.Priority)), strings.Join(c.Kinds, ","), formatTime(c.terms().Starts), formatTime(c.terms().Ends)}
 		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice), c.terms().PaidBy)
+	case OpRefundOrder:
+		values = c.refundRequest().addedValues()
 	case OpSetPlan:
 		values = []string{flagValue(c.terms().Free)}
 	case OpVoidGrant:

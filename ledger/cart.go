@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -46,6 +47,10 @@ type Cart struct {
 	UpToTotal int64
 	// Paid makes a CommitOrder the report of a successful payment, which cannot be rejected.
 	Paid bool
+	// Total is the order's price in a HoldOrder, and Amount the payment's amount in a CommitOrder. Both may be nil.
+	// Currency is theirs, and optional for Amount.
+	Total, Amount *int64
+	Currency      string
 	// Refund is the request of a RefundOrder, whose ID is the command's. It is nil for other commands.
 	Refund *RefundRequest
 
@@ -74,6 +79,7 @@ type CartBenefit struct {
 	Quote                  *Quote
 	Code, CodeID           string
 	BudgetGuessed          bool
+	CodeType               CodeType
 }
 
 // Reserve returns the Reserve command for this benefit. c is the HoldOrder command that contains the benefit.
@@ -100,6 +106,8 @@ type Order struct {
 	// Note says why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include
 	// refunds. It is empty otherwise.
 	Note string
+	// Bill is zero below store format 6.
+	Bill Bill
 	// Refund is set by RefundOrder and its undo.
 	Refund *OrderRefund
 	// Pending is set if the command is not complete. Only executors see it.
@@ -181,6 +189,9 @@ func (c *Command) validateCart() *Rejection {
 	if r := CheckAttributes(c.Attributes); r != nil {
 		return r
 	}
+	if r := c.Cart.checkAmounts(); r != nil {
+		return r
+	}
 	field, benefits := "benefits", c.Cart.Benefits
 	if c.Op == OpCommitOrder {
 		field = "quotes"
@@ -217,6 +228,10 @@ func (c *Command) checkCartBenefit(i int) *Rejection {
 	if slices.ContainsFunc(c.Cart.Benefits[:i], func(o CartBenefit) bool { return o.Key == b.Key }) {
 		return Invalid("benefit_key", Excerpt(b.Key), "each benefit once", "is repeated")
 	}
+	if b.CodeType != 0 && b.Code == "" && b.CodeID == "" {
+		return Invalid("code_type", "given", "none", "requires a code")
+	}
+
 	step := b.Reserve(c)
 	if c.Op == OpCommitOrder {
 		step = Command{Op: OpCommit, Key: step.Key, Quote: b.Quote}
@@ -251,7 +266,7 @@ func (c *Command) CartDigest() string {
 		}
 		benefits[i] = string(appendField(appendField(step.Canonical(), flagValue(b.Wallet)), b.Key))
 	}
-	if c.Cart.UpToTotal == 0 {
+	if c.Cart.UpToTotal == 0 && c.Cart.Total == nil {
 		slices.Sort(benefits)
 	}
 	b := appendField(append(make([]byte, 0, 128), byte(c.Op)), c.ID)
@@ -260,6 +275,9 @@ func (c *Command) CartDigest() string {
 	}
 	if c.Cart.Net || c.Cart.UpToTotal > 0 {
 		b = appendInt(appendField(b, flagValue(c.Cart.Net)), c.Cart.UpToTotal)
+	}
+	if amount := cmp.Or(c.Cart.Total, c.Cart.Amount); amount != nil {
+		b = appendField(appendInt(b, *amount), c.Cart.Currency)
 	}
 	return digest(b)[:16]
 }

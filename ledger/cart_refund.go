@@ -16,6 +16,11 @@ type RefundRequest struct {
 	Everything, KeepWallets bool
 	// Payment, if set, makes the request a provider's report, which waits if it does not fit. A retry may omit it.
 	Payment string
+	// PaymentAmount is what Payment gives back, or nil if the request does not say.
+	PaymentAmount *int64
+	// Reversal makes the request a ReversePayment. It requires Everything and Payment. Without PaymentAmount, all of the
+	// payment has gone back.
+	Reversal bool
 }
 
 // RefundState is the state of an order's refund.
@@ -39,6 +44,15 @@ type OrderRefund struct {
 	Note string
 	// SparePayment is the payment that the refund returns, if the order did not need it.
 	SparePayment string
+
+	// The remaining fields require store format 6.
+
+	// Payment and PaymentAmount are those of the request. Reversal is set if only the payment has gone back.
+	Payment       string
+	PaymentAmount *int64
+	Reversal      bool
+	// OtherPayments lists the payments that stood beside the one that a refund of everything has named.
+	OtherPayments []string
 }
 
 // BenefitAmount is an amount of one benefit of an order, in minor units.
@@ -73,6 +87,14 @@ func (r *RefundRequest) values() []string {
 	}
 }
 
+// addedValues returns the canonical fields that store format 6 adds, or nil.
+func (r *RefundRequest) addedValues() []string {
+	if r.PaymentAmount == nil && !r.Reversal {
+		return nil
+	}
+	return []string{r.Payment, optionalValue(r.PaymentAmount), flagValue(r.Reversal)}
+}
+
 // Differing returns the names of the fields in which a retry differs from r.
 func (r *RefundRequest) Differing(retry *RefundRequest) []string {
 	var d Diff
@@ -81,8 +103,42 @@ func (r *RefundRequest) Differing(retry *RefundRequest) []string {
 		d.Add(name, first[i] == second[i])
 	}
 	d.Add("payment_id", r.Payment == retry.Payment || r.Payment == "" || retry.Payment == "")
+	d.Add("payment_amount_minor", r.mayAddAmount(retry) || optionalValue(r.PaymentAmount) == optionalValue(retry.PaymentAmount))
+	d.Add("reversal", r.Reversal == retry.Reversal || r.KeepWallets && retry.KeepWallets) // both are a chargeback
 	return d
 }
+
+// mayAddAmount reports whether only one of two requests for a refund states the payment's amount. A shop may learn that
+// amount from the shares, and so state it only in a repeat.
+func (r *RefundRequest) mayAddAmount(retry *RefundRequest) bool {
+	return !r.Everything && (r.PaymentAmount == nil || retry.PaymentAmount == nil)
+}
+
+// checkPayment checks the fields that concern the payment.
+func (r *RefundRequest) checkPayment() *Rejection {
+	field := "payment_amount_minor"
+	if r.Reversal {
+		field = "amount_minor"
+	}
+	if rejection := checkPrice(field, r.PaymentAmount); rejection != nil {
+		return rejection
+	}
+
+	switch stated := r.PaymentAmount != nil; {
+	case r.Reversal && !r.Everything:
+		return Invalid("everything", "false", "true", "is required for a reversal")
+	case r.Reversal && stated && *r.PaymentAmount == 0:
+		return Invalid(field, "0", "a positive amount, or none for the whole payment", "must be positive")
+	case !r.Reversal && stated && r.Everything:
+		return Invalid(field, itoa(*r.PaymentAmount), "none", "cannot be combined with everything")
+	case r.Reversal, r.givesMoneyBack():
+		return checkID("payment_id", r.Payment)
+	default:
+		return checkOptionalID("payment_id", r.Payment)
+	}
+}
+
+func (r *RefundRequest) givesMoneyBack() bool { return r.PaymentAmount != nil && *r.PaymentAmount != 0 }
 
 // validateOrderRefund checks a RefundOrder or its undo.
 func (c *Command) validateOrderRefund() *Rejection {
@@ -93,7 +149,7 @@ func (c *Command) validateOrderRefund() *Rejection {
 	switch partial := len(request.Lines)+len(request.Amounts) > 0; {
 	case partial && request.Everything:
 		return Invalid("everything", "true", "false", "cannot be combined with lines or amounts_minor")
-	case !partial && !request.Everything:
+	case !partial && !request.Everything && !request.givesMoneyBack():
 		return Invalid("lines", "unset", "lines, amounts_minor or everything", "must say what to refund")
 	case request.KeepWallets && !request.Everything:
 		return Invalid("keep_wallets", "true", "false", "requires everything")
@@ -109,7 +165,7 @@ func (c *Command) validateOrderRefund() *Rejection {
 			return Invalid("amounts_minor", itoa(amount), "0 or more", "is negative for benefit "+Excerpt(benefit))
 		}
 	}
-	if r := checkOptionalID("payment_id", request.Payment); r != nil || len(request.Lines) == 0 {
+	if r := request.checkPayment(); r != nil || len(request.Lines) == 0 {
 		return r
 	}
 	return (&Command{Lines: request.Lines}).validateReverse()

@@ -243,6 +243,7 @@ func (c Command) Normalize() Command {
 type Reply struct {
 	Result Result
 	Err    error
-	// Contended is set only between nodes. It says that several nodes are writing the command's wallet.
+	// Contended is set only between nodes. It says that several nodes are writing the command's wallet, or that its
+	// campaign is running out of funds.
 	Contended bool
 }

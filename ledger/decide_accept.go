@@ -56,6 +56,10 @@ func accept(v *View, c *Command, ch change) Decision {
 		return reject(r)
 	}
 
+	if c.Op == OpCommit && c.Step != nil {
+		rc.Voided = v.voidedWhileHeld(a, ch.amount)
+	}
+
 	rc.Outcome.Seq = d.Entry.Seq
 	a.Receipts = append(slices.Clip(a.Receipts), rc)
 	d.Result = resultOf(c, rc.Outcome, false)

@@ -126,6 +126,29 @@ func (w *walletTx) giveBack(c *Command, a *Attempt, en *Entry) (expired int64) {
 	return expired
 }
 
+// voidedWhileHeld returns how much of an amount that a commit has just spent leads to an open debt, because its grant was
+// voided.
+func (v *View) voidedWhileHeld(a *Attempt, amount int64) (voided int64) {
+	stored := v.Row.Attempt(a.Number)
+	if v.Wallets == nil || !v.atLeast(6) || stored.Charge == nil || v.payer().Debt() == 0 {
+		return 0
+	}
+
+	// A trial return follows the units, and reaches debts first.
+	w, trial := v.beginWallet(), *stored
+	trial.Charge = stored.Charge.Clone()
+	amount = min(amount, stored.Leg.Held)
+	w.adoptPayers(&trial, amount)
+	record, _ := w.lots.Return(w.home.name, trial.Charge, amount)
+
+	for _, part := range record.Parts {
+		if first, last := part.Path[0], part.Path[len(part.Path)-1]; !first.IsDebt && last.IsDebt {
+			voided += part.Amount
+		}
+	}
+	return voided
+}
+
 func tooManyGrants(amount int64) *Rejection {
 	return &Rejection{
 		Code: OperationLimit, Field: "amount_minor", Value: itoa(amount), Limit: fmt.Sprintf("%d grants", MaxGrantsPerCharge),

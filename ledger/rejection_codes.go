@@ -105,6 +105,8 @@ const (
 	OrderPending      Code = "ORDER_PENDING"
 	PaymentInProgress Code = "PAYMENT_IN_PROGRESS"
 	AmbiguousAmount   Code = "AMBIGUOUS_AMOUNT"
+	TotalTooLow       Code = "TOTAL_TOO_LOW"
+	PaymentTooLow     Code = "PAYMENT_TOO_LOW"
 )
 
 // Codes for redeeming coupon codes.
@@ -207,6 +209,8 @@ var codeTable = []CodeInfo{
 	{StaleRevision, ClassState, false, "ignore it if a newer cart was sent since; otherwise send a higher revision"},
 	{PaymentInProgress, ClassState, false, "wait for the payment's result, then send the cart again with a higher revision"},
 	{AmbiguousAmount, ClassInvalid, false, "send the amount less its refunds, and set net"},
+	{TotalTooLow, ClassState, false, "lower the benefits, or refund the difference first"},
+	{PaymentTooLow, ClassState, false, "charge what is due, or set paid if the customer has already paid this amount"},
 	{OrderPending, ClassRetry, false, "wait for the retry delay, then send the same request"},
 	{OverCommitRefused, ClassState, false, "commit at most the limit"},
 	{LateCommitRejected, ClassState, false, "reclaim it if the order was paid"},

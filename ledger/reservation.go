@@ -189,6 +189,9 @@ type Receipt struct {
 	Grants []Grant
 	// Overdrawn is by how much the command has raised its wallet's debt. It requires store format 5.
 	Overdrawn int64
+	// Voided is how much of what an order's commit has spent was taken back while it was held, and is a debt of the
+	// wallet. It requires store format 6.
+	Voided int64
 	// Adjustment is set on the receipt of an Adjust.
 	Adjustment *Adjustment
 }

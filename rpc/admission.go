@@ -61,6 +61,7 @@ var commandProcedures = []string{
 	cofferv1connect.ReservationServiceCommitOrderProcedure,
 	cofferv1connect.ReservationServiceReleaseOrderProcedure,
 	cofferv1connect.ReservationServiceRefundOrderProcedure,
+	cofferv1connect.ReservationServiceReversePaymentProcedure,
 	cofferv1connect.ReservationServiceReserveProcedure,
 	cofferv1connect.ReservationServiceCommitProcedure,
 	cofferv1connect.ReservationServiceExtendProcedure,

@@ -57,6 +57,20 @@ func (s *reservationService) RefundOrder(
 	return &cofferv1.RefundOrderResponse{Order: o}, nil
 }
 
+func (s *reservationService) ReversePayment(
+	ctx context.Context, m *cofferv1.ReversePaymentRequest,
+) (*cofferv1.ReversePaymentResponse, error) {
+	c, r := convert.CommandOf(tenantOf(ctx), &cofferv1.Command{Command: &cofferv1.Command_ReversePayment{ReversePayment: m}})
+	if r != nil {
+		return nil, r
+	}
+	o, err := s.runOrderCommand(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ReversePaymentResponse{Order: o}, nil
+}
+
 // orderReader extends Reader, whose methods are frozen.
 type orderReader interface {
 	OrderSummary(ctx context.Context, tenant, id string) (*order.Summary, error)

@@ -76,6 +76,7 @@ var permissions = map[string]permission{
 	cofferv1connect.ReservationServiceCommitOrderProcedure:      {serviceRole | checkoutRole, false},
 	cofferv1connect.ReservationServiceReleaseOrderProcedure:     {serviceRole | checkoutRole | supportRole, false},
 	cofferv1connect.ReservationServiceRefundOrderProcedure:      {serviceRole | proposerRole | checkoutRole | supportRole, false},
+	cofferv1connect.ReservationServiceReversePaymentProcedure:   {serviceRole | proposerRole | checkoutRole | supportRole, false},
 	cofferv1connect.ReservationServiceGetOrderProcedure:         {readerRoles | checkoutRole | orderStaff, false},
 	cofferv1connect.ReservationServiceReserveProcedure:          {serviceRole, false},
 	cofferv1connect.ReservationServiceCommitProcedure:           {serviceRole | proposerRole, false},
@@ -89,7 +90,7 @@ var permissions = map[string]permission{
 	cofferv1connect.ReservationServiceGetReservationProcedure:   {readerRoles | orderStaff, false},
 	cofferv1connect.ReservationServiceListReservationsProcedure: {readerRoles | orderStaff, false},
 	cofferv1connect.ReservationServiceFindReservationsProcedure: {readerRoles | orderStaff, false},
-	cofferv1connect.ReservationServicePreviewProcedure:          {readerRoles | marketingRole | supportRole, false},
+	cofferv1connect.ReservationServicePreviewProcedure:          {readerRoles | checkoutRole | marketingRole | supportRole, false},
 	cofferv1connect.ReservationServiceExecuteBulkProcedure:      {serviceRole | proposerRole, false},
 	cofferv1connect.ReservationServiceExecuteProcedure:          {serviceRole | proposerRole | checkoutRole | supportRole, false},
 

@@ -14,6 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
@@ -36,7 +37,8 @@ func (g *requestGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 				sending:      func(response any) error { return checkResponse(by.key, response) },
 			}
 		}
-		if by.roles&(marketingRole|supportRole) != 0 && by.roles&access.Operator == 0 {
+		previewsCheckout := by.roles&checkoutRole != 0 && spec.Procedure == cofferv1connect.ReservationServicePreviewProcedure
+		if (previewsCheckout || by.roles&(marketingRole|supportRole) != 0) && by.roles&access.Operator == 0 {
 			p := permissions[spec.Procedure]
 			stream = &observedStream{ServerStream: stream, received: func(request any) error {
 				return g.narrowRoles(ctx, p, request)
@@ -59,7 +61,7 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 	by := callerFrom(ctx)
 	roles := by.roles &^ (jobRoles &^ p.roles)
 	var objections []string
-	for _, role := range []access.Roles{marketingRole, supportRole} {
+	for _, role := range []access.Roles{marketingRole, supportRole, checkoutRole} {
 		var objection string
 		switch m, isPreview := request.(*cofferv1.PreviewRequest); {
 		case roles&role == 0:
@@ -67,7 +69,7 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 			objection = "may preview only the commands that it may send"
 		case role == supportRole:
 			objection, err = g.supportObjection(ctx, request)
-		default:
+		case role == marketingRole:
 			objection, err = g.marketingObjection(ctx, request, roles&p.roles == role)
 		}
 		if err != nil {

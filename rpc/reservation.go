@@ -174,5 +174,11 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 	if err != nil {
 		return nil, err
 	}
-	return convert.PreviewResponseOf(c.Op, &p), nil
+
+	// The checkout role reads no budgets, so it learns only what the command itself would tell it.
+	res := convert.PreviewResponseOf(c.Op, &p)
+	if !hasRoleOrIsOperator(ctx, readerRoles|marketingRole|supportRole) {
+		return &cofferv1.PreviewResponse{Result: res.GetResult(), ApprovalsRequired: res.GetApprovalsRequired()}, nil
+	}
+	return res, nil
 }

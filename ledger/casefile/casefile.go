@@ -86,6 +86,17 @@ const StoreRestored Kind = 97
 // FactException. It requires store format 5.
 const PaidTwice Kind = 104
 
+// Kinds of cases in which an order cannot be shipped as it is paid. Their subject is a fact too. They require store
+// format 6.
+const (
+	Underpaid    Kind = iota + 105 // the customer has given less than the total
+	Overpaid                       // the customer has given more
+	OrderUnclear                   // an amount is unknown, or a problem is outside the total
+)
+
+// OfFact reports whether the subject of such a case is a fact.
+func (k Kind) OfFact() bool { return k == FactException || k >= PaidTwice && k <= OrderUnclear }
+
 // Severity is the urgency of a case.
 type Severity uint8
 
@@ -133,6 +144,9 @@ var kinds = map[Kind]struct {
 	UnpaidWork:    {"UNPAID_WORK", Warning, ""},
 	FactException: {"FACT_EXCEPTION", Warning, "coffer fact resolve"},
 	PaidTwice:     {"PAID_TWICE", Critical, "coffer fact resolve"},
+	Underpaid:     {"UNDERPAID", Critical, "coffer fact resolve"},
+	Overpaid:      {"OVERPAID", Critical, "coffer fact resolve"},
+	OrderUnclear:  {"ORDER_UNCLEAR", Warning, "coffer fact resolve"},
 	DeadLetters:   {"DEAD_LETTERS", Notice, "coffer queue dead"},
 	EventsParked:  {"EVENTS_PARKED", Notice, "coffer events parked"},
 	ApprovalAsked: {"APPROVAL_ASKED", Notice, "coffer approval approve"},

@@ -25,7 +25,8 @@ func (f *Fact) Message() (revision.Message, bool) {
 	}
 	m := revision.Message{
 		ID: f.Ref, Revision: f.Revision, Outcome: outcome, Tracked: true,
-		Cause: revision.Cause{By: f.By, Correlation: f.Correlation},
+		Amount: revision.AmountOf(f.Amount, f.Currency, f.Revision),
+		Cause:  revision.Cause{By: f.By, Correlation: f.Correlation},
 	}
 	if f.Ref == "" {
 		m.ID, m.Anonymous = CommandID(f.ID), true
@@ -141,6 +142,9 @@ func (p *planner) successSteps(f *Row, binding *revision.Payment) (steps []lineS
 
 // reportOnce returns the step by which f reports a payment's problem, or refers to the fact that does.
 func (p *planner) reportOnce(f *Row, binding *revision.Payment, problem *revision.Problem) step {
+	if problem.Covered {
+		return step{reason: "the order's case reports its problem: " + problem.Reason}
+	}
 	if p.reopenedByUndo(binding) {
 		return step{reason: "the undo of a refund reports the same problem: " + problem.Reason}
 	}
@@ -184,6 +188,10 @@ func (p *planner) firstReport(binding *revision.Payment) (first *Row) {
 
 // Missing returns what the payment of a fact has bought and the ledger has not spent.
 func (v *View) Missing(f *Fact) []revision.Missing {
+	if f.Kind == OrderUnbalanced && v.History.Started() {
+		return v.History.Owed(revision.BenefitsOf(v.Reservations))
+	}
+
 	binding := v.binding(f)
 	if binding == nil || f.Kind != PaymentSucceeded {
 		return nil

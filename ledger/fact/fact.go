@@ -35,11 +35,13 @@ const (
 	JobFailed
 	OrderCompleted
 	PaymentDeclined // the payment may be tried again under the same ID
+	PaymentReversed // the payment has gone back; this and later kinds require store format 6
+	OrderUnbalanced // only the ledger reports it; see OfGap
 )
 
 var kindNames = [...]string{
 	"", "PAYMENT_SUCCEEDED", "PAYMENT_FAILED", "ORDER_CANCELLED", "REFUND_SUCCEEDED", "REFUND_CANCELLED", "JOB_SUCCEEDED", "JOB_FAILED",
-	"ORDER_COMPLETED", "PAYMENT_DECLINED",
+	"ORDER_COMPLETED", "PAYMENT_DECLINED", "PAYMENT_REVERSED", "ORDER_UNBALANCED",
 }
 
 func (k Kind) String() string {
@@ -93,6 +95,14 @@ type Fact struct {
 	Correlation string
 	// By is the user who submitted the fact, if known.
 	By string
+
+	// The remaining fields require store format 6.
+
+	// Amount is that of a successful payment, or what a refund or a reversal gives back of Payment. It may be nil.
+	Amount  *int64
+	Payment string
+	// Wallets is set for a reversal.
+	Wallets Wallets
 }
 
 // Normalize fills in defaults.
@@ -120,6 +130,9 @@ func Differing(a, b *Fact) []string {
 	d.Add("attempt", a.Attempt == b.Attempt)
 	d.Add("currency", a.Currency == b.Currency)
 	d.Add("revision", a.Revision == b.Revision)
+	d.Add("amount_minor", a.Amount == b.Amount || a.Amount != nil && b.Amount != nil && *a.Amount == *b.Amount)
+	d.Add("payment_id", a.Payment == b.Payment)
+	d.Add("wallets", a.Wallets == b.Wallets)
 
 	// The order of the lines does not matter.
 	index := make(map[Line]int, len(a.Lines))

@@ -37,7 +37,7 @@ func (p *planner) planOrderRefund(f *Row, r *revision.Refund) Verdict {
 
 	problem := p.view.History.RefundProblem(r, revision.BenefitsOf(p.view.Reservations))
 	superseded := OfOrderRefund(f.Tenant, f.Order, r).ID != f.ID // a later problem has its own fact
-	if problem == nil || superseded {
+	if !problem.NeedsCase() || superseded {
 		return v
 	}
 
@@ -52,14 +52,11 @@ func (p *planner) planOrderRefund(f *Row, r *revision.Refund) Verdict {
 
 // planUndo has the order undo the RefundOrder that f cancels. The order itself reports what it cannot take back.
 func (p *planner) planUndo(f *Row, r *revision.Refund) Verdict {
-	undo := &ledger.Command{
-		Op: ledger.OpUndoRefund, Key: ledger.OrderKey{Tenant: f.Tenant, Order: f.Order}, ID: r.ID,
-		Correlation: f.Correlation, By: ledger.Caller{Person: f.By}, Cart: &ledger.Cart{},
-	}
+	undo := f.orderCommand(ledger.OpUndoRefund)
 
 	var st step
 	switch rej := p.view.refusal(undo); {
-	case r.Undone:
+	case r.Cancelled():
 		st = step{reason: "the order has undone refund " + excerpt(r.ID)}
 	case rej != nil:
 		st = refusedStep(rej.Code, rejectionText(rej))

@@ -176,6 +176,12 @@ func (p *planner) learn(f *Row) {
 
 // plan decides one fact.
 func (p *planner) plan(f *Row) Verdict {
+	if f.Kind == OrderUnbalanced {
+		return p.planGap(f)
+	}
+	if f.givesBack() {
+		return p.planGivingBack(f)
+	}
 	if binding := p.view.binding(&f.Fact); binding != nil {
 		return p.planBound(f, binding)
 	}

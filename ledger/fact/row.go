@@ -87,7 +87,11 @@ func (r *Row) Cases() []casefile.Case {
 		Amount: r.Stake.Amount, Currency: cmp.Or(r.Stake.Currency, r.Currency),
 		Evidence: ledger.Truncate(fmt.Sprintf("%s was not applied: %s", r.Kind, r.Reason), casefile.MaxText),
 	}
-	if r.Code == revision.CodePaidTwice {
+	switch {
+	case r.Kind == OrderUnbalanced:
+		c.Kind = gapKinds[r.Code]
+		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)
+	case r.Code == revision.CodePaidTwice:
 		c.Kind = casefile.PaidTwice
 		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)
 	}

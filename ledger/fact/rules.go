@@ -124,6 +124,9 @@ var rules = map[Kind]rule{
 			ledger.StateVoid:           failWith("has a cancelled refund, but its reserve was voided"),
 		},
 	},
+	// The order as a whole decides these two.
+	PaymentReversed: {rank: 3, ref: true},
+	OrderUnbalanced: {rank: 7},
 	JobSucceeded: {
 		rank: 1, findEffect: findDelivery,
 		on: [...]action{

@@ -36,6 +36,9 @@ func (f *Fact) Validate() *ledger.Rejection {
 	if !f.Kind.Valid() {
 		return invalid("kind", fmt.Sprint(uint8(f.Kind)), "a known kind", "is unknown")
 	}
+	if f.Kind == OrderUnbalanced {
+		return invalid("kind", f.Kind.String(), "another kind", "is reserved for the server")
+	}
 
 	if r := ledger.CheckID("order_id", f.Order); r != nil {
 		return r
@@ -64,7 +67,10 @@ func (f *Fact) Validate() *ledger.Rejection {
 	if r := f.validateRevision(); r != nil {
 		return r
 	}
-	return f.validateLines(&rule)
+	if r := f.validateLines(&rule); r != nil {
+		return r
+	}
+	return f.validatePayment()
 }
 
 // validateRevision checks the revision that a fact names.
@@ -92,7 +98,7 @@ func (f *Fact) validateLines(rule *rule) *ledger.Rejection {
 		return invalid("lines", fmt.Sprint(n), fmt.Sprintf("0 to %d", MaxLines), "exceeds the maximum count")
 	case n > 0 && f.Kind.isJob():
 		return invalid("lines", fmt.Sprint(n), "none for a job", "is not valid for "+f.Kind.String())
-	case n == 0 && rule.amount == amountRequired:
+	case n == 0 && rule.amount == amountRequired && f.Amount == nil:
 		return invalid("lines", "0", "the benefits that the refund is for, each with its amount", "is below the minimum count")
 	}
 

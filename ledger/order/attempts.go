@@ -12,9 +12,6 @@ func isArchived(res *ledger.Reservation) bool { return res.Archive != 0 }
 // isHeld reports whether a, which may be nil, has a hold. A paid attempt has one during an edit.
 func isHeld(a *ledger.Attempt) bool { return a != nil && a.State == ledger.StateReserved }
 
-// netSpent returns what an attempt has committed and not refunded.
-func netSpent(a *ledger.Attempt) int64 { return a.Leg.Committed - a.Leg.Reversed }
-
 // editExpired reports whether attempt a has an expired edit, which a late commit could still spend.
 func editExpired(a *ledger.Attempt) bool { return a.Leg.Lapsed > 0 && a.Edit() != nil }
 

@@ -96,7 +96,7 @@ func checkSameSource(b *ledger.CartBenefit, a *ledger.Attempt) *ledger.Rejection
 
 // checkAmount implements cartRules. A revision cannot lower what was paid: only a refund returns money.
 func (withHistory) checkAmount(c cart, b *ledger.CartBenefit, a *ledger.Attempt) *ledger.Rejection {
-	paid := netSpent(a)
+	paid := revision.NetSpent(a)
 
 	switch {
 	case b.Amount < paid:

@@ -9,16 +9,31 @@ import (
 
 // sharesTotal reports whether b is one of the benefits whose sum the revision caps.
 func (c cart) sharesTotal(b *ledger.CartBenefit) bool {
-	return b.UpTo && c.Command.Cart.UpToTotal != 0
+	return b.UpTo && (c.Command.Cart.UpToTotal != 0 || c.paysTotal(b.Currency))
+}
+
+// sharedTotal returns the most that those benefits take together. They have one currency.
+func (c cart) sharedTotal() int64 {
+	stated := c.Command.Cart.UpToTotal
+	capped := slices.ContainsFunc(c.benefits(), func(b ledger.CartBenefit) bool { return b.UpTo && c.paysTotal(b.Currency) })
+
+	switch {
+	case !capped:
+		return stated
+	case stated == 0:
+		return c.Room
+	default:
+		return min(stated, c.Room)
+	}
 }
 
 // shareOfTotal returns the amount of a benefit that shares the total. It gets what the earlier ones leave, judging by
 // what those hold now.
 func (c cart) shareOfTotal(b *ledger.CartBenefit) int64 {
-	left := c.Command.Cart.UpToTotal - c.paidOfTotal()
+	left := c.sharedTotal() - c.paidOfTotal()
 	for i := range c.benefits() {
 		other := &c.benefits()[i]
-		if !other.UpTo {
+		if !c.sharesTotal(other) {
 			continue
 		}
 
@@ -35,7 +50,7 @@ func (c cart) shareOfTotal(b *ledger.CartBenefit) int64 {
 // paidOfTotal returns how much of a shared total is paid already, less refunds.
 func (c cart) paidOfTotal() (sum int64) {
 	for i := range c.benefits() {
-		if b := &c.benefits()[i]; b.UpTo {
+		if b := &c.benefits()[i]; c.sharesTotal(b) {
 			leg := c.standing(b)
 			sum += leg.Committed - leg.Reversed
 		}

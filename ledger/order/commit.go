@@ -8,6 +8,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
+// runCommit runs a CommitOrder that can be rejected.
+func runCommit(c call) (ledger.Result, error) {
+	further, short := c.History.CheckAmount(c.command.ID, c.command.Cart, c.Benefits)
+
+	switch {
+	case short != nil:
+		return ledger.Result{}, short
+	case further:
+		return reportSuccess(c)
+	default:
+		return c.perform(beginCommit)
+	}
+}
+
+// amountOf returns the amount that a CommitOrder states for the given revision.
+func amountOf(c *ledger.Command, number uint64) revision.Amount {
+	return revision.AmountOf(c.Cart.Amount, c.Cart.Currency, number)
+}
+
 // beginCommit checks a CommitOrder that can be rejected.
 func beginCommit(c call) (*Change, error) {
 	adopt(c.Order)
@@ -16,8 +35,12 @@ func beginCommit(c call) (*Change, error) {
 	}
 
 	r, rejection := chooseRevision(c)
+	if rejection != nil {
+		return nil, rejection
+	}
 	if r == nil {
-		return nil, asError(rejection)
+		c.History.StateAmount(c.command.ID, amountOf(c.command, c.command.Cart.Revision))
+		return nil, nil
 	}
 	if refusals := checkSpend(c, r); refusals != nil {
 		return nil, refuseCommit(refusals)
@@ -113,13 +136,22 @@ func checkQuoteSum(q *ledger.Quote, want int64) *ledger.Rejection {
 	return ledger.Invalid("quote.lines", fmt.Sprint(got), fmt.Sprint(want), "is the sum of the lines, which must equal the benefit's amount")
 }
 
-// secondPaymentNote tells the sender of a CommitOrder that its payment is one too many.
-func secondPaymentNote(c call) string {
-	p := c.History.Payment(c.command.ID)
-	if c.command.Op != ledger.OpCommitOrder || p == nil || p.Fault != revision.SecondPayment {
+// commitNote tells the sender of a CommitOrder that its payment is one too many, or has spent credits that were void.
+func commitNote(c call) string {
+	if c.command.Op != ledger.OpCommitOrder || !c.History.Started() {
 		return ""
 	}
-	return c.History.Problem(p, c.Benefits).Note()
+
+	p := c.History.Payment(successMessage(c.History, c.command).ID)
+	if p == nil || p.Outcome != revision.Succeeded {
+		return ""
+	}
+
+	problem := c.History.Problem(p, c.Benefits)
+	if problem == nil || p.Fault != revision.SecondPayment && problem.Code != ledger.Voided {
+		return ""
+	}
+	return problem.Reason
 }
 
 // reportSuccess runs a CommitOrder that reports a successful payment. Like a fact, it only tells the history, and then
@@ -149,7 +181,8 @@ func reportSuccess(c call) (ledger.Result, error) {
 func successMessage(h *revision.History, c *ledger.Command) revision.Message {
 	m := revision.Message{
 		ID: c.ID, Anonymous: c.ID == "", Revision: c.Cart.Revision, Outcome: revision.Succeeded,
-		Cause: revision.Cause{By: c.By.Person, Correlation: c.Correlation},
+		Amount: amountOf(c, c.Cart.Revision),
+		Cause:  revision.Cause{By: c.By.Person, Correlation: c.Correlation},
 	}
 	if m.Anonymous {
 		m.Revision = h.Resolve(m.Revision, 0)

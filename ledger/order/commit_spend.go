@@ -29,8 +29,9 @@ func spendStep(o *Order, l *revision.Line) (step ledger.Command, needed bool) {
 
 	step = o.step(ledger.OpCommit, o.benefit(l.Benefit), a)
 	step.Step.Exact = true
-	step.Quote = quoteToApply(p, l, a)
-	if listsRefunded := l.Gross && step.Quote == l.Quote; !listsRefunded {
+	quote, listsRefunded := quoteToApply(p, l, a)
+	step.Quote = quote
+	if !listsRefunded {
 		step.Step.Refunded = l.Refunded
 	}
 
@@ -54,21 +55,32 @@ func spendStep(o *Order, l *revision.Line) (step ledger.Command, needed bool) {
 }
 
 // quoteToApply returns the quote that the commit of a line carries, or nil. The commit's own goes before the revision's.
-func quoteToApply(p *Change, l *revision.Line, a *ledger.Attempt) *ledger.Quote {
-	q := l.Quote
+func quoteToApply(p *Change, l *revision.Line, a *ledger.Attempt) (q *ledger.Quote, listsRefunded bool) {
+	q, listsRefunded = l.Quote, l.Gross
 	if b := p.requested(l.Benefit); b != nil && b.Quote != nil {
-		q = b.Quote
+		q, listsRefunded = withUndoneLines(b.Quote, l, a)
 	}
 	if q == nil {
-		return nil
+		return nil, listsRefunded
 	}
 
 	appliedWithHold := !revision.IsPaid(a) && a.HasQuote(q)
 	fixedByRefund := a.CheckRequote(q) != nil
 	if appliedWithHold || fixedByRefund {
-		return nil
+		return nil, false
 	}
-	return q
+	return q, listsRefunded
+}
+
+// withUndoneLines completes the quote of a commit whose sender does not know that a refund was undone since the hold.
+// The result then lists all lines, and the ledger deducts those that are still refunded.
+func withUndoneLines(q *ledger.Quote, l *revision.Line, a *ledger.Attempt) (_ *ledger.Quote, listsRefunded bool) {
+	unaware := l.StillRefunded(a) < l.Refunded && sum(amountsOfLines(*q)) == l.Amount-l.Refunded
+	all := withLines(*q, l.Returned)
+	if !unaware || l.Returned == nil || len(all.Lines) > ledger.MaxQuoteLines {
+		return q, false
+	}
+	return &all, true
 }
 
 // awaitsQuote reports whether a line that has nothing to commit still needs the quote q.
@@ -117,5 +129,6 @@ func endSpend(o *Order, refusals []ledger.Refusal) outcome {
 	}
 
 	o.History.Spent(p.Command.ID, p.Revision, shortfall, o.Benefits)
+	o.History.StateAmount(p.Command.ID, amountOf(&p.Command, p.Revision))
 	return passed
 }

@@ -31,6 +31,12 @@ func beginHold(c call) (_ *Change, err error) {
 		return nil, r
 	}
 
+	room, tooLow := next.findRoom()
+	if tooLow != nil {
+		return nil, tooLow
+	}
+	next.Room = room
+
 	// A conflict uses up the revision, as a lack of funds does. Undo has no steps yet, and only records the rejection.
 	next.Refusals, err = next.conflicts(c.tx)
 	if err != nil {
@@ -117,6 +123,7 @@ func repeatsCart(c call) bool {
 func rejectedDigest(c *ledger.Command) string {
 	masked := *c
 	masked.Cart = &ledger.Cart{Benefits: slices.Clone(c.Cart.Benefits), Net: c.Cart.Net, UpToTotal: c.Cart.UpToTotal}
+	masked.Cart.Total, masked.Cart.Currency = c.Cart.Total, c.Cart.Currency
 	for i := range masked.Cart.Benefits {
 		if b := &masked.Cart.Benefits[i]; b.CodeID != "" {
 			b.Amount, b.Currency = 0, ""

@@ -78,7 +78,7 @@ func acceptRevision(o *Order, _ []ledger.Refusal) outcome {
 // recordRevision implements cartRules.
 func (withHistory) recordRevision(c cart) {
 	o := c.order
-	r := revision.Revision{Number: c.Revision}
+	r := revision.Revision{Number: c.Revision, Price: c.price()}
 	for _, res := range o.Benefits {
 		if l, ok := c.line(res); ok {
 			r.Lines = append(r.Lines, l)

@@ -23,6 +23,7 @@ const (
 	Spend                       // commit a revision's holds
 	Trim                        // return the holds that no revision needs
 	Refund                      // move the shares of a refund, or of its undo
+	Requote                     // change the quotes that follow from those shares; requires store format 6
 )
 
 // finished follows the last phase of a change.
@@ -32,9 +33,10 @@ const finished Phase = 0
 type outcome uint8
 
 const (
-	passed    outcome = iota
-	refused           // a rejected step rejects the command
-	needsSwap         // an increase may still fit after a decrease
+	passed      outcome = iota
+	refused             // a rejected step rejects the command
+	needsSwap           // an increase may still fit after a decrease
+	needsQuotes         // the shares that have moved change what order lines are worth
 	outcomes
 )
 
@@ -60,10 +62,13 @@ var phases = [...]struct {
 	Spend:  {spendSteps, endSpend, transitions{}},
 	Untake: {trimSteps, endTrim, transitions{}},
 
-	// Changes of one phase; see beginRelease, startPaymentWork and startRefund.
+	// Changes of one phase; see beginRelease and startPaymentWork.
 	Release: {releaseSteps, endRelease, transitions{}},
 	Trim:    {trimSteps, endTrim, transitions{}},
-	Refund:  {refundSteps, endRefund, transitions{}},
+
+	// RefundOrder and ReversePayment; see startRefund.
+	Refund:  {refundSteps, endRefund, transitions{needsQuotes: Requote}},
+	Requote: {requoteSteps, endRequote, transitions{}},
 
 	// CommitOrder without a history; see beginFormat3Commit.
 	CommitLate: {format3CommitSteps, endWithRefusals, transitions{passed: Commit}},
@@ -81,11 +86,16 @@ func (o *Order) start(p *Change) {
 // advance ends the pending phase and starts the next, if any. refusals lists the steps that were rejected.
 func (c call) advance(refusals []ledger.Refusal) (err error) {
 	p := c.Pending
-	if p.Phase == Lower { // the only phase whose end needs more than the order's rows
+
+	// Only these phases end with more than the order's rows.
+	switch p.Phase {
+	case Lower:
 		c.allocations, err = readAllocations(c)
-		if err != nil {
-			return err
-		}
+	case Retake:
+		err = recordEarlierLines(c)
+	}
+	if err != nil {
+		return err
 	}
 
 	c.Fence++

@@ -27,17 +27,68 @@ func withoutRefunds(q ledger.Quote, paid *ledger.Allocation) ledger.Quote {
 
 // withRefunds is the inverse of withoutRefunds.
 func withRefunds(q ledger.Quote, paid *ledger.Allocation) ledger.Quote {
+	return withLines(q, refundedLines(paid))
+}
+
+// withLines adds units and amounts to a quote. A new line needs units.
+func withLines(q ledger.Quote, added []ledger.QuoteLine) ledger.Quote {
 	q.Lines = slices.Clone(q.Lines)
-	for _, refunded := range refundedLines(paid) {
-		switch i := indexOfLine(q, refunded.ID); {
+	for _, l := range added {
+		switch i := indexOfLine(q, l.ID); {
 		case i >= 0:
-			q.Lines[i].Quantity += refunded.Quantity
-			q.Lines[i].Amount += refunded.Amount
-		case refunded.Quantity > 0:
-			q.Lines = append(q.Lines, refunded)
+			q.Lines[i].Quantity += l.Quantity
+			q.Lines[i].Amount += l.Amount
+		case l.Quantity > 0:
+			q.Lines = append(q.Lines, l)
 		}
 	}
 	return q
+}
+
+// exchange returns lines, with the units and amounts of removed replaced by those of added.
+func exchange(lines, removed, added []ledger.QuoteLine) []ledger.QuoteLine {
+	return revision.Deduct(withLines(ledger.Quote{Lines: lines}, added).Lines, removed)
+}
+
+// unrefunded returns the lines that an allocation still pays for.
+func unrefunded(paid *ledger.Allocation) ledger.Quote { return withoutRefunds(asPaid(paid), paid) }
+
+// withReturnedUnits returns the unrefunded lines of an allocation, which may be nil, as if none of their units had come
+// back. Unlike the allocation's own amounts, they are free of refunds by amount.
+func withReturnedUnits(paid *ledger.Allocation) (lines []ledger.QuoteLine) {
+	if paid == nil {
+		return nil
+	}
+
+	for _, l := range unrefunded(paid).Lines {
+		returned := returnedUnits(paid, l.ID)
+		l.Amount += l.Amount/l.Quantity*returned + l.Amount%l.Quantity*returned/l.Quantity
+		l.Quantity += returned
+		lines = append(lines, l)
+	}
+	return lines
+}
+
+// withoutReturnedUnits is the inverse of withReturnedUnits, for all units that have come back by now.
+func withoutReturnedUnits(all []ledger.QuoteLine, paid *ledger.Allocation) (lines []ledger.QuoteLine) {
+	for _, l := range all {
+		returned := returnedUnits(paid, l.ID)
+		if returned >= l.Quantity {
+			continue
+		}
+
+		l.Quantity -= returned
+		l.Amount = ledger.Apportion(l.Amount, []int64{l.Quantity, returned})[0]
+		lines = append(lines, l)
+	}
+	return lines
+}
+
+func returnedUnits(paid *ledger.Allocation, id string) int64 {
+	if i := indexOfLine(paid.Quote, id); i >= 0 {
+		return paid.Lines[i].Returned
+	}
+	return 0
 }
 
 // refundedLines returns the refunded units and amount of each line of an allocation, which may be nil.
@@ -85,11 +136,19 @@ func sum(amounts []int64) (total int64) {
 	return total
 }
 
-// linesSize returns the size of the lines of q, which may be nil, as [ledger.MaxCartQuoteBytes] counts it.
-func linesSize(q *ledger.Quote) (size int) {
+// linesSize returns the size of order lines, as [ledger.MaxCartQuoteBytes] counts it.
+func linesSize(lines []ledger.QuoteLine) (size int) {
 	const numberBytes = 16
-	for i := 0; q != nil && i < len(q.Lines); i++ {
-		size += len(q.Lines[i].ID) + numberBytes
+	for _, l := range lines {
+		size += len(l.ID) + numberBytes
 	}
 	return size
+}
+
+// quoteSize is like linesSize for a quote, which may be nil.
+func quoteSize(q *ledger.Quote) int {
+	if q == nil {
+		return 0
+	}
+	return linesSize(q.Lines)
 }

@@ -1,6 +1,8 @@
 package order
 
 import (
+	"slices"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
@@ -54,7 +56,7 @@ func readAllocations(c call) (byBenefit map[string]*ledger.Allocation, _ error) 
 
 // fixQuotes completes the quotes of the cart's revision r.
 func (c cart) fixQuotes(r *revision.Revision) {
-	if c.order.allocations == nil && c.Command.Cart.UpToTotal == 0 {
+	if c.order.allocations == nil && c.sharedTotal() == 0 {
 		return
 	}
 
@@ -73,12 +75,17 @@ func (c cart) fixQuotes(r *revision.Revision) {
 	}
 
 	if len(sharing) > 1 {
-		divideTogether(sharing, c.Command.Cart.UpToTotal)
+		divideTogether(sharing, c.sharedTotal())
 	}
 
 	for _, d := range all {
 		if d.line.State == revision.Open && (d.divided || revision.HasRefunds(d.attempt)) {
 			d.record(r)
+		}
+
+		returned := slices.DeleteFunc(refundedLines(d.paid), func(l ledger.QuoteLine) bool { return l.Quantity+l.Amount == 0 })
+		if c.order.History.Format6 && d.line.State == revision.Open && len(returned) > 0 && hasRoom(r, linesSize(returned)) {
+			d.line.Returned = returned
 		}
 	}
 }
@@ -97,7 +104,7 @@ func (c cart) draft(b *ledger.CartBenefit, l *revision.Line) *draft {
 	case l.Quote != nil:
 		d.quote, d.requested = *l.Quote, b.Quote != nil
 	case d.paid != nil:
-		d.quote = withoutRefunds(asPaid(d.paid), d.paid)
+		d.quote = unrefunded(d.paid)
 	}
 
 	if sum(amountsOfLines(d.quote)) == 0 {
@@ -128,9 +135,14 @@ func hasQuoteSinceRefunds(a *ledger.Attempt, q *ledger.Quote) bool {
 
 // fits reports whether the row of r has room for q as the quote of l.
 func fits(r *revision.Revision, l *revision.Line, q *ledger.Quote) bool {
-	size := linesSize(q) - linesSize(l.Quote)
+	return len(q.Lines) <= ledger.MaxQuoteLines && hasRoom(r, quoteSize(q)-quoteSize(l.Quote))
+}
+
+// hasRoom reports whether the row of r can grow by order lines of the given size.
+func hasRoom(r *revision.Revision, size int) bool {
 	for i := range r.Lines {
-		size += linesSize(r.Lines[i].Quote)
+		l := &r.Lines[i]
+		size += quoteSize(l.Quote) + linesSize(l.Returned) + linesSize(l.Before)
 	}
-	return len(q.Lines) <= ledger.MaxQuoteLines && size <= maxRevisionQuoteBytes
+	return size <= maxRevisionQuoteBytes
 }

@@ -50,7 +50,7 @@ func runRefund(c call) (ledger.Result, error) {
 // hear records a refund or an undo. An undo is final, so a refund that arrives after it counts as a repeat.
 func (f refunder) hear(c *ledger.Command) (replayed bool, _ error) {
 	known := f.History.Refund(c.ID)
-	if known != nil && (c.Op == ledger.OpRefundOrder || known.Undone) {
+	if known != nil && (c.Op == ledger.OpRefundOrder || known.Cancelled()) {
 		return true, f.hearRepeat(c, known)
 	}
 
@@ -60,10 +60,14 @@ func (f refunder) hear(c *ledger.Command) (replayed bool, _ error) {
 		}
 	}
 
-	if c.Op == ledger.OpUndoRefund {
+	switch {
+	case c.Op == ledger.OpRefundOrder:
+		return false, f.hearRefund(c)
+	case known != nil && known.Reversal != nil:
+		return false, f.cancelReversal(c, known)
+	default:
 		return false, f.hearUndo(c, known)
 	}
-	return false, f.hearRefund(c)
 }
 
 // checkRoom rejects a new refund ID that the order cannot record. The last place is kept for a refund of everything.
@@ -73,7 +77,7 @@ func (f refunder) checkRoom(c *ledger.Command) *ledger.Rejection {
 	}
 
 	free := MaxRefunds - len(f.History.Refunds)
-	everything := c.Op == ledger.OpRefundOrder && c.Cart.Refund.Everything
+	everything := c.Op == ledger.OpRefundOrder && c.Cart.Refund.Everything && c.Cart.Refund.PaymentAmount == nil
 	if free > 1 || free == 1 && everything {
 		return nil
 	}
@@ -86,16 +90,21 @@ func (f refunder) checkRoom(c *ledger.Command) *ledger.Rejection {
 
 // hearRepeat checks a repeated command, and has any steps that were rejected tried again.
 func (f refunder) hearRepeat(c *ledger.Command, r *revision.Refund) error {
-	requested := r.Request.Everything || len(r.Request.Lines)+len(r.Request.Amounts) > 0 // unless the undo came first
+	// A refund has no request if its undo came first.
+	requested := r.Request.Everything || r.Request.PaymentAmount != nil || len(r.Request.Lines)+len(r.Request.Amounts) > 0
 	if c.Op == ledger.OpRefundOrder && requested {
 		if fields := r.Request.Differing(c.Cart.Refund); len(fields) > 0 {
 			return refundConflict(r.ID, fields...)
 		}
+		if rejection := f.addPaymentAmount(c, r); rejection != nil {
+			return rejection
+		}
 	}
 
 	resent := c.Cart.Via != "" // by the executor, which has just run the steps
-	sameDirection := r.Undone == (c.Op == ledger.OpUndoRefund)
-	if !resent && sameDirection && len(f.History.Outstanding(r, f.Benefits)) > 0 {
+	sameDirection := r.Cancelled() == (c.Op == ledger.OpUndoRefund)
+	incomplete := len(f.History.Outstanding(r, f.Benefits)) > 0 && f.History.RefundProblem(r, f.Benefits) != nil
+	if !resent && sameDirection && incomplete {
 		r.Advance(revision.Retry)
 	}
 	return nil
@@ -134,11 +143,9 @@ func (f refunder) hearUndo(c *ledger.Command, known *revision.Refund) error {
 		r.Revision, _ = f.History.Paid()
 	}
 
-	r.Advance(revision.Undo)
+	r.BeginUndo()
 	r.Shares = f.refunded(&r)
 	r.By, r.Correlation = c.By.Person, c.Correlation
-	r.Reported = false
-	r.Announced = !r.Announced // subscribers need no undo of a refund that they have not heard of
 
 	if err := f.tx.Admit(f.command(&r, c.By), amountsOf(r.Shares)); err != nil {
 		return err
@@ -175,12 +182,16 @@ func (f refunder) refunded(r *revision.Refund) (shares []revision.Share) {
 
 // command returns the command that requests r, or its undo.
 func (f refunder) command(r *revision.Refund, by ledger.Caller) *ledger.Command {
-	c := &ledger.Command{Op: ledger.OpUndoRefund, Key: f.key(), ID: r.ID, Correlation: r.Correlation, By: by, Cart: &ledger.Cart{}}
+	c := f.undoCommand(r, by)
 	if !r.Undone {
 		c.Op = ledger.OpRefundOrder
 		c.Cart.Refund = new(r.Request)
 	}
 	return c
+}
+
+func (f refunder) undoCommand(r *revision.Refund, by ledger.Caller) *ledger.Command {
+	return &ledger.Command{Op: ledger.OpUndoRefund, Key: f.key(), ID: r.ID, Correlation: r.Correlation, By: by, Cart: &ledger.Cart{}}
 }
 
 func amountsOf(shares []revision.Share) (amounts []ledger.BenefitAmount) {

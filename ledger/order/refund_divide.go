@@ -16,6 +16,8 @@ type division struct {
 	// spare and scope are the refund's new Spare and Scope.
 	spare bool
 	scope revision.Scope
+	// plan is nil unless the refund is a reversal.
+	plan *revision.Plan
 
 	shares   []revision.Share
 	refusals refusalList
@@ -25,13 +27,14 @@ type division struct {
 	returned map[string][]ledger.QuoteLine
 	// partial is set if money or quoted units remain after the refund.
 	partial bool
-	// kept and postponed are the refund's new Kept and Postponed.
-	kept      []string
-	postponed bool
+	// The remaining fields become those of the refund with the same names.
+	kept, unquoted []string
+	postponed      bool
+	requotes       []revision.Requote
 }
 
 // divide finds every benefit's share. If one does not fit, the whole refund is rejected.
-func (d *division) divide() (err error) {
+func (d *division) divide() error {
 	if r := d.checkRefundable(&d.refund.Request); r != nil {
 		return r
 	}
@@ -42,12 +45,8 @@ func (d *division) divide() (err error) {
 		}
 	}
 
-	// A wallet is a means of payment, so the chargeback of a bank card leaves it spent.
-	if d.refund.Request.KeepWallets {
-		d.kept, err = d.wallets()
-		if err != nil {
-			return err
-		}
+	if err := d.keepWallets(); err != nil {
+		return err
 	}
 
 	priced, free := d.paidBenefits()
@@ -58,6 +57,7 @@ func (d *division) divide() (err error) {
 			return err
 		}
 		d.addPriced(res, a, allocation)
+		d.requoteWithoutPurchases(res.Key.Benefit, a, allocation)
 	}
 	for _, res := range free { // last, because they depend on whether anything else remains
 		d.addFree(res, lastPaid(res))
@@ -68,6 +68,15 @@ func (d *division) divide() (err error) {
 	}
 	slices.SortFunc(d.shares, func(x, y revision.Share) int { return cmp.Compare(x.Benefit, y.Benefit) })
 	return nil
+}
+
+// keepWallets finds the benefits that stay spent. A wallet is a means of payment, so the chargeback of a bank card does
+// not return it.
+func (d *division) keepWallets() (err error) {
+	if d.refund.Request.KeepWallets {
+		d.kept, err = d.wallets()
+	}
+	return err
 }
 
 // ofWholeOrder reports whether all that is spent comes back.
@@ -102,7 +111,9 @@ func (d *division) addPriced(res *ledger.Reservation, a *ledger.Attempt, allocat
 	excluded := named && amount == 0
 	switch {
 	case d.ofWholeOrder():
-		amount = netSpent(a)
+		amount = revision.NetSpent(a)
+	case d.plan != nil:
+		amount = d.plan.Amounts[res.Key.Benefit]
 	case request.Everything:
 		amount = d.History.BoughtBy(request.Payment, res.Key.Benefit, a)
 	}
@@ -111,6 +122,8 @@ func (d *division) addPriced(res *ledger.Reservation, a *ledger.Attempt, allocat
 	switch {
 	case d.refundedAlone(res):
 		d.adopt(res)
+	case len(request.Lines) > 0 && allocation == nil && !named && revision.NetSpent(a) > 0:
+		d.unquoted = append(d.unquoted, res.Key.Benefit)
 	case excluded, amount == 0 && lines == 0:
 		// The benefit has no share.
 	case d.History.Cover(d.refund, res) != nil:
@@ -121,7 +134,7 @@ func (d *division) addPriced(res *ledger.Reservation, a *ledger.Attempt, allocat
 		returned = d.addLines(res, a, lines, allocation)
 	}
 
-	if returned < netSpent(a) || unitsRemain {
+	if returned < revision.NetSpent(a) || unitsRemain {
 		d.partial = true
 	}
 }
@@ -151,6 +164,11 @@ func (d *division) addFree(res *ledger.Reservation, a *ledger.Attempt) {
 	amount, named := request.Amounts[res.Key.Benefit]
 	lastLines := d.matched != 0 && !d.partial
 
+	withPurchase := false
+	if d.plan != nil {
+		_, withPurchase = d.plan.Amounts[res.Key.Benefit]
+	}
+
 	switch {
 	case d.refundedAlone(res):
 		d.adopt(res)
@@ -160,7 +178,7 @@ func (d *division) addFree(res *ledger.Reservation, a *ledger.Attempt) {
 		// The use has already returned.
 	case named && isHeld(a):
 		d.refusals.add(res.Key.Benefit, errEditFirst("a held edit needs its use"))
-	case named, d.ofWholeOrder(), lastLines && !isHeld(a):
+	case named, d.ofWholeOrder(), (lastLines || withPurchase) && !isHeld(a):
 		d.add(res, shareOf(res, a, amount), nil)
 	}
 }
@@ -199,7 +217,7 @@ func (d *division) adopt(res *ledger.Reservation) {
 	switch {
 	case rc.Void || hasReceipt(a, ledger.OpReinstate, rc.ID):
 		d.refusals.add(key, &ledger.Rejection{Code: ledger.Voided, Message: "its refund under this ID was cancelled"})
-	case named && amount != rc.Outcome.Amount, d.ofWholeOrder() && netSpent(a) > 0:
+	case named && amount != rc.Outcome.Amount, d.ofWholeOrder() && revision.NetSpent(a) > 0:
 		d.refusals.add(key, refundConflict(rc.ID, "amounts_minor"))
 	default:
 		share := shareOf(res, a, rc.Outcome.Amount)

@@ -12,24 +12,26 @@ import (
 // price fixes the shares of r. If the refund does not fit or lacks an approval, it returns a rejection and changes
 // nothing.
 func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
-	if rejection := f.checkPaymentArrived(r.Request.Payment); rejection != nil {
+	if rejection := cmp.Or(f.checkPaymentArrived(&r.Request), f.checkPaymentAmount(&r.Request)); rejection != nil {
 		return rejection
 	}
 
 	d := division{refunder: f, refund: r, returned: map[string][]ledger.QuoteLine{}}
-	d.spare = r.Request.Everything && f.History.IsSpare(r.Request.Payment)
-	if !d.spare {
-		d.scope, d.postponed = f.History.ScopeOf(&r.Request)
+	findShares := d.planRefund
+	if f.History.IsReversal(&r.Request, f.Benefits) {
+		findShares = d.planReversal
 	}
-
-	if !d.spare || f.boughtMoreThanDuplicate(r.Request.Payment) {
-		if err := d.divide(); err != nil {
-			return err
-		}
+	if err := findShares(); err != nil {
+		return err
 	}
 
 	if err := f.tx.Admit(f.command(r, by), amountsOf(d.shares)); err != nil {
 		return err
+	}
+	if f.History.Format6 {
+		if err := d.recordCircumstances(); err != nil {
+			return err
+		}
 	}
 
 	r.Advance(revision.Fits)
@@ -43,6 +45,53 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 	return nil
 }
 
+// planRefund finds the shares of a refund that is no reversal.
+func (d *division) planRefund() error {
+	request := &d.refund.Request
+
+	// With a total, the equation has already said that the order needs this payment.
+	d.spare = request.Everything && !d.History.HasTotal() && d.History.IsSpare(request.Payment)
+	if !d.spare {
+		d.scope, d.postponed = d.History.ScopeOf(request)
+	}
+
+	if d.spare && !d.boughtMoreThanDuplicate(request.Payment) {
+		return nil
+	}
+	return d.divide()
+}
+
+// recordCircumstances records in the refund what could not be told from the order afterwards.
+func (d *division) recordCircumstances() error {
+	attempts := make([]*ledger.Attempt, len(d.shares))
+	for i, s := range d.shares {
+		attempts[i] = d.benefit(s.Benefit).Attempt(s.Attempt)
+	}
+	unusable, err := d.tx.AreUnusable(attempts)
+	if err != nil {
+		return err
+	}
+
+	r := d.refund
+	r.Unquoted, r.Unusable = d.unquoted, nil
+	for i, s := range d.shares {
+		if unusable[i] && s.Amount > 0 {
+			r.Unusable = append(r.Unusable, s.Benefit)
+		}
+	}
+
+	r.Requotes = d.requotes
+	r.Excess = d.excessOf(r)
+
+	switch {
+	case d.plan != nil:
+		d.History.RecordReversal(r, d.plan)
+	case d.ofWholeOrder() && d.scope == revision.WholeOrder:
+		r.Payments = d.History.ReturnedWithOrder(r.Request.Payment, d.Benefits)
+	}
+	return nil
+}
+
 // boughtMoreThanDuplicate reports whether the refund of a spare payment returns anything after all.
 func (f refunder) boughtMoreThanDuplicate(payment string) bool {
 	return slices.ContainsFunc(f.Benefits, func(res *ledger.Reservation) bool {
@@ -52,12 +101,12 @@ func (f refunder) boughtMoreThanDuplicate(payment string) bool {
 }
 
 // checkPaymentArrived rejects a refund that has overtaken its payment. It would return what another payment bought.
-func (f refunder) checkPaymentArrived(payment string) *ledger.Rejection {
-	if !f.History.Awaits(payment) {
+func (f refunder) checkPaymentArrived(request *ledger.RefundRequest) *ledger.Rejection {
+	if !f.History.Awaits(request) {
 		return nil
 	}
 	return &ledger.Rejection{
-		Code: ledger.IllegalState, Field: "payment_id", Value: ledger.Excerpt(payment),
+		Code: ledger.IllegalState, Field: "payment_id", Value: ledger.Excerpt(request.Payment),
 		Message: "has not paid for the order yet", Instead: "commit the order with this payment first",
 	}
 }

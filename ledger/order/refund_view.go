@@ -13,11 +13,20 @@ import (
 // refundView describes a refund to the caller.
 func refundView(o *Order, r *revision.Refund) *ledger.OrderRefund {
 	view := &ledger.OrderRefund{ID: r.ID, State: refundState(o, r), Shares: amountsOf(r.Shares)}
-	if r.Spare {
+	if r.Spare || r.Scope == revision.NoBenefit && r.Reversal.Completes {
 		view.SparePayment = r.Request.Payment
 	}
 
-	notes := expiryNotes(o, r)
+	// A node of an earlier release rejects a forwarded reply with fields that it does not know.
+	if o.History.Format6 {
+		view.Payment, view.PaymentAmount = r.Request.Payment, r.Request.PaymentAmount
+		view.Reversal = r.Request.Reversal || r.Reversal != nil
+	}
+	if r.Request.Payment != "" && !r.Undone {
+		view.OtherPayments = r.Payments
+	}
+
+	notes := append(expiryNotes(o, r), benefitNotes(r)...)
 	if note := refundNote(o, r); note != "" {
 		notes = slices.Insert(notes, 0, note)
 	}
@@ -33,7 +42,7 @@ func refundState(o *Order, r *revision.Refund) ledger.RefundState {
 	undoneOneByOne := len(r.Shares) > 0 && reinstatedShares(o, r) == len(r.Shares)
 
 	switch {
-	case r.Undone, undoneOneByOne:
+	case r.Cancelled(), undoneOneByOne && r.Reversal == nil:
 		return ledger.RefundUndone
 	case r.Waits():
 		return ledger.RefundWaiting
@@ -51,7 +60,7 @@ func refundNote(o *Order, r *revision.Refund) string {
 	switch reinstated := reinstatedShares(o, r); {
 	case isPostponed(o, r):
 		return "another refund has refunded everything; its benefits stay as they are unless it is undone"
-	case refundState(o, r) != ledger.RefundApplied:
+	case refundState(o, r) != ledger.RefundApplied, r.Undone:
 		return ""
 	case reinstated > 0:
 		return fmt.Sprintf("%d of its %d shares have since been reinstated", reinstated, len(r.Shares))
@@ -75,6 +84,21 @@ func expiryNotes(o *Order, r *revision.Refund) (notes []string) {
 
 		const format = "benefit %s: %s had expired, and is not in the wallet's balance"
 		notes = append(notes, fmt.Sprintf(format, ledger.Excerpt(s.Benefit), money.Text(rc.Outcome.Expired, s.Currency)))
+	}
+	return notes
+}
+
+// benefitNotes names the benefits whose value has not reached the customer.
+func benefitNotes(r *revision.Refund) (notes []string) {
+	if r.Undone {
+		return nil
+	}
+
+	for _, benefit := range r.Unquoted {
+		notes = append(notes, "benefit "+ledger.Excerpt(benefit)+" has no quote, so it has returned nothing for these lines")
+	}
+	for _, benefit := range r.Unusable {
+		notes = append(notes, "benefit "+ledger.Excerpt(benefit)+" has returned to a gift card or wallet that cannot be used now")
 	}
 	return notes
 }

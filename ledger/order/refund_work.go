@@ -27,10 +27,17 @@ func startRefundWork(c call) error {
 		r, err = f.priceWaiting()
 	}
 
-	if r != nil {
-		f.startRefund(r)
+	if r == nil {
+		return err
 	}
-	return err
+
+	if r.Undone && c.History.Format6 {
+		if err := f.requoteForUndo(r); err != nil {
+			return err
+		}
+	}
+	f.startRefund(r)
+	return nil
 }
 
 // latestDue returns the last refund or undo whose shares are fixed and whose steps have not run, or nil.
@@ -103,7 +110,10 @@ func refundSteps(o *Order) (steps []ledger.Command) {
 
 		step := o.step(r.Op(), res, a)
 		step.ID = r.ID
-		switch {
+		switch heir := revision.Benefits(o.Benefits).Heir(&s); {
+		case r.Undone && heir != nil && o.History.Format6:
+			step = o.step(ledger.OpCommit, res, heir)
+			step.ID, step.Amount, step.Increase = o.History.StepID(r), s.Amount, true
 		case r.Undone: // the refund's receipt has the amount and the lines
 		case s.Lines != 0:
 			step.Lines = s.Lines.Of(r.Request.Lines)
@@ -125,14 +135,10 @@ func endRefund(o *Order, refusals []ledger.Refusal) outcome {
 		r.Code = refusals[0].Rejection.Code
 	}
 
-	var moved []ledger.BenefitAmount
-	for i := range r.Shares {
-		if s := &r.Shares[i]; !s.Done && r.Has(r.Op(), s, o.Benefits) {
-			s.Done = true
-			moved = append(moved, s.BenefitAmount)
-		}
-	}
+	announceRefund(o, r, o.History.MarkMoved(r, o.Benefits))
 
-	announceRefund(o, r, moved)
+	if len(requoteSteps(o)) > 0 {
+		return needsQuotes
+	}
 	return passed
 }

@@ -65,6 +65,8 @@ type Change struct {
 	Targets []revision.Target
 	// Moved lists the benefits of a HoldOrder whose new attributes need a new hold. Without Recorded, all do.
 	Moved []string
+	// Room is what the total of a HoldOrder leaves for its up-to benefits. Like Targets, it is fixed at the start.
+	Room int64
 }
 
 // Hold is the saved state of a benefit, for rollback. Attempt is 0 if the benefit was new, and Live is false if it held

@@ -65,7 +65,7 @@ func (withHistory) execute(c call) (ledger.Result, error) {
 	case op == ledger.OpHoldOrder:
 		return c.perform(beginHold)
 	case op == ledger.OpCommitOrder:
-		return c.perform(beginCommit)
+		return runCommit(c)
 	default:
 		return c.perform(beginRelease)
 	}
@@ -83,6 +83,7 @@ func (c call) catchUp() (*ledger.PendingSteps, error) {
 // perform runs a command that can be rejected. begin checks it and returns its change, or nil if it has already taken
 // effect.
 func (c call) perform(begin func(call) (*Change, error)) (ledger.Result, error) {
+	fence := c.Fence
 	p, err := begin(c)
 	if err != nil {
 		return ledger.Result{}, err
@@ -93,12 +94,15 @@ func (c call) perform(begin func(call) (*Change, error)) (ledger.Result, error) 
 		return c.complete(p, false)
 	}
 
+	// A payment for a total is news even if it spends no benefit.
+	paidNow := c.Fence != fence && c.History.Started() && c.History.HasTotal()
+
 	// A commit with nothing to spend can still end the pins of earlier revisions.
 	elsewhere, err := c.catchUp()
 	if elsewhere != nil || err != nil {
 		return c.pending(elsewhere), err
 	}
-	return c.result(true), nil
+	return c.result(!paidNow), nil
 }
 
 // complete advances the command's own change p, and then does the work that was waiting for it. replayed is set if an
@@ -162,6 +166,6 @@ func (withHistory) resendAs(number uint64) uint64 { return number }
 
 func (c call) result(replayed bool) ledger.Result {
 	view := c.View()
-	view.Note = cmp.Or(grossNote(c), secondPaymentNote(c))
+	view.Note = cmp.Or(grossNote(c), commitNote(c))
 	return ledger.Result{Key: c.key(), Order: view, Replayed: replayed}
 }

@@ -16,9 +16,22 @@ type Summary struct {
 	// Paid is the latest revision that is paid, and Last the highest that the order has seen.
 	Paid, Last uint64
 	Payments   []string
-	Refunds    []*ledger.OrderRefund
+	// Successes lists all payments for which the customer was charged.
+	Successes []Success
+	Refunds   []*ledger.OrderRefund
 	// Changing is set while the order has work left, and Archived if any benefit is in the archive.
 	Changing, Archived bool
+}
+
+// Success is a successful payment of an order.
+type Success struct {
+	// ID is empty for a commit without a payment ID.
+	ID       string
+	Revision uint64
+	// Amount and Standing, which is what has not gone back, are nil if the amount is unknown.
+	Amount, Standing *int64
+	Currency         string
+	Returned         bool
 }
 
 // Summarize describes the order, or rejects one that does not exist. It changes o, which must not be stored afterwards.
@@ -28,6 +41,7 @@ func (o *Order) Summarize() (*Summary, error) {
 		return nil, errNotFound(o.ID)
 	}
 	h := o.History
+	h.Format6 = true // nothing is stored, so every store can have a verdict
 	s := &Summary{Last: o.Revision, Changing: !o.Due.IsZero(), Archived: slices.ContainsFunc(o.Benefits, isArchived)}
 
 	switch {
@@ -41,7 +55,18 @@ func (o *Order) Summarize() (*Summary, error) {
 
 	s.Order = o.View()
 	s.State = stateOf(o, s.Order)
+	s.Successes = successesOf(h, s.Order.Bill.Currency)
+
 	s.Paid, _ = h.Paid()
+	if h.HasReversal() {
+		s.Paid = s.Order.Bill.Revision
+	}
+
+	// Halfway through a payment or a refund, the amounts prove nothing.
+	movesMoney := s.Changing && (o.Pending == nil || o.Pending.Command.Op != ledger.OpHoldOrder)
+	if bill := &s.Order.Bill; movesMoney && len(s.Successes) > 0 {
+		bill.Verdict, bill.Difference = ledger.VerdictReview, 0
+	}
 
 	for i := range h.Payments {
 		p := &h.Payments[i]
@@ -59,6 +84,21 @@ func (o *Order) Summarize() (*Summary, error) {
 		s.Refunds = append(s.Refunds, refundView(o, &h.Refunds[i]))
 	}
 	return s, nil
+}
+
+func successesOf(h *revision.History, currency string) (all []Success) {
+	for _, p := range h.Successes() {
+		balance := h.BalanceOf(p)
+		s := Success{Revision: p.Revision, Currency: cmp.Or(h.CurrencyOf(p), currency), Returned: balance.Returned}
+		if !p.Anonymous {
+			s.ID = p.ID
+		}
+		if balance.Known {
+			s.Amount, s.Standing = &balance.Amount, &balance.Standing
+		}
+		all = append(all, s)
+	}
+	return all
 }
 
 // stateOf returns the state of the order that view shows.

@@ -39,7 +39,7 @@ func (o *Order) Trial(c *ledger.Command) (hold *ledger.Command, own int64) {
 // amountToKeep returns an amount for a trial that neither raises an attempt nor lowers what it has paid.
 func amountToKeep(a *ledger.Attempt, tried int64) int64 {
 	if revision.IsPaid(a) {
-		return netSpent(a)
+		return revision.NetSpent(a)
 	}
 	return min(tried, revision.Total(a))
 }

@@ -1,6 +1,8 @@
 package order
 
 import (
+	"slices"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
@@ -8,7 +10,31 @@ import (
 // View returns the order's benefits: those of its current revision, with that revision's amounts, and those that are
 // paid or were refunded.
 func (o *Order) View() *ledger.Order {
-	r := o.History.Current()
+	view := viewOfBenefits(o)
+	if o.History != nil && o.History.Format6 {
+		view.Bill = billOf(o)
+	}
+	return view
+}
+
+// billOf returns the order's bill. An order without a recorded revision has only a verdict.
+func billOf(o *Order) ledger.Bill {
+	switch {
+	case o.History.Current() != nil:
+		return o.History.Bill(o.Now, o.Benefits)
+	case !o.paid() && len(o.History.Successes()) == 0:
+		return ledger.Bill{Verdict: ledger.VerdictUnpaid}
+	case paidState(o) == ledger.StateReversed:
+		return ledger.Bill{Verdict: ledger.VerdictRefunded}
+	case !o.paid(), slices.ContainsFunc(o.Benefits, isArchived): // the archive keeps no payments
+		return ledger.Bill{Verdict: ledger.VerdictReview}
+	default:
+		return ledger.Bill{Verdict: ledger.VerdictShip}
+	}
+}
+
+func viewOfBenefits(o *Order) *ledger.Order {
+	r := o.History.Shown()
 	if r == nil {
 		return viewOfReservations(o)
 	}

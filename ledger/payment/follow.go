@@ -65,7 +65,7 @@ func (v *View) Undos(next *Payment) (facts []fact.Fact) {
 // undone reports whether the benefits of a refund have been taken back, which is final.
 func (v *View) undone(r *Refund) bool {
 	ofOrder := v.History.Refund(r.ID)
-	return r.Undone || ofOrder != nil && ofOrder.Undone
+	return r.Undone || ofOrder != nil && ofOrder.Cancelled()
 }
 
 // factID returns the ID of a fact about the payment or one of its refunds. It hashes their IDs, because together they

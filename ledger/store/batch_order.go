@@ -49,6 +49,11 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 			return err
 		}
 	}
+	if statesMoney(c.Cart) {
+		if err := b.require(schema.Format6, "an order's total, a payment's amount or a reversal"); err != nil {
+			return err
+		}
+	}
 	if c.Op.RefundsOrder() {
 		if err := b.require(schema.Format4, "a refund of a whole order"); err != nil {
 			return err
@@ -59,6 +64,7 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 		o.History = nil
 	} else {
 		o.History.Format5 = b.format >= schema.Format5
+		o.History.Format6 = b.format >= schema.Format6
 	}
 	if !c.Budget.IsZero() {
 		if out.Budget, err = b.books.Budget(c.Budget); err != nil {
@@ -66,6 +72,9 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 		}
 	}
 	if c, err = b.withImpliedBudgets(c); err != nil {
+		return err
+	}
+	if c, err = b.withoutMistypedCodes(c); err != nil {
 		return err
 	}
 	counted := len(b.codeSteps)
@@ -84,6 +93,12 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 		return reportErr
 	}
 	return err
+}
+
+// statesMoney reports whether a request has a part in the equation of its order's total.
+func statesMoney(c *ledger.Cart) bool {
+	ofPayment := c.Refund != nil && (c.Refund.Reversal || c.Refund.PaymentAmount != nil)
+	return c.Total != nil || c.Amount != nil || ofPayment
 }
 
 // reportProblems stores a fact for each success that came with a CommitOrder and has not spent its revision. The fact
@@ -106,12 +121,22 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 	for _, r := range o.History.UnreportedRefunds(o.Benefits) {
 		reports = append(reports, fact.OfOrderRefund(o.Tenant, o.ID, r))
 	}
-	if reports == nil {
+
+	h := o.History
+	h.ForgetAccepted(o.Benefits)
+	hasCase := h.OpenGap(o.Benefits) != revision.Gap{} || h.Case.Reported != revision.Gap{}
+	if reports == nil && !hasCase {
 		return nil
 	}
+
 	v := &fact.View{Now: b.now, History: o.History}
 	for _, res := range o.Benefits {
 		v.Reservations = append(v.Reservations, *res)
+	}
+	if hasCase {
+		if err := b.s.Jobs.ReportGap(b.tx, v, o.Tenant, o.ID); err != nil || reports == nil {
+			return err
+		}
 	}
 	return b.s.Jobs.SubmitPlanned(b.tx, v, reports)
 }

@@ -19,6 +19,8 @@ type CodeQuery struct {
 	Tenant, Code string
 	// Budget, if not zero, is the budget that the code must belong to.
 	Budget ledger.BudgetID
+	// Type, if not zero, is what the code must be.
+	Type ledger.CodeType
 	// Attributes are the attributes that the reserve would have. Failed guesses are rate limited per customer. The
 	// customer is identified by one of the attributes or, failing that, by the order ID in Order.
 	Attributes []ledger.Attribute
@@ -61,7 +63,7 @@ func (s *Store) CheckCodes(ctx context.Context, queries []CodeQuery) ([]CodeChec
 
 	var checks []*check
 	for i := range queries {
-		c := &check{index: i, guesser: guesserOf(ctx)}
+		c := &check{index: i, guesser: guesserOf(ctx), codeType: queries[i].Type}
 		c.trial, errs[i] = s.trialOf(ctx, &queries[i])
 		if errs[i] == nil {
 			checks = append(checks, c)
@@ -124,7 +126,7 @@ func (s *Store) checkQuery(q *CodeQuery, c *ledger.Command) *ledger.Rejection {
 
 // checkCode runs the trial reserve c with the currency and bucket of its code's budget. Unless withOrder is set,
 // it treats the order as new.
-func (b *batch) checkCode(c ledger.Command, withOrder bool) (check CodeCheck, reply ledger.Reply, err error) {
+func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, withOrder bool) (check CodeCheck, reply ledger.Reply, err error) {
 	resume := ledger.ResumeOrder(c.Key.Tenant, c.Key.Order)
 	var uses func() (int64, error)
 	hint, shared := b.s.sharedCodes.Get(redeem.Key{Tenant: c.Key.Tenant, ID: c.CodeID})
@@ -136,6 +138,10 @@ func (b *batch) checkCode(c ledger.Command, withOrder bool) (check CodeCheck, re
 	if err != nil {
 		return check, reply, err
 	}
+	if isMistyped(check.Code, want) {
+		c.CodeID = unknownCodeID(c.Key.Tenant, c.CodeID)
+	}
+
 	before, err := b.view(c.Budget)
 	if err != nil {
 		return check, reply, err

@@ -25,9 +25,10 @@ var errGroupContended = errors.New("the checks keep conflicting")
 
 // check is a query in progress.
 type check struct {
-	index   int // in its call
-	trial   ledger.Command
-	guesser string
+	index    int // in its call
+	trial    ledger.Command
+	guesser  string
+	codeType ledger.CodeType
 
 	// The other fields are results of the last attempt.
 	result CodeCheck
@@ -147,7 +148,7 @@ func (g *checkGroup) coverShares(c *ledger.Command) {
 
 func (g *checkGroup) try(c *check, withOrder bool) (err error) {
 	b := g.s.newDryBatch(g.tx, g.now, c.guesser)
-	c.result, c.reply, err = b.checkCode(c.trial, withOrder)
+	c.result, c.reply, err = b.checkCode(c.trial, c.codeType, withOrder)
 	if err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ func (s *Store) identify(ctx context.Context, tenant, field string, text, id *st
 		if err != nil {
 			return err
 		}
-		*id = new(coupon.Secret).ID(tenant, canonical) // the store has no codes; derive an ID anyway, so that the guess is counted
+		*id = unknownCodeID(tenant, canonical) // the store has no codes; derive an ID anyway, so that the guess is counted
 	}
 	*text = ""
 	return nil

@@ -33,6 +33,12 @@ func (c *Client) RefundWholeOrder(ctx context.Context, req *cofferv1.RefundOrder
 	return wholeOrder(ctx, c, c.reservations.RefundOrder, req)
 }
 
+// ReversePayment reports that a payment has gone back though no goods did, as after a cancelled authorization or a
+// chargeback, or undoes such a report.
+func (c *Client) ReversePayment(ctx context.Context, req *cofferv1.ReversePaymentRequest) (*cofferv1.Order, error) {
+	return wholeOrder(ctx, c, c.reservations.ReversePayment, req)
+}
+
 // GetOrder returns an order's state, benefits and refunds.
 func (c *Client) GetOrder(ctx context.Context, req *cofferv1.GetOrderRequest) (*cofferv1.GetOrderResponse, error) {
 	return call(ctx, c, kindRead, c.reservations.GetOrder, req)

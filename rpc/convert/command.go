@@ -41,6 +41,8 @@ func CommandOf(tenant string, m *cofferv1.Command) (ledger.Command, *ledger.Reje
 		return ReleaseOrderOf(tenant, c.ReleaseOrder), nil
 	case *cofferv1.Command_RefundOrder:
 		return RefundOrderOf(tenant, c.RefundOrder), nil
+	case *cofferv1.Command_ReversePayment:
+		return reversePaymentOf(tenant, c.ReversePayment)
 	case *cofferv1.Command_Charge:
 		return ChargeOf(tenant, c.Charge), nil
 	case *cofferv1.Command_Refund:

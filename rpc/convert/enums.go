@@ -180,6 +180,21 @@ var orderRefundStates = enumMap[cofferv1.OrderRefundState, ledger.RefundState]{
 	{cofferv1.OrderRefundState_ORDER_REFUND_STATE_UNDONE, ledger.RefundUndone},
 }
 
+var orderVerdicts = enumMap[cofferv1.OrderVerdict, ledger.Verdict]{
+	{cofferv1.OrderVerdict_ORDER_VERDICT_UNPAID, ledger.VerdictUnpaid},
+	{cofferv1.OrderVerdict_ORDER_VERDICT_SHIP, ledger.VerdictShip},
+	{cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID, ledger.VerdictUnderpaid},
+	{cofferv1.OrderVerdict_ORDER_VERDICT_OVERPAID, ledger.VerdictOverpaid},
+	{cofferv1.OrderVerdict_ORDER_VERDICT_REFUNDED, ledger.VerdictRefunded},
+	{cofferv1.OrderVerdict_ORDER_VERDICT_REVIEW, ledger.VerdictReview},
+}
+
+// CodeTypes converts the types of codes.
+var CodeTypes = enumMap[cofferv1.CodeType, ledger.CodeType]{
+	{cofferv1.CodeType_CODE_TYPE_COUPON, ledger.CodeTypeCoupon},
+	{cofferv1.CodeType_CODE_TYPE_GIFT_CARD, ledger.CodeTypeGiftCard},
+}
+
 var orderStatuses = enumMap[cofferv1.OrderStatus, ledger.State]{
 	{cofferv1.OrderStatus_ORDER_STATUS_OPEN, ledger.StateReserved},
 	{cofferv1.OrderStatus_ORDER_STATUS_EXPIRED, ledger.StateExpired},

@@ -80,7 +80,7 @@ func MessageOf(c *ledger.Command) *cofferv1.Command {
 	case ledger.OpHoldOrder, ledger.OpCommitOrder, ledger.OpReleaseOrder:
 		return wholeOrderMessage(c)
 	case ledger.OpRefundOrder, ledger.OpUndoRefund:
-		return &cofferv1.Command{Command: &cofferv1.Command_RefundOrder{RefundOrder: refundOrderMessage(c)}}
+		return refundCommandMessage(c)
 	case ledger.OpReserve, ledger.OpAdjust:
 		wallet := ""
 		if c.Wallet {

@@ -29,10 +29,14 @@ func HoldOrderOf(tenant string, m *cofferv1.HoldOrderRequest) (ledger.Command, *
 	c := wholeOrderCommand(ledger.OpHoldOrder, tenant, m)
 	c.Attributes = AttributesOf(m.GetAttributes())
 	c.Cart.Net, c.Cart.UpToTotal = m.GetNet(), m.GetUpToTotalMinor()
+	if m != nil && m.TotalMinor != nil {
+		c.Cart.Total, c.Cart.Currency = new(m.GetTotalMinor()), m.GetCurrency()
+	}
 	for _, b := range m.GetBenefits() {
 		benefit := ledger.CartBenefit{
 			Key: b.GetBenefitKey(), Budget: optionalBudget(tenant, b.GetBudget()), Amount: b.GetAmountMinor(),
 			Currency: cmp.Or(b.GetCurrency(), m.GetCurrency()), UpTo: b.GetUpTo(), ZeroCost: b.GetZeroCost(), Quote: quoteOf(b.GetQuote()), Code: b.GetCode(),
+			CodeType: CodeTypes.From(b.GetCodeType()),
 		}
 		if b.GetWallet() != "" {
 			if b.GetBudget() != "" {
@@ -52,6 +56,10 @@ func HoldOrderOf(tenant string, m *cofferv1.HoldOrderRequest) (ledger.Command, *
 func CommitOrderOf(tenant string, m *cofferv1.CommitOrderRequest) ledger.Command {
 	c := wholeOrderCommand(ledger.OpCommitOrder, tenant, m)
 	c.ID, c.Cart.Paid = m.GetPaymentId(), m.GetPaid()
+	c.Cart.Currency = m.GetCurrency()
+	if m != nil {
+		c.Cart.Amount = m.AmountMinor
+	}
 	for _, key := range slices.Sorted(maps.Keys(m.GetQuotes())) {
 		c.Cart.Benefits = append(c.Cart.Benefits, ledger.CartBenefit{Key: key, Quote: quoteOf(m.GetQuotes()[key])})
 	}
@@ -69,12 +77,13 @@ func wholeOrderMessage(c *ledger.Command) *cofferv1.Command {
 	case ledger.OpHoldOrder:
 		m := &cofferv1.HoldOrderRequest{
 			OrderId: c.Key.Order, Revision: c.Cart.Revision, Ttl: durationpb.New(c.TTL), Attributes: attributesMessage(c.Attributes), CorrelationId: c.Correlation,
-			Net: c.Cart.Net, UpToTotalMinor: c.Cart.UpToTotal,
+			Net: c.Cart.Net, UpToTotalMinor: c.Cart.UpToTotal, TotalMinor: c.Cart.Total, Currency: c.Cart.Currency,
 		}
 		for i := range c.Cart.Benefits {
 			b := &c.Cart.Benefits[i]
 			benefit := &cofferv1.CartBenefit{
 				BenefitKey: b.Key, Budget: b.Budget.String(), AmountMinor: b.Amount, Currency: b.Currency, UpTo: b.UpTo, ZeroCost: b.ZeroCost, Quote: quoteMessage(b.Quote), Code: b.Code,
+				CodeType: CodeTypes.To(b.CodeType),
 			}
 			if b.Wallet {
 				benefit.Budget, benefit.Wallet = "", benefit.GetBudget()
@@ -85,7 +94,7 @@ func wholeOrderMessage(c *ledger.Command) *cofferv1.Command {
 	case ledger.OpCommitOrder:
 		m := &cofferv1.CommitOrderRequest{
 			OrderId: c.Key.Order, Revision: c.Cart.Revision, PaymentId: c.ID, Quotes: map[string]*cofferv1.Quote{}, CorrelationId: c.Correlation,
-			Paid: c.Cart.Paid,
+			Paid: c.Cart.Paid, AmountMinor: c.Cart.Amount, Currency: c.Cart.Currency,
 		}
 		for i := range c.Cart.Benefits {
 			m.Quotes[c.Cart.Benefits[i].Key] = quoteMessage(c.Cart.Benefits[i].Quote)
@@ -102,6 +111,11 @@ func wholeOrderMessage(c *ledger.Command) *cofferv1.Command {
 func OrderOf(r *ledger.Result) *cofferv1.Order {
 	m := &cofferv1.Order{OrderId: r.Key.Order, Revision: r.Order.Revision, Replayed: r.Replayed, Note: Text(r.Order.Note)}
 	m.Refund = orderRefundMessage(r.Order.Refund)
+
+	bill := &r.Order.Bill
+	m.TotalMinor, m.DueMinor, m.Currency, m.HoldsEnded = bill.Total, bill.Due, bill.Currency, bill.HoldsEnded
+	m.Verdict, m.VerdictRevision, m.DifferenceMinor = orderVerdicts.To(bill.Verdict), bill.Revision, bill.Difference
+
 	for i := range r.Order.Benefits {
 		b := &r.Order.Benefits[i]
 		m.Benefits = append(m.Benefits, &cofferv1.BenefitState{
@@ -118,6 +132,13 @@ func readOrder(tenant string, m *cofferv1.Order) ledger.Result {
 		Key: ledger.OrderKey{Tenant: tenant, Order: m.GetOrderId()}, Replayed: m.GetReplayed(),
 		Order: &ledger.Order{Revision: m.GetRevision(), Note: m.GetNote(), Refund: readOrderRefund(tenant, m.GetRefund())},
 	}
+	if m != nil {
+		r.Order.Bill = ledger.Bill{
+			Total: m.TotalMinor, Due: m.DueMinor, Currency: m.GetCurrency(), HoldsEnded: m.GetHoldsEnded(),
+			Verdict: orderVerdicts.From(m.GetVerdict()), Revision: m.GetVerdictRevision(), Difference: m.GetDifferenceMinor(),
+		}
+	}
+
 	for _, b := range m.GetBenefits() {
 		expires, _ := TimeOf("expire_time", b.GetExpireTime())
 		r.Order.Benefits = append(r.Order.Benefits, ledger.OrderBenefit{

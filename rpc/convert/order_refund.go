@@ -2,6 +2,7 @@ package convert
 
 import (
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -18,8 +19,51 @@ func RefundOrderOf(tenant string, m *cofferv1.RefundOrderRequest) ledger.Command
 			Lines: refundLinesOf(m.GetLines()), Amounts: m.GetAmountsMinor(),
 			Everything: m.GetEverything(), KeepWallets: m.GetKeepWallets(), Payment: m.GetPaymentId(),
 		}
+		if m != nil {
+			c.Cart.Refund.PaymentAmount = m.PaymentAmountMinor
+		}
 	}
 	return c
+}
+
+// reversePaymentOf converts a ReversePayment request to a command.
+func reversePaymentOf(tenant string, m *cofferv1.ReversePaymentRequest) (ledger.Command, *ledger.Rejection) {
+	c := ledger.Command{
+		Op: ledger.OpUndoRefund, Key: ledger.OrderKey{Tenant: tenant, Order: m.GetOrderId()}, ID: m.GetReversalId(),
+		Correlation: m.GetCorrelationId(), Cart: &ledger.Cart{},
+	}
+	if r := ledger.CheckID("reversal_id", c.ID); r != nil || m.GetUndo() {
+		return c, r
+	}
+
+	wallets := reversalWallets.From(m.GetWallets())
+	if wallets == 0 {
+		const allowed = "REVERSAL_WALLETS_RETURN or REVERSAL_WALLETS_KEEP"
+		return c, ledger.Invalid("wallets", "unset", allowed, "must say whether gift cards and store credit return")
+	}
+
+	c.Op = ledger.OpRefundOrder
+	c.Cart.Refund = &ledger.RefundRequest{
+		Reversal: true, Everything: true, KeepWallets: wallets == fact.WalletsKeep, Payment: m.GetPaymentId(), PaymentAmount: m.AmountMinor,
+	}
+	return c, nil
+}
+
+// refundCommandMessage implements MessageOf for a refund, a reversal or the undo of either.
+func refundCommandMessage(c *ledger.Command) *cofferv1.Command {
+	if c.Op == ledger.OpUndoRefund || !c.Cart.Refund.Reversal {
+		return &cofferv1.Command{Command: &cofferv1.Command_RefundOrder{RefundOrder: refundOrderMessage(c)}}
+	}
+
+	r := c.Cart.Refund
+	m := &cofferv1.ReversePaymentRequest{
+		OrderId: c.Key.Order, ReversalId: c.ID, PaymentId: r.Payment, AmountMinor: r.PaymentAmount, CorrelationId: c.Correlation,
+		Wallets: cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN,
+	}
+	if r.KeepWallets {
+		m.Wallets = cofferv1.ReversalWallets_REVERSAL_WALLETS_KEEP
+	}
+	return &cofferv1.Command{Command: &cofferv1.Command_ReversePayment{ReversePayment: m}}
 }
 
 // refundOrderMessage is the inverse of RefundOrderOf.
@@ -31,6 +75,7 @@ func refundOrderMessage(c *ledger.Command) *cofferv1.RefundOrderRequest {
 		r := c.Cart.Refund
 		m.Lines, m.AmountsMinor = refundLineMessages(r.Lines), r.Amounts
 		m.Everything, m.KeepWallets, m.PaymentId = r.Everything, r.KeepWallets, r.Payment
+		m.PaymentAmountMinor = r.PaymentAmount
 	}
 	return m
 }
@@ -42,7 +87,8 @@ func orderRefundMessage(r *ledger.OrderRefund) *cofferv1.OrderRefund {
 	}
 	m := &cofferv1.OrderRefund{
 		RefundId: r.ID, State: orderRefundStates.To(r.State), UnmatchedLineIds: r.Unmatched, Note: Text(r.Note),
-		SparePaymentId: r.SparePayment,
+		SparePaymentId: r.SparePayment, PaymentId: r.Payment, PaymentAmountMinor: r.PaymentAmount, Reversal: r.Reversal,
+		OtherPaymentIds: r.OtherPayments,
 	}
 	for _, s := range r.Shares {
 		m.Shares = append(m.Shares, &cofferv1.RefundShare{
@@ -60,6 +106,7 @@ func readOrderRefund(tenant string, m *cofferv1.OrderRefund) *ledger.OrderRefund
 	r := &ledger.OrderRefund{
 		ID: m.GetRefundId(), State: orderRefundStates.From(m.GetState()),
 		Unmatched: m.GetUnmatchedLineIds(), Note: m.GetNote(), SparePayment: m.GetSparePaymentId(),
+		Payment: m.GetPaymentId(), PaymentAmount: m.PaymentAmountMinor, Reversal: m.GetReversal(), OtherPayments: m.GetOtherPaymentIds(),
 	}
 	for _, s := range m.GetShares() {
 		r.Shares = append(r.Shares, ledger.BenefitAmount{
@@ -75,6 +122,11 @@ func OrderSummaryOf(id string, s *order.Summary) *cofferv1.GetOrderResponse {
 	m := &cofferv1.GetOrderResponse{
 		Order: OrderOf(&ledger.Result{Key: ledger.OrderKey{Order: id}, Order: s.Order}), Status: orderStatuses.To(s.State),
 		PaidRevision: s.Paid, LastRevision: s.Last, PaymentIds: s.Payments, Changing: s.Changing, Archived: s.Archived,
+	}
+	for _, p := range s.Successes {
+		m.Payments = append(m.Payments, &cofferv1.OrderPayment{
+			PaymentId: p.ID, Revision: p.Revision, AmountMinor: p.Amount, StandingMinor: p.Standing, Currency: p.Currency, Returned: p.Returned,
+		})
 	}
 	for _, r := range s.Refunds {
 		m.Refunds = append(m.Refunds, orderRefundMessage(r))

@@ -29,6 +29,13 @@ var factKinds = enumMap[cofferv1.FactKind, fact.Kind]{
 	{cofferv1.FactKind_FACT_KIND_JOB_FAILED, fact.JobFailed},
 	{cofferv1.FactKind_FACT_KIND_ORDER_COMPLETED, fact.OrderCompleted},
 	{cofferv1.FactKind_FACT_KIND_PAYMENT_DECLINED, fact.PaymentDeclined},
+	{cofferv1.FactKind_FACT_KIND_PAYMENT_REVERSED, fact.PaymentReversed},
+	{cofferv1.FactKind_FACT_KIND_ORDER_UNBALANCED, fact.OrderUnbalanced},
+}
+
+var reversalWallets = enumMap[cofferv1.ReversalWallets, fact.Wallets]{
+	{cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN, fact.WalletsReturn},
+	{cofferv1.ReversalWallets_REVERSAL_WALLETS_KEEP, fact.WalletsKeep},
 }
 
 // FactStates maps the states of facts.
@@ -98,7 +105,10 @@ func NewFactOf(tenant string, m *cofferv1.NewFact) fact.Fact {
 	f := fact.Fact{
 		ID: fact.ID{Tenant: tenant, Source: m.GetSource(), Event: m.GetEventId()}, Kind: factKinds.From(m.GetKind()), Order: m.GetOrderId(),
 		Ref: m.GetReferenceId(), Attempt: m.GetAttempt(), Currency: m.GetCurrency(), Correlation: m.GetCorrelationId(),
-		Revision: m.GetRevision(),
+		Revision: m.GetRevision(), Payment: m.GetPaymentId(), Wallets: reversalWallets.From(m.GetWallets()),
+	}
+	if m != nil {
+		f.Amount = m.AmountMinor
 	}
 	f.Lines = factLinesOf(m.GetLines())
 	return f
@@ -110,6 +120,7 @@ func FactOf(r *fact.Row) *cofferv1.Fact {
 		Fact: &cofferv1.NewFact{
 			Source: r.Source, EventId: r.Event, Kind: factKinds.To(r.Kind), OrderId: r.Order, ReferenceId: r.Ref, Attempt: r.Attempt,
 			Revision: r.Revision, Currency: r.Currency, CorrelationId: r.Correlation,
+			AmountMinor: r.Amount, PaymentId: r.Payment, Wallets: reversalWallets.To(r.Wallets),
 		},
 		State: FactStates.To(r.State), Reason: Text(r.Reason), Code: string(r.Code), ReceiveTime: Timestamp(r.Received), SettleTime: Timestamp(r.Settled),
 		DeadlineTime: Timestamp(r.Deadline), DueTime: Timestamp(r.Due), Tries: r.Tries, Resolution: r.Resolution,

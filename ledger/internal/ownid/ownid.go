@@ -8,7 +8,7 @@ import "regexp"
 
 var (
 	fact     = regexp.MustCompile(`^fact:([^/]+/.|[0-9a-f]{64}$)`)
-	revision = regexp.MustCompile(`^revision [0-9]+( quote| #[0-9]+)?$`)
+	revision = regexp.MustCompile(`^revision [0-9]+( (refund|undo) [0-9]+)?( quote| #[0-9]+)?$`)
 	repair   = regexp.MustCompile(`^case:[A-Z_]+/.`)
 )
 

@@ -93,7 +93,7 @@ func (r *Revision) amend(res *ledger.Reservation) {
 
 // amended returns the line as it follows from the benefit's attempt.
 func (l Line) amended(a *ledger.Attempt) Line {
-	next := Line{Benefit: l.Benefit, Attempt: a.Number, Amount: Total(a) + a.Leg.Lapsed, Refunded: a.Leg.Reversed}
+	next := Line{Benefit: l.Benefit, Attempt: a.Number, Amount: Total(a) + a.Leg.Lapsed, Refunded: a.Leg.Reversed, Before: l.Before}
 	if !a.State.HoldsMoney() {
 		next.Amount = a.Leg.Amount
 	}

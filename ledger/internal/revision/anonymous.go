@@ -25,6 +25,9 @@ func (p *Payment) claim(commit *Payment) {
 
 	p.Bought, p.Settled = true, true
 	p.Refusal = commit.Refusal
+	if !p.Amount.Stated {
+		p.Amount = commit.Amount
+	}
 }
 
 // Commits reports whether anything was spent on the word of p, or by a commit without a payment ID for its revision.

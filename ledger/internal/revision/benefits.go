@@ -81,6 +81,36 @@ func (b Benefits) AnySpent() bool {
 	})
 }
 
+// eachSpent calls visit for each benefit that is paid and not refunded in full.
+func (b Benefits) eachSpent(visit func(benefit string, a *ledger.Attempt)) {
+	for _, res := range b {
+		if a := Active(res); a != nil && IsPaid(a) {
+			visit(res.Key.Benefit, a)
+		}
+	}
+}
+
+// spent returns what the benefits in a currency have paid, less refunds.
+func (b Benefits) spent(currency string) (sum int64) {
+	b.eachSpent(func(_ string, a *ledger.Attempt) {
+		if a.Leg.Currency == currency {
+			sum += NetSpent(a)
+		}
+	})
+	return sum
+}
+
+// eachRefund calls visit for each refund of a benefit that has not been reinstated.
+func (b Benefits) eachRefund(visit func(*ledger.Attempt, *ledger.Receipt)) {
+	for _, res := range b {
+		for i := range res.Attempts {
+			for _, rc := range refundsInEffect(&res.Attempts[i]) {
+				visit(&res.Attempts[i], rc)
+			}
+		}
+	}
+}
+
 // sameSource reports whether two lines of one benefit have the same budget and code.
 func (b Benefits) sameSource(x, y *Line) bool {
 	res := b.Get(x.Benefit)
@@ -125,6 +155,9 @@ func Active(res *ledger.Reservation) *ledger.Attempt {
 
 // Total returns the held and committed amount of an attempt.
 func Total(a *ledger.Attempt) int64 { return a.Leg.Held + a.Leg.Committed }
+
+// NetSpent returns what an attempt has committed and not refunded.
+func NetSpent(a *ledger.Attempt) int64 { return a.Leg.Committed - a.Leg.Reversed }
 
 // IsPaid reports whether an attempt has had a commit. Unlike Attempt.Paid, it also holds for a free benefit while an
 // edit of it is held.

@@ -28,7 +28,7 @@ func (h *History) Resolve(named uint64, parts uint32) uint64 {
 
 // bind adds the binding for the first message of a payment.
 func (h *History) bind(m *Message) *Payment {
-	p := Payment{ID: m.ID, Anonymous: m.Anonymous, Parts: m.Parts, Revision: h.Resolve(m.Revision, m.Parts)}
+	p := Payment{ID: m.ID, Anonymous: m.Anonymous, Parts: m.Parts, Amount: m.Amount, Revision: h.Resolve(m.Revision, m.Parts)}
 	p.Bound = p.Revision != 0 || h.Started()
 
 	bareSuccess := m.Outcome == Succeeded && m.Revision == 0 && !m.Registered

@@ -48,7 +48,7 @@ func (p *Payment) paysTwice() bool { return p.Fault == SecondPayment || p.Fault 
 // count, so that the other payment keeps its case: its customer has not been charged for those benefits.
 func (h *History) counts(p *Payment) bool {
 	returnedAsSpare := func(r *Refund) bool { return r.Spare && !r.Undone && r.returns(p) }
-	return !p.Refunded && h.findRefund(returnedAsSpare) == nil
+	return !p.Refunded && !h.reversed(p) && h.findRefund(returnedAsSpare) == nil
 }
 
 // duplicates returns the payments that count for a purchase beside p, other than the parts that share its price.

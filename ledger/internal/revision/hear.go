@@ -13,6 +13,8 @@ type Message struct {
 	// Revision is the revision that the message names, or 0.
 	Revision uint64
 	Outcome  Outcome
+	// Amount is that of a success.
+	Amount Amount
 	// Registered is set if the message is the state of a registered payment. Only then are the next fields valid.
 	Registered bool
 	Part       string
@@ -33,7 +35,8 @@ func (h *History) Hear(m Message) (p *Payment, work bool) {
 	movesOtherParts := m.Parts > 1 && m.Revision > h.Resolve(0, m.Parts) // and their pins with them
 
 	p = h.Payment(m.ID)
-	if p == nil {
+	isNew := p == nil
+	if isNew {
 		p = h.bind(&m)
 	}
 	if m.Tracked {
@@ -42,6 +45,7 @@ func (h *History) Hear(m Message) (p *Payment, work bool) {
 	}
 
 	before := *p
+	p.Amount.raise(m.Amount)
 	if m.Registered {
 		p.copyRegistration(&m)
 	}
@@ -51,7 +55,8 @@ func (h *History) Hear(m Message) (p *Payment, work bool) {
 
 	changed := p.Bound && !p.Settled && *p != before
 	mayMoveMoney := m.Outcome.final() || before.pins()
-	work = changed && mayMoveMoney || movesOtherParts
+	mayChangeVerdict := p.Outcome == Succeeded && (isNew || *p != before) && h.hasOneCase()
+	work = changed && mayMoveMoney || movesOtherParts || mayChangeVerdict
 	if work {
 		h.Cause = m.Cause
 	}

@@ -17,8 +17,9 @@ type History struct {
 	// Accepted is the last revision that was accepted. Decided is the last that was accepted, rejected or released. Both
 	// are copied from the order's row.
 	Accepted, Decided uint64
-	// Format5 is set if the transaction may write store format 5, and so decides by its rules. It is not stored.
-	Format5 bool
+	// Format5 and Format6 are set if the transaction may write that store format, and so decides by its rules. They are
+	// not stored.
+	Format5, Format6 bool
 	// Revisions is sorted by number. Revision 0 is what the order had before its first HoldOrder.
 	Revisions []Revision
 	// Refunds is in the order in which they were first heard of.
@@ -32,6 +33,9 @@ type Bindings struct {
 	Payments []Payment
 	// Cause describes the latest message whose work is not done yet.
 	Cause Cause
+	// Returns lists what the registered payments have given back.
+	Returns []Return
+	Case    Case
 }
 
 // Cause attributes the entries that a message leads to.
@@ -95,6 +99,10 @@ func (h *History) Unpaid(number uint64) bool {
 func (h *History) Accept(r Revision, benefits Benefits) {
 	if previous := h.Current(); previous != nil && previous.End != Released {
 		h.inheritQuotes(&r, previous, benefits)
+	}
+
+	if r.priced() {
+		h.completePrice(&r, benefits)
 	}
 
 	h.Revisions = append(h.Revisions, r)

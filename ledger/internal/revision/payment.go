@@ -31,6 +31,7 @@ type Payment struct {
 	// Tracked is set if the history decides the payment's facts. Reported is set once a fact or a registered payment has
 	// told of its success, and so reports its [Problem].
 	Tracked, Reported bool
+	Amount            Amount
 
 	// The remaining fields require store format 5.
 

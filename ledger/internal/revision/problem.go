@@ -1,6 +1,7 @@
 package revision
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,6 +18,11 @@ type Problem struct {
 	Code  ledger.Code
 	// Missing lists what the customer received and the ledger has not spent.
 	Missing []Missing
+	// Covered is set if the order's one case reports it; see [Case].
+	Covered bool
+
+	// unneeded is set if the payment has bought nothing.
+	unneeded bool
 }
 
 // CodePaidTwice is the code of the problem of a second payment, by which its fact opens a critical case.
@@ -40,6 +46,14 @@ func (p *Problem) Note() string {
 // Problem returns the problem of a payment that has succeeded, or nil. It follows the reservations, so it goes away
 // when an operator spends what is missing.
 func (h *History) Problem(p *Payment, benefits Benefits) *Problem {
+	return h.inOneCase(h.problemOf(p, benefits), benefits)
+}
+
+// NeedsCase reports whether p, which may be nil, needs a case of its own.
+func (p *Problem) NeedsCase() bool { return p != nil && !p.Covered }
+
+// problemOf is like Problem, but knows nothing of totals.
+func (h *History) problemOf(p *Payment, benefits Benefits) *Problem {
 	moneyReturned := p.Refunded && !h.otherPartStands(p) || h.givenBack(p)
 
 	switch {
@@ -52,7 +66,7 @@ func (h *History) Problem(p *Payment, benefits Benefits) *Problem {
 	case !p.Settled:
 		return &Problem{Waits: true, Reason: p.describe("whose other parts are not paid yet")}
 	case p.Bought:
-		return h.missing(p, p.Refusal, benefits)
+		return cmp.Or(h.missing(p, p.Refusal, benefits), p.voidedCredits(benefits))
 	case p.Fault == SecondPayment && !h.isOneTooMany(p):
 		return h.inherited(p, benefits)
 	default:
@@ -70,7 +84,7 @@ func (p *Payment) describe(clause string) string {
 // boughtNothing returns the problem of a payment with a fault, or nil.
 func (h *History) boughtNothing(p *Payment) *Problem {
 	stale := func(clause string) *Problem {
-		return &Problem{Code: ledger.StaleRevision, Reason: p.describe(clause + "; nothing was spent")}
+		return &Problem{Code: ledger.StaleRevision, Reason: p.describe(clause + "; nothing was spent"), unneeded: true}
 	}
 
 	switch {
@@ -83,7 +97,7 @@ func (h *History) boughtNothing(p *Payment) *Problem {
 	case p.Fault == SecondPayment:
 		return h.paidTwice(p)
 	case p.Fault == PaidTwice && !p.Anonymous && h.paidByOther(p):
-		return &Problem{Code: ledger.IllegalState, Reason: p.describe("which another payment has paid; refund one of them")}
+		return &Problem{Code: ledger.IllegalState, Reason: p.describe("which another payment has paid; refund one of them"), unneeded: true}
 	}
 	return nil
 }
@@ -96,10 +110,13 @@ func (h *History) paidTwice(p *Payment) *Problem {
 	}
 
 	advice := "; refund one of them"
-	if !slices.ContainsFunc(h.duplicates(p, p.purchase()), h.stands) {
+	switch {
+	case h.HasTotal(): // the verdict has the amount, which may be less than either payment
+		advice = ""
+	case !slices.ContainsFunc(h.duplicates(p, p.purchase()), h.stands):
 		advice = "; the refund of that one has returned the benefits, so refund this one too, or hold and commit them again"
 	}
-	return &Problem{Code: CodePaidTwice, Reason: p.describe(clause + advice)}
+	return &Problem{Code: CodePaidTwice, Reason: p.describe(clause + advice), unneeded: true}
 }
 
 // inherited returns the problem of a second payment that is the only one left, or nil. Its customer gets the benefits that
@@ -148,6 +165,23 @@ func (h *History) missing(p *Payment, refusal ledger.Code, benefits Benefits) *P
 	return &problem
 }
 
+// voidedCredits returns the problem of a payment whose commit has spent credits that were taken back while they were
+// held, or nil.
+func (p *Payment) voidedCredits(benefits Benefits) (problem *Problem) {
+	isOwn := func(id string) bool { return id == p.ID || id == "" && p.Anonymous || id == AnonymousID(p.Revision) }
+
+	benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
+		for i := range a.Receipts {
+			if rc := &a.Receipts[i]; rc.Voided > 0 && isOwn(rc.ID) {
+				lost := Missing{Benefit: benefit, Attempt: a, Amount: rc.Voided}
+				clause := "of which " + lost.describe() + " had been taken back, and became a debt of its wallet"
+				problem = &Problem{Code: ledger.Voided, Reason: p.describe(clause)}
+			}
+		}
+	})
+	return problem
+}
+
 func (m Missing) describe() string {
 	if m.Attempt == nil {
 		return ledger.Excerpt(m.Benefit)
@@ -176,7 +210,7 @@ func (h *History) Unspent(benefit string, attempt uint32, benefits Benefits) int
 // Unreported returns the successes that have a problem which nothing reports yet, and marks them as reported.
 func (h *History) Unreported(benefits Benefits) (found []Payment) {
 	for i := range h.Payments {
-		if p := &h.Payments[i]; !p.Reported && p.Outcome == Succeeded && h.Problem(p, benefits) != nil {
+		if p := &h.Payments[i]; !p.Reported && p.Outcome == Succeeded && h.Problem(p, benefits).NeedsCase() {
 			p.Tracked, p.Reported = true, true
 			found = append(found, *p)
 		}

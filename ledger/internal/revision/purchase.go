@@ -49,7 +49,8 @@ func (h *History) payers(purchase uint64) (payers []*Payment) {
 
 // stands reports whether the customer is still charged for p.
 func (h *History) stands(p *Payment) bool {
-	return !p.Refunded && h.findRefund(func(r *Refund) bool { return !r.Undone && r.returns(p) }) == nil
+	returned := h.findRefund(func(r *Refund) bool { return !r.Undone && r.returns(p) }) != nil
+	return !returned && !p.Refunded && !h.reversed(p)
 }
 
 // RemembersPurchases reports whether the history still has every paid revision.
@@ -99,7 +100,7 @@ func (h *History) costs(benefit string, a *ledger.Attempt, registered map[string
 		p := h.Payment(cmp.Or(registered[rc.ID], h.paymentOfRefund(rc.ID)))
 		amount := rc.Outcome.Amount
 		for i := range costs {
-			if slices.Contains(costs[i].payers, p) {
+			if slices.Contains(costs[i].payers, p) || h.Refund(rc.ID).ends(costs[i].purchase) {
 				taken := costs[i].deduct(amount)
 				amount -= taken
 				rest -= taken

@@ -96,5 +96,15 @@ func (h *History) inheritQuotes(r, previous *Revision, benefits Benefits) {
 // quote with its refunds, or to divide the lines of a shared total.
 func ShapesNextQuote(a *ledger.Attempt, cart *ledger.Cart) bool {
 	hasAllocation := a != nil && IsPaid(a) && a.Quoted()
-	return hasAllocation && (cart.UpToTotal > 0 || HasRefunds(a))
+	return hasAllocation && (cart.UpToTotal > 0 || cart.Total != nil || HasRefunds(a))
+}
+
+// HasUnpaidEdit reports whether a payment may yet change a paid order. h may be nil.
+func (h *History) HasUnpaidEdit() bool {
+	if !h.Started() {
+		return false
+	}
+
+	paid, ok := h.Paid()
+	return ok && h.Accepted > paid
 }

@@ -38,6 +38,20 @@ type Refund struct {
 	Spare bool
 	Scope Scope
 
+	// The next fields are fixed with them, and require store format 6.
+
+	// Reversal is nil unless only a payment has gone back.
+	Reversal *Reversal
+	// Payments lists those that a refund of everything gives back, besides the one that it names.
+	Payments []string
+	// Excess is the part of the payment's amount that has paid back an overpayment, and so leaves the total as it is.
+	Excess int64
+	// Unquoted lists the benefits that a refund of lines has left out for lack of a quote. Unusable lists those whose
+	// shares the customer cannot spend.
+	Unquoted, Unusable []string
+	// Requotes lists the quotes that change with the shares. The undo replaces it.
+	Requotes []Requote
+
 	// The remaining fields keep a side effect from being repeated when the steps run again.
 
 	// Released is set once a refund of everything has ended the unpaid edit, if there was one.
@@ -57,6 +71,16 @@ type Share struct {
 	Lines LineSet
 	// Done is set once the order has seen the share refunded or, after an undo, taken back.
 	Done bool
+}
+
+// Requote changes the unrefunded order lines that a benefit pays for.
+type Requote struct {
+	Benefit string
+	Attempt uint32
+	From    []ledger.QuoteLine
+	To      ledger.Quote
+	// OfUndo is set if it belongs to the refund's undo.
+	OfUndo bool
 }
 
 // LineSet has one bit for each line of a request.
@@ -104,7 +128,7 @@ func (h *History) HasWaitingRefund() bool { return h.findRefund((*Refund).Waits)
 
 // Whole reports whether r is a refund of the whole order that is in effect.
 func (r *Refund) Whole() bool {
-	coversOrder := r.Request.Everything && !r.Spare && r.Scope != OnePayment
+	coversOrder := r.Request.Everything && !r.Spare && (r.Scope == WholeOrder || r.Scope == LastPayment)
 	return coversOrder && r.inEffect()
 }
 
@@ -125,6 +149,6 @@ func (r *Refund) Op() ledger.Op {
 // Outstanding returns the shares that are now to be refunded or, if r is undone, to be taken back.
 func (h *History) Outstanding(r *Refund, benefits Benefits) []Share {
 	return slices.DeleteFunc(slices.Clone(r.Shares), func(s Share) bool {
-		return s.Done || r.Has(r.Op(), &s, benefits) || h.Cover(r, benefits.Get(s.Benefit)) != nil
+		return s.Done || h.moved(r, &s, benefits) || h.Cover(r, benefits.Get(s.Benefit)) != nil
 	})
 }

@@ -16,7 +16,7 @@ func (h *History) Cover(r *Refund, benefit *ledger.Reservation) *Refund {
 }
 
 func (h *History) covers(cover, r *Refund, benefit *ledger.Reservation) bool {
-	if !cover.inEffect() || slices.Contains(cover.Kept, benefit.Key.Benefit) {
+	if !cover.inEffect() || cover.Scope == NoBenefit || slices.Contains(cover.Kept, benefit.Key.Benefit) {
 		return false
 	}
 
@@ -34,7 +34,7 @@ func (h *History) covers(cover, r *Refund, benefit *ledger.Reservation) bool {
 // mayBePostponed reports whether r is an undo, or a provider's report of a partial refund. Neither can be rejected.
 func (r *Refund) mayBePostponed() bool {
 	reportedInPart := r.Request.Payment != "" && !r.Request.Everything
-	return r.Undone || r.Waits() && reportedInPart
+	return r.Undone && r.Reversal == nil || r.Waits() && reportedInPart
 }
 
 // revisionOf returns the revision whose purchase r concerns.
@@ -56,7 +56,7 @@ func (h *History) Uncover() {
 
 	for i := range h.Refunds {
 		switch r := &h.Refunds[i]; {
-		case r.Undone && slices.ContainsFunc(r.Shares, unmoved):
+		case r.Undone && r.Reversal == nil && slices.ContainsFunc(r.Shares, unmoved):
 			r.Advance(Retry)
 		case r.Postponed:
 			r.Advance(Uncovered)

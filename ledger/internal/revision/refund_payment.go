@@ -1,9 +1,19 @@
 package revision
 
-import "slices"
+import (
+	"slices"
 
-// Awaits reports whether the commit of the given payment is still to come.
-func (h *History) Awaits(payment string) bool {
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Awaits reports whether the commit of the payment that a request names is still to come.
+func (h *History) Awaits(request *ledger.RefundRequest) bool {
+	payment := request.Payment
+	needsBalance := request.Reversal || request.PaymentAmount != nil && h.HasTotal()
+	if payment != "" && needsBalance {
+		return !h.succeeded(payment)
+	}
+
 	if payment == "" || !h.Started() {
 		return false
 	}
@@ -26,13 +36,14 @@ func (h *History) givenBack(p *Payment) bool {
 		l := h.Find(p.Revision).Line(benefit)
 		return l != nil && l.State == Owed
 	}
-	return h.findRefund(func(r *Refund) bool {
+	return h.reversed(p) || h.findRefund(func(r *Refund) bool {
 		return !r.Undone && r.returns(p) && !slices.ContainsFunc(r.Kept, owed)
 	}) != nil
 }
 
-// returns reports whether r, unless it is undone, returns all of p.
+// returns reports whether r, unless it is undone, returns all of p. For reversals, see reversed.
 func (r *Refund) returns(p *Payment) bool {
 	ofOrder := !r.Spare && r.Scope == WholeOrder && p.Bought && p.Revision <= r.Revision
-	return r.Priced && r.Request.Everything && (ofOrder || r.Request.Payment == p.ID)
+	named := r.Request.Payment == p.ID || slices.Contains(r.Payments, p.ID)
+	return r.Priced && r.Request.Everything && r.Reversal == nil && (ofOrder || named)
 }

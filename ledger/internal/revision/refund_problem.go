@@ -15,17 +15,27 @@ func (h *History) RefundProblem(r *Refund, benefits Benefits) *Problem {
 		mayFit := r.Code != ledger.Gone // nothing comes back from the archive
 		return &Problem{Waits: mayFit, Code: r.Code, Reason: "refund " + ledger.Excerpt(r.ID) + " waits: " + r.Reason}
 	}
-	if shares := h.Outstanding(r, benefits); !r.Due() && len(shares) > 0 {
-		return r.unmoved(shares, benefits)
+
+	problem := h.unmovedProblem(r, benefits)
+	if !r.Undone {
+		return problem
 	}
-	if r.Undone {
-		return h.revivedProblem(r, benefits)
+	if problem == nil {
+		problem = h.revivedProblem(r, benefits)
 	}
-	return nil
+	return h.inOneCase(problem, benefits)
 }
 
-// unmoved returns the problem of shares whose steps were rejected.
-func (r *Refund) unmoved(shares []Share, benefits Benefits) *Problem {
+// unmovedProblem returns the problem of the shares whose steps were rejected, or nil.
+func (h *History) unmovedProblem(r *Refund, benefits Benefits) *Problem {
+	shares := h.Outstanding(r, benefits)
+	if r.Reversal != nil && r.Undone && !h.wantsRest(r) {
+		return nil
+	}
+	if r.Due() || len(shares) == 0 {
+		return nil
+	}
+
 	problem := Problem{Code: r.Code}
 	var texts []string
 	for _, s := range shares {
@@ -35,8 +45,11 @@ func (r *Refund) unmoved(shares []Share, benefits Benefits) *Problem {
 	}
 
 	format := "refund %s could not return %s (%s); repeat it to try again"
-	if r.Undone {
+	switch {
+	case r.Cancelled():
 		format = "refund %s is undone, but %s could not be taken back (%s); repeat the undo to try again"
+	case r.Undone:
+		format = "the order is paid again after reversal %s, but %s could not be spent again (%s); repeat the reversal to try again"
 	}
 	problem.Reason = fmt.Sprintf(format, ledger.Excerpt(r.ID), strings.Join(texts, ", "), r.Code)
 	return &problem
@@ -107,7 +120,7 @@ func (h *History) lastUndo(match func(*Refund) bool) *Refund {
 func (h *History) UnreportedRefunds(benefits Benefits) (found []*Refund) {
 	for i := range h.Refunds {
 		r := &h.Refunds[i]
-		troubled := h.RefundProblem(r, benefits) != nil
+		troubled := h.RefundProblem(r, benefits).NeedsCase()
 		if troubled && !r.Reported {
 			r.Reports++
 			found = append(found, r)

@@ -73,4 +73,13 @@ func (r *Refund) Waits() bool { return r.State() == RefundWaiting }
 func (r *Refund) Due() bool { return r.State() == RefundDue || r.State() == UndoDue }
 
 // inEffect reports whether the refund is priced and not undone.
-func (r *Refund) inEffect() bool { return r.State() == RefundDue || r.State() == RefundTried }
+func (r *Refund) inEffect() bool {
+	return (r.State() == RefundDue || r.State() == RefundTried) && !r.Cancelled()
+}
+
+// BeginUndo has what the refund has returned taken back.
+func (r *Refund) BeginUndo() {
+	r.Advance(Undo)
+	r.Reported = false
+	r.Announced = !r.Announced // subscribers need no undo of a refund that they have not heard of
+}

@@ -6,90 +6,175 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Reversing a payment returns what that payment bought.
+// A reversal says that a payment has gone back. It is stored as a refund, whose shares are the benefits that return with
+// the payment. The two parts end separately: the caller's undo makes the payment stand again, and the order spends the
+// shares again whenever its paid revision lacks them.
 
-// Scope is what a refund of everything returns.
-type Scope uint8
-
-// Scopes of refunds. Their numbers are stored, and all but the first require store format 5.
-const (
-	WholeOrder  Scope = iota // all that is spent
-	OnePayment               // what one of several payments has bought
-	LastPayment              // all that is spent, because the other payments have gone back already
-)
-
-// ScopeOf returns the scope of a new refund. covered is set if a refund of the whole order has already returned what the
-// payment bought, so that the reversal matters only if that refund is undone.
-func (h *History) ScopeOf(request *ledger.RefundRequest) (scope Scope, covered bool) {
-	p := h.Payment(request.Payment)
-	reversal := request.Everything && request.KeepWallets && p != nil && p.Pays()
-	if !reversal || !h.Format5 {
-		return WholeOrder, false
-	}
-
-	var others []*Payment
-	for _, purchase := range h.purchases() {
-		if payers := h.payers(purchase); !slices.Contains(payers, p) {
-			others = append(others, payers...)
-		}
-	}
-	covers := func(r *Refund) bool { return r.Whole() && r.Scope == WholeOrder && r.Revision >= p.purchase() }
-
-	switch {
-	case len(others) == 0:
-		return WholeOrder, false
-	case h.findRefund(covers) != nil:
-		return OnePayment, true
-	case slices.ContainsFunc(others, h.stands):
-		return OnePayment, false
-	default:
-		return LastPayment, false
-	}
+// Reversal is the part of a [Refund] that only a reversal has. It requires store format 6.
+type Reversal struct {
+	// Cancelled is set by the caller's undo. Refund.Undone is set once the shares are to be spent again.
+	Cancelled bool
+	// Completes is set if this reversal has taken the last of its payment.
+	Completes bool
+	// Ends lists the revisions that have gone back with the payment.
+	Ends []uint64
+	// LastHeld is the last revision that was held before the shares returned. Later ones do not count on them.
+	LastHeld uint64
 }
 
-// BoughtBy returns how much of a benefit is still spent only because of the given payment. A duplicate keeps as much
-// spent as its own revision states, which is all of it unless that customer paid more for a smaller discount.
-func (h *History) BoughtBy(payment, benefit string, a *ledger.Attempt) (amount int64) {
+// Cancelled reports whether the caller has undone the refund or reversal.
+func (r *Refund) Cancelled() bool {
+	if r.Reversal != nil {
+		return r.Reversal.Cancelled
+	}
+	return r.Undone
+}
+
+// reversesNow reports whether r is a reversal that counts against its payment.
+func (r *Refund) reversesNow() bool { return r.Reversal != nil && r.Priced && !r.Reversal.Cancelled }
+
+// ends reports whether r, which may be nil, is a reversal that has ended the given revision.
+func (r *Refund) ends(number uint64) bool {
+	return r != nil && r.Reversal != nil && slices.Contains(r.Reversal.Ends, number)
+}
+
+// ofGoods reports whether goods come back with r, so that the total falls.
+func (r *Refund) ofGoods() bool { return r.Reversal == nil && !r.Request.KeepWallets && !r.Spare }
+
+// HasReversal reports whether the order has ever counted a reversal.
+func (h *History) HasReversal() bool {
+	return h.findRefund(func(r *Refund) bool { return r.Reversal != nil && r.Priced }) != nil
+}
+
+// reversed reports whether reversals have taken all of p.
+func (h *History) reversed(p *Payment) bool { return len(h.Refunds) > 0 && h.BalanceOf(p).allReversed }
+
+// keepsPaymentAway reports whether the payment that r has completed the reversal of is still gone.
+func (h *History) keepsPaymentAway(r *Refund) bool {
+	p := h.Payment(r.Request.Payment)
+	return r.Reversal != nil && r.Reversal.Completes && (p == nil || h.reversed(p))
+}
+
+// succeeded reports whether the order has dealt with the success of a payment.
+func (h *History) succeeded(payment string) bool {
 	p := h.Payment(payment)
-	for _, c := range h.costs(benefit, a, nil) {
-		if !slices.Contains(c.payers, p) {
-			continue
-		}
-
-		own := c.left
-		for _, other := range h.duplicates(p, c.purchase) {
-			unspent := max(0, c.line.Amount-a.Leg.Committed) // after a late payment
-			own = min(own, max(0, h.beyond(other, c.line)-unspent))
-		}
-		amount += own
-	}
-	return amount
+	return p != nil && p.Outcome == Succeeded && p.Settled
 }
 
-// beyond returns how much more a paid line states than the revision of another of its payers.
-func (h *History) beyond(other *Payment, paid *Line) int64 {
-	r := h.Find(other.Revision)
-	if other.Bought || r == nil {
-		return 0
+// IsReversal reports whether a request gives back a payment, and no goods. With a total, the equation also tells which
+// refunds of everything do.
+func (h *History) IsReversal(request *ledger.RefundRequest, benefits Benefits) bool {
+	if request.Reversal {
+		return true
+	}
+	if !request.Everything || !h.HasTotal() || !h.succeeded(request.Payment) {
+		return false
 	}
 
-	if l := r.Line(paid.Benefit); l != nil {
-		return max(0, paid.Amount-l.Amount)
-	}
-	return paid.Amount
+	p := h.Payment(request.Payment)
+	others, _ := h.sumPayments(h.judged().Price.Currency, func(other *Payment) bool { return other != p && other.Settled })
+	covered := h.isCovered(h.judged(), others, benefits)
+	free := h.stands(p) && !h.backs(p)
+	return request.KeepWallets || covered && !free || h.Excess(benefits) > 0 && h.IsSpare(p.ID)
 }
 
-// Unreturned returns how much of a benefit is still spent for purchases whose registered payments have all gone back.
-// registered gives the payment of each registered refund. h may be nil.
-func (h *History) Unreturned(benefit string, a *ledger.Attempt, registered map[string]string) (amount int64) {
-	if !h.Started() || len(h.purchases()) < 2 || !h.RemembersPurchases() {
-		return 0
-	}
+// isCovered reports whether the spent benefits and an amount reach the total of r.
+func (h *History) isCovered(r *Revision, amount int64, benefits Benefits) bool {
+	return !r.Price.Unclear && amount+benefits.spent(r.Price.Currency) >= h.total(r, benefits)
+}
 
-	for _, c := range h.costs(benefit, a, registered) {
-		if c.refunded() {
-			amount += c.left
+// RecordReversal makes r the reversal that was planned for it.
+func (h *History) RecordReversal(r *Refund, plan *Plan) {
+	// A revision that was paid again is no longer ended by an earlier reversal, whatever becomes of its new payment.
+	inForce := h.fallbacks()
+	paidAgain := func(number uint64) bool { return slices.Contains(inForce, h.Find(number)) }
+	for i := range h.Refunds {
+		if earlier := h.Refunds[i].Reversal; earlier != nil {
+			earlier.Ends = slices.DeleteFunc(earlier.Ends, paidAgain)
 		}
 	}
-	return amount
+
+	r.Reversal = &plan.Reversal
+}
+
+// retakeShares has the shares of one reversal spent again, if the paid revision lacks them.
+func (h *History) retakeShares(benefits Benefits) {
+	if h.findRefund((*Refund).Due) != nil {
+		return
+	}
+	r := h.findRefund(func(r *Refund) bool { return h.needsShares(r, benefits) })
+	if r == nil {
+		return
+	}
+
+	r.Shares = slices.DeleteFunc(r.Shares, func(s Share) bool { return !s.Done })
+	for i := range r.Shares {
+		r.Shares[i].Done = false
+	}
+	r.BeginUndo()
+	h.Uncover()
+
+	// A revision that was held meanwhile has stated the same benefits again.
+	for i := range h.Revisions {
+		if later := &h.Revisions[i]; len(r.Shares) > 0 && later.Number > r.Reversal.LastHeld && h.Unpaid(later.Number) {
+			later.End = Void
+		}
+	}
+}
+
+// needsShares reports whether the paid revision counts on what the reversal r has returned, and is paid for again.
+func (h *History) needsShares(r *Refund, benefits Benefits) bool {
+	if r.Reversal == nil || r.State() != RefundTried || r.Scope == NoBenefit {
+		return false
+	}
+	paid, p := h.judged(), h.Payment(r.Request.Payment)
+	if paid == nil || p == nil || paid.Number > r.Reversal.LastHeld || h.refundedAsWhole(paid) {
+		return false
+	}
+
+	stands := h.stands(p)
+	if len(r.Shares) == 0 {
+		return stands
+	}
+	if slices.ContainsFunc(r.Shares, func(s Share) bool { return !paid.lacksShare(&s, benefits) }) {
+		return false
+	}
+	if !paid.priced() {
+		return stands || h.backed(p.purchase()) || paid.Number > r.Revision && !paid.adds(h.Find(r.Revision))
+	}
+
+	var value int64
+	for _, s := range r.Shares {
+		if s.Currency == paid.Price.Currency {
+			value += s.Amount
+		}
+	}
+
+	// A customer who has paid the shares in money is not charged for them again.
+	difference := h.compareAmounts(paid, benefits).Amount
+	short := difference < 0 || value == 0
+	return short && (stands || difference+value >= 0 && h.hasBacker())
+}
+
+// wantsRest reports whether the shares of a reversal that could not be spent again are still of use to the order.
+func (h *History) wantsRest(r *Refund) bool {
+	paid := h.judged()
+	return paid != nil && paid.Number <= r.Reversal.LastHeld && !h.refundedAsWhole(paid) && h.hasBacker()
+}
+
+// hasBacker reports whether any payment has brought money that stands.
+func (h *History) hasBacker() bool { return slices.ContainsFunc(h.Successes(), h.backs) }
+
+// lacksShare reports whether r states enough of a benefit for a returned share to be spent again.
+func (r *Revision) lacksShare(s *Share, benefits Benefits) bool {
+	l, a := r.Line(s.Benefit), benefits.Get(s.Benefit).Attempt(s.Attempt)
+	return l != nil && a != nil && l.Attempt == s.Attempt && NetSpent(a)+s.Amount <= l.Amount-l.Refunded
+}
+
+// adds reports whether r states more of any benefit than an earlier revision, which may be nil.
+func (r *Revision) adds(earlier *Revision) bool {
+	return slices.ContainsFunc(r.Lines, func(l Line) bool {
+		old := earlier.Line(l.Benefit)
+		return old == nil || l.Amount > old.Amount
+	})
 }

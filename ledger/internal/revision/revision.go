@@ -14,6 +14,8 @@ type Revision struct {
 	End    End
 	// Lines is sorted by benefit. It includes the paid benefits that the request omitted.
 	Lines []Line
+	// Price is nil if the revision states no total.
+	Price *Price
 }
 
 // End is the reason why a revision holds nothing any more.
@@ -41,6 +43,14 @@ type Line struct {
 	// format 5.
 	Gross bool
 	State LineState
+
+	// The remaining fields require store format 6.
+
+	// Returned lists the order lines that Refunded counts, until the line is spent.
+	Returned []ledger.QuoteLine
+	// Before lists the order lines that the benefit had paid for when this revision was bought. Units that had come back
+	// by then are included, at the price of the others.
+	Before []ledger.QuoteLine
 }
 
 // LineState says whether a line was bought.
@@ -85,8 +95,14 @@ func (r *Revision) held(benefits Benefits) bool {
 	return !slices.ContainsFunc(r.Lines, func(l Line) bool { return !benefits.Covers(&l) })
 }
 
-// includes reports whether r has at least what the earlier revision has yet to spend.
+// includes reports whether r has at least the total of the earlier revision, and what that has yet to spend.
 func (r *Revision) includes(earlier *Revision, benefits Benefits) bool {
+	if r.priced() && earlier.priced() {
+		if r.Price.gross() < earlier.Price.gross() || r.Price.Currency != earlier.Price.Currency {
+			return false
+		}
+	}
+
 	for i := range earlier.Lines {
 		old := &earlier.Lines[i]
 		if old.State != Open || benefits.refundedInFull(old) {

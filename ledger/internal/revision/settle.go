@@ -15,6 +15,12 @@ type Work struct {
 func (h *History) Next(benefits Benefits) Work {
 	buyer := h.nextBuyer(benefits)
 
+	if buyer == nil && h.Format6 {
+		h.countReturns(benefits)
+		h.retryUndos(benefits)
+		h.retakeShares(benefits)
+	}
+
 	if h.Started() {
 		if lower := h.surplus(benefits); len(lower) > 0 {
 			return Work{Lower: lower}
@@ -112,6 +118,11 @@ func (h *History) faultOf(p *Payment, benefits Benefits) Fault {
 
 // buy records that p pays for r.
 func (h *History) buy(p *Payment, r *Revision, benefits Benefits) {
+	// A commit that only spends more for a paid revision, as a manual repair does, is no word that money has arrived.
+	if p.Outcome != Succeeded && r.priced() && h.bought(r.Number) {
+		p.Amount.Stated = true
+	}
+
 	p.Outcome, p.Bought = Succeeded, true
 	r.End = Live
 
@@ -154,6 +165,7 @@ func (h *History) Spent(id string, number uint64, refusal ledger.Code, benefits 
 
 		_, due := benefits.Lacks(l)
 		l.State, l.Quote, l.Gross = Spent, nil, false
+		l.Returned = nil
 		if due {
 			l.State = Owed
 		}

@@ -14,6 +14,10 @@ type AttributeReader interface {
 type RefundTransaction interface {
 	// Allocation returns the allocation of an attempt that has a quote.
 	Allocation(key ledger.OrderKey, attempt uint32) (*ledger.Allocation, error)
+	// Split is like Allocation, and also returns the breakdown of one of the attempt's refunds.
+	Split(key ledger.OrderKey, attempt uint32, refund string) (*ledger.Allocation, *ledger.Split, error)
+	// AreUnusable reports, for each attempt, whether its customer could not spend what returns to it.
+	AreUnusable(attempts []*ledger.Attempt) ([]bool, error)
 	// AreWallets reports, for each of the budgets, whether it is a wallet.
 	AreWallets(budgets []ledger.BudgetID) ([]bool, error)
 	// Admit returns a rejection if c, which moves the given shares, lacks an approval.

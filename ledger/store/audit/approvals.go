@@ -95,7 +95,7 @@ func (a *audit) hasRefund(r kv.Reader, c *ledger.Command) (bool, error) {
 		return false, err
 	}
 	if refund := o.History.Refund(c.ID); refund != nil {
-		return refund.Undone || c.Op == ledger.OpRefundOrder && (refund.Priced || refund.Postponed), nil
+		return refund.Cancelled() || c.Op == ledger.OpRefundOrder && (refund.Priced || refund.Postponed), nil
 	}
 	if o.Overfull {
 		return true, nil // its history may not have been found

@@ -106,7 +106,7 @@ func (a *audit) subjectExists(r kv.Reader, c *casefile.Case) (bool, error) {
 				expected = append(expected, casefile.OfAttempt(res.Key, &res.Attempts[i])...)
 			}
 		}
-	case c.Kind == casefile.FactException, c.Kind == casefile.PaidTwice:
+	case c.Kind.OfFact():
 		rows, _, err := r.Range(a.s.keys.FactsOf(c.Tenant, c.Order).All(), kv.RangeOptions{}).Wait()
 		if err != nil {
 			return false, err

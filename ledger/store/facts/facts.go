@@ -234,6 +234,9 @@ func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row
 		if duplicate {
 			return nil
 		}
+		if err := s.acceptGap(tx, now, &cur.Fact); err != nil {
+			return err
+		}
 		wrote = true
 		return s.putFact(tx, cur, &next)
 	})

@@ -42,8 +42,11 @@ func (s *Store) listen(tx kv.Tx, facts []fact.Fact) *listener {
 	return l
 }
 
-// check rejects a fact that needs store format 4 if the store does not have it.
+// check rejects a fact that needs a later format than the store has.
 func (l *listener) check(f *fact.Fact) error {
+	if f.Amount != nil || f.Kind == fact.PaymentReversed {
+		return l.store.db.Require(l.tx, schema.Format6, "a fact with an amount, or of a reversed payment,")
+	}
 	if f.Revision == 0 && f.Kind != fact.PaymentDeclined {
 		return nil
 	}

@@ -1,6 +1,8 @@
 package payments
 
 import (
+	"slices"
+
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
@@ -14,7 +16,7 @@ import (
 // readOrder reads the payments of an order into view, and from store format 4 on its history.
 func (d *paymentTxn) readOrder(tx kv.Tx, view *payment.View, order string) (err error) {
 	s := d.store
-	gate := s.db.AtLeast(tx, schema.Format4)
+	gate, amountsGate := s.db.AtLeast(tx, schema.Format4), s.db.AtLeast(tx, schema.Format6)
 	db.Prefetch(tx, s.keys.Meta(schema.MetaIncarnation)) // for announce
 	d.history = history.ReadOrder(s.keys, tx, d.key.Tenant, order)
 	if view.All, err = s.OrderPayments(tx, d.key.Tenant, order); err != nil {
@@ -33,19 +35,52 @@ func (d *paymentTxn) readOrder(tx kv.Tx, view *payment.View, order string) (err 
 		return err
 	}
 	view.History = d.history.History
-	return nil
+	view.History.Format6, err = amountsGate.Wait()
+	return err
 }
 
 // tellHistory passes the payment's new state to its order's history. old is its previous state, or nil. A payment that
 // began before the format was raised has no binding, and keeps the rules that it began under.
 func (d *paymentTxn) tellHistory(tx kv.Tx, view *payment.View, old *payment.Payment) {
-	m := d.result.Payment.Message()
-	if view.History == nil || old != nil && (old.Message() == m || view.History.Payment(m.ID) == nil) {
+	p, h := &d.result.Payment, view.History
+	if h == nil || old != nil && h.Payment(p.ID) == nil {
 		return
 	}
-	m.Cause.By = d.actor
-	d.history.Hear(tx, d.now, m)
-	d.result.Unsettled = d.history.Unsettled()
+
+	if m := p.Message(); old == nil || old.Message() != m {
+		m.Cause.By = d.actor
+		if h.Format6 && m.Outcome == revision.Succeeded {
+			m.Amount = revision.AmountOf(&p.Amount, p.Currency, p.Revision)
+		}
+		d.history.Hear(tx, d.now, m)
+		d.result.Unsettled = d.history.Unsettled()
+	}
+
+	if h.Format6 && len(p.Refunds)+len(h.Returns) > 0 {
+		d.history.HearReturns(tx, d.now, p.ID, returnsOf(p))
+		d.result.Unsettled = d.history.Unsettled()
+	}
+}
+
+// returnsOf returns what a payment has given back. If all of it has gone back, and no benefit with it, nothing says that
+// goods have.
+func returnsOf(p *payment.Payment) (returns []revision.Return) {
+	withBenefits := func(r payment.Refund) bool { return r.State == payment.Succeeded && len(r.Lines) > 0 }
+	onlyPayment := p.RefundedAmount() >= p.Amount && !slices.ContainsFunc(p.Refunds, withBenefits)
+
+	for _, r := range p.Refunds {
+		kind := revision.OfMoney
+		switch {
+		case r.State != payment.Succeeded:
+			continue
+		case r.Taken, onlyPayment:
+			kind = revision.OfPayment
+		case withBenefits(r):
+			kind = revision.OfGoods
+		}
+		returns = append(returns, revision.NewReturn(p.ID, r.ID, min(r.Amount, p.Amount), kind))
+	}
+	return returns
 }
 
 // announce writes the event of a payment that has just succeeded or failed. old is its previous state, or nil.

@@ -173,15 +173,16 @@ const (
 
 // Tags of an approval request.
 const (
-	approvalQuote  tag = iota + 1 // the quote of a proposed commit (format 4)
-	approvalRefund                // the request of a RefundOrder (format 4)
-	approvalCaps                  // the caps of a proposed policy (format 4)
-	approvalAlert                 // a wallet's alert (format 4)
-	approvalTerms                 // Terms.Free and Terms.Replaced (format 4)
-	approvalSettle                // Policy.SettleIntoDebt (format 5)
-	approvalInto                  // Terms.Into (format 5)
-	approvalNotice                // Terms.Notice (format 5)
-	approvalPaidBy                // Terms.PaidBy (format 5)
+	approvalQuote   tag = iota + 1 // the quote of a proposed commit (format 4)
+	approvalRefund                 // the request of a RefundOrder (format 4)
+	approvalCaps                   // the caps of a proposed policy (format 4)
+	approvalAlert                  // a wallet's alert (format 4)
+	approvalTerms                  // Terms.Free and Terms.Replaced (format 4)
+	approvalSettle                 // Policy.SettleIntoDebt (format 5)
+	approvalInto                   // Terms.Into (format 5)
+	approvalNotice                 // Terms.Notice (format 5)
+	approvalPaidBy                 // Terms.PaidBy (format 5)
+	approvalPayment                // what a refund or a reversal says about its payment (format 6)
 )
 
 // EncodeApproval encodes an approval request.
@@ -251,6 +252,9 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.tagged(approvalNotice, terms.Notice != 0, func() { e.duration(terms.Notice) })
 		e.tagged(approvalPaidBy, terms.PaidBy != "", func() { e.str(terms.PaidBy) })
 	}
+	if cart != nil && cart.Refund != nil {
+		e.refundedPayment(approvalPayment, cart.Refund)
+	}
 	return e
 }
 
@@ -301,6 +305,9 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		d.tagged(approvalInto, func() { terms.Into = d.str() })
 		d.tagged(approvalNotice, func() { terms.Notice = d.duration() })
 		d.tagged(approvalPaidBy, func() { terms.PaidBy = d.str() })
+	}
+	if cart := r.Command.Cart; cart != nil && cart.Refund != nil {
+		d.refundedPayment(approvalPayment, cart.Refund)
 	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)

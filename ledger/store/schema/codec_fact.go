@@ -20,6 +20,9 @@ const factRevision tag = 1
 // factSpread tags a fact whose index entries are spread (store format 4).
 const factSpread tag = 2
 
+// factPayment tags what a fact says about a payment's money (store format 6).
+const factPayment tag = 3
+
 // EncodeFact encodes a fact.
 func EncodeFact(r *fact.Row) []byte {
 	e := enc(make([]byte, 0, 160+64*len(r.Effects)))
@@ -60,6 +63,11 @@ func EncodeFact(r *fact.Row) []byte {
 	}
 	e.tagged(factRevision, r.Revision != 0, func() { e.uvarint(r.Revision) })
 	e.tagged(factSpread, r.Spread, func() {})
+	e.tagged(factPayment, r.Amount != nil || r.Payment != "", func() {
+		e.optionalAmount(r.Amount)
+		e.str(r.Payment)
+		e.uvarint(uint64(r.Wallets))
+	})
 	return e
 }
 
@@ -133,6 +141,11 @@ func DecodeFact(order string, id fact.ID, v []byte) (fact.Row, error) {
 	}
 	d.tagged(factRevision, func() { r.Revision = d.uvarint() })
 	d.tagged(factSpread, func() { r.Spread = true })
+	d.tagged(factPayment, func() {
+		r.Amount = d.optionalAmount()
+		r.Payment = d.str()
+		r.Wallets = fact.Wallets(d.bounded(uint64(fact.WalletsKeep)))
+	})
 	return r, d.end()
 }
 

@@ -62,6 +62,7 @@ const (
 	reservationCharges
 	reservationOrder
 	reservationUnpaid
+	reservationVoided
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {

@@ -228,6 +228,30 @@ func (e *enc) charges(r *ledger.Reservation) {
 	})
 }
 
+// voided writes how much each command of r has spent of voided grants (format 6).
+func (e *enc) voided(r *ledger.Reservation) {
+	present := false
+	eachReceipt(r, func(rc *ledger.Receipt) { present = present || rc.Voided != 0 })
+
+	e.tagged(reservationVoided, present, func() {
+		eachReceipt(r, func(rc *ledger.Receipt) { e.svarint(rc.Voided) })
+	})
+}
+
+func (d *dec) voided(r *ledger.Reservation) {
+	d.tagged(reservationVoided, func() {
+		eachReceipt(r, func(rc *ledger.Receipt) { rc.Voided = d.svarint() })
+	})
+}
+
+func eachReceipt(r *ledger.Reservation, visit func(*ledger.Receipt)) {
+	for i := range r.Attempts {
+		for j := range r.Attempts[i].Receipts {
+			visit(&r.Attempts[i].Receipts[j])
+		}
+	}
+}
+
 func (d *dec) charges(r *ledger.Reservation) {
 	d.tagged(reservationCharges, func() {
 		named := &lotDec{dec: new(*d)}

@@ -62,6 +62,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	e.charges(r)
 	e.tagged(reservationOrder, r.InlineOrder != "", func() { e.str(r.InlineOrder) })
 	e.unpaid(r)
+	e.voided(r)
 	return e
 }
 
@@ -175,6 +176,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	d.charges(r)
 	d.tagged(reservationOrder, func() { r.InlineOrder = d.str() })
 	d.unpaid(r)
+	d.voided(r)
 	return d.end()
 }
 

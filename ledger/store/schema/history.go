@@ -103,6 +103,7 @@ func EncodeRevision(r *revision.Revision) []byte {
 			e.flag(r.Lines[i].Gross)
 		}
 	})
+	e.revisionTotal(r)
 	return e
 }
 
@@ -123,6 +124,7 @@ func DecodeRevision(number uint64, v []byte) (revision.Revision, error) {
 			r.Lines[i].Gross = d.flag()
 		}
 	})
+	d.revisionTotal(&r)
 	return r, d.end()
 }
 
@@ -164,6 +166,7 @@ func EncodeBindings(b *revision.Bindings) []byte {
 			e.str(p.Payer)
 		}
 	})
+	e.bindingsTotal(b)
 	return e
 }
 
@@ -187,6 +190,7 @@ func DecodeBindings(v []byte) (revision.Bindings, error) {
 			p.LastHeld, p.Original, p.Payer = d.uvarint(), d.uvarint(), d.str()
 		}
 	})
+	d.bindingsTotal(&b)
 	return b, d.end()
 }
 
@@ -195,9 +199,10 @@ const (
 	orderDue tag = iota + 1
 	orderRecorded
 	orderHistory
+	orderTotal
 )
 
-// orderTags appends what formats 4 and 5 add to an order's row.
+// orderTags appends what formats 4 to 6 add to an order's row.
 func (e *enc) orderTags(o *order.Row) {
 	p := o.Pending
 	e.tagged(orderDue, p == nil && !o.Due.IsZero(), func() { e.time(o.Due) })
@@ -219,6 +224,7 @@ func (e *enc) orderTags(o *order.Row) {
 		}
 	})
 	e.tagged(orderHistory, o.InlineHistory != "", func() { e.str(o.InlineHistory) })
+	e.changeTotal(p)
 }
 
 func (d *dec) orderTags(o *order.Row) {
@@ -228,6 +234,7 @@ func (d *dec) orderTags(o *order.Row) {
 		d.recordedChange(o.Pending)
 	}
 	d.tagged(orderHistory, func() { o.InlineHistory = d.str() })
+	d.changeTotal(o.Pending)
 }
 
 func (d *dec) recordedChange(p *order.Change) {

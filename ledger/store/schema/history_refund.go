@@ -43,6 +43,7 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 		e.flag(s.Done)
 	}
 	e.tagged(refundScope, r.Scope != revision.WholeOrder, func() { e.uvarint(uint64(r.Scope)) })
+	e.refundTotal(r)
 	return e
 }
 
@@ -62,7 +63,8 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 		s.Done = d.flag()
 		r.Shares = append(r.Shares, s)
 	}
-	d.tagged(refundScope, func() { r.Scope = revision.Scope(d.bounded(uint64(revision.LastPayment))) })
+	d.tagged(refundScope, func() { r.Scope = revision.Scope(d.bounded(uint64(revision.NoBenefit))) })
+	d.refundTotal(&r)
 	return r, d.end()
 }
 

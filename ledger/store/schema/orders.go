@@ -131,7 +131,7 @@ func (e *enc) orderChange(p *order.Change) {
 }
 
 func (d *dec) orderChange(key ledger.OrderKey) *order.Change {
-	p := &order.Change{Phase: order.Phase(d.bounded(uint64(order.Refund))), Revision: d.uvarint(), Digest: d.str(), Started: d.time(), Refusals: d.refusals()}
+	p := &order.Change{Phase: order.Phase(d.bounded(uint64(order.Requote))), Revision: d.uvarint(), Digest: d.str(), Started: d.time(), Refusals: d.refusals()}
 	c := ledger.Command{Key: key, Op: d.op(), ID: d.str(), Correlation: d.str(), TTL: time.Duration(d.svarint()) * time.Millisecond}
 	var carrier ledger.Attempt // the attributes are encoded like those of an attempt
 	d.uses(&carrier)
@@ -179,8 +179,12 @@ func (e *enc) quote(q *ledger.Quote) {
 	e.str(q.ID)
 	e.uvarint(uint64(q.Rounding))
 	e.funders(q.Funders)
-	e.uvarint(uint64(len(q.Lines)))
-	for _, l := range q.Lines {
+	e.quoteLines(q.Lines)
+}
+
+func (e *enc) quoteLines(lines []ledger.QuoteLine) {
+	e.uvarint(uint64(len(lines)))
+	for _, l := range lines {
 		e.str(l.ID)
 		e.svarint(l.Quantity)
 		e.svarint(l.Amount)
@@ -205,10 +209,15 @@ func (d *dec) cartBenefit(tenant string) ledger.CartBenefit {
 func (d *dec) quote() *ledger.Quote {
 	q := &ledger.Quote{ID: d.str(), Rounding: ledger.Rounding(d.bounded(uint64(ledger.RoundUp)))}
 	q.Funders = d.funders()
-	for range d.bounded(ledger.MaxQuoteLines) {
-		q.Lines = append(q.Lines, ledger.QuoteLine{ID: d.str(), Quantity: d.svarint(), Amount: d.svarint()})
-	}
+	q.Lines = d.quoteLines()
 	return q
+}
+
+func (d *dec) quoteLines() (lines []ledger.QuoteLine) {
+	for range d.bounded(ledger.MaxQuoteLines) {
+		lines = append(lines, ledger.QuoteLine{ID: d.str(), Quantity: d.svarint(), Amount: d.svarint()})
+	}
+	return lines
 }
 
 // Size limits of a stored rejection. An order's row holds up to two lists of rejections as well as the cart's quotes,

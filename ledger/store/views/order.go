@@ -45,7 +45,7 @@ func (s *Views) readOrder(r kv.Reader, tenant, id string) (*order.Order, error) 
 	if err := record.Wait(); err != nil {
 		return nil, err
 	}
-	o := &order.Order{Row: record.Row(), History: record.History}
+	o := &order.Order{Row: record.Row(), History: record.History, Now: s.db.Now()}
 	for _, row := range stored {
 		res, err := s.keys.DecodeReservationRow(row)
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 
 // Repair returns the command that fixes a case of the explained order, with its description; see [casefile.Case.Repair].
 func (ex *Explanation) Repair(c *casefile.Case) (cmd ledger.Command, text string, ok bool) {
-	if c.Kind != casefile.FactException {
+	if !c.Kind.OfFact() {
 		return c.Repair(ex.Reservations)
 	}
 	ex.payments.Reservations = ex.Reservations

@@ -979,6 +979,13 @@ components:
           description: The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the benefit; it counts as one use. A different code replaces the hold.
           maxLength: 128
           type: string
+        code_type:
+          description: What the code must be. Any other is rejected like an unknown code. Without it, a coupon that is typed as a gift card pays the whole amount from its campaign.
+          enum:
+            - CODE_TYPE_UNSPECIFIED
+            - CODE_TYPE_COUPON
+            - CODE_TYPE_GIFT_CARD
+          type: string
         currency:
           description: Must match the budget's currency. Defaults to the currency of the request.
           maxLength: 12
@@ -1199,6 +1206,13 @@ components:
         code:
           description: The code as the customer typed it.
           maxLength: 128
+          type: string
+        code_type:
+          description: If set, a code of the other type is refused like an unknown one.
+          enum:
+            - CODE_TYPE_UNSPECIFIED
+            - CODE_TYPE_COUPON
+            - CODE_TYPE_GIFT_CARD
           type: string
         order_id:
           description: The order that would redeem the code, or a session. Guesses are counted by it if no attribute identifies the customer. A request with neither is rejected, except from operators and proposers.
@@ -1643,6 +1657,8 @@ components:
           $ref: '#/components/schemas/ResolveRequest'
         reverse:
           $ref: '#/components/schemas/ReverseRequest'
+        reverse_payment:
+          $ref: '#/components/schemas/ReversePaymentRequest'
         settle:
           $ref: '#/components/schemas/SettleRequest'
       type: object
@@ -1669,9 +1685,18 @@ components:
       type: object
     CommitOrderRequest:
       properties:
+        amount_minor:
+          description: The payment's amount. If unset, it counts as what was due when its revision was held. A higher amount for the same payment replaces the earlier one. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
+          type: string
+        currency:
+          description: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+          maxLength: 12
           type: string
         order_id:
           maxLength: 128
@@ -2747,6 +2772,11 @@ components:
       type: object
     ExplainOrderResponse:
       properties:
+        open_case_ids:
+          description: The ids of the order's open cases.
+          items:
+            type: string
+          type: array
         order_id:
           type: string
         reservations:
@@ -3524,8 +3554,13 @@ components:
           items:
             type: string
           type: array
+        payments:
+          description: The payments that have succeeded, oldest first, including those that have gone back or bought nothing.
+          items:
+            $ref: '#/components/schemas/OrderPayment'
+          type: array
         refunds:
-          description: The refunds made with RefundOrder, oldest first.
+          description: The refunds and reversals, oldest first.
           items:
             $ref: '#/components/schemas/OrderRefund'
           type: array
@@ -3913,6 +3948,11 @@ components:
           description: The version of the cart, which must increase with each change. The same revision again is a retry, and a lower one is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it arrives.
           example: "42"
           pattern: ^[0-9]+$
+          type: string
+        total_minor:
+          description: The order's price in currency, with tax and shipping, before the listed benefits and without what was refunded. With it, the response says what is due, and up_to benefits take at most what the other benefits and the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
         ttl:
           description: How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required unless there are no benefits.
@@ -5285,6 +5325,11 @@ components:
       type: object
     NewFact:
       properties:
+        amount_minor:
+          description: The amount of a payment that has succeeded, or what a refund or a reversal gives back of payment_id. A success with an amount requires reference_id, and cannot have lines.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         attempt:
           description: |-
             For a job, the attempt number, which defaults to 1. For an order, the default attempt of the fact's lines.
@@ -5317,6 +5362,8 @@ components:
             - FACT_KIND_JOB_FAILED
             - FACT_KIND_ORDER_COMPLETED
             - FACT_KIND_PAYMENT_DECLINED
+            - FACT_KIND_PAYMENT_REVERSED
+            - FACT_KIND_ORDER_UNBALANCED
           type: string
         lines:
           description: The benefits that the fact applies to, up to 128. If empty, the fact applies to the order's benefits, also up to 128. Must be empty for a job.
@@ -5325,6 +5372,9 @@ components:
           type: array
         order_id:
           description: The order id or job id.
+          type: string
+        payment_id:
+          description: The payment that a reversal, or a refund with amount_minor, gives back.
           type: string
         reference_id:
           description: The payment id or refund id.
@@ -5336,6 +5386,13 @@ components:
           type: string
         source:
           description: The reporting system. Together, source and event_id identify the fact.
+          type: string
+        wallets:
+          description: For a reversal, whether gift cards and store credit return.
+          enum:
+            - REVERSAL_WALLETS_UNSPECIFIED
+            - REVERSAL_WALLETS_RETURN
+            - REVERSAL_WALLETS_KEEP
           type: string
       type: object
     NewJob:
@@ -5371,6 +5428,21 @@ components:
           items:
             $ref: '#/components/schemas/BenefitState'
           type: array
+        currency:
+          type: string
+        difference_minor:
+          description: How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a total.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        due_minor:
+          description: 'The amount to charge: the total, less the benefits and the payments that stand. It is never negative, and expiry does not change it. Unset without a total, or if the amount of a payment or a refund is unknown.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        holds_ended:
+          description: True if the revision's holds have expired or returned. Hold a new revision before you charge the customer.
+          type: boolean
         note:
           description: Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds. Empty otherwise.
           type: string
@@ -5379,12 +5451,33 @@ components:
         refund:
           allOf:
             - $ref: '#/components/schemas/OrderRefund'
-          description: The refund, in the response to RefundOrder.
+          description: The refund, in the response to RefundOrder or ReversePayment.
         replayed:
           description: 'True if the command had already taken effect. The benefits are then in their current state: they may have expired since.'
           type: boolean
         revision:
           description: The current revision, or 0. It is the last one that was accepted, unless the payment of an earlier one voided it.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        total_minor:
+          description: The total of the revision, less later refunds, and its currency. Unset if the revision states none.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        verdict:
+          description: Whether to ship. An unpaid edit does not change it.
+          enum:
+            - ORDER_VERDICT_UNSPECIFIED
+            - ORDER_VERDICT_UNPAID
+            - ORDER_VERDICT_SHIP
+            - ORDER_VERDICT_UNDERPAID
+            - ORDER_VERDICT_OVERPAID
+            - ORDER_VERDICT_REFUNDED
+            - ORDER_VERDICT_REVIEW
+          type: string
+        verdict_revision:
+          description: The revision that the verdict is about, which may be older than revision. 0 if nothing is paid.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -5431,14 +5524,55 @@ components:
       required:
         - order_id
       type: object
+    OrderPayment:
+      description: OrderPayment is a successful payment of an order.
+      properties:
+        amount_minor:
+          description: Its amount, and what is left of it after refunds and reversals. Unset if the amount is unknown.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        currency:
+          type: string
+        payment_id:
+          description: Empty for a commit without a payment id.
+          type: string
+        returned:
+          description: True if all of it has gone back.
+          type: boolean
+        revision:
+          description: The revision that it was made for.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        standing_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     OrderRefund:
-      description: OrderRefund is a refund made with RefundOrder.
+      description: OrderRefund is a refund made with RefundOrder, or a reversal made with ReversePayment.
       properties:
         note:
-          description: Why the refund or its undo has moved less than was asked. Empty otherwise.
+          description: Why the refund or its undo has moved less than was asked, which benefits it has left out for lack of a quote, and which shares cannot be spent. Empty otherwise.
+          type: string
+        other_payment_ids:
+          description: The other payments that stood when this refund of everything named one. The whole order is refunded, so refund them too.
+          items:
+            type: string
+          type: array
+        payment_amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        payment_id:
+          description: The payment that the request named, and the amount that it stated for it.
           type: string
         refund_id:
           type: string
+        reversal:
+          description: True if only the payment has gone back, so that the order's total stays.
+          type: boolean
         shares:
           description: What each benefit returned, sorted by key. An undone refund still lists them.
           items:
@@ -6327,6 +6461,11 @@ components:
           type: array
         order_id:
           maxLength: 128
+          type: string
+        payment_amount_minor:
+          description: What the payment gives back; it requires payment_id, unless it is 0. The order's total falls by this amount and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial capture. It excludes everything. After a refund of lines without it, Coffer cannot say what is due for an edit; a repeat of the refund may add it.
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
         payment_id:
           description: 'The payment that the provider has refunded. With it, a refund that does not fit yet is not rejected: it waits for the payment''s commit, and opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment returns no benefit.'
@@ -7270,6 +7409,50 @@ components:
           $ref: '#/components/schemas/QueueJob'
         replayed:
           type: boolean
+      type: object
+    ReversePaymentRequest:
+      properties:
+        amount_minor:
+          description: How much has gone back. If unset, all of it has. A part returns no benefit, and parts that reach the whole act as the whole. Together, reversals never count for more than the payment.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        order_id:
+          maxLength: 128
+          type: string
+        payment_id:
+          description: The payment that has gone back. Required unless undo is set.
+          maxLength: 128
+          type: string
+        reversal_id:
+          description: The reversal's id within the order, such as that of the dispute. It must differ from the ids of the order's refunds.
+          maxLength: 128
+          type: string
+        undo:
+          description: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is final for this id, and spends the benefits again only if the paid revision lacks them.
+          type: boolean
+        wallets:
+          description: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
+          enum:
+            - REVERSAL_WALLETS_UNSPECIFIED
+            - REVERSAL_WALLETS_RETURN
+            - REVERSAL_WALLETS_KEEP
+          type: string
+      required:
+        - order_id
+        - reversal_id
+        - amount_minor
+      type: object
+    ReversePaymentResponse:
+      properties:
+        order:
+          allOf:
+            - $ref: '#/components/schemas/Order'
+          description: The order, with this reversal in its refund field.
       type: object
     ReverseRequest:
       properties:
@@ -12893,6 +13076,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Reverse
+      tags:
+        - ReservationService
+  /coffer.v1.ReservationService/ReversePayment:
+    post:
+      description: 'ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return, unless the other payments cover the order. A reversal that arrives before its payment waits for it.'
+      operationId: ReservationReversePayment
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ReversePaymentRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ReversePaymentResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ReversePayment
       tags:
         - ReservationService
   /coffer.v1.SagaService/CompensateSaga:

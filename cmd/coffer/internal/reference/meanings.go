@@ -35,6 +35,8 @@ var meanings = map[ledger.Code]string{
 	ledger.BatchNotFound:          "The tenant has no such batch of coupon codes.",
 	ledger.StaleRevision:          "The order already has a newer revision, or this revision was released or voided by a payment.",
 	ledger.PaymentInProgress:      "The revision cannot be held beside the one that a payment in flight buys.",
+	ledger.TotalTooLow:            "The order's total is less than its fixed benefits and what is paid.",
+	ledger.PaymentTooLow:          "The payment is less than is due for its revision.",
 	ledger.AmbiguousAmount:        "The amount of a partly refunded benefit may or may not include its refunds.",
 	ledger.OrderPending:           "Another change of the same order is in progress.",
 	ledger.ReservationNotFound:    "No such reservation or charge exists.",

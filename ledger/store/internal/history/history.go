@@ -161,21 +161,30 @@ func (o *Order) Adopt() error {
 		return nil
 	}
 
-	rows, _, err := o.places.Reservations.Wait()
+	benefits, err := o.benefits()
 	if err != nil {
 		return err
 	}
+
+	o.History.Adopt(benefits, o.row.Released)
+	return nil
+}
+
+func (o *Order) benefits() (revision.Benefits, error) {
+	rows, _, err := o.places.Reservations.Wait()
+	if err != nil {
+		return nil, err
+	}
+
 	reservations := make([]ledger.Reservation, len(rows))
 	for i, row := range rows {
 		res, err := o.rows.keys.DecodeReservationRow(row)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		reservations[i] = *res
 	}
-
-	o.History.Adopt(revision.BenefitsOf(reservations), o.row.Released)
-	return nil
+	return revision.BenefitsOf(reservations), nil
 }
 
 // Row returns the order's row, which is empty if it has none.
@@ -201,7 +210,37 @@ func (o *Order) Hear(tx kv.Tx, now time.Time, m revision.Message) {
 	}
 
 	_, work := o.History.Hear(m)
+	o.store(tx, now, work)
+}
 
+// HearReturns is like Hear for what a registered payment has given back.
+func (o *Order) HearReturns(tx kv.Tx, now time.Time, payment string, returns []revision.Return) {
+	if !o.Overfull {
+		o.store(tx, now, o.History.HearReturns(payment, returns))
+	}
+}
+
+// AcceptGap records that a person accepts what the customer has given.
+func (o *Order) AcceptGap(tx kv.Tx, now time.Time) error {
+	if o.Unsettled() { // the gap may be about to change
+		return ledger.OrderIsPending(o.rows.id)
+	}
+	if o.Overfull {
+		return nil
+	}
+
+	benefits, err := o.benefits()
+	if err != nil {
+		return err
+	}
+
+	o.History.AcceptGap(benefits)
+	o.store(tx, now, false)
+	return nil
+}
+
+// store writes the changes of the history, and makes the order due if they leave work.
+func (o *Order) store(tx kv.Tx, now time.Time, work bool) {
 	next := o.Row()
 	changed := o.rows.Write(tx, o.History, &next, IsInline(o.row))
 	if work && o.row != nil && !o.Unsettled() {

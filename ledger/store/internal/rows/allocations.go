@@ -50,7 +50,8 @@ func (s *Rows) prefetchForEdit(o *Order, c *ledger.Command) {
 	for _, res := range o.Benefits {
 		a := revision.Active(res)
 		forPending := o.Pending != nil && revision.ShapesNextQuote(a, o.Pending.Command.Cart)
-		if forPending || revision.ShapesNextQuote(a, c.Cart) {
+		forPurchase := a != nil && revision.IsPaid(a) && o.History.HasUnpaidEdit()
+		if forPending || forPurchase || revision.ShapesNextQuote(a, c.Cart) {
 			s.prefetchAllocationsOf(res, c)
 		}
 	}

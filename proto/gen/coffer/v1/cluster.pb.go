@@ -703,8 +703,8 @@ type ForwardCommandsResponse struct {
 	Results []*CommandResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
 	// The commands on whole orders that are not complete.
 	Pending []*PendingSteps `protobuf:"bytes,2,rep,name=pending,proto3" json:"pending,omitempty"`
-	// The indexes of the commands whose wallets several nodes are writing. Such commands are slow, so the forwarding node
-	// sends the next ones in a separate request.
+	// The indexes of the commands whose wallets several nodes are writing, or whose campaigns are running out of funds.
+	// Such commands are slow, so the forwarding node sends the next ones in a separate request.
 	Contended     []uint32 `protobuf:"varint,3,rep,packed,name=contended,proto3" json:"contended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

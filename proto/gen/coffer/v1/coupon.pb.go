@@ -1043,7 +1043,9 @@ type CheckCodeRequest struct {
 	// customer. A request with neither is rejected, except from operators and proposers.
 	OrderId string `protobuf:"bytes,3,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// If set, a code of another budget is refused.
-	Budget        string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
+	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
+	// If set, a code of the other type is refused like an unknown one.
+	CodeType      CodeType `protobuf:"varint,5,opt,name=code_type,json=codeType,proto3,enum=coffer.v1.CodeType" json:"code_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1104,6 +1106,13 @@ func (x *CheckCodeRequest) GetBudget() string {
 		return x.Budget
 	}
 	return ""
+}
+
+func (x *CheckCodeRequest) GetCodeType() CodeType {
+	if x != nil {
+		return x.CodeType
+	}
+	return CodeType_CODE_TYPE_UNSPECIFIED
 }
 
 type CheckCodeResponse struct {
@@ -3688,7 +3697,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x05terms\x18\a \x01(\v2\x14.coffer.v1.CodeTermsR\x05terms\"[\n" +
 	"\x12CreateCodeResponse\x12)\n" +
 	"\x06coupon\x18\x01 \x01(\v2\x11.coffer.v1.CouponR\x06coupon\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x8f\x02\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xcb\x02\n" +
 	"\x10CheckCodeRequest\x12\x1e\n" +
 	"\x04code\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x04code\x12U\n" +
@@ -3696,7 +3705,8 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"attributes\x18\x02 \x03(\v2+.coffer.v1.CheckCodeRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
 	"attributes\x12#\n" +
 	"\border_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderId\x12 \n" +
-	"\x06budget\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x1a=\n" +
+	"\x06budget\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12:\n" +
+	"\tcode_type\x18\x05 \x01(\x0e2\x13.coffer.v1.CodeTypeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bcodeType\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd5\x03\n" +
@@ -4026,10 +4036,11 @@ var file_coffer_v1_coupon_proto_goTypes = []any{
 	(*timestamppb.Timestamp)(nil),      // 53: google.protobuf.Timestamp
 	(*durationpb.Duration)(nil),        // 54: google.protobuf.Duration
 	(*LimitException)(nil),             // 55: coffer.v1.LimitException
-	(*ErrorDetail)(nil),                // 56: coffer.v1.ErrorDetail
-	(*LimitUsage)(nil),                 // 57: coffer.v1.LimitUsage
-	(*CommandError)(nil),               // 58: coffer.v1.CommandError
-	(*RegionConfirmations)(nil),        // 59: coffer.v1.RegionConfirmations
+	(CodeType)(0),                      // 56: coffer.v1.CodeType
+	(*ErrorDetail)(nil),                // 57: coffer.v1.ErrorDetail
+	(*LimitUsage)(nil),                 // 58: coffer.v1.LimitUsage
+	(*CommandError)(nil),               // 59: coffer.v1.CommandError
+	(*RegionConfirmations)(nil),        // 60: coffer.v1.RegionConfirmations
 }
 var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	53, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
@@ -4053,93 +4064,94 @@ var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	4,  // 18: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
 	6,  // 19: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
 	52, // 20: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
-	56, // 21: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	0,  // 22: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
-	53, // 23: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
-	13, // 24: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
-	53, // 25: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
-	6,  // 26: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	57, // 27: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
-	1,  // 28: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 29: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	1,  // 30: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 31: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	5,  // 32: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
-	6,  // 33: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	20, // 34: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
-	21, // 35: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
-	58, // 36: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
-	23, // 37: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
-	6,  // 38: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	59, // 39: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	4,  // 40: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	7,  // 41: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 42: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 43: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 44: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 45: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 46: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 47: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 48: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 49: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
-	7,  // 50: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	53, // 51: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
-	53, // 52: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
-	55, // 53: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
-	6,  // 54: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	59, // 55: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	7,  // 56: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	6,  // 57: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
-	6,  // 58: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
-	11, // 59: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
-	12, // 60: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
-	58, // 61: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
-	50, // 62: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
-	9,  // 63: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
-	11, // 64: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
-	49, // 65: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
-	14, // 66: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
-	16, // 67: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
-	18, // 68: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
-	20, // 69: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
-	22, // 70: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
-	25, // 71: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
-	27, // 72: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
-	41, // 73: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
-	45, // 74: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
-	47, // 75: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
-	29, // 76: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
-	31, // 77: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
-	33, // 78: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
-	35, // 79: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
-	37, // 80: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
-	43, // 81: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
-	39, // 82: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
-	10, // 83: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
-	12, // 84: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
-	51, // 85: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
-	15, // 86: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
-	17, // 87: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
-	19, // 88: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
-	21, // 89: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
-	24, // 90: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
-	26, // 91: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
-	28, // 92: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
-	42, // 93: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
-	46, // 94: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
-	48, // 95: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
-	30, // 96: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
-	32, // 97: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
-	34, // 98: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
-	36, // 99: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
-	38, // 100: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
-	44, // 101: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
-	40, // 102: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
-	83, // [83:103] is the sub-list for method output_type
-	63, // [63:83] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	56, // 21: coffer.v1.CheckCodeRequest.code_type:type_name -> coffer.v1.CodeType
+	57, // 22: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	0,  // 23: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
+	53, // 24: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
+	13, // 25: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
+	53, // 26: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
+	6,  // 27: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	58, // 28: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
+	1,  // 29: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 30: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	1,  // 31: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 32: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	5,  // 33: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
+	6,  // 34: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	20, // 35: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
+	21, // 36: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
+	59, // 37: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
+	23, // 38: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
+	6,  // 39: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	60, // 40: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	4,  // 41: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	7,  // 42: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 43: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 44: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 45: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 46: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 47: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 48: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 49: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 50: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
+	7,  // 51: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	53, // 52: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
+	53, // 53: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
+	55, // 54: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
+	6,  // 55: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	60, // 56: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	7,  // 57: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	6,  // 58: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
+	6,  // 59: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
+	11, // 60: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
+	12, // 61: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
+	59, // 62: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
+	50, // 63: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
+	9,  // 64: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
+	11, // 65: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
+	49, // 66: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
+	14, // 67: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
+	16, // 68: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
+	18, // 69: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
+	20, // 70: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
+	22, // 71: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
+	25, // 72: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
+	27, // 73: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
+	41, // 74: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
+	45, // 75: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
+	47, // 76: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
+	29, // 77: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
+	31, // 78: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
+	33, // 79: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
+	35, // 80: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
+	37, // 81: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
+	43, // 82: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
+	39, // 83: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
+	10, // 84: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
+	12, // 85: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
+	51, // 86: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
+	15, // 87: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
+	17, // 88: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
+	19, // 89: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
+	21, // 90: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
+	24, // 91: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
+	26, // 92: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
+	28, // 93: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
+	42, // 94: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
+	46, // 95: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
+	48, // 96: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
+	30, // 97: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
+	32, // 98: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
+	34, // 99: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
+	36, // 100: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
+	38, // 101: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
+	44, // 102: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
+	40, // 103: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
+	84, // [84:104] is the sub-list for method output_type
+	64, // [64:84] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_coupon_proto_init() }

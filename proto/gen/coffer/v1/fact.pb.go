@@ -54,21 +54,28 @@ const (
 	// The payment was refused, and the customer may try again under the same id. The holds last until they expire. It has
 	// no lines, and no effect once the payment has succeeded.
 	FactKind_FACT_KIND_PAYMENT_DECLINED FactKind = 9
+	// A payment has gone back, as in ReversePayment. reference_id is the reversal's id, and payment_id and wallets are
+	// required. REFUND_CANCELLED undoes it.
+	FactKind_FACT_KIND_PAYMENT_REVERSED FactKind = 10
+	// An order is underpaid, overpaid or unclear. Only the server reports this. ResolveFact accepts the difference.
+	FactKind_FACT_KIND_ORDER_UNBALANCED FactKind = 11
 )
 
 // Enum value maps for FactKind.
 var (
 	FactKind_name = map[int32]string{
-		0: "FACT_KIND_UNSPECIFIED",
-		1: "FACT_KIND_PAYMENT_SUCCEEDED",
-		2: "FACT_KIND_PAYMENT_FAILED",
-		3: "FACT_KIND_ORDER_CANCELLED",
-		4: "FACT_KIND_REFUND_SUCCEEDED",
-		5: "FACT_KIND_REFUND_CANCELLED",
-		6: "FACT_KIND_JOB_SUCCEEDED",
-		7: "FACT_KIND_JOB_FAILED",
-		8: "FACT_KIND_ORDER_COMPLETED",
-		9: "FACT_KIND_PAYMENT_DECLINED",
+		0:  "FACT_KIND_UNSPECIFIED",
+		1:  "FACT_KIND_PAYMENT_SUCCEEDED",
+		2:  "FACT_KIND_PAYMENT_FAILED",
+		3:  "FACT_KIND_ORDER_CANCELLED",
+		4:  "FACT_KIND_REFUND_SUCCEEDED",
+		5:  "FACT_KIND_REFUND_CANCELLED",
+		6:  "FACT_KIND_JOB_SUCCEEDED",
+		7:  "FACT_KIND_JOB_FAILED",
+		8:  "FACT_KIND_ORDER_COMPLETED",
+		9:  "FACT_KIND_PAYMENT_DECLINED",
+		10: "FACT_KIND_PAYMENT_REVERSED",
+		11: "FACT_KIND_ORDER_UNBALANCED",
 	}
 	FactKind_value = map[string]int32{
 		"FACT_KIND_UNSPECIFIED":       0,
@@ -81,6 +88,8 @@ var (
 		"FACT_KIND_JOB_FAILED":        7,
 		"FACT_KIND_ORDER_COMPLETED":   8,
 		"FACT_KIND_PAYMENT_DECLINED":  9,
+		"FACT_KIND_PAYMENT_REVERSED":  10,
+		"FACT_KIND_ORDER_UNBALANCED":  11,
 	}
 )
 
@@ -266,6 +275,13 @@ type NewFact struct {
 	// with lines. 0 means the one that was current when the server first heard of the payment. The fact waits for a
 	// revision that has not arrived yet.
 	Revision uint64 `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The amount of a payment that has succeeded, or what a refund or a reversal gives back of payment_id. A success
+	// with an amount requires reference_id, and cannot have lines.
+	AmountMinor *int64 `protobuf:"varint,10,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
+	// The payment that a reversal, or a refund with amount_minor, gives back.
+	PaymentId string `protobuf:"bytes,11,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
+	// For a reversal, whether gift cards and store credit return.
+	Wallets ReversalWallets `protobuf:"varint,12,opt,name=wallets,proto3,enum=coffer.v1.ReversalWallets" json:"wallets,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -363,6 +379,27 @@ func (x *NewFact) GetRevision() uint64 {
 		return x.Revision
 	}
 	return 0
+}
+
+func (x *NewFact) GetAmountMinor() int64 {
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
+	}
+	return 0
+}
+
+func (x *NewFact) GetPaymentId() string {
+	if x != nil {
+		return x.PaymentId
+	}
+	return ""
+}
+
+func (x *NewFact) GetWallets() ReversalWallets {
+	if x != nil {
+		return x.Wallets
+	}
+	return ReversalWallets_REVERSAL_WALLETS_UNSPECIFIED
 }
 
 func (x *NewFact) GetCorrelationId() string {
@@ -1166,7 +1203,7 @@ const file_coffer_v1_fact_proto_rawDesc = "" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12!\n" +
-	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\"\xc7\x02\n" +
+	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\"\xd5\x03\n" +
 	"\aNewFact\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x19\n" +
 	"\bevent_id\x18\x02 \x01(\tR\aeventId\x12'\n" +
@@ -1176,8 +1213,14 @@ const file_coffer_v1_fact_proto_rawDesc = "" +
 	"\aattempt\x18\x06 \x01(\rR\aattempt\x12)\n" +
 	"\x05lines\x18\a \x03(\v2\x13.coffer.v1.FactLineR\x05lines\x12\x1a\n" +
 	"\bcurrency\x18\b \x01(\tR\bcurrency\x12\x1a\n" +
-	"\brevision\x18\t \x01(\x04R\brevision\x12%\n" +
-	"\x0ecorrelation_id\x18\x0f \x01(\tR\rcorrelationId\"n\n" +
+	"\brevision\x18\t \x01(\x04R\brevision\x12&\n" +
+	"\famount_minor\x18\n" +
+	" \x01(\x03H\x00R\vamountMinor\x88\x01\x01\x12\x1d\n" +
+	"\n" +
+	"payment_id\x18\v \x01(\tR\tpaymentId\x124\n" +
+	"\awallets\x18\f \x01(\x0e2\x1a.coffer.v1.ReversalWalletsR\awallets\x12%\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tR\rcorrelationIdB\x0f\n" +
+	"\r_amount_minor\"n\n" +
 	"\n" +
 	"FactEffect\x122\n" +
 	"\toperation\x18\x01 \x01(\x0e2\x14.coffer.v1.OperationR\toperation\x12,\n" +
@@ -1240,7 +1283,7 @@ const file_coffer_v1_fact_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x04R\x06reason\"V\n" +
 	"\x13ResolveFactResponse\x12#\n" +
 	"\x04fact\x18\x01 \x01(\v2\x0f.coffer.v1.FactR\x04fact\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed*\xb9\x02\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed*\xf9\x02\n" +
 	"\bFactKind\x12\x19\n" +
 	"\x15FACT_KIND_UNSPECIFIED\x10\x00\x12\x1f\n" +
 	"\x1bFACT_KIND_PAYMENT_SUCCEEDED\x10\x01\x12\x1c\n" +
@@ -1251,7 +1294,10 @@ const file_coffer_v1_fact_proto_rawDesc = "" +
 	"\x17FACT_KIND_JOB_SUCCEEDED\x10\x06\x12\x18\n" +
 	"\x14FACT_KIND_JOB_FAILED\x10\a\x12\x1d\n" +
 	"\x19FACT_KIND_ORDER_COMPLETED\x10\b\x12\x1e\n" +
-	"\x1aFACT_KIND_PAYMENT_DECLINED\x10\t*\x8a\x01\n" +
+	"\x1aFACT_KIND_PAYMENT_DECLINED\x10\t\x12\x1e\n" +
+	"\x1aFACT_KIND_PAYMENT_REVERSED\x10\n" +
+	"\x12\x1e\n" +
+	"\x1aFACT_KIND_ORDER_UNBALANCED\x10\v*\x8a\x01\n" +
 	"\tFactState\x12\x1a\n" +
 	"\x16FACT_STATE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12FACT_STATE_PENDING\x10\x01\x12\x16\n" +
@@ -1297,47 +1343,49 @@ var file_coffer_v1_fact_proto_goTypes = []any{
 	(*RetryFactResponse)(nil),     // 14: coffer.v1.RetryFactResponse
 	(*ResolveFactRequest)(nil),    // 15: coffer.v1.ResolveFactRequest
 	(*ResolveFactResponse)(nil),   // 16: coffer.v1.ResolveFactResponse
-	(Operation)(0),                // 17: coffer.v1.Operation
-	(*Outcome)(nil),               // 18: coffer.v1.Outcome
-	(*timestamppb.Timestamp)(nil), // 19: google.protobuf.Timestamp
-	(*ErrorDetail)(nil),           // 20: coffer.v1.ErrorDetail
+	(ReversalWallets)(0),          // 17: coffer.v1.ReversalWallets
+	(Operation)(0),                // 18: coffer.v1.Operation
+	(*Outcome)(nil),               // 19: coffer.v1.Outcome
+	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
+	(*ErrorDetail)(nil),           // 21: coffer.v1.ErrorDetail
 }
 var file_coffer_v1_fact_proto_depIdxs = []int32{
 	0,  // 0: coffer.v1.NewFact.kind:type_name -> coffer.v1.FactKind
 	2,  // 1: coffer.v1.NewFact.lines:type_name -> coffer.v1.FactLine
-	17, // 2: coffer.v1.FactEffect.operation:type_name -> coffer.v1.Operation
-	18, // 3: coffer.v1.FactEffect.outcome:type_name -> coffer.v1.Outcome
-	3,  // 4: coffer.v1.Fact.fact:type_name -> coffer.v1.NewFact
-	1,  // 5: coffer.v1.Fact.state:type_name -> coffer.v1.FactState
-	19, // 6: coffer.v1.Fact.receive_time:type_name -> google.protobuf.Timestamp
-	19, // 7: coffer.v1.Fact.settle_time:type_name -> google.protobuf.Timestamp
-	19, // 8: coffer.v1.Fact.deadline_time:type_name -> google.protobuf.Timestamp
-	19, // 9: coffer.v1.Fact.due_time:type_name -> google.protobuf.Timestamp
-	4,  // 10: coffer.v1.Fact.effects:type_name -> coffer.v1.FactEffect
-	3,  // 11: coffer.v1.SubmitFactsRequest.facts:type_name -> coffer.v1.NewFact
-	8,  // 12: coffer.v1.SubmitFactsResponse.results:type_name -> coffer.v1.SubmitFactsResult
-	5,  // 13: coffer.v1.SubmitFactsResult.fact:type_name -> coffer.v1.Fact
-	20, // 14: coffer.v1.SubmitFactsResult.error:type_name -> coffer.v1.ErrorDetail
-	5,  // 15: coffer.v1.GetFactResponse.fact:type_name -> coffer.v1.Fact
-	1,  // 16: coffer.v1.ListFactsRequest.state:type_name -> coffer.v1.FactState
-	5,  // 17: coffer.v1.ListFactsResponse.facts:type_name -> coffer.v1.Fact
-	5,  // 18: coffer.v1.RetryFactResponse.fact:type_name -> coffer.v1.Fact
-	5,  // 19: coffer.v1.ResolveFactResponse.fact:type_name -> coffer.v1.Fact
-	6,  // 20: coffer.v1.FactService.SubmitFacts:input_type -> coffer.v1.SubmitFactsRequest
-	9,  // 21: coffer.v1.FactService.GetFact:input_type -> coffer.v1.GetFactRequest
-	11, // 22: coffer.v1.FactService.ListFacts:input_type -> coffer.v1.ListFactsRequest
-	13, // 23: coffer.v1.FactService.RetryFact:input_type -> coffer.v1.RetryFactRequest
-	15, // 24: coffer.v1.FactService.ResolveFact:input_type -> coffer.v1.ResolveFactRequest
-	7,  // 25: coffer.v1.FactService.SubmitFacts:output_type -> coffer.v1.SubmitFactsResponse
-	10, // 26: coffer.v1.FactService.GetFact:output_type -> coffer.v1.GetFactResponse
-	12, // 27: coffer.v1.FactService.ListFacts:output_type -> coffer.v1.ListFactsResponse
-	14, // 28: coffer.v1.FactService.RetryFact:output_type -> coffer.v1.RetryFactResponse
-	16, // 29: coffer.v1.FactService.ResolveFact:output_type -> coffer.v1.ResolveFactResponse
-	25, // [25:30] is the sub-list for method output_type
-	20, // [20:25] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	17, // 2: coffer.v1.NewFact.wallets:type_name -> coffer.v1.ReversalWallets
+	18, // 3: coffer.v1.FactEffect.operation:type_name -> coffer.v1.Operation
+	19, // 4: coffer.v1.FactEffect.outcome:type_name -> coffer.v1.Outcome
+	3,  // 5: coffer.v1.Fact.fact:type_name -> coffer.v1.NewFact
+	1,  // 6: coffer.v1.Fact.state:type_name -> coffer.v1.FactState
+	20, // 7: coffer.v1.Fact.receive_time:type_name -> google.protobuf.Timestamp
+	20, // 8: coffer.v1.Fact.settle_time:type_name -> google.protobuf.Timestamp
+	20, // 9: coffer.v1.Fact.deadline_time:type_name -> google.protobuf.Timestamp
+	20, // 10: coffer.v1.Fact.due_time:type_name -> google.protobuf.Timestamp
+	4,  // 11: coffer.v1.Fact.effects:type_name -> coffer.v1.FactEffect
+	3,  // 12: coffer.v1.SubmitFactsRequest.facts:type_name -> coffer.v1.NewFact
+	8,  // 13: coffer.v1.SubmitFactsResponse.results:type_name -> coffer.v1.SubmitFactsResult
+	5,  // 14: coffer.v1.SubmitFactsResult.fact:type_name -> coffer.v1.Fact
+	21, // 15: coffer.v1.SubmitFactsResult.error:type_name -> coffer.v1.ErrorDetail
+	5,  // 16: coffer.v1.GetFactResponse.fact:type_name -> coffer.v1.Fact
+	1,  // 17: coffer.v1.ListFactsRequest.state:type_name -> coffer.v1.FactState
+	5,  // 18: coffer.v1.ListFactsResponse.facts:type_name -> coffer.v1.Fact
+	5,  // 19: coffer.v1.RetryFactResponse.fact:type_name -> coffer.v1.Fact
+	5,  // 20: coffer.v1.ResolveFactResponse.fact:type_name -> coffer.v1.Fact
+	6,  // 21: coffer.v1.FactService.SubmitFacts:input_type -> coffer.v1.SubmitFactsRequest
+	9,  // 22: coffer.v1.FactService.GetFact:input_type -> coffer.v1.GetFactRequest
+	11, // 23: coffer.v1.FactService.ListFacts:input_type -> coffer.v1.ListFactsRequest
+	13, // 24: coffer.v1.FactService.RetryFact:input_type -> coffer.v1.RetryFactRequest
+	15, // 25: coffer.v1.FactService.ResolveFact:input_type -> coffer.v1.ResolveFactRequest
+	7,  // 26: coffer.v1.FactService.SubmitFacts:output_type -> coffer.v1.SubmitFactsResponse
+	10, // 27: coffer.v1.FactService.GetFact:output_type -> coffer.v1.GetFactResponse
+	12, // 28: coffer.v1.FactService.ListFacts:output_type -> coffer.v1.ListFactsResponse
+	14, // 29: coffer.v1.FactService.RetryFact:output_type -> coffer.v1.RetryFactResponse
+	16, // 30: coffer.v1.FactService.ResolveFact:output_type -> coffer.v1.ResolveFactResponse
+	26, // [26:31] is the sub-list for method output_type
+	21, // [21:26] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_fact_proto_init() }
@@ -1346,6 +1394,7 @@ func file_coffer_v1_fact_proto_init() {
 		return
 	}
 	file_coffer_v1_types_proto_init()
+	file_coffer_v1_fact_proto_msgTypes[1].OneofWrappers = []any{}
 	file_coffer_v1_fact_proto_msgTypes[6].OneofWrappers = []any{
 		(*SubmitFactsResult_Fact)(nil),
 		(*SubmitFactsResult_Error)(nil),

@@ -529,10 +529,12 @@ func (x *ExplainOrderRequest) GetBenefitKey() string {
 }
 
 type ExplainOrderResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	OrderId       string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
-	Reservations  []*Reservation         `protobuf:"bytes,2,rep,name=reservations,proto3" json:"reservations,omitempty"`
-	Timeline      []*TimelineEvent       `protobuf:"bytes,3,rep,name=timeline,proto3" json:"timeline,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	OrderId      string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	Reservations []*Reservation         `protobuf:"bytes,2,rep,name=reservations,proto3" json:"reservations,omitempty"`
+	Timeline     []*TimelineEvent       `protobuf:"bytes,3,rep,name=timeline,proto3" json:"timeline,omitempty"`
+	// The ids of the order's open cases.
+	OpenCaseIds   []string `protobuf:"bytes,4,rep,name=open_case_ids,json=openCaseIds,proto3" json:"open_case_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -584,6 +586,13 @@ func (x *ExplainOrderResponse) GetReservations() []*Reservation {
 func (x *ExplainOrderResponse) GetTimeline() []*TimelineEvent {
 	if x != nil {
 		return x.Timeline
+	}
+	return nil
+}
+
+func (x *ExplainOrderResponse) GetOpenCaseIds() []string {
+	if x != nil {
+		return x.OpenCaseIds
 	}
 	return nil
 }
@@ -1453,11 +1462,12 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12)\n" +
 	"\vbenefit_key\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\n" +
-	"benefitKey\"\xa3\x01\n" +
+	"benefitKey\"\xc7\x01\n" +
 	"\x14ExplainOrderResponse\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12:\n" +
 	"\freservations\x18\x02 \x03(\v2\x16.coffer.v1.ReservationR\freservations\x124\n" +
-	"\btimeline\x18\x03 \x03(\v2\x18.coffer.v1.TimelineEventR\btimeline\"]\n" +
+	"\btimeline\x18\x03 \x03(\v2\x18.coffer.v1.TimelineEventR\btimeline\x12\"\n" +
+	"\ropen_case_ids\x18\x04 \x03(\tR\vopenCaseIds\"]\n" +
 	"\x13ListRefusalsRequest\x12$\n" +
 	"\bcustomer\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\x12 \n" +
 	"\x06budget\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\"r\n" +

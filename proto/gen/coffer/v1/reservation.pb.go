@@ -146,6 +146,77 @@ func (OrderStatus) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{1}
 }
 
+// OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
+// spent and the payments that stand. Without a total, it follows the note and the refunds.
+type OrderVerdict int32
+
+const (
+	// Below store format 6, only GetOrder has a verdict.
+	OrderVerdict_ORDER_VERDICT_UNSPECIFIED OrderVerdict = 0
+	// Nothing is paid, or all has gone back with a payment.
+	OrderVerdict_ORDER_VERDICT_UNPAID OrderVerdict = 1
+	// Ship verdict_revision: the customer has given exactly its total, or a person has accepted the difference.
+	OrderVerdict_ORDER_VERDICT_SHIP OrderVerdict = 2
+	// The customer has given too little. Collect the difference, refund the order, or accept the difference in its case.
+	OrderVerdict_ORDER_VERDICT_UNDERPAID OrderVerdict = 3
+	// The customer has given too much. Pay the difference back, and report that with ReversePayment.
+	OrderVerdict_ORDER_VERDICT_OVERPAID OrderVerdict = 4
+	// The whole order is refunded.
+	OrderVerdict_ORDER_VERDICT_REFUNDED OrderVerdict = 5
+	// Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being changed or
+	// is archived.
+	OrderVerdict_ORDER_VERDICT_REVIEW OrderVerdict = 6
+)
+
+// Enum value maps for OrderVerdict.
+var (
+	OrderVerdict_name = map[int32]string{
+		0: "ORDER_VERDICT_UNSPECIFIED",
+		1: "ORDER_VERDICT_UNPAID",
+		2: "ORDER_VERDICT_SHIP",
+		3: "ORDER_VERDICT_UNDERPAID",
+		4: "ORDER_VERDICT_OVERPAID",
+		5: "ORDER_VERDICT_REFUNDED",
+		6: "ORDER_VERDICT_REVIEW",
+	}
+	OrderVerdict_value = map[string]int32{
+		"ORDER_VERDICT_UNSPECIFIED": 0,
+		"ORDER_VERDICT_UNPAID":      1,
+		"ORDER_VERDICT_SHIP":        2,
+		"ORDER_VERDICT_UNDERPAID":   3,
+		"ORDER_VERDICT_OVERPAID":    4,
+		"ORDER_VERDICT_REFUNDED":    5,
+		"ORDER_VERDICT_REVIEW":      6,
+	}
+)
+
+func (x OrderVerdict) Enum() *OrderVerdict {
+	p := new(OrderVerdict)
+	*p = x
+	return p
+}
+
+func (x OrderVerdict) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (OrderVerdict) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_reservation_proto_enumTypes[2].Descriptor()
+}
+
+func (OrderVerdict) Type() protoreflect.EnumType {
+	return &file_coffer_v1_reservation_proto_enumTypes[2]
+}
+
+func (x OrderVerdict) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use OrderVerdict.Descriptor instead.
+func (OrderVerdict) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{2}
+}
+
 // Resolution is the final result of a command.
 type Resolution int32
 
@@ -186,11 +257,11 @@ func (x Resolution) String() string {
 }
 
 func (Resolution) Descriptor() protoreflect.EnumDescriptor {
-	return file_coffer_v1_reservation_proto_enumTypes[2].Descriptor()
+	return file_coffer_v1_reservation_proto_enumTypes[3].Descriptor()
 }
 
 func (Resolution) Type() protoreflect.EnumType {
-	return &file_coffer_v1_reservation_proto_enumTypes[2]
+	return &file_coffer_v1_reservation_proto_enumTypes[3]
 }
 
 func (x Resolution) Number() protoreflect.EnumNumber {
@@ -199,7 +270,7 @@ func (x Resolution) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Resolution.Descriptor instead.
 func (Resolution) EnumDescriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{3}
 }
 
 // RowStatus is the result of one row of ExecuteBulk.
@@ -246,11 +317,11 @@ func (x RowStatus) String() string {
 }
 
 func (RowStatus) Descriptor() protoreflect.EnumDescriptor {
-	return file_coffer_v1_reservation_proto_enumTypes[3].Descriptor()
+	return file_coffer_v1_reservation_proto_enumTypes[4].Descriptor()
 }
 
 func (RowStatus) Type() protoreflect.EnumType {
-	return &file_coffer_v1_reservation_proto_enumTypes[3]
+	return &file_coffer_v1_reservation_proto_enumTypes[4]
 }
 
 func (x RowStatus) Number() protoreflect.EnumNumber {
@@ -259,7 +330,7 @@ func (x RowStatus) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RowStatus.Descriptor instead.
 func (RowStatus) EnumDescriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{4}
 }
 
 type HoldOrderRequest struct {
@@ -284,6 +355,10 @@ type HoldOrderRequest struct {
 	Net bool `protobuf:"varint,7,opt,name=net,proto3" json:"net,omitempty"`
 	// If positive, the most that the up_to benefits take together, in the order listed. One whose share is 0 is left out.
 	UpToTotalMinor int64 `protobuf:"varint,8,opt,name=up_to_total_minor,json=upToTotalMinor,proto3" json:"up_to_total_minor,omitempty"`
+	// The order's price in currency, with tax and shipping, before the listed benefits and without what was refunded.
+	// With it, the response says what is due, and up_to benefits take at most what the other benefits and the payments
+	// leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
+	TotalMinor *int64 `protobuf:"varint,9,opt,name=total_minor,json=totalMinor,proto3,oneof" json:"total_minor,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -376,6 +451,13 @@ func (x *HoldOrderRequest) GetUpToTotalMinor() int64 {
 	return 0
 }
 
+func (x *HoldOrderRequest) GetTotalMinor() int64 {
+	if x != nil && x.TotalMinor != nil {
+		return *x.TotalMinor
+	}
+	return 0
+}
+
 func (x *HoldOrderRequest) GetCorrelationId() string {
 	if x != nil {
 		return x.CorrelationId
@@ -407,7 +489,10 @@ type CartBenefit struct {
 	Quote *Quote `protobuf:"bytes,8,opt,name=quote,proto3" json:"quote,omitempty"`
 	// The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the benefit; it
 	// counts as one use. A different code replaces the hold.
-	Code          string `protobuf:"bytes,9,opt,name=code,proto3" json:"code,omitempty"`
+	Code string `protobuf:"bytes,9,opt,name=code,proto3" json:"code,omitempty"`
+	// What the code must be. Any other is rejected like an unknown code. Without it, a coupon that is typed as a gift
+	// card pays the whole amount from its campaign.
+	CodeType      CodeType `protobuf:"varint,10,opt,name=code_type,json=codeType,proto3,enum=coffer.v1.CodeType" json:"code_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -505,6 +590,13 @@ func (x *CartBenefit) GetCode() string {
 	return ""
 }
 
+func (x *CartBenefit) GetCodeType() CodeType {
+	if x != nil {
+		return x.CodeType
+	}
+	return CodeType_CODE_TYPE_UNSPECIFIED
+}
+
 type HoldOrderResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Order         *Order                 `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
@@ -564,6 +656,11 @@ type CommitOrderRequest struct {
 	// revision, even an older one, and takes the rest as late_commit allows. If anything is missing, a case is opened and
 	// Order.note says why. It cannot be combined with quotes.
 	Paid bool `protobuf:"varint,5,opt,name=paid,proto3" json:"paid,omitempty"`
+	// The payment's amount. If unset, it counts as what was due when its revision was held. A higher amount for the same
+	// payment replaces the earlier one. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+	AmountMinor *int64 `protobuf:"varint,6,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
+	// The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+	Currency string `protobuf:"bytes,7,opt,name=currency,proto3" json:"currency,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -633,6 +730,20 @@ func (x *CommitOrderRequest) GetPaid() bool {
 		return x.Paid
 	}
 	return false
+}
+
+func (x *CommitOrderRequest) GetAmountMinor() int64 {
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
+	}
+	return 0
+}
+
+func (x *CommitOrderRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
 }
 
 func (x *CommitOrderRequest) GetCorrelationId() string {
@@ -817,6 +928,11 @@ type RefundOrderRequest struct {
 	// With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as in a
 	// chargeback. With payment_id, only what that payment bought returns while another payment stands.
 	KeepWallets bool `protobuf:"varint,8,opt,name=keep_wallets,json=keepWallets,proto3" json:"keep_wallets,omitempty"`
+	// What the payment gives back; it requires payment_id, unless it is 0. The order's total falls by this amount and
+	// the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial capture. It
+	// excludes everything. After a refund of lines without it, Coffer cannot say what is due for an edit; a repeat of
+	// the refund may add it.
+	PaymentAmountMinor *int64 `protobuf:"varint,9,opt,name=payment_amount_minor,json=paymentAmountMinor,proto3,oneof" json:"payment_amount_minor,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -909,6 +1025,13 @@ func (x *RefundOrderRequest) GetKeepWallets() bool {
 	return false
 }
 
+func (x *RefundOrderRequest) GetPaymentAmountMinor() int64 {
+	if x != nil && x.PaymentAmountMinor != nil {
+		return *x.PaymentAmountMinor
+	}
+	return 0
+}
+
 func (x *RefundOrderRequest) GetCorrelationId() string {
 	if x != nil {
 		return x.CorrelationId
@@ -961,7 +1084,152 @@ func (x *RefundOrderResponse) GetOrder() *Order {
 	return nil
 }
 
-// OrderRefund is a refund made with RefundOrder.
+type ReversePaymentRequest struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// The reversal's id within the order, such as that of the dispute. It must differ from the ids of the order's refunds.
+	ReversalId string `protobuf:"bytes,2,opt,name=reversal_id,json=reversalId,proto3" json:"reversal_id,omitempty"`
+	// The payment that has gone back. Required unless undo is set.
+	PaymentId string `protobuf:"bytes,3,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
+	// How much has gone back. If unset, all of it has. A part returns no benefit, and parts that reach the whole act as
+	// the whole. Together, reversals never count for more than the payment.
+	AmountMinor *int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
+	// Whether gift cards and store credit return with the other benefits. Required unless undo is set.
+	Wallets ReversalWallets `protobuf:"varint,5,opt,name=wallets,proto3,enum=coffer.v1.ReversalWallets" json:"wallets,omitempty"`
+	// Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is final for this
+	// id, and spends the benefits again only if the paid revision lacks them.
+	Undo bool `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"`
+	// An id for tracing. It does not affect the result.
+	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReversePaymentRequest) Reset() {
+	*x = ReversePaymentRequest{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReversePaymentRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReversePaymentRequest) ProtoMessage() {}
+
+func (x *ReversePaymentRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReversePaymentRequest.ProtoReflect.Descriptor instead.
+func (*ReversePaymentRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ReversePaymentRequest) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *ReversePaymentRequest) GetReversalId() string {
+	if x != nil {
+		return x.ReversalId
+	}
+	return ""
+}
+
+func (x *ReversePaymentRequest) GetPaymentId() string {
+	if x != nil {
+		return x.PaymentId
+	}
+	return ""
+}
+
+func (x *ReversePaymentRequest) GetAmountMinor() int64 {
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
+	}
+	return 0
+}
+
+func (x *ReversePaymentRequest) GetWallets() ReversalWallets {
+	if x != nil {
+		return x.Wallets
+	}
+	return ReversalWallets_REVERSAL_WALLETS_UNSPECIFIED
+}
+
+func (x *ReversePaymentRequest) GetUndo() bool {
+	if x != nil {
+		return x.Undo
+	}
+	return false
+}
+
+func (x *ReversePaymentRequest) GetCorrelationId() string {
+	if x != nil {
+		return x.CorrelationId
+	}
+	return ""
+}
+
+type ReversePaymentResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The order, with this reversal in its refund field.
+	Order         *Order `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReversePaymentResponse) Reset() {
+	*x = ReversePaymentResponse{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReversePaymentResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReversePaymentResponse) ProtoMessage() {}
+
+func (x *ReversePaymentResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReversePaymentResponse.ProtoReflect.Descriptor instead.
+func (*ReversePaymentResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ReversePaymentResponse) GetOrder() *Order {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
+// OrderRefund is a refund made with RefundOrder, or a reversal made with ReversePayment.
 type OrderRefund struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	RefundId string                 `protobuf:"bytes,1,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
@@ -970,18 +1238,27 @@ type OrderRefund struct {
 	Shares []*RefundShare `protobuf:"bytes,3,rep,name=shares,proto3" json:"shares,omitempty"`
 	// The requested lines that no quote lists. They returned nothing.
 	UnmatchedLineIds []string `protobuf:"bytes,4,rep,name=unmatched_line_ids,json=unmatchedLineIds,proto3" json:"unmatched_line_ids,omitempty"`
-	// Why the refund or its undo has moved less than was asked. Empty otherwise.
+	// Why the refund or its undo has moved less than was asked, which benefits it has left out for lack of a quote,
+	// and which shares cannot be spent. Empty otherwise.
 	Note string `protobuf:"bytes,5,opt,name=note,proto3" json:"note,omitempty"`
 	// The payment that this refund returns in full, if the order did not need it: another one has paid for the same cart,
 	// or this one has bought nothing. Empty otherwise.
 	SparePaymentId string `protobuf:"bytes,6,opt,name=spare_payment_id,json=sparePaymentId,proto3" json:"spare_payment_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The payment that the request named, and the amount that it stated for it.
+	PaymentId          string `protobuf:"bytes,7,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
+	PaymentAmountMinor *int64 `protobuf:"varint,8,opt,name=payment_amount_minor,json=paymentAmountMinor,proto3,oneof" json:"payment_amount_minor,omitempty"`
+	// True if only the payment has gone back, so that the order's total stays.
+	Reversal bool `protobuf:"varint,9,opt,name=reversal,proto3" json:"reversal,omitempty"`
+	// The other payments that stood when this refund of everything named one. The whole order is refunded, so refund
+	// them too.
+	OtherPaymentIds []string `protobuf:"bytes,10,rep,name=other_payment_ids,json=otherPaymentIds,proto3" json:"other_payment_ids,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *OrderRefund) Reset() {
 	*x = OrderRefund{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -993,7 +1270,7 @@ func (x *OrderRefund) String() string {
 func (*OrderRefund) ProtoMessage() {}
 
 func (x *OrderRefund) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1006,7 +1283,7 @@ func (x *OrderRefund) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderRefund.ProtoReflect.Descriptor instead.
 func (*OrderRefund) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *OrderRefund) GetRefundId() string {
@@ -1051,6 +1328,34 @@ func (x *OrderRefund) GetSparePaymentId() string {
 	return ""
 }
 
+func (x *OrderRefund) GetPaymentId() string {
+	if x != nil {
+		return x.PaymentId
+	}
+	return ""
+}
+
+func (x *OrderRefund) GetPaymentAmountMinor() int64 {
+	if x != nil && x.PaymentAmountMinor != nil {
+		return *x.PaymentAmountMinor
+	}
+	return 0
+}
+
+func (x *OrderRefund) GetReversal() bool {
+	if x != nil {
+		return x.Reversal
+	}
+	return false
+}
+
+func (x *OrderRefund) GetOtherPaymentIds() []string {
+	if x != nil {
+		return x.OtherPaymentIds
+	}
+	return nil
+}
+
 // RefundShare is one benefit's part of a refund.
 type RefundShare struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -1065,7 +1370,7 @@ type RefundShare struct {
 
 func (x *RefundShare) Reset() {
 	*x = RefundShare{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1077,7 +1382,7 @@ func (x *RefundShare) String() string {
 func (*RefundShare) ProtoMessage() {}
 
 func (x *RefundShare) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1090,7 +1395,7 @@ func (x *RefundShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundShare.ProtoReflect.Descriptor instead.
 func (*RefundShare) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RefundShare) GetBenefitKey() string {
@@ -1130,7 +1435,7 @@ type GetOrderRequest struct {
 
 func (x *GetOrderRequest) Reset() {
 	*x = GetOrderRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1447,7 @@ func (x *GetOrderRequest) String() string {
 func (*GetOrderRequest) ProtoMessage() {}
 
 func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1460,7 @@ func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrderRequest.ProtoReflect.Descriptor instead.
 func (*GetOrderRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetOrderRequest) GetOrderId() string {
@@ -1175,19 +1480,21 @@ type GetOrderResponse struct {
 	LastRevision uint64 `protobuf:"varint,4,opt,name=last_revision,json=lastRevision,proto3" json:"last_revision,omitempty"`
 	// The payments that have paid for the order.
 	PaymentIds []string `protobuf:"bytes,5,rep,name=payment_ids,json=paymentIds,proto3" json:"payment_ids,omitempty"`
-	// The refunds made with RefundOrder, oldest first.
+	// The refunds and reversals, oldest first.
 	Refunds []*OrderRefund `protobuf:"bytes,6,rep,name=refunds,proto3" json:"refunds,omitempty"`
 	// True while a command or a payment is changing the order. The amounts may then show part of the change.
 	Changing bool `protobuf:"varint,7,opt,name=changing,proto3" json:"changing,omitempty"`
 	// True if benefits were read from the archive. Once all are archived, revisions, payments and refunds are omitted.
-	Archived      bool `protobuf:"varint,8,opt,name=archived,proto3" json:"archived,omitempty"`
+	Archived bool `protobuf:"varint,8,opt,name=archived,proto3" json:"archived,omitempty"`
+	// The payments that have succeeded, oldest first, including those that have gone back or bought nothing.
+	Payments      []*OrderPayment `protobuf:"bytes,9,rep,name=payments,proto3" json:"payments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetOrderResponse) Reset() {
 	*x = GetOrderResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1199,7 +1506,7 @@ func (x *GetOrderResponse) String() string {
 func (*GetOrderResponse) ProtoMessage() {}
 
 func (x *GetOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,7 +1519,7 @@ func (x *GetOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrderResponse.ProtoReflect.Descriptor instead.
 func (*GetOrderResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetOrderResponse) GetOrder() *Order {
@@ -1271,6 +1578,102 @@ func (x *GetOrderResponse) GetArchived() bool {
 	return false
 }
 
+func (x *GetOrderResponse) GetPayments() []*OrderPayment {
+	if x != nil {
+		return x.Payments
+	}
+	return nil
+}
+
+// OrderPayment is a successful payment of an order.
+type OrderPayment struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for a commit without a payment id.
+	PaymentId string `protobuf:"bytes,1,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
+	// The revision that it was made for.
+	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// Its amount, and what is left of it after refunds and reversals. Unset if the amount is unknown.
+	AmountMinor   *int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
+	StandingMinor *int64 `protobuf:"varint,4,opt,name=standing_minor,json=standingMinor,proto3,oneof" json:"standing_minor,omitempty"`
+	Currency      string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	// True if all of it has gone back.
+	Returned      bool `protobuf:"varint,6,opt,name=returned,proto3" json:"returned,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrderPayment) Reset() {
+	*x = OrderPayment{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrderPayment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrderPayment) ProtoMessage() {}
+
+func (x *OrderPayment) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrderPayment.ProtoReflect.Descriptor instead.
+func (*OrderPayment) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *OrderPayment) GetPaymentId() string {
+	if x != nil {
+		return x.PaymentId
+	}
+	return ""
+}
+
+func (x *OrderPayment) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *OrderPayment) GetAmountMinor() int64 {
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
+	}
+	return 0
+}
+
+func (x *OrderPayment) GetStandingMinor() int64 {
+	if x != nil && x.StandingMinor != nil {
+		return *x.StandingMinor
+	}
+	return 0
+}
+
+func (x *OrderPayment) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *OrderPayment) GetReturned() bool {
+	if x != nil {
+		return x.Returned
+	}
+	return false
+}
+
 // Order is the state of an order after a command on the whole order.
 type Order struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1285,15 +1688,29 @@ type Order struct {
 	// Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds.
 	// Empty otherwise.
 	Note string `protobuf:"bytes,5,opt,name=note,proto3" json:"note,omitempty"`
-	// The refund, in the response to RefundOrder.
-	Refund        *OrderRefund `protobuf:"bytes,6,opt,name=refund,proto3" json:"refund,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The refund, in the response to RefundOrder or ReversePayment.
+	Refund *OrderRefund `protobuf:"bytes,6,opt,name=refund,proto3" json:"refund,omitempty"`
+	// The total of the revision, less later refunds, and its currency. Unset if the revision states none.
+	TotalMinor *int64 `protobuf:"varint,7,opt,name=total_minor,json=totalMinor,proto3,oneof" json:"total_minor,omitempty"`
+	Currency   string `protobuf:"bytes,8,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The amount to charge: the total, less the benefits and the payments that stand. It is never negative, and expiry
+	// does not change it. Unset without a total, or if the amount of a payment or a refund is unknown.
+	DueMinor *int64 `protobuf:"varint,9,opt,name=due_minor,json=dueMinor,proto3,oneof" json:"due_minor,omitempty"`
+	// True if the revision's holds have expired or returned. Hold a new revision before you charge the customer.
+	HoldsEnded bool `protobuf:"varint,10,opt,name=holds_ended,json=holdsEnded,proto3" json:"holds_ended,omitempty"`
+	// Whether to ship. An unpaid edit does not change it.
+	Verdict OrderVerdict `protobuf:"varint,11,opt,name=verdict,proto3,enum=coffer.v1.OrderVerdict" json:"verdict,omitempty"`
+	// The revision that the verdict is about, which may be older than revision. 0 if nothing is paid.
+	VerdictRevision uint64 `protobuf:"varint,12,opt,name=verdict_revision,json=verdictRevision,proto3" json:"verdict_revision,omitempty"`
+	// How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a total.
+	DifferenceMinor int64 `protobuf:"varint,13,opt,name=difference_minor,json=differenceMinor,proto3" json:"difference_minor,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Order) Reset() {
 	*x = Order{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1305,7 +1722,7 @@ func (x *Order) String() string {
 func (*Order) ProtoMessage() {}
 
 func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1318,7 +1735,7 @@ func (x *Order) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Order.ProtoReflect.Descriptor instead.
 func (*Order) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Order) GetOrderId() string {
@@ -1363,6 +1780,55 @@ func (x *Order) GetRefund() *OrderRefund {
 	return nil
 }
 
+func (x *Order) GetTotalMinor() int64 {
+	if x != nil && x.TotalMinor != nil {
+		return *x.TotalMinor
+	}
+	return 0
+}
+
+func (x *Order) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *Order) GetDueMinor() int64 {
+	if x != nil && x.DueMinor != nil {
+		return *x.DueMinor
+	}
+	return 0
+}
+
+func (x *Order) GetHoldsEnded() bool {
+	if x != nil {
+		return x.HoldsEnded
+	}
+	return false
+}
+
+func (x *Order) GetVerdict() OrderVerdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return OrderVerdict_ORDER_VERDICT_UNSPECIFIED
+}
+
+func (x *Order) GetVerdictRevision() uint64 {
+	if x != nil {
+		return x.VerdictRevision
+	}
+	return 0
+}
+
+func (x *Order) GetDifferenceMinor() int64 {
+	if x != nil {
+		return x.DifferenceMinor
+	}
+	return 0
+}
+
 // BenefitState is the state of one benefit of an order.
 type BenefitState struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -1385,7 +1851,7 @@ type BenefitState struct {
 
 func (x *BenefitState) Reset() {
 	*x = BenefitState{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1397,7 +1863,7 @@ func (x *BenefitState) String() string {
 func (*BenefitState) ProtoMessage() {}
 
 func (x *BenefitState) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1410,7 +1876,7 @@ func (x *BenefitState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BenefitState.ProtoReflect.Descriptor instead.
 func (*BenefitState) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BenefitState) GetBenefitKey() string {
@@ -1521,7 +1987,7 @@ type ReserveRequest struct {
 
 func (x *ReserveRequest) Reset() {
 	*x = ReserveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1533,7 +1999,7 @@ func (x *ReserveRequest) String() string {
 func (*ReserveRequest) ProtoMessage() {}
 
 func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1546,7 +2012,7 @@ func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveRequest.ProtoReflect.Descriptor instead.
 func (*ReserveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReserveRequest) GetOrderId() string {
@@ -1664,7 +2130,7 @@ type Quote struct {
 
 func (x *Quote) Reset() {
 	*x = Quote{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1676,7 +2142,7 @@ func (x *Quote) String() string {
 func (*Quote) ProtoMessage() {}
 
 func (x *Quote) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1689,7 +2155,7 @@ func (x *Quote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quote.ProtoReflect.Descriptor instead.
 func (*Quote) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Quote) GetQuoteId() string {
@@ -1733,7 +2199,7 @@ type QuoteLine struct {
 
 func (x *QuoteLine) Reset() {
 	*x = QuoteLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1745,7 +2211,7 @@ func (x *QuoteLine) String() string {
 func (*QuoteLine) ProtoMessage() {}
 
 func (x *QuoteLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1758,7 +2224,7 @@ func (x *QuoteLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteLine.ProtoReflect.Descriptor instead.
 func (*QuoteLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *QuoteLine) GetLineId() string {
@@ -1793,7 +2259,7 @@ type QuoteFunder struct {
 
 func (x *QuoteFunder) Reset() {
 	*x = QuoteFunder{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +2271,7 @@ func (x *QuoteFunder) String() string {
 func (*QuoteFunder) ProtoMessage() {}
 
 func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +2284,7 @@ func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteFunder.ProtoReflect.Descriptor instead.
 func (*QuoteFunder) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *QuoteFunder) GetFunderId() string {
@@ -1844,7 +2310,7 @@ type ReserveResponse struct {
 
 func (x *ReserveResponse) Reset() {
 	*x = ReserveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1856,7 +2322,7 @@ func (x *ReserveResponse) String() string {
 func (*ReserveResponse) ProtoMessage() {}
 
 func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1869,7 +2335,7 @@ func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveResponse.ProtoReflect.Descriptor instead.
 func (*ReserveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReserveResponse) GetOutcome() *Outcome {
@@ -1911,7 +2377,7 @@ type CommitRequest struct {
 
 func (x *CommitRequest) Reset() {
 	*x = CommitRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1923,7 +2389,7 @@ func (x *CommitRequest) String() string {
 func (*CommitRequest) ProtoMessage() {}
 
 func (x *CommitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1936,7 +2402,7 @@ func (x *CommitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRequest.ProtoReflect.Descriptor instead.
 func (*CommitRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CommitRequest) GetOrderId() string {
@@ -2018,7 +2484,7 @@ type CommitResponse struct {
 
 func (x *CommitResponse) Reset() {
 	*x = CommitResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2030,7 +2496,7 @@ func (x *CommitResponse) String() string {
 func (*CommitResponse) ProtoMessage() {}
 
 func (x *CommitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2043,7 +2509,7 @@ func (x *CommitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResponse.ProtoReflect.Descriptor instead.
 func (*CommitResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CommitResponse) GetOutcome() *Outcome {
@@ -2074,7 +2540,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2086,7 +2552,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2099,7 +2565,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ExtendRequest) GetOrderId() string {
@@ -2160,7 +2626,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2172,7 +2638,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2185,7 +2651,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ExtendResponse) GetOutcome() *Outcome {
@@ -2212,7 +2678,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2224,7 +2690,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2237,7 +2703,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReleaseRequest) GetOrderId() string {
@@ -2291,7 +2757,7 @@ type ReleaseResponse struct {
 
 func (x *ReleaseResponse) Reset() {
 	*x = ReleaseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2769,7 @@ func (x *ReleaseResponse) String() string {
 func (*ReleaseResponse) ProtoMessage() {}
 
 func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2782,7 @@ func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReleaseResponse) GetOutcome() *Outcome {
@@ -2347,7 +2813,7 @@ type ReclaimRequest struct {
 
 func (x *ReclaimRequest) Reset() {
 	*x = ReclaimRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2359,7 +2825,7 @@ func (x *ReclaimRequest) String() string {
 func (*ReclaimRequest) ProtoMessage() {}
 
 func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2372,7 +2838,7 @@ func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimRequest.ProtoReflect.Descriptor instead.
 func (*ReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReclaimRequest) GetOrderId() string {
@@ -2433,7 +2899,7 @@ type ReclaimResponse struct {
 
 func (x *ReclaimResponse) Reset() {
 	*x = ReclaimResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2445,7 +2911,7 @@ func (x *ReclaimResponse) String() string {
 func (*ReclaimResponse) ProtoMessage() {}
 
 func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2458,7 +2924,7 @@ func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimResponse.ProtoReflect.Descriptor instead.
 func (*ReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReclaimResponse) GetOutcome() *Outcome {
@@ -2493,7 +2959,7 @@ type ReverseRequest struct {
 
 func (x *ReverseRequest) Reset() {
 	*x = ReverseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2505,7 +2971,7 @@ func (x *ReverseRequest) String() string {
 func (*ReverseRequest) ProtoMessage() {}
 
 func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2518,7 +2984,7 @@ func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseRequest.ProtoReflect.Descriptor instead.
 func (*ReverseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReverseRequest) GetOrderId() string {
@@ -2594,7 +3060,7 @@ type RefundLine struct {
 
 func (x *RefundLine) Reset() {
 	*x = RefundLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2606,7 +3072,7 @@ func (x *RefundLine) String() string {
 func (*RefundLine) ProtoMessage() {}
 
 func (x *RefundLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2619,7 +3085,7 @@ func (x *RefundLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundLine.ProtoReflect.Descriptor instead.
 func (*RefundLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RefundLine) GetLineId() string {
@@ -2645,7 +3111,7 @@ type ReverseResponse struct {
 
 func (x *ReverseResponse) Reset() {
 	*x = ReverseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2657,7 +3123,7 @@ func (x *ReverseResponse) String() string {
 func (*ReverseResponse) ProtoMessage() {}
 
 func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2670,7 +3136,7 @@ func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseResponse.ProtoReflect.Descriptor instead.
 func (*ReverseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReverseResponse) GetOutcome() *Outcome {
@@ -2698,7 +3164,7 @@ type ReinstateRequest struct {
 
 func (x *ReinstateRequest) Reset() {
 	*x = ReinstateRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2710,7 +3176,7 @@ func (x *ReinstateRequest) String() string {
 func (*ReinstateRequest) ProtoMessage() {}
 
 func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2723,7 +3189,7 @@ func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateRequest.ProtoReflect.Descriptor instead.
 func (*ReinstateRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReinstateRequest) GetOrderId() string {
@@ -2777,7 +3243,7 @@ type ReinstateResponse struct {
 
 func (x *ReinstateResponse) Reset() {
 	*x = ReinstateResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2789,7 +3255,7 @@ func (x *ReinstateResponse) String() string {
 func (*ReinstateResponse) ProtoMessage() {}
 
 func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2802,7 +3268,7 @@ func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateResponse.ProtoReflect.Descriptor instead.
 func (*ReinstateResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReinstateResponse) GetOutcome() *Outcome {
@@ -2830,7 +3296,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2842,7 +3308,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2855,7 +3321,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ResolveRequest) GetOrderId() string {
@@ -2911,7 +3377,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2923,7 +3389,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2936,7 +3402,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ResolveResponse) GetResolution() Resolution {
@@ -2970,7 +3436,7 @@ type GetReservationRequest struct {
 
 func (x *GetReservationRequest) Reset() {
 	*x = GetReservationRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2982,7 +3448,7 @@ func (x *GetReservationRequest) String() string {
 func (*GetReservationRequest) ProtoMessage() {}
 
 func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2995,7 +3461,7 @@ func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationRequest.ProtoReflect.Descriptor instead.
 func (*GetReservationRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *GetReservationRequest) GetOrderId() string {
@@ -3022,7 +3488,7 @@ type GetReservationResponse struct {
 
 func (x *GetReservationResponse) Reset() {
 	*x = GetReservationResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3034,7 +3500,7 @@ func (x *GetReservationResponse) String() string {
 func (*GetReservationResponse) ProtoMessage() {}
 
 func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3047,7 +3513,7 @@ func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationResponse.ProtoReflect.Descriptor instead.
 func (*GetReservationResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GetReservationResponse) GetAttempts() []*Reservation {
@@ -3083,7 +3549,7 @@ type ListReservationsRequest struct {
 
 func (x *ListReservationsRequest) Reset() {
 	*x = ListReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3095,7 +3561,7 @@ func (x *ListReservationsRequest) String() string {
 func (*ListReservationsRequest) ProtoMessage() {}
 
 func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3108,7 +3574,7 @@ func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsRequest.ProtoReflect.Descriptor instead.
 func (*ListReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListReservationsRequest) GetBudget() string {
@@ -3193,7 +3659,7 @@ type ListReservationsResponse struct {
 
 func (x *ListReservationsResponse) Reset() {
 	*x = ListReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3205,7 +3671,7 @@ func (x *ListReservationsResponse) String() string {
 func (*ListReservationsResponse) ProtoMessage() {}
 
 func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3218,7 +3684,7 @@ func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsResponse.ProtoReflect.Descriptor instead.
 func (*ListReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListReservationsResponse) GetReservations() []*Reservation {
@@ -3271,7 +3737,7 @@ type FindReservationsRequest struct {
 
 func (x *FindReservationsRequest) Reset() {
 	*x = FindReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3283,7 +3749,7 @@ func (x *FindReservationsRequest) String() string {
 func (*FindReservationsRequest) ProtoMessage() {}
 
 func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3296,7 +3762,7 @@ func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsRequest.ProtoReflect.Descriptor instead.
 func (*FindReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FindReservationsRequest) GetId() string {
@@ -3345,7 +3811,7 @@ type FindReservationsResponse struct {
 
 func (x *FindReservationsResponse) Reset() {
 	*x = FindReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3357,7 +3823,7 @@ func (x *FindReservationsResponse) String() string {
 func (*FindReservationsResponse) ProtoMessage() {}
 
 func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3370,7 +3836,7 @@ func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsResponse.ProtoReflect.Descriptor instead.
 func (*FindReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *FindReservationsResponse) GetReservations() []*Reservation {
@@ -3424,6 +3890,7 @@ type Command struct {
 	//	*Command_CommitOrder
 	//	*Command_ReleaseOrder
 	//	*Command_RefundOrder
+	//	*Command_ReversePayment
 	//	*Command_Charge
 	//	*Command_Refund
 	//	*Command_ReclaimCharge
@@ -3437,7 +3904,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3449,7 +3916,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3462,7 +3929,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Command) GetCommand() isCommand_Command {
@@ -3580,6 +4047,15 @@ func (x *Command) GetRefundOrder() *RefundOrderRequest {
 	return nil
 }
 
+func (x *Command) GetReversePayment() *ReversePaymentRequest {
+	if x != nil {
+		if x, ok := x.Command.(*Command_ReversePayment); ok {
+			return x.ReversePayment
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetCharge() *ChargeRequest {
 	if x != nil {
 		if x, ok := x.Command.(*Command_Charge); ok {
@@ -3686,6 +4162,10 @@ type Command_RefundOrder struct {
 	RefundOrder *RefundOrderRequest `protobuf:"bytes,12,opt,name=refund_order,json=refundOrder,proto3,oneof"`
 }
 
+type Command_ReversePayment struct {
+	ReversePayment *ReversePaymentRequest `protobuf:"bytes,13,opt,name=reverse_payment,json=reversePayment,proto3,oneof"`
+}
+
 type Command_Charge struct {
 	// This command and the following ones belong to CreditService.
 	Charge *ChargeRequest `protobuf:"bytes,32,opt,name=charge,proto3,oneof"`
@@ -3735,6 +4215,8 @@ func (*Command_ReleaseOrder) isCommand_Command() {}
 
 func (*Command_RefundOrder) isCommand_Command() {}
 
+func (*Command_ReversePayment) isCommand_Command() {}
+
 func (*Command_Charge) isCommand_Command() {}
 
 func (*Command_Refund) isCommand_Command() {}
@@ -3758,7 +4240,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3770,7 +4252,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3783,7 +4265,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ExecuteRequest) GetCommands() []*Command {
@@ -3808,7 +4290,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3820,7 +4302,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3833,7 +4315,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CommandResult) GetResult() isCommandResult_Result {
@@ -3919,7 +4401,7 @@ type CommandError struct {
 
 func (x *CommandError) Reset() {
 	*x = CommandError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3931,7 +4413,7 @@ func (x *CommandError) String() string {
 func (*CommandError) ProtoMessage() {}
 
 func (x *CommandError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3944,7 +4426,7 @@ func (x *CommandError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandError.ProtoReflect.Descriptor instead.
 func (*CommandError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CommandError) GetCode() string {
@@ -3970,7 +4452,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3982,7 +4464,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3995,7 +4477,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ExecuteResponse) GetResults() []*CommandResult {
@@ -4026,7 +4508,7 @@ type ExecuteBulkRequest struct {
 
 func (x *ExecuteBulkRequest) Reset() {
 	*x = ExecuteBulkRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4038,7 +4520,7 @@ func (x *ExecuteBulkRequest) String() string {
 func (*ExecuteBulkRequest) ProtoMessage() {}
 
 func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4051,7 +4533,7 @@ func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ExecuteBulkRequest) GetTemplate() *Command {
@@ -4106,7 +4588,7 @@ type AttributeColumn struct {
 
 func (x *AttributeColumn) Reset() {
 	*x = AttributeColumn{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4118,7 +4600,7 @@ func (x *AttributeColumn) String() string {
 func (*AttributeColumn) ProtoMessage() {}
 
 func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4131,7 +4613,7 @@ func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttributeColumn.ProtoReflect.Descriptor instead.
 func (*AttributeColumn) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *AttributeColumn) GetValues() []string {
@@ -4152,7 +4634,7 @@ type RowError struct {
 
 func (x *RowError) Reset() {
 	*x = RowError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4164,7 +4646,7 @@ func (x *RowError) String() string {
 func (*RowError) ProtoMessage() {}
 
 func (x *RowError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4177,7 +4659,7 @@ func (x *RowError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowError.ProtoReflect.Descriptor instead.
 func (*RowError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RowError) GetRow() uint32 {
@@ -4208,7 +4690,7 @@ type ExecuteBulkResponse struct {
 
 func (x *ExecuteBulkResponse) Reset() {
 	*x = ExecuteBulkResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4220,7 +4702,7 @@ func (x *ExecuteBulkResponse) String() string {
 func (*ExecuteBulkResponse) ProtoMessage() {}
 
 func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4233,7 +4715,7 @@ func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ExecuteBulkResponse) GetStatuses() []RowStatus {
@@ -4286,7 +4768,7 @@ type PreviewRequest struct {
 
 func (x *PreviewRequest) Reset() {
 	*x = PreviewRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4298,7 +4780,7 @@ func (x *PreviewRequest) String() string {
 func (*PreviewRequest) ProtoMessage() {}
 
 func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4311,7 +4793,7 @@ func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PreviewRequest) GetOf() isPreviewRequest_Of {
@@ -4618,7 +5100,7 @@ type PreviewResponse struct {
 
 func (x *PreviewResponse) Reset() {
 	*x = PreviewResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4630,7 +5112,7 @@ func (x *PreviewResponse) String() string {
 func (*PreviewResponse) ProtoMessage() {}
 
 func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4643,7 +5125,7 @@ func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewResponse.ProtoReflect.Descriptor instead.
 func (*PreviewResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PreviewResponse) GetResult() *CommandResult {
@@ -4700,7 +5182,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4712,7 +5194,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4725,7 +5207,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *LimitChange) GetBefore() *LimitUsage {
@@ -4746,7 +5228,7 @@ var File_coffer_v1_reservation_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf2\x03\n" +
+	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb1\x04\n" +
 	"\x10HoldOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
@@ -4758,11 +5240,14 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"attributes\x18\x06 \x03(\v2+.coffer.v1.HoldOrderRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
 	"attributes\x12\x10\n" +
 	"\x03net\x18\a \x01(\bR\x03net\x122\n" +
-	"\x11up_to_total_minor\x18\b \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0eupToTotalMinor\x12/\n" +
+	"\x11up_to_total_minor\x18\b \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0eupToTotalMinor\x12-\n" +
+	"\vtotal_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\n" +
+	"totalMinor\x88\x01\x01\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc7\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x0e\n" +
+	"\f_total_minor\"\x83\x03\n" +
 	"\vCartBenefit\x12+\n" +
 	"\vbenefit_key\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\n" +
@@ -4774,9 +5259,11 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x05up_to\x18\x06 \x01(\bR\x04upTo\x12\x1b\n" +
 	"\tzero_cost\x18\a \x01(\bR\bzeroCost\x12&\n" +
 	"\x05quote\x18\b \x01(\v2\x10.coffer.v1.QuoteR\x05quote\x12\x1c\n" +
-	"\x04code\x18\t \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04code\";\n" +
+	"\x04code\x18\t \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04code\x12:\n" +
+	"\tcode_type\x18\n" +
+	" \x01(\x0e2\x13.coffer.v1.CodeTypeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bcodeType\";\n" +
 	"\x11HoldOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xdf\x02\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xc6\x03\n" +
 	"\x12CommitOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
@@ -4785,10 +5272,13 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"payment_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\tpaymentId\x12K\n" +
 	"\x06quotes\x18\x04 \x03(\v2).coffer.v1.CommitOrderRequest.QuotesEntryB\b\xbaH\x05\x9a\x01\x02\x10\x10R\x06quotes\x12\x12\n" +
 	"\x04paid\x18\x05 \x01(\bR\x04paid\x12/\n" +
+	"\famount_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12#\n" +
+	"\bcurrency\x18\a \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1aK\n" +
 	"\vQuotesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
-	"\x05value\x18\x02 \x01(\v2\x10.coffer.v1.QuoteR\x05value:\x028\x01\"=\n" +
+	"\x05value\x18\x02 \x01(\v2\x10.coffer.v1.QuoteR\x05value:\x028\x01B\x0f\n" +
+	"\r_amount_minor\"=\n" +
 	"\x13CommitOrderResponse\x12&\n" +
 	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\x89\x01\n" +
 	"\x13ReleaseOrderRequest\x12%\n" +
@@ -4797,7 +5287,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
 	"\x14ReleaseOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xed\x03\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xc6\x04\n" +
 	"\x12RefundOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12'\n" +
@@ -4811,20 +5301,44 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x04undo\x18\x06 \x01(\bR\x04undo\x12'\n" +
 	"\n" +
 	"payment_id\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\tpaymentId\x12!\n" +
-	"\fkeep_wallets\x18\b \x01(\bR\vkeepWallets\x12/\n" +
+	"\fkeep_wallets\x18\b \x01(\bR\vkeepWallets\x12>\n" +
+	"\x14payment_amount_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\x12paymentAmountMinor\x88\x01\x01\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a?\n" +
 	"\x11AmountsMinorEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"=\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01B\x17\n" +
+	"\x15_payment_amount_minor\"=\n" +
 	"\x13RefundOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xf9\x01\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xdb\x02\n" +
+	"\x15ReversePaymentRequest\x12%\n" +
+	"\border_id\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
+	"\vreversal_id\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\n" +
+	"reversalId\x12'\n" +
+	"\n" +
+	"payment_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\tpaymentId\x12/\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02 \x00H\x00R\vamountMinor\x88\x01\x01\x12>\n" +
+	"\awallets\x18\x05 \x01(\x0e2\x1a.coffer.v1.ReversalWalletsB\b\xbaH\x05\x82\x01\x02\x10\x01R\awallets\x12\x12\n" +
+	"\x04undo\x18\x06 \x01(\bR\x04undo\x12/\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationIdB\x0f\n" +
+	"\r_amount_minor\"@\n" +
+	"\x16ReversePaymentResponse\x12&\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xb0\x03\n" +
 	"\vOrderRefund\x12\x1b\n" +
 	"\trefund_id\x18\x01 \x01(\tR\brefundId\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.coffer.v1.OrderRefundStateR\x05state\x12.\n" +
 	"\x06shares\x18\x03 \x03(\v2\x16.coffer.v1.RefundShareR\x06shares\x12,\n" +
 	"\x12unmatched_line_ids\x18\x04 \x03(\tR\x10unmatchedLineIds\x12\x12\n" +
 	"\x04note\x18\x05 \x01(\tR\x04note\x12(\n" +
-	"\x10spare_payment_id\x18\x06 \x01(\tR\x0esparePaymentId\"\x85\x01\n" +
+	"\x10spare_payment_id\x18\x06 \x01(\tR\x0esparePaymentId\x12\x1d\n" +
+	"\n" +
+	"payment_id\x18\a \x01(\tR\tpaymentId\x125\n" +
+	"\x14payment_amount_minor\x18\b \x01(\x03H\x00R\x12paymentAmountMinor\x88\x01\x01\x12\x1a\n" +
+	"\breversal\x18\t \x01(\bR\breversal\x12*\n" +
+	"\x11other_payment_ids\x18\n" +
+	" \x03(\tR\x0fotherPaymentIdsB\x17\n" +
+	"\x15_payment_amount_minor\"\x85\x01\n" +
 	"\vRefundShare\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12\x16\n" +
@@ -4833,7 +5347,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\famount_minor\x18\x04 \x01(\x03R\vamountMinor\"8\n" +
 	"\x0fGetOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\"\xbf\x02\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\"\xf4\x02\n" +
 	"\x10GetOrderResponse\x12&\n" +
 	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.coffer.v1.OrderStatusR\x06status\x12#\n" +
@@ -4843,14 +5357,38 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"paymentIds\x120\n" +
 	"\arefunds\x18\x06 \x03(\v2\x16.coffer.v1.OrderRefundR\arefunds\x12\x1a\n" +
 	"\bchanging\x18\a \x01(\bR\bchanging\x12\x1a\n" +
-	"\barchived\x18\b \x01(\bR\barchived\"\xd3\x01\n" +
+	"\barchived\x18\b \x01(\bR\barchived\x123\n" +
+	"\bpayments\x18\t \x03(\v2\x17.coffer.v1.OrderPaymentR\bpayments\"\xf9\x01\n" +
+	"\fOrderPayment\x12\x1d\n" +
+	"\n" +
+	"payment_id\x18\x01 \x01(\tR\tpaymentId\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12&\n" +
+	"\famount_minor\x18\x03 \x01(\x03H\x00R\vamountMinor\x88\x01\x01\x12*\n" +
+	"\x0estanding_minor\x18\x04 \x01(\x03H\x01R\rstandingMinor\x88\x01\x01\x12\x1a\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x1a\n" +
+	"\breturned\x18\x06 \x01(\bR\breturnedB\x0f\n" +
+	"\r_amount_minorB\x11\n" +
+	"\x0f_standing_minor\"\xff\x03\n" +
 	"\x05Order\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x123\n" +
 	"\bbenefits\x18\x03 \x03(\v2\x17.coffer.v1.BenefitStateR\bbenefits\x12\x1a\n" +
 	"\breplayed\x18\x04 \x01(\bR\breplayed\x12\x12\n" +
 	"\x04note\x18\x05 \x01(\tR\x04note\x12.\n" +
-	"\x06refund\x18\x06 \x01(\v2\x16.coffer.v1.OrderRefundR\x06refund\"\xff\x02\n" +
+	"\x06refund\x18\x06 \x01(\v2\x16.coffer.v1.OrderRefundR\x06refund\x12$\n" +
+	"\vtotal_minor\x18\a \x01(\x03H\x00R\n" +
+	"totalMinor\x88\x01\x01\x12\x1a\n" +
+	"\bcurrency\x18\b \x01(\tR\bcurrency\x12 \n" +
+	"\tdue_minor\x18\t \x01(\x03H\x01R\bdueMinor\x88\x01\x01\x12\x1f\n" +
+	"\vholds_ended\x18\n" +
+	" \x01(\bR\n" +
+	"holdsEnded\x121\n" +
+	"\averdict\x18\v \x01(\x0e2\x17.coffer.v1.OrderVerdictR\averdict\x12)\n" +
+	"\x10verdict_revision\x18\f \x01(\x04R\x0fverdictRevision\x12)\n" +
+	"\x10difference_minor\x18\r \x01(\x03R\x0fdifferenceMinorB\x0e\n" +
+	"\f_total_minorB\f\n" +
+	"\n" +
+	"_due_minor\"\xff\x02\n" +
 	"\fBenefitState\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12\x16\n" +
@@ -5057,7 +5595,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x04jobs\x18\x02 \x03(\v2\x0e.coffer.v1.JobR\x04jobs\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12*\n" +
 	"\x11refused_order_ids\x18\x04 \x03(\tR\x0frefusedOrderIds\x12'\n" +
-	"\x0farchive_omitted\x18\x05 \x01(\bR\x0earchiveOmitted\"\xb8\b\n" +
+	"\x0farchive_omitted\x18\x05 \x01(\bR\x0earchiveOmitted\"\x85\t\n" +
 	"\aCommand\x125\n" +
 	"\areserve\x18\x01 \x01(\v2\x19.coffer.v1.ReserveRequestH\x00R\areserve\x122\n" +
 	"\x06commit\x18\x02 \x01(\v2\x18.coffer.v1.CommitRequestH\x00R\x06commit\x122\n" +
@@ -5072,7 +5610,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\fcommit_order\x18\n" +
 	" \x01(\v2\x1d.coffer.v1.CommitOrderRequestH\x00R\vcommitOrder\x12E\n" +
 	"\rrelease_order\x18\v \x01(\v2\x1e.coffer.v1.ReleaseOrderRequestH\x00R\freleaseOrder\x12B\n" +
-	"\frefund_order\x18\f \x01(\v2\x1d.coffer.v1.RefundOrderRequestH\x00R\vrefundOrder\x122\n" +
+	"\frefund_order\x18\f \x01(\v2\x1d.coffer.v1.RefundOrderRequestH\x00R\vrefundOrder\x12K\n" +
+	"\x0freverse_payment\x18\r \x01(\v2 .coffer.v1.ReversePaymentRequestH\x00R\x0ereversePayment\x122\n" +
 	"\x06charge\x18  \x01(\v2\x18.coffer.v1.ChargeRequestH\x00R\x06charge\x122\n" +
 	"\x06refund\x18! \x01(\v2\x18.coffer.v1.RefundRequestH\x00R\x06refund\x12O\n" +
 	"\x0ereclaim_charge\x18\" \x01(\v2&.coffer.v1.CreditServiceReclaimRequestH\x00R\rreclaimCharge\x12,\n" +
@@ -5163,7 +5702,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x15ORDER_STATUS_RELEASED\x10\x03\x12\x15\n" +
 	"\x11ORDER_STATUS_PAID\x10\x04\x12 \n" +
 	"\x1cORDER_STATUS_PARTLY_REFUNDED\x10\x05\x12\x19\n" +
-	"\x15ORDER_STATUS_REFUNDED\x10\x06*n\n" +
+	"\x15ORDER_STATUS_REFUNDED\x10\x06*\xce\x01\n" +
+	"\fOrderVerdict\x12\x1d\n" +
+	"\x19ORDER_VERDICT_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14ORDER_VERDICT_UNPAID\x10\x01\x12\x16\n" +
+	"\x12ORDER_VERDICT_SHIP\x10\x02\x12\x1b\n" +
+	"\x17ORDER_VERDICT_UNDERPAID\x10\x03\x12\x1a\n" +
+	"\x16ORDER_VERDICT_OVERPAID\x10\x04\x12\x1a\n" +
+	"\x16ORDER_VERDICT_REFUNDED\x10\x05\x12\x18\n" +
+	"\x14ORDER_VERDICT_REVIEW\x10\x06*n\n" +
 	"\n" +
 	"Resolution\x12\x1a\n" +
 	"\x16RESOLUTION_UNSPECIFIED\x10\x00\x12\x16\n" +
@@ -5175,12 +5722,13 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x12ROW_STATUS_APPLIED\x10\x01\x12\x17\n" +
 	"\x13ROW_STATUS_REPLAYED\x10\x02\x12\x16\n" +
 	"\x12ROW_STATUS_SKIPPED\x10\x03\x12\x17\n" +
-	"\x13ROW_STATUS_REJECTED\x10\x042\xdb\v\n" +
+	"\x13ROW_STATUS_REJECTED\x10\x042\xb2\f\n" +
 	"\x12ReservationService\x12F\n" +
 	"\tHoldOrder\x12\x1b.coffer.v1.HoldOrderRequest\x1a\x1c.coffer.v1.HoldOrderResponse\x12L\n" +
 	"\vCommitOrder\x12\x1d.coffer.v1.CommitOrderRequest\x1a\x1e.coffer.v1.CommitOrderResponse\x12O\n" +
 	"\fReleaseOrder\x12\x1e.coffer.v1.ReleaseOrderRequest\x1a\x1f.coffer.v1.ReleaseOrderResponse\x12L\n" +
-	"\vRefundOrder\x12\x1d.coffer.v1.RefundOrderRequest\x1a\x1e.coffer.v1.RefundOrderResponse\x12H\n" +
+	"\vRefundOrder\x12\x1d.coffer.v1.RefundOrderRequest\x1a\x1e.coffer.v1.RefundOrderResponse\x12U\n" +
+	"\x0eReversePayment\x12 .coffer.v1.ReversePaymentRequest\x1a!.coffer.v1.ReversePaymentResponse\x12H\n" +
 	"\bGetOrder\x12\x1a.coffer.v1.GetOrderRequest\x1a\x1b.coffer.v1.GetOrderResponse\"\x03\x90\x02\x01\x12@\n" +
 	"\aReserve\x12\x19.coffer.v1.ReserveRequest\x1a\x1a.coffer.v1.ReserveResponse\x12=\n" +
 	"\x06Commit\x12\x18.coffer.v1.CommitRequest\x1a\x19.coffer.v1.CommitResponse\x12=\n" +
@@ -5210,258 +5758,272 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_reservation_proto_rawDescData
 }
 
-var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_coffer_v1_reservation_proto_goTypes = []any{
 	(OrderRefundState)(0),               // 0: coffer.v1.OrderRefundState
 	(OrderStatus)(0),                    // 1: coffer.v1.OrderStatus
-	(Resolution)(0),                     // 2: coffer.v1.Resolution
-	(RowStatus)(0),                      // 3: coffer.v1.RowStatus
-	(*HoldOrderRequest)(nil),            // 4: coffer.v1.HoldOrderRequest
-	(*CartBenefit)(nil),                 // 5: coffer.v1.CartBenefit
-	(*HoldOrderResponse)(nil),           // 6: coffer.v1.HoldOrderResponse
-	(*CommitOrderRequest)(nil),          // 7: coffer.v1.CommitOrderRequest
-	(*CommitOrderResponse)(nil),         // 8: coffer.v1.CommitOrderResponse
-	(*ReleaseOrderRequest)(nil),         // 9: coffer.v1.ReleaseOrderRequest
-	(*ReleaseOrderResponse)(nil),        // 10: coffer.v1.ReleaseOrderResponse
-	(*RefundOrderRequest)(nil),          // 11: coffer.v1.RefundOrderRequest
-	(*RefundOrderResponse)(nil),         // 12: coffer.v1.RefundOrderResponse
-	(*OrderRefund)(nil),                 // 13: coffer.v1.OrderRefund
-	(*RefundShare)(nil),                 // 14: coffer.v1.RefundShare
-	(*GetOrderRequest)(nil),             // 15: coffer.v1.GetOrderRequest
-	(*GetOrderResponse)(nil),            // 16: coffer.v1.GetOrderResponse
-	(*Order)(nil),                       // 17: coffer.v1.Order
-	(*BenefitState)(nil),                // 18: coffer.v1.BenefitState
-	(*ReserveRequest)(nil),              // 19: coffer.v1.ReserveRequest
-	(*Quote)(nil),                       // 20: coffer.v1.Quote
-	(*QuoteLine)(nil),                   // 21: coffer.v1.QuoteLine
-	(*QuoteFunder)(nil),                 // 22: coffer.v1.QuoteFunder
-	(*ReserveResponse)(nil),             // 23: coffer.v1.ReserveResponse
-	(*CommitRequest)(nil),               // 24: coffer.v1.CommitRequest
-	(*CommitResponse)(nil),              // 25: coffer.v1.CommitResponse
-	(*ExtendRequest)(nil),               // 26: coffer.v1.ExtendRequest
-	(*ExtendResponse)(nil),              // 27: coffer.v1.ExtendResponse
-	(*ReleaseRequest)(nil),              // 28: coffer.v1.ReleaseRequest
-	(*ReleaseResponse)(nil),             // 29: coffer.v1.ReleaseResponse
-	(*ReclaimRequest)(nil),              // 30: coffer.v1.ReclaimRequest
-	(*ReclaimResponse)(nil),             // 31: coffer.v1.ReclaimResponse
-	(*ReverseRequest)(nil),              // 32: coffer.v1.ReverseRequest
-	(*RefundLine)(nil),                  // 33: coffer.v1.RefundLine
-	(*ReverseResponse)(nil),             // 34: coffer.v1.ReverseResponse
-	(*ReinstateRequest)(nil),            // 35: coffer.v1.ReinstateRequest
-	(*ReinstateResponse)(nil),           // 36: coffer.v1.ReinstateResponse
-	(*ResolveRequest)(nil),              // 37: coffer.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 38: coffer.v1.ResolveResponse
-	(*GetReservationRequest)(nil),       // 39: coffer.v1.GetReservationRequest
-	(*GetReservationResponse)(nil),      // 40: coffer.v1.GetReservationResponse
-	(*ListReservationsRequest)(nil),     // 41: coffer.v1.ListReservationsRequest
-	(*ListReservationsResponse)(nil),    // 42: coffer.v1.ListReservationsResponse
-	(*FindReservationsRequest)(nil),     // 43: coffer.v1.FindReservationsRequest
-	(*FindReservationsResponse)(nil),    // 44: coffer.v1.FindReservationsResponse
-	(*Command)(nil),                     // 45: coffer.v1.Command
-	(*ExecuteRequest)(nil),              // 46: coffer.v1.ExecuteRequest
-	(*CommandResult)(nil),               // 47: coffer.v1.CommandResult
-	(*CommandError)(nil),                // 48: coffer.v1.CommandError
-	(*ExecuteResponse)(nil),             // 49: coffer.v1.ExecuteResponse
-	(*ExecuteBulkRequest)(nil),          // 50: coffer.v1.ExecuteBulkRequest
-	(*AttributeColumn)(nil),             // 51: coffer.v1.AttributeColumn
-	(*RowError)(nil),                    // 52: coffer.v1.RowError
-	(*ExecuteBulkResponse)(nil),         // 53: coffer.v1.ExecuteBulkResponse
-	(*PreviewRequest)(nil),              // 54: coffer.v1.PreviewRequest
-	(*PreviewResponse)(nil),             // 55: coffer.v1.PreviewResponse
-	(*LimitChange)(nil),                 // 56: coffer.v1.LimitChange
-	nil,                                 // 57: coffer.v1.HoldOrderRequest.AttributesEntry
-	nil,                                 // 58: coffer.v1.CommitOrderRequest.QuotesEntry
-	nil,                                 // 59: coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	nil,                                 // 60: coffer.v1.ReserveRequest.AttributesEntry
-	nil,                                 // 61: coffer.v1.ListReservationsRequest.AttributesEntry
-	nil,                                 // 62: coffer.v1.ExecuteBulkRequest.AttributesEntry
-	(*durationpb.Duration)(nil),         // 63: google.protobuf.Duration
-	(ReservationState)(0),               // 64: coffer.v1.ReservationState
-	(*timestamppb.Timestamp)(nil),       // 65: google.protobuf.Timestamp
-	(Rounding)(0),                       // 66: coffer.v1.Rounding
-	(*Outcome)(nil),                     // 67: coffer.v1.Outcome
-	(Operation)(0),                      // 68: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 69: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 70: coffer.v1.Reservation
-	(*Job)(nil),                         // 71: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 72: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 73: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 74: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 75: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 76: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 77: coffer.v1.ReleaseHoldRequest
-	(*FundBudgetRequest)(nil),           // 78: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 79: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 80: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 81: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 82: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 83: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 84: coffer.v1.UpdateBudgetRequest
-	(*GrantRequest)(nil),                // 85: coffer.v1.GrantRequest
-	(*VoidGrantRequest)(nil),            // 86: coffer.v1.VoidGrantRequest
-	(*UpdateGrantRequest)(nil),          // 87: coffer.v1.UpdateGrantRequest
-	(*SetPlanRequest)(nil),              // 88: coffer.v1.SetPlanRequest
-	(*EndPlanRequest)(nil),              // 89: coffer.v1.EndPlanRequest
-	(*UpdateWalletRequest)(nil),         // 90: coffer.v1.UpdateWalletRequest
-	(*MergeWalletsRequest)(nil),         // 91: coffer.v1.MergeWalletsRequest
-	(*ExtendGiftCardRequest)(nil),       // 92: coffer.v1.ExtendGiftCardRequest
-	(*TransferCreditsRequest)(nil),      // 93: coffer.v1.TransferCreditsRequest
-	(*Budget)(nil),                      // 94: coffer.v1.Budget
-	(*Event)(nil),                       // 95: coffer.v1.Event
-	(*LimitUsage)(nil),                  // 96: coffer.v1.LimitUsage
+	(OrderVerdict)(0),                   // 2: coffer.v1.OrderVerdict
+	(Resolution)(0),                     // 3: coffer.v1.Resolution
+	(RowStatus)(0),                      // 4: coffer.v1.RowStatus
+	(*HoldOrderRequest)(nil),            // 5: coffer.v1.HoldOrderRequest
+	(*CartBenefit)(nil),                 // 6: coffer.v1.CartBenefit
+	(*HoldOrderResponse)(nil),           // 7: coffer.v1.HoldOrderResponse
+	(*CommitOrderRequest)(nil),          // 8: coffer.v1.CommitOrderRequest
+	(*CommitOrderResponse)(nil),         // 9: coffer.v1.CommitOrderResponse
+	(*ReleaseOrderRequest)(nil),         // 10: coffer.v1.ReleaseOrderRequest
+	(*ReleaseOrderResponse)(nil),        // 11: coffer.v1.ReleaseOrderResponse
+	(*RefundOrderRequest)(nil),          // 12: coffer.v1.RefundOrderRequest
+	(*RefundOrderResponse)(nil),         // 13: coffer.v1.RefundOrderResponse
+	(*ReversePaymentRequest)(nil),       // 14: coffer.v1.ReversePaymentRequest
+	(*ReversePaymentResponse)(nil),      // 15: coffer.v1.ReversePaymentResponse
+	(*OrderRefund)(nil),                 // 16: coffer.v1.OrderRefund
+	(*RefundShare)(nil),                 // 17: coffer.v1.RefundShare
+	(*GetOrderRequest)(nil),             // 18: coffer.v1.GetOrderRequest
+	(*GetOrderResponse)(nil),            // 19: coffer.v1.GetOrderResponse
+	(*OrderPayment)(nil),                // 20: coffer.v1.OrderPayment
+	(*Order)(nil),                       // 21: coffer.v1.Order
+	(*BenefitState)(nil),                // 22: coffer.v1.BenefitState
+	(*ReserveRequest)(nil),              // 23: coffer.v1.ReserveRequest
+	(*Quote)(nil),                       // 24: coffer.v1.Quote
+	(*QuoteLine)(nil),                   // 25: coffer.v1.QuoteLine
+	(*QuoteFunder)(nil),                 // 26: coffer.v1.QuoteFunder
+	(*ReserveResponse)(nil),             // 27: coffer.v1.ReserveResponse
+	(*CommitRequest)(nil),               // 28: coffer.v1.CommitRequest
+	(*CommitResponse)(nil),              // 29: coffer.v1.CommitResponse
+	(*ExtendRequest)(nil),               // 30: coffer.v1.ExtendRequest
+	(*ExtendResponse)(nil),              // 31: coffer.v1.ExtendResponse
+	(*ReleaseRequest)(nil),              // 32: coffer.v1.ReleaseRequest
+	(*ReleaseResponse)(nil),             // 33: coffer.v1.ReleaseResponse
+	(*ReclaimRequest)(nil),              // 34: coffer.v1.ReclaimRequest
+	(*ReclaimResponse)(nil),             // 35: coffer.v1.ReclaimResponse
+	(*ReverseRequest)(nil),              // 36: coffer.v1.ReverseRequest
+	(*RefundLine)(nil),                  // 37: coffer.v1.RefundLine
+	(*ReverseResponse)(nil),             // 38: coffer.v1.ReverseResponse
+	(*ReinstateRequest)(nil),            // 39: coffer.v1.ReinstateRequest
+	(*ReinstateResponse)(nil),           // 40: coffer.v1.ReinstateResponse
+	(*ResolveRequest)(nil),              // 41: coffer.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 42: coffer.v1.ResolveResponse
+	(*GetReservationRequest)(nil),       // 43: coffer.v1.GetReservationRequest
+	(*GetReservationResponse)(nil),      // 44: coffer.v1.GetReservationResponse
+	(*ListReservationsRequest)(nil),     // 45: coffer.v1.ListReservationsRequest
+	(*ListReservationsResponse)(nil),    // 46: coffer.v1.ListReservationsResponse
+	(*FindReservationsRequest)(nil),     // 47: coffer.v1.FindReservationsRequest
+	(*FindReservationsResponse)(nil),    // 48: coffer.v1.FindReservationsResponse
+	(*Command)(nil),                     // 49: coffer.v1.Command
+	(*ExecuteRequest)(nil),              // 50: coffer.v1.ExecuteRequest
+	(*CommandResult)(nil),               // 51: coffer.v1.CommandResult
+	(*CommandError)(nil),                // 52: coffer.v1.CommandError
+	(*ExecuteResponse)(nil),             // 53: coffer.v1.ExecuteResponse
+	(*ExecuteBulkRequest)(nil),          // 54: coffer.v1.ExecuteBulkRequest
+	(*AttributeColumn)(nil),             // 55: coffer.v1.AttributeColumn
+	(*RowError)(nil),                    // 56: coffer.v1.RowError
+	(*ExecuteBulkResponse)(nil),         // 57: coffer.v1.ExecuteBulkResponse
+	(*PreviewRequest)(nil),              // 58: coffer.v1.PreviewRequest
+	(*PreviewResponse)(nil),             // 59: coffer.v1.PreviewResponse
+	(*LimitChange)(nil),                 // 60: coffer.v1.LimitChange
+	nil,                                 // 61: coffer.v1.HoldOrderRequest.AttributesEntry
+	nil,                                 // 62: coffer.v1.CommitOrderRequest.QuotesEntry
+	nil,                                 // 63: coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	nil,                                 // 64: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 65: coffer.v1.ListReservationsRequest.AttributesEntry
+	nil,                                 // 66: coffer.v1.ExecuteBulkRequest.AttributesEntry
+	(*durationpb.Duration)(nil),         // 67: google.protobuf.Duration
+	(CodeType)(0),                       // 68: coffer.v1.CodeType
+	(ReversalWallets)(0),                // 69: coffer.v1.ReversalWallets
+	(ReservationState)(0),               // 70: coffer.v1.ReservationState
+	(*timestamppb.Timestamp)(nil),       // 71: google.protobuf.Timestamp
+	(Rounding)(0),                       // 72: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 73: coffer.v1.Outcome
+	(Operation)(0),                      // 74: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 75: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 76: coffer.v1.Reservation
+	(*Job)(nil),                         // 77: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 78: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 79: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 80: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 81: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 82: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 83: coffer.v1.ReleaseHoldRequest
+	(*FundBudgetRequest)(nil),           // 84: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 85: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 86: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 87: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 88: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 89: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 90: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 91: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 92: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 93: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 94: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 95: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 96: coffer.v1.UpdateWalletRequest
+	(*MergeWalletsRequest)(nil),         // 97: coffer.v1.MergeWalletsRequest
+	(*ExtendGiftCardRequest)(nil),       // 98: coffer.v1.ExtendGiftCardRequest
+	(*TransferCreditsRequest)(nil),      // 99: coffer.v1.TransferCreditsRequest
+	(*Budget)(nil),                      // 100: coffer.v1.Budget
+	(*Event)(nil),                       // 101: coffer.v1.Event
+	(*LimitUsage)(nil),                  // 102: coffer.v1.LimitUsage
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
-	5,   // 0: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
-	63,  // 1: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
-	57,  // 2: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
-	20,  // 3: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
-	17,  // 4: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
-	58,  // 5: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
-	17,  // 6: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
-	17,  // 7: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
-	33,  // 8: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
-	59,  // 9: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	17,  // 10: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
-	0,   // 11: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
-	14,  // 12: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
-	17,  // 13: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
-	1,   // 14: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
-	13,  // 15: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
-	18,  // 16: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
-	13,  // 17: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
-	64,  // 18: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
-	65,  // 19: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
-	63,  // 20: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
-	20,  // 21: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	60,  // 22: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	66,  // 23: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
-	21,  // 24: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
-	22,  // 25: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	67,  // 26: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	20,  // 27: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	67,  // 28: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	63,  // 29: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	67,  // 30: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	67,  // 31: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	67,  // 32: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	33,  // 33: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	67,  // 34: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	67,  // 35: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	68,  // 36: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
-	2,   // 37: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	67,  // 38: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	69,  // 39: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	70,  // 40: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	64,  // 41: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	63,  // 42: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	63,  // 43: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	61,  // 44: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	70,  // 45: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	71,  // 46: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	70,  // 47: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	71,  // 48: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
-	19,  // 49: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
-	24,  // 50: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
-	26,  // 51: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
-	28,  // 52: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
-	30,  // 53: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
-	32,  // 54: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
-	35,  // 55: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
-	37,  // 56: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	4,   // 57: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
-	7,   // 58: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
-	9,   // 59: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
-	11,  // 60: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
-	72,  // 61: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	73,  // 62: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	74,  // 63: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	75,  // 64: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	76,  // 65: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	77,  // 66: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
-	45,  // 67: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	67,  // 68: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	38,  // 69: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	48,  // 70: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	17,  // 71: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	69,  // 72: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	47,  // 73: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	45,  // 74: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	62,  // 75: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
-	48,  // 76: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
-	3,   // 77: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
-	52,  // 78: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
-	45,  // 79: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	78,  // 80: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	79,  // 81: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	80,  // 82: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	81,  // 83: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	82,  // 84: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	83,  // 85: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	84,  // 86: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	85,  // 87: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	86,  // 88: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	87,  // 89: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	88,  // 90: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	89,  // 91: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	90,  // 92: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	91,  // 93: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
-	92,  // 94: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	93,  // 95: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
-	47,  // 96: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	94,  // 97: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	94,  // 98: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	56,  // 99: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	95,  // 100: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	96,  // 101: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	96,  // 102: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	20,  // 103: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	51,  // 104: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	4,   // 105: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	7,   // 106: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	9,   // 107: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	11,  // 108: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	15,  // 109: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	19,  // 110: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	24,  // 111: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	26,  // 112: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	28,  // 113: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	30,  // 114: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	32,  // 115: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	32,  // 116: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	35,  // 117: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	37,  // 118: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	39,  // 119: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	41,  // 120: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	43,  // 121: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	54,  // 122: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	46,  // 123: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	50,  // 124: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	6,   // 125: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	8,   // 126: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	10,  // 127: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	12,  // 128: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	16,  // 129: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	23,  // 130: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	25,  // 131: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	27,  // 132: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	29,  // 133: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	31,  // 134: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	34,  // 135: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	34,  // 136: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	36,  // 137: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	38,  // 138: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	40,  // 139: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	42,  // 140: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	44,  // 141: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	55,  // 142: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	49,  // 143: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	53,  // 144: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	125, // [125:145] is the sub-list for method output_type
-	105, // [105:125] is the sub-list for method input_type
-	105, // [105:105] is the sub-list for extension type_name
-	105, // [105:105] is the sub-list for extension extendee
-	0,   // [0:105] is the sub-list for field type_name
+	6,   // 0: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
+	67,  // 1: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	61,  // 2: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	24,  // 3: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
+	68,  // 4: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
+	21,  // 5: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
+	62,  // 6: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	21,  // 7: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
+	21,  // 8: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
+	37,  // 9: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
+	63,  // 10: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	21,  // 11: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
+	69,  // 12: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
+	21,  // 13: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
+	0,   // 14: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
+	17,  // 15: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
+	21,  // 16: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
+	1,   // 17: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
+	16,  // 18: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
+	20,  // 19: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
+	22,  // 20: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
+	16,  // 21: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
+	2,   // 22: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
+	70,  // 23: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	71,  // 24: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	67,  // 25: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	24,  // 26: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
+	64,  // 27: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	72,  // 28: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	25,  // 29: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
+	26,  // 30: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
+	73,  // 31: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	24,  // 32: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
+	73,  // 33: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	67,  // 34: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	73,  // 35: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	73,  // 36: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	73,  // 37: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	37,  // 38: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
+	73,  // 39: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	73,  // 40: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	74,  // 41: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	3,   // 42: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
+	73,  // 43: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	75,  // 44: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	76,  // 45: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	70,  // 46: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	67,  // 47: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	67,  // 48: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	65,  // 49: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	76,  // 50: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	77,  // 51: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	76,  // 52: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	77,  // 53: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	23,  // 54: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
+	28,  // 55: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
+	30,  // 56: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
+	32,  // 57: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
+	34,  // 58: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
+	36,  // 59: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
+	39,  // 60: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
+	41,  // 61: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
+	5,   // 62: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
+	8,   // 63: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
+	10,  // 64: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
+	12,  // 65: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
+	14,  // 66: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
+	78,  // 67: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	79,  // 68: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	80,  // 69: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	81,  // 70: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	82,  // 71: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	83,  // 72: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	49,  // 73: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
+	73,  // 74: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	42,  // 75: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	52,  // 76: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	21,  // 77: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	75,  // 78: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	51,  // 79: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	49,  // 80: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	66,  // 81: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	52,  // 82: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	4,   // 83: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	56,  // 84: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	49,  // 85: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	84,  // 86: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	85,  // 87: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	86,  // 88: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	87,  // 89: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	88,  // 90: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	89,  // 91: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	90,  // 92: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	91,  // 93: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	92,  // 94: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	93,  // 95: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	94,  // 96: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	95,  // 97: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	96,  // 98: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	97,  // 99: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
+	98,  // 100: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
+	99,  // 101: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	51,  // 102: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	100, // 103: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	100, // 104: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	60,  // 105: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	101, // 106: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	102, // 107: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	102, // 108: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	24,  // 109: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	55,  // 110: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	5,   // 111: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	8,   // 112: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	10,  // 113: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	12,  // 114: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	14,  // 115: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	18,  // 116: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	23,  // 117: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	28,  // 118: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	30,  // 119: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	32,  // 120: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	34,  // 121: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	36,  // 122: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	36,  // 123: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	39,  // 124: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	41,  // 125: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	43,  // 126: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	45,  // 127: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	47,  // 128: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	58,  // 129: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	50,  // 130: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	54,  // 131: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	7,   // 132: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	9,   // 133: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	11,  // 134: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	13,  // 135: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	15,  // 136: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	19,  // 137: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	27,  // 138: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	29,  // 139: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	31,  // 140: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	33,  // 141: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	35,  // 142: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	38,  // 143: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	38,  // 144: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	40,  // 145: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	42,  // 146: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	44,  // 147: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	46,  // 148: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	48,  // 149: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	59,  // 150: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	53,  // 151: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	57,  // 152: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	132, // [132:153] is the sub-list for method output_type
+	111, // [111:132] is the sub-list for method input_type
+	111, // [111:111] is the sub-list for extension type_name
+	111, // [111:111] is the sub-list for extension extendee
+	0,   // [0:111] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -5473,7 +6035,14 @@ func file_coffer_v1_reservation_proto_init() {
 	file_coffer_v1_credit_proto_init()
 	file_coffer_v1_event_proto_init()
 	file_coffer_v1_types_proto_init()
-	file_coffer_v1_reservation_proto_msgTypes[41].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[0].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[3].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[7].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[9].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[11].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[15].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[16].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[44].OneofWrappers = []any{
 		(*Command_Reserve)(nil),
 		(*Command_Commit)(nil),
 		(*Command_Extend)(nil),
@@ -5486,6 +6055,7 @@ func file_coffer_v1_reservation_proto_init() {
 		(*Command_CommitOrder)(nil),
 		(*Command_ReleaseOrder)(nil),
 		(*Command_RefundOrder)(nil),
+		(*Command_ReversePayment)(nil),
 		(*Command_Charge)(nil),
 		(*Command_Refund)(nil),
 		(*Command_ReclaimCharge)(nil),
@@ -5493,13 +6063,13 @@ func file_coffer_v1_reservation_proto_init() {
 		(*Command_Settle)(nil),
 		(*Command_ReleaseHold)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[43].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[46].OneofWrappers = []any{
 		(*CommandResult_Outcome)(nil),
 		(*CommandResult_Resolution)(nil),
 		(*CommandResult_Error)(nil),
 		(*CommandResult_Order)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[50].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[53].OneofWrappers = []any{
 		(*PreviewRequest_Command)(nil),
 		(*PreviewRequest_Fund)(nil),
 		(*PreviewRequest_Defund)(nil),
@@ -5524,8 +6094,8 @@ func file_coffer_v1_reservation_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_reservation_proto_rawDesc), len(file_coffer_v1_reservation_proto_rawDesc)),
-			NumEnums:      4,
-			NumMessages:   59,
+			NumEnums:      5,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -425,6 +425,111 @@ func (Rounding) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_types_proto_rawDescGZIP(), []int{3}
 }
 
+// CodeType is what a checkout takes a code for.
+type CodeType int32
+
+const (
+	// Any code.
+	CodeType_CODE_TYPE_UNSPECIFIED CodeType = 0
+	// A shared or unique code, which a campaign pays for.
+	CodeType_CODE_TYPE_COUPON CodeType = 1
+	// A code that pays from a wallet.
+	CodeType_CODE_TYPE_GIFT_CARD CodeType = 2
+)
+
+// Enum value maps for CodeType.
+var (
+	CodeType_name = map[int32]string{
+		0: "CODE_TYPE_UNSPECIFIED",
+		1: "CODE_TYPE_COUPON",
+		2: "CODE_TYPE_GIFT_CARD",
+	}
+	CodeType_value = map[string]int32{
+		"CODE_TYPE_UNSPECIFIED": 0,
+		"CODE_TYPE_COUPON":      1,
+		"CODE_TYPE_GIFT_CARD":   2,
+	}
+)
+
+func (x CodeType) Enum() *CodeType {
+	p := new(CodeType)
+	*p = x
+	return p
+}
+
+func (x CodeType) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CodeType) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_types_proto_enumTypes[4].Descriptor()
+}
+
+func (CodeType) Type() protoreflect.EnumType {
+	return &file_coffer_v1_types_proto_enumTypes[4]
+}
+
+func (x CodeType) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CodeType.Descriptor instead.
+func (CodeType) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{4}
+}
+
+// ReversalWallets says what becomes of gift cards and store credit when a payment goes back.
+type ReversalWallets int32
+
+const (
+	ReversalWallets_REVERSAL_WALLETS_UNSPECIFIED ReversalWallets = 0
+	// They return, because the customer gets no goods, as after a cancelled authorization.
+	ReversalWallets_REVERSAL_WALLETS_RETURN ReversalWallets = 1
+	// They stay spent, because the customer may keep the goods, as after a chargeback.
+	ReversalWallets_REVERSAL_WALLETS_KEEP ReversalWallets = 2
+)
+
+// Enum value maps for ReversalWallets.
+var (
+	ReversalWallets_name = map[int32]string{
+		0: "REVERSAL_WALLETS_UNSPECIFIED",
+		1: "REVERSAL_WALLETS_RETURN",
+		2: "REVERSAL_WALLETS_KEEP",
+	}
+	ReversalWallets_value = map[string]int32{
+		"REVERSAL_WALLETS_UNSPECIFIED": 0,
+		"REVERSAL_WALLETS_RETURN":      1,
+		"REVERSAL_WALLETS_KEEP":        2,
+	}
+)
+
+func (x ReversalWallets) Enum() *ReversalWallets {
+	p := new(ReversalWallets)
+	*p = x
+	return p
+}
+
+func (x ReversalWallets) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ReversalWallets) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_types_proto_enumTypes[5].Descriptor()
+}
+
+func (ReversalWallets) Type() protoreflect.EnumType {
+	return &file_coffer_v1_types_proto_enumTypes[5]
+}
+
+func (x ReversalWallets) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ReversalWallets.Descriptor instead.
+func (ReversalWallets) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{5}
+}
+
 // Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed - reversed =
 // funded.
 type Balances struct {
@@ -2428,7 +2533,15 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x10ROUNDING_HALF_UP\x10\x01\x12\x16\n" +
 	"\x12ROUNDING_HALF_EVEN\x10\x02\x12\x11\n" +
 	"\rROUNDING_DOWN\x10\x03\x12\x0f\n" +
-	"\vROUNDING_UP\x10\x04B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
+	"\vROUNDING_UP\x10\x04*T\n" +
+	"\bCodeType\x12\x19\n" +
+	"\x15CODE_TYPE_UNSPECIFIED\x10\x00\x12\x14\n" +
+	"\x10CODE_TYPE_COUPON\x10\x01\x12\x17\n" +
+	"\x13CODE_TYPE_GIFT_CARD\x10\x02*k\n" +
+	"\x0fReversalWallets\x12 \n" +
+	"\x1cREVERSAL_WALLETS_UNSPECIFIED\x10\x00\x12\x1b\n" +
+	"\x17REVERSAL_WALLETS_RETURN\x10\x01\x12\x19\n" +
+	"\x15REVERSAL_WALLETS_KEEP\x10\x02B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
 	file_coffer_v1_types_proto_rawDescOnce sync.Once
@@ -2442,67 +2555,69 @@ func file_coffer_v1_types_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_types_proto_rawDescData
 }
 
-var file_coffer_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_coffer_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
 var file_coffer_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_coffer_v1_types_proto_goTypes = []any{
 	(ReservationState)(0),         // 0: coffer.v1.ReservationState
 	(Operation)(0),                // 1: coffer.v1.Operation
 	(EntryType)(0),                // 2: coffer.v1.EntryType
 	(Rounding)(0),                 // 3: coffer.v1.Rounding
-	(*Balances)(nil),              // 4: coffer.v1.Balances
-	(*Outcome)(nil),               // 5: coffer.v1.Outcome
-	(*Reservation)(nil),           // 6: coffer.v1.Reservation
-	(*Allocation)(nil),            // 7: coffer.v1.Allocation
-	(*AllocationLine)(nil),        // 8: coffer.v1.AllocationLine
-	(*FunderShare)(nil),           // 9: coffer.v1.FunderShare
-	(*AllocationRefund)(nil),      // 10: coffer.v1.AllocationRefund
-	(*AllocationRefundLine)(nil),  // 11: coffer.v1.AllocationRefundLine
-	(*Receipt)(nil),               // 12: coffer.v1.Receipt
-	(*GrantShare)(nil),            // 13: coffer.v1.GrantShare
-	(*Entry)(nil),                 // 14: coffer.v1.Entry
-	(*TimelineEvent)(nil),         // 15: coffer.v1.TimelineEvent
-	(*ErrorDetail)(nil),           // 16: coffer.v1.ErrorDetail
-	(*BenefitError)(nil),          // 17: coffer.v1.BenefitError
-	(*LimitUsage)(nil),            // 18: coffer.v1.LimitUsage
-	(*RegionConfirmations)(nil),   // 19: coffer.v1.RegionConfirmations
-	nil,                           // 20: coffer.v1.Reservation.AttributesEntry
-	nil,                           // 21: coffer.v1.LimitUsage.AttributesEntry
-	(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 23: google.protobuf.Duration
+	(CodeType)(0),                 // 4: coffer.v1.CodeType
+	(ReversalWallets)(0),          // 5: coffer.v1.ReversalWallets
+	(*Balances)(nil),              // 6: coffer.v1.Balances
+	(*Outcome)(nil),               // 7: coffer.v1.Outcome
+	(*Reservation)(nil),           // 8: coffer.v1.Reservation
+	(*Allocation)(nil),            // 9: coffer.v1.Allocation
+	(*AllocationLine)(nil),        // 10: coffer.v1.AllocationLine
+	(*FunderShare)(nil),           // 11: coffer.v1.FunderShare
+	(*AllocationRefund)(nil),      // 12: coffer.v1.AllocationRefund
+	(*AllocationRefundLine)(nil),  // 13: coffer.v1.AllocationRefundLine
+	(*Receipt)(nil),               // 14: coffer.v1.Receipt
+	(*GrantShare)(nil),            // 15: coffer.v1.GrantShare
+	(*Entry)(nil),                 // 16: coffer.v1.Entry
+	(*TimelineEvent)(nil),         // 17: coffer.v1.TimelineEvent
+	(*ErrorDetail)(nil),           // 18: coffer.v1.ErrorDetail
+	(*BenefitError)(nil),          // 19: coffer.v1.BenefitError
+	(*LimitUsage)(nil),            // 20: coffer.v1.LimitUsage
+	(*RegionConfirmations)(nil),   // 21: coffer.v1.RegionConfirmations
+	nil,                           // 22: coffer.v1.Reservation.AttributesEntry
+	nil,                           // 23: coffer.v1.LimitUsage.AttributesEntry
+	(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 25: google.protobuf.Duration
 }
 var file_coffer_v1_types_proto_depIdxs = []int32{
 	0,  // 0: coffer.v1.Outcome.state:type_name -> coffer.v1.ReservationState
-	22, // 1: coffer.v1.Outcome.expire_time:type_name -> google.protobuf.Timestamp
-	22, // 2: coffer.v1.Outcome.time:type_name -> google.protobuf.Timestamp
+	24, // 1: coffer.v1.Outcome.expire_time:type_name -> google.protobuf.Timestamp
+	24, // 2: coffer.v1.Outcome.time:type_name -> google.protobuf.Timestamp
 	0,  // 3: coffer.v1.Reservation.state:type_name -> coffer.v1.ReservationState
-	22, // 4: coffer.v1.Reservation.create_time:type_name -> google.protobuf.Timestamp
-	22, // 5: coffer.v1.Reservation.expire_time:type_name -> google.protobuf.Timestamp
-	12, // 6: coffer.v1.Reservation.receipts:type_name -> coffer.v1.Receipt
-	7,  // 7: coffer.v1.Reservation.allocation:type_name -> coffer.v1.Allocation
-	20, // 8: coffer.v1.Reservation.attributes:type_name -> coffer.v1.Reservation.AttributesEntry
+	24, // 4: coffer.v1.Reservation.create_time:type_name -> google.protobuf.Timestamp
+	24, // 5: coffer.v1.Reservation.expire_time:type_name -> google.protobuf.Timestamp
+	14, // 6: coffer.v1.Reservation.receipts:type_name -> coffer.v1.Receipt
+	9,  // 7: coffer.v1.Reservation.allocation:type_name -> coffer.v1.Allocation
+	22, // 8: coffer.v1.Reservation.attributes:type_name -> coffer.v1.Reservation.AttributesEntry
 	3,  // 9: coffer.v1.Allocation.rounding:type_name -> coffer.v1.Rounding
-	8,  // 10: coffer.v1.Allocation.lines:type_name -> coffer.v1.AllocationLine
-	10, // 11: coffer.v1.Allocation.refunds:type_name -> coffer.v1.AllocationRefund
-	9,  // 12: coffer.v1.AllocationLine.funders:type_name -> coffer.v1.FunderShare
-	11, // 13: coffer.v1.AllocationRefund.lines:type_name -> coffer.v1.AllocationRefundLine
+	10, // 10: coffer.v1.Allocation.lines:type_name -> coffer.v1.AllocationLine
+	12, // 11: coffer.v1.Allocation.refunds:type_name -> coffer.v1.AllocationRefund
+	11, // 12: coffer.v1.AllocationLine.funders:type_name -> coffer.v1.FunderShare
+	13, // 13: coffer.v1.AllocationRefund.lines:type_name -> coffer.v1.AllocationRefundLine
 	1,  // 14: coffer.v1.Receipt.operation:type_name -> coffer.v1.Operation
-	5,  // 15: coffer.v1.Receipt.outcome:type_name -> coffer.v1.Outcome
-	13, // 16: coffer.v1.Receipt.grants:type_name -> coffer.v1.GrantShare
+	7,  // 15: coffer.v1.Receipt.outcome:type_name -> coffer.v1.Outcome
+	15, // 16: coffer.v1.Receipt.grants:type_name -> coffer.v1.GrantShare
 	2,  // 17: coffer.v1.Entry.type:type_name -> coffer.v1.EntryType
-	22, // 18: coffer.v1.Entry.time:type_name -> google.protobuf.Timestamp
-	4,  // 19: coffer.v1.Entry.delta:type_name -> coffer.v1.Balances
-	4,  // 20: coffer.v1.Entry.after:type_name -> coffer.v1.Balances
-	22, // 21: coffer.v1.TimelineEvent.time:type_name -> google.protobuf.Timestamp
+	24, // 18: coffer.v1.Entry.time:type_name -> google.protobuf.Timestamp
+	6,  // 19: coffer.v1.Entry.delta:type_name -> coffer.v1.Balances
+	6,  // 20: coffer.v1.Entry.after:type_name -> coffer.v1.Balances
+	24, // 21: coffer.v1.TimelineEvent.time:type_name -> google.protobuf.Timestamp
 	1,  // 22: coffer.v1.TimelineEvent.operation:type_name -> coffer.v1.Operation
-	14, // 23: coffer.v1.TimelineEvent.entry:type_name -> coffer.v1.Entry
-	22, // 24: coffer.v1.TimelineEvent.last_time:type_name -> google.protobuf.Timestamp
-	5,  // 25: coffer.v1.ErrorDetail.spent:type_name -> coffer.v1.Outcome
-	18, // 26: coffer.v1.ErrorDetail.limits:type_name -> coffer.v1.LimitUsage
-	17, // 27: coffer.v1.ErrorDetail.benefits:type_name -> coffer.v1.BenefitError
-	23, // 28: coffer.v1.ErrorDetail.retry_delay:type_name -> google.protobuf.Duration
-	16, // 29: coffer.v1.BenefitError.detail:type_name -> coffer.v1.ErrorDetail
-	21, // 30: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
-	22, // 31: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
+	16, // 23: coffer.v1.TimelineEvent.entry:type_name -> coffer.v1.Entry
+	24, // 24: coffer.v1.TimelineEvent.last_time:type_name -> google.protobuf.Timestamp
+	7,  // 25: coffer.v1.ErrorDetail.spent:type_name -> coffer.v1.Outcome
+	20, // 26: coffer.v1.ErrorDetail.limits:type_name -> coffer.v1.LimitUsage
+	19, // 27: coffer.v1.ErrorDetail.benefits:type_name -> coffer.v1.BenefitError
+	25, // 28: coffer.v1.ErrorDetail.retry_delay:type_name -> google.protobuf.Duration
+	18, // 29: coffer.v1.BenefitError.detail:type_name -> coffer.v1.ErrorDetail
+	23, // 30: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
+	24, // 31: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
 	32, // [32:32] is the sub-list for method output_type
 	32, // [32:32] is the sub-list for method input_type
 	32, // [32:32] is the sub-list for extension type_name
@@ -2520,7 +2635,7 @@ func file_coffer_v1_types_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_types_proto_rawDesc), len(file_coffer_v1_types_proto_rawDesc)),
-			NumEnums:      4,
+			NumEnums:      6,
 			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   0,

@@ -1276,6 +1276,7 @@ class ReservationService(AsyncService):
         attributes: Dict[str, str] | None = None,
         net: bool | None = None,
         up_to_total_minor: int | None = None,
+        total_minor: int | None = None,
         correlation_id: str | None = None,
     ) -> messages.HoldOrderResponse:
         """HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the
@@ -1304,6 +1305,11 @@ class ReservationService(AsyncService):
         up_to_total_minor: If positive, the most that the up_to benefits take together, in the order listed. One
         whose share is 0 is left out.
 
+        total_minor: The order's price in currency, with tax and shipping, before the listed benefits and without
+        what was refunded. With it, the response says what is due, and up_to benefits take at most what the other
+        benefits and the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another
+        currency do not count towards it.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/HoldOrder", messages.HoldOrderResponse, {
@@ -1315,6 +1321,7 @@ class ReservationService(AsyncService):
             "attributes": attributes,
             "net": net,
             "up_to_total_minor": up_to_total_minor,
+            "total_minor": total_minor,
             "correlation_id": correlation_id,
         })
 
@@ -1326,6 +1333,8 @@ class ReservationService(AsyncService):
         payment_id: str | None = None,
         quotes: Dict[str, messages.Quote] | None = None,
         paid: bool | None = None,
+        amount_minor: int | None = None,
+        currency: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.CommitOrderResponse:
         """CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again,
@@ -1346,6 +1355,12 @@ class ReservationService(AsyncService):
         held for the revision, even an older one, and takes the rest as late_commit allows. If anything is missing,
         a case is opened and Order.note says why. It cannot be combined with quotes.
 
+        amount_minor: The payment's amount. If unset, it counts as what was due when its revision was held. A higher
+        amount for the same payment replaces the earlier one. Without paid, less than is due is rejected with
+        PAYMENT_TOO_LOW.
+
+        currency: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
@@ -1354,6 +1369,8 @@ class ReservationService(AsyncService):
             "payment_id": payment_id,
             "quotes": quotes,
             "paid": paid,
+            "amount_minor": amount_minor,
+            "currency": currency,
             "correlation_id": correlation_id,
         })
 
@@ -1388,6 +1405,7 @@ class ReservationService(AsyncService):
         undo: bool | None = None,
         payment_id: str | None = None,
         keep_wallets: bool | None = None,
+        payment_amount_minor: int | None = None,
         correlation_id: str | None = None,
     ) -> messages.RefundOrderResponse:
         """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
@@ -1419,6 +1437,11 @@ class ReservationService(AsyncService):
         gone back, as in a chargeback. With payment_id, only what that payment bought returns while another payment
         stands.
 
+        payment_amount_minor: What the payment gives back; it requires payment_id, unless it is 0. The order's total
+        falls by this amount and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise
+        goodwill or a partial capture. It excludes everything. After a refund of lines without it, Coffer cannot say
+        what is due for an edit; a repeat of the refund may add it.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
@@ -1430,6 +1453,48 @@ class ReservationService(AsyncService):
             "undo": undo,
             "payment_id": payment_id,
             "keep_wallets": keep_wallets,
+            "payment_amount_minor": payment_amount_minor,
+            "correlation_id": correlation_id,
+        })
+
+    async def reverse_payment(
+        self,
+        *,
+        order_id: str,
+        reversal_id: str,
+        payment_id: str | None = None,
+        amount_minor: int,
+        wallets: messages.ReversalWallets | None = None,
+        undo: bool | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReversePaymentResponse:
+        """ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a
+        failed capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it
+        bought return, unless the other payments cover the order. A reversal that arrives before its payment waits
+        for it.
+
+        reversal_id: The reversal's id within the order, such as that of the dispute. It must differ from the ids of
+        the order's refunds.
+
+        payment_id: The payment that has gone back. Required unless undo is set.
+
+        amount_minor: How much has gone back. If unset, all of it has. A part returns no benefit, and parts that
+        reach the whole act as the whole. Together, reversals never count for more than the payment.
+
+        wallets: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
+
+        undo: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is
+        final for this id, and spends the benefits again only if the paid revision lacks them.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return await self._unary("ReservationService/ReversePayment", messages.ReversePaymentResponse, {
+            "order_id": order_id,
+            "reversal_id": reversal_id,
+            "payment_id": payment_id,
+            "amount_minor": amount_minor,
+            "wallets": wallets,
+            "undo": undo,
             "correlation_id": correlation_id,
         })
 
@@ -2717,6 +2782,7 @@ class CouponService(AsyncService):
         attributes: Dict[str, str] | None = None,
         order_id: str | None = None,
         budget: str | None = None,
+        code_type: messages.CodeType | None = None,
     ) -> messages.CheckCodeResponse:
         """CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It
         writes nothing but a failed guess. It answers as the order's next revision would, so what the order holds is
@@ -2731,12 +2797,15 @@ class CouponService(AsyncService):
         identifies the customer. A request with neither is rejected, except from operators and proposers.
 
         budget: If set, a code of another budget is refused.
+
+        code_type: If set, a code of the other type is refused like an unknown one.
         """
         return await self._unary("CouponService/CheckCode", messages.CheckCodeResponse, {
             "code": code,
             "attributes": attributes,
             "order_id": order_id,
             "budget": budget,
+            "code_type": code_type,
         })
 
     async def check_codes(

@@ -1292,6 +1292,17 @@ class Quote(TypedDict, total=False):
     funders: List[QuoteFunder]
 
 
+#: CodeType is what a checkout takes a code for.
+CodeType = Literal[
+    # Any code.
+    "CODE_TYPE_UNSPECIFIED",
+    # A shared or unique code, which a campaign pays for.
+    "CODE_TYPE_COUPON",
+    # A code that pays from a wallet.
+    "CODE_TYPE_GIFT_CARD",
+]
+
+
 class CartBenefit(TypedDict, total=False):
     """CartBenefit is one benefit that an order should hold.
     """
@@ -1317,6 +1328,9 @@ class CartBenefit(TypedDict, total=False):
     #: The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the
     #: benefit; it counts as one use. A different code replaces the hold.
     code: str
+    #: What the code must be. Any other is rejected like an unknown code. Without it, a coupon that is typed as a
+    #: gift card pays the whole amount from its campaign.
+    code_type: CodeType
 
 
 class BenefitState(TypedDict):
@@ -1360,7 +1374,7 @@ class RefundShare(TypedDict):
 
 
 class OrderRefund(TypedDict):
-    """OrderRefund is a refund made with RefundOrder.
+    """OrderRefund is a refund made with RefundOrder, or a reversal made with ReversePayment.
     """
     refund_id: str
     state: OrderRefundState
@@ -1368,11 +1382,42 @@ class OrderRefund(TypedDict):
     shares: List[RefundShare]
     #: The requested lines that no quote lists. They returned nothing.
     unmatched_line_ids: List[str]
-    #: Why the refund or its undo has moved less than was asked. Empty otherwise.
+    #: Why the refund or its undo has moved less than was asked, which benefits it has left out for lack of a quote,
+    #: and which shares cannot be spent. Empty otherwise.
     note: str
     #: The payment that this refund returns in full, if the order did not need it: another one has paid for the same
     #: cart, or this one has bought nothing. Empty otherwise.
     spare_payment_id: str
+    #: The payment that the request named, and the amount that it stated for it.
+    payment_id: str
+    payment_amount_minor: NotRequired[int]
+    #: True if only the payment has gone back, so that the order's total stays.
+    reversal: bool
+    #: The other payments that stood when this refund of everything named one. The whole order is refunded, so
+    #: refund them too.
+    other_payment_ids: List[str]
+
+
+#: OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
+#: spent and the payments that stand. Without a total, it follows the note and the refunds.
+OrderVerdict = Literal[
+    # Below store format 6, only GetOrder has a verdict.
+    "ORDER_VERDICT_UNSPECIFIED",
+    # Nothing is paid, or all has gone back with a payment.
+    "ORDER_VERDICT_UNPAID",
+    # Ship verdict_revision: the customer has given exactly its total, or a person has accepted the difference.
+    "ORDER_VERDICT_SHIP",
+    # The customer has given too little. Collect the difference, refund the order, or accept the difference in its
+    # case.
+    "ORDER_VERDICT_UNDERPAID",
+    # The customer has given too much. Pay the difference back, and report that with ReversePayment.
+    "ORDER_VERDICT_OVERPAID",
+    # The whole order is refunded.
+    "ORDER_VERDICT_REFUNDED",
+    # Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being changed
+    # or is archived.
+    "ORDER_VERDICT_REVIEW",
+]
 
 
 class Order(TypedDict):
@@ -1390,8 +1435,23 @@ class Order(TypedDict):
     #: Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include
     #: refunds. Empty otherwise.
     note: str
-    #: The refund, in the response to RefundOrder.
+    #: The refund, in the response to RefundOrder or ReversePayment.
     refund: NotRequired[OrderRefund]
+    #: The total of the revision, less later refunds, and its currency. Unset if the revision states none.
+    total_minor: NotRequired[int]
+    currency: str
+    #: The amount to charge: the total, less the benefits and the payments that stand. It is never negative, and
+    #: expiry does not change it. Unset without a total, or if the amount of a payment or a refund is unknown.
+    due_minor: NotRequired[int]
+    #: True if the revision's holds have expired or returned. Hold a new revision before you charge the customer.
+    holds_ended: bool
+    #: Whether to ship. An unpaid edit does not change it.
+    verdict: OrderVerdict
+    #: The revision that the verdict is about, which may be older than revision. 0 if nothing is paid.
+    verdict_revision: int
+    #: How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a
+    #: total.
+    difference_minor: int
 
 
 class HoldOrderResponse(TypedDict):
@@ -1416,6 +1476,21 @@ class RefundOrderResponse(TypedDict):
     order: NotRequired[Order]
 
 
+#: ReversalWallets says what becomes of gift cards and store credit when a payment goes back.
+ReversalWallets = Literal[
+    "REVERSAL_WALLETS_UNSPECIFIED",
+    # They return, because the customer gets no goods, as after a cancelled authorization.
+    "REVERSAL_WALLETS_RETURN",
+    # They stay spent, because the customer may keep the goods, as after a chargeback.
+    "REVERSAL_WALLETS_KEEP",
+]
+
+
+class ReversePaymentResponse(TypedDict):
+    #: The order, with this reversal in its refund field.
+    order: NotRequired[Order]
+
+
 #: OrderStatus summarizes an order. An unpaid edit does not change the state of a paid order.
 OrderStatus = Literal[
     "ORDER_STATUS_UNSPECIFIED",
@@ -1432,6 +1507,21 @@ OrderStatus = Literal[
 ]
 
 
+class OrderPayment(TypedDict):
+    """OrderPayment is a successful payment of an order.
+    """
+    #: Empty for a commit without a payment id.
+    payment_id: str
+    #: The revision that it was made for.
+    revision: int
+    #: Its amount, and what is left of it after refunds and reversals. Unset if the amount is unknown.
+    amount_minor: NotRequired[int]
+    standing_minor: NotRequired[int]
+    currency: str
+    #: True if all of it has gone back.
+    returned: bool
+
+
 class GetOrderResponse(TypedDict):
     order: NotRequired[Order]
     status: OrderStatus
@@ -1441,13 +1531,15 @@ class GetOrderResponse(TypedDict):
     last_revision: int
     #: The payments that have paid for the order.
     payment_ids: List[str]
-    #: The refunds made with RefundOrder, oldest first.
+    #: The refunds and reversals, oldest first.
     refunds: List[OrderRefund]
     #: True while a command or a payment is changing the order. The amounts may then show part of the change.
     changing: bool
     #: True if benefits were read from the archive. Once all are archived, revisions, payments and refunds are
     #: omitted.
     archived: bool
+    #: The payments that have succeeded, oldest first, including those that have gone back or bought nothing.
+    payments: List[OrderPayment]
 
 
 class ReserveResponse(TypedDict):
@@ -1850,6 +1942,11 @@ class HoldOrderRequest(TypedDict, total=False):
     #: If positive, the most that the up_to benefits take together, in the order listed. One whose share is 0 is
     #: left out.
     up_to_total_minor: int
+    #: The order's price in currency, with tax and shipping, before the listed benefits and without what was
+    #: refunded. With it, the response says what is due, and up_to benefits take at most what the other benefits and
+    #: the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not
+    #: count towards it.
+    total_minor: int
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -1868,6 +1965,11 @@ class CommitOrderRequest(TypedDict, total=False):
     #: the revision, even an older one, and takes the rest as late_commit allows. If anything is missing, a case is
     #: opened and Order.note says why. It cannot be combined with quotes.
     paid: bool
+    #: The payment's amount. If unset, it counts as what was due when its revision was held. A higher amount for the
+    #: same payment replaces the earlier one. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+    amount_minor: int
+    #: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+    currency: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -1905,6 +2007,30 @@ class RefundOrderRequest(TypedDict, total=False):
     #: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as
     #: in a chargeback. With payment_id, only what that payment bought returns while another payment stands.
     keep_wallets: bool
+    #: What the payment gives back; it requires payment_id, unless it is 0. The order's total falls by this amount
+    #: and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial
+    #: capture. It excludes everything. After a refund of lines without it, Coffer cannot say what is due for an
+    #: edit; a repeat of the refund may add it.
+    payment_amount_minor: int
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class ReversePaymentRequest(TypedDict, total=False):
+    order_id: str
+    #: The reversal's id within the order, such as that of the dispute. It must differ from the ids of the order's
+    #: refunds.
+    reversal_id: str
+    #: The payment that has gone back. Required unless undo is set.
+    payment_id: str
+    #: How much has gone back. If unset, all of it has. A part returns no benefit, and parts that reach the whole
+    #: act as the whole. Together, reversals never count for more than the payment.
+    amount_minor: int
+    #: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
+    wallets: ReversalWallets
+    #: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is final for
+    #: this id, and spends the benefits again only if the paid revision lacks them.
+    undo: bool
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -2001,6 +2127,7 @@ class Command(TypedDict, total=False):
     commit_order: CommitOrderRequest
     release_order: ReleaseOrderRequest
     refund_order: RefundOrderRequest
+    reverse_payment: ReversePaymentRequest
     #: This command and the following ones belong to CreditService.
     charge: ChargeRequest
     refund: RefundRequest
@@ -2488,6 +2615,11 @@ FactKind = Literal[
     # The payment was refused, and the customer may try again under the same id. The holds last until they expire.
     # It has no lines, and no effect once the payment has succeeded.
     "FACT_KIND_PAYMENT_DECLINED",
+    # A payment has gone back, as in ReversePayment. reference_id is the reversal's id, and payment_id and wallets
+    # are required. REFUND_CANCELLED undoes it.
+    "FACT_KIND_PAYMENT_REVERSED",
+    # An order is underpaid, overpaid or unclear. Only the server reports this. ResolveFact accepts the difference.
+    "FACT_KIND_ORDER_UNBALANCED",
 ]
 
 
@@ -2532,6 +2664,13 @@ class NewFact(TypedDict, total=False):
     #: combined with lines. 0 means the one that was current when the server first heard of the payment. The fact
     #: waits for a revision that has not arrived yet.
     revision: int
+    #: The amount of a payment that has succeeded, or what a refund or a reversal gives back of payment_id. A
+    #: success with an amount requires reference_id, and cannot have lines.
+    amount_minor: int
+    #: The payment that a reversal, or a refund with amount_minor, gives back.
+    payment_id: str
+    #: For a reversal, whether gift cards and store credit return.
+    wallets: ReversalWallets
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -3272,6 +3411,8 @@ class CheckCodeRequest(TypedDict, total=False):
     order_id: str
     #: If set, a code of another budget is refused.
     budget: str
+    #: If set, a code of the other type is refused like an unknown one.
+    code_type: CodeType
 
 
 class CodeCheckResult(TypedDict):
@@ -3497,6 +3638,8 @@ class ExplainOrderResponse(TypedDict):
     order_id: str
     reservations: List[Reservation]
     timeline: List[TimelineEvent]
+    #: The ids of the order's open cases.
+    open_case_ids: List[str]
 
 
 class Refusal(TypedDict):

@@ -1452,6 +1452,7 @@ class ReservationService(Service):
         attributes: Dict[str, str] | None = None,
         net: bool | None = None,
         up_to_total_minor: int | None = None,
+        total_minor: int | None = None,
         correlation_id: str | None = None,
     ) -> messages.HoldOrderResponse:
         """HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the
@@ -1480,6 +1481,11 @@ class ReservationService(Service):
         up_to_total_minor: If positive, the most that the up_to benefits take together, in the order listed. One
         whose share is 0 is left out.
 
+        total_minor: The order's price in currency, with tax and shipping, before the listed benefits and without
+        what was refunded. With it, the response says what is due, and up_to benefits take at most what the other
+        benefits and the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another
+        currency do not count towards it.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/HoldOrder", messages.HoldOrderResponse, {
@@ -1491,6 +1497,7 @@ class ReservationService(Service):
             "attributes": attributes,
             "net": net,
             "up_to_total_minor": up_to_total_minor,
+            "total_minor": total_minor,
             "correlation_id": correlation_id,
         })
 
@@ -1502,6 +1509,8 @@ class ReservationService(Service):
         payment_id: str | None = None,
         quotes: Dict[str, messages.Quote] | None = None,
         paid: bool | None = None,
+        amount_minor: int | None = None,
+        currency: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.CommitOrderResponse:
         """CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again,
@@ -1522,6 +1531,12 @@ class ReservationService(Service):
         held for the revision, even an older one, and takes the rest as late_commit allows. If anything is missing,
         a case is opened and Order.note says why. It cannot be combined with quotes.
 
+        amount_minor: The payment's amount. If unset, it counts as what was due when its revision was held. A higher
+        amount for the same payment replaces the earlier one. Without paid, less than is due is rejected with
+        PAYMENT_TOO_LOW.
+
+        currency: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
@@ -1530,6 +1545,8 @@ class ReservationService(Service):
             "payment_id": payment_id,
             "quotes": quotes,
             "paid": paid,
+            "amount_minor": amount_minor,
+            "currency": currency,
             "correlation_id": correlation_id,
         })
 
@@ -1564,6 +1581,7 @@ class ReservationService(Service):
         undo: bool | None = None,
         payment_id: str | None = None,
         keep_wallets: bool | None = None,
+        payment_amount_minor: int | None = None,
         correlation_id: str | None = None,
     ) -> messages.RefundOrderResponse:
         """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
@@ -1595,6 +1613,11 @@ class ReservationService(Service):
         gone back, as in a chargeback. With payment_id, only what that payment bought returns while another payment
         stands.
 
+        payment_amount_minor: What the payment gives back; it requires payment_id, unless it is 0. The order's total
+        falls by this amount and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise
+        goodwill or a partial capture. It excludes everything. After a refund of lines without it, Coffer cannot say
+        what is due for an edit; a repeat of the refund may add it.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
@@ -1606,6 +1629,48 @@ class ReservationService(Service):
             "undo": undo,
             "payment_id": payment_id,
             "keep_wallets": keep_wallets,
+            "payment_amount_minor": payment_amount_minor,
+            "correlation_id": correlation_id,
+        })
+
+    def reverse_payment(
+        self,
+        *,
+        order_id: str,
+        reversal_id: str,
+        payment_id: str | None = None,
+        amount_minor: int,
+        wallets: messages.ReversalWallets | None = None,
+        undo: bool | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReversePaymentResponse:
+        """ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a
+        failed capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it
+        bought return, unless the other payments cover the order. A reversal that arrives before its payment waits
+        for it.
+
+        reversal_id: The reversal's id within the order, such as that of the dispute. It must differ from the ids of
+        the order's refunds.
+
+        payment_id: The payment that has gone back. Required unless undo is set.
+
+        amount_minor: How much has gone back. If unset, all of it has. A part returns no benefit, and parts that
+        reach the whole act as the whole. Together, reversals never count for more than the payment.
+
+        wallets: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
+
+        undo: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is
+        final for this id, and spends the benefits again only if the paid revision lacks them.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/ReversePayment", messages.ReversePaymentResponse, {
+            "order_id": order_id,
+            "reversal_id": reversal_id,
+            "payment_id": payment_id,
+            "amount_minor": amount_minor,
+            "wallets": wallets,
+            "undo": undo,
             "correlation_id": correlation_id,
         })
 
@@ -2893,6 +2958,7 @@ class CouponService(Service):
         attributes: Dict[str, str] | None = None,
         order_id: str | None = None,
         budget: str | None = None,
+        code_type: messages.CodeType | None = None,
     ) -> messages.CheckCodeResponse:
         """CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It
         writes nothing but a failed guess. It answers as the order's next revision would, so what the order holds is
@@ -2907,12 +2973,15 @@ class CouponService(Service):
         identifies the customer. A request with neither is rejected, except from operators and proposers.
 
         budget: If set, a code of another budget is refused.
+
+        code_type: If set, a code of the other type is refused like an unknown one.
         """
         return self._unary("CouponService/CheckCode", messages.CheckCodeResponse, {
             "code": code,
             "attributes": attributes,
             "order_id": order_id,
             "budget": budget,
+            "code_type": code_type,
         })
 
     def check_codes(

@@ -36,6 +36,9 @@ const (
 	// ReservationServiceRefundOrderProcedure is the procedure name of the ReservationService's
 	// RefundOrder RPC.
 	ReservationServiceRefundOrderProcedure = "/coffer.v1.ReservationService/RefundOrder"
+	// ReservationServiceReversePaymentProcedure is the procedure name of the ReservationService's
+	// ReversePayment RPC.
+	ReservationServiceReversePaymentProcedure = "/coffer.v1.ReservationService/ReversePayment"
 	// ReservationServiceGetOrderProcedure is the procedure name of the ReservationService's GetOrder
 	// RPC.
 	ReservationServiceGetOrderProcedure = "/coffer.v1.ReservationService/GetOrder"
@@ -103,6 +106,13 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("RefundOrder"),
 			Procedure:  ReservationServiceRefundOrderProcedure,
+		}
+	})
+	reservationServiceReversePaymentSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("ReversePayment"),
+			Procedure:  ReservationServiceReversePaymentProcedure,
 		}
 	})
 	reservationServiceGetOrderSpec = sync.OnceValue(func() connect.Spec {
@@ -238,6 +248,10 @@ type ReservationServiceClient interface {
 	// RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each
 	// benefit's share. A refund id takes effect once, and a rejected refund moves nothing.
 	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
+	// ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed
+	// capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return,
+	// unless the other payments cover the order. A reversal that arrives before its payment waits for it.
+	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
 	// GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
@@ -301,6 +315,10 @@ type ReservationServiceHandler interface {
 	// RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each
 	// benefit's share. A refund id takes effect once, and a rejected refund moves nothing.
 	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
+	// ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed
+	// capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return,
+	// unless the other payments cover the order. A reversal that arrives before its payment waits for it.
+	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
 	// GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
@@ -353,6 +371,7 @@ func RegisterReservationServiceHandler(server *connect.Server, svc ReservationSe
 		connect.Method{Spec: reservationServiceCommitOrderSpec(), Handler: adapter.commitOrder},
 		connect.Method{Spec: reservationServiceReleaseOrderSpec(), Handler: adapter.releaseOrder},
 		connect.Method{Spec: reservationServiceRefundOrderSpec(), Handler: adapter.refundOrder},
+		connect.Method{Spec: reservationServiceReversePaymentSpec(), Handler: adapter.reversePayment},
 		connect.Method{Spec: reservationServiceGetOrderSpec(), Handler: adapter.getOrder},
 		connect.Method{Spec: reservationServiceReserveSpec(), Handler: adapter.reserve},
 		connect.Method{Spec: reservationServiceCommitSpec(), Handler: adapter.commit},
@@ -389,6 +408,10 @@ func (UnimplementedReservationServiceHandler) ReleaseOrder(context.Context, *v1.
 
 func (UnimplementedReservationServiceHandler) RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.RefundOrder is not implemented")
+}
+
+func (UnimplementedReservationServiceHandler) ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.ReversePayment is not implemented")
 }
 
 func (UnimplementedReservationServiceHandler) GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error) {
@@ -486,6 +509,14 @@ func (c *reservationServiceClient) ReleaseOrder(ctx context.Context, req *v1.Rel
 func (c *reservationServiceClient) RefundOrder(ctx context.Context, req *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error) {
 	var res v1.RefundOrderResponse
 	if err := c.client.CallUnary(ctx, reservationServiceRefundOrderSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *reservationServiceClient) ReversePayment(ctx context.Context, req *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error) {
+	var res v1.ReversePaymentResponse
+	if err := c.client.CallUnary(ctx, reservationServiceReversePaymentSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -663,6 +694,18 @@ func (h reservationServiceHandler) refundOrder(ctx context.Context, _ connect.Sp
 		return err
 	}
 	res, err := h.svc.RefundOrder(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h reservationServiceHandler) reversePayment(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReversePaymentRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ReversePayment(ctx, &req)
 	if err != nil {
 		return err
 	}

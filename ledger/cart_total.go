@@ -1,0 +1,77 @@
+package ledger
+
+import "fmt"
+
+// Verdict says whether to ship an order. It is zero below store format 6.
+type Verdict uint8
+
+// Verdicts. Their numbers are stored.
+const (
+	VerdictUnpaid Verdict = iota + 1
+	VerdictShip
+	VerdictUnderpaid
+	VerdictOverpaid
+	VerdictRefunded
+	VerdictReview
+)
+
+// Bill compares an order's total with what its customer has given.
+type Bill struct {
+	// Total is nil if the revision states none. Due is also nil if the amount of a payment or a refund is unknown.
+	Total, Due *int64
+	Currency   string
+	// HoldsEnded is set if the customer must not be charged without a new revision.
+	HoldsEnded bool
+
+	// Verdict is about the paid revision Revision. Difference is by how much that is underpaid or overpaid.
+	Verdict    Verdict
+	Revision   uint64
+	Difference int64
+}
+
+// CodeType is what a checkout takes a code for. The zero value accepts any code.
+type CodeType uint8
+
+// Types of codes.
+const (
+	CodeTypeCoupon CodeType = iota + 1
+	CodeTypeGiftCard
+)
+
+// maxPrice bounds totals and payments, so that all those of an order can be added up.
+const maxPrice = 1 << 53
+
+// checkPrice checks an optional total, or the optional amount of a payment.
+func checkPrice(field string, amount *int64) *Rejection {
+	if amount == nil || *amount >= 0 && *amount <= maxPrice {
+		return nil
+	}
+	return Invalid(field, itoa(*amount), fmt.Sprintf("0 to %d minor units", int64(maxPrice)), "is out of range")
+}
+
+// checkAmounts checks the total of a HoldOrder, and the payment of a CommitOrder.
+func (c *Cart) checkAmounts() *Rejection {
+	if r := checkPrice("total_minor", c.Total); r != nil {
+		return r
+	}
+	if r := checkPrice("amount_minor", c.Amount); r != nil {
+		return r
+	}
+
+	switch {
+	case c.Total == nil && c.Currency == "":
+		return nil
+	case c.Total == nil && c.Amount == nil:
+		return Invalid("currency", Excerpt(c.Currency), "none", "requires amount_minor")
+	default:
+		return CheckUnit("currency", c.Currency)
+	}
+}
+
+// optionalValue returns the canonical value of an optional amount.
+func optionalValue(amount *int64) string {
+	if amount == nil {
+		return ""
+	}
+	return itoa(*amount)
+}

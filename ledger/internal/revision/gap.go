@@ -1,0 +1,184 @@
+package revision
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/money"
+)
+
+// A paid order with a total or a reversal has one case for all that keeps it from being shipped.
+
+// Gap is the result of comparing the paid revision with what the customer has given.
+type Gap struct {
+	Verdict ledger.Verdict
+	// Amount is what the customer has given, less the total. It is 0 without a total.
+	Amount int64
+	// Doubts counts the payments and problems that Amount does not account for.
+	Doubts uint32
+}
+
+// Size returns how much is missing, or too much.
+func (g Gap) Size() int64 { return max(g.Amount, -g.Amount) }
+
+func (g Gap) needsPerson() bool {
+	return g.Verdict == ledger.VerdictUnderpaid || g.Verdict == ledger.VerdictOverpaid || g.Verdict == ledger.VerdictReview
+}
+
+// Case is the state of that case. It requires store format 6.
+type Case struct {
+	// Reported is the gap that the latest fact reports, or zero once it has closed. Reports counts those facts.
+	Reported Gap
+	Reports  uint32
+	// Accepted is the gap that a person has accepted, or zero. It counts for as long as the order has exactly this gap.
+	Accepted Gap
+}
+
+// hasOneCase reports whether the order has this case, instead of one for each problem.
+func (h *History) hasOneCase() bool {
+	r := h.judged()
+	return r != nil && (r.priced() || h.HasReversal() || h.Case.Reports > 0)
+}
+
+// OpenGap returns the gap that needs the order's case, or zero.
+func (h *History) OpenGap(benefits Benefits) Gap {
+	if !h.hasOneCase() {
+		return Gap{}
+	}
+
+	gap := h.compare(benefits)
+	if !gap.needsPerson() || gap == h.Case.Accepted {
+		return Gap{}
+	}
+	return gap
+}
+
+// AcceptGap records that a person accepts the order as it is.
+func (h *History) AcceptGap(benefits Benefits) {
+	if gap := h.OpenGap(benefits); gap != (Gap{}) {
+		h.Case.Accepted, h.Case.Reported = gap, Gap{}
+	}
+}
+
+// ForgetAccepted ends the acceptance of a gap that has changed, so that it does not cover a later one of the same size.
+func (h *History) ForgetAccepted(benefits Benefits) {
+	if !h.isAccepted(benefits) {
+		h.Case.Accepted = Gap{}
+	}
+}
+
+func (h *History) isAccepted(benefits Benefits) bool {
+	return h.Case.Accepted != Gap{} && h.compare(benefits) == h.Case.Accepted
+}
+
+// waived returns the Amount of the accepted gap, which is not due again with an edit.
+func (h *History) waived(benefits Benefits) int64 {
+	if !h.isAccepted(benefits) {
+		return 0
+	}
+	return h.Case.Accepted.Amount
+}
+
+// problems returns those of the settled payments, and of the undos that the order's case covers.
+func (h *History) problems(benefits Benefits) (found []*Problem) {
+	for i := range h.Payments {
+		if p := &h.Payments[i]; p.Outcome == Succeeded && p.Settled {
+			found = append(found, h.problemOf(p, benefits))
+		}
+	}
+	for i := range h.Refunds {
+		if r := &h.Refunds[i]; r.Undone && h.hasOneCase() {
+			found = append(found, h.unmovedProblem(r, benefits))
+		}
+	}
+	return slices.DeleteFunc(found, func(p *Problem) bool { return p == nil })
+}
+
+// showsAs returns the verdict by which the equation of r shows the problem, or 0 if it cannot show it.
+func (p *Problem) showsAs(r *Revision) ledger.Verdict {
+	if !r.priced() {
+		return 0
+	}
+	outside := func(m Missing) bool {
+		return m.Amount == 0 || m.Attempt == nil || m.Attempt.Leg.Currency != r.Price.Currency
+	}
+
+	switch {
+	case p.unneeded:
+		return ledger.VerdictOverpaid
+	case len(p.Missing) > 0 && !slices.ContainsFunc(p.Missing, outside):
+		return ledger.VerdictUnderpaid
+	default:
+		return 0
+	}
+}
+
+// inOneCase returns a problem, which may be nil, as far as the order's case leaves it one. Payments add up, so a further
+// payment and a missing benefit can make up for each other.
+func (h *History) inOneCase(problem *Problem, benefits Benefits) *Problem {
+	if problem == nil || problem.Waits || !h.hasOneCase() {
+		return problem
+	}
+	if !problem.explains(h.OpenGap(benefits), h.judged()) {
+		return nil
+	}
+
+	problem.Covered = true
+	return problem
+}
+
+// explains reports whether the problem contributes to an open gap of the paid revision r.
+func (p *Problem) explains(gap Gap, r *Revision) bool {
+	shown := p.showsAs(r)
+	return gap != Gap{} && (shown == 0 || shown == gap.Verdict || gap.Verdict == ledger.VerdictReview)
+}
+
+// Owed returns what the payments have bought and the ledger has not spent, as far as the order lacks it.
+func (h *History) Owed(benefits Benefits) []Missing {
+	for _, p := range slices.Backward(h.Successes()) {
+		if problem := h.Problem(p, benefits); problem != nil && len(problem.Missing) > 0 {
+			return problem.Missing
+		}
+	}
+	return nil
+}
+
+// DescribeGap returns the evidence for an open gap, and the currency of its amount.
+func (h *History) DescribeGap(gap Gap, benefits Benefits) (evidence, currency string) {
+	r := h.judged()
+
+	var parts []string
+	switch {
+	case r.priced():
+		currency = r.Price.Currency
+		parts = h.describeAmounts(r, benefits)
+	case gap.Verdict == ledger.VerdictUnderpaid:
+		parts = []string{fmt.Sprintf("revision %d states no total, and a payment that it needs is missing", r.Number)}
+	default:
+		parts = []string{fmt.Sprintf("revision %d states no total, so its payments cannot be checked", r.Number)}
+	}
+
+	for _, problem := range h.problems(benefits) {
+		if problem.explains(gap, r) {
+			parts = append(parts, problem.Reason)
+		}
+	}
+	return strings.Join(parts, "; "), currency
+}
+
+func (h *History) describeAmounts(r *Revision, benefits Benefits) (parts []string) {
+	currency := r.Price.Currency
+	received, unknown := h.sumPayments(currency, isSettled)
+
+	parts = append(parts, fmt.Sprintf("revision %d costs %s, benefits have paid %s, and payments %s", r.Number,
+		money.Text(h.total(r, benefits), currency), money.Text(benefits.spent(currency), currency), money.Text(received, currency)))
+	if unknown > 0 {
+		parts = append(parts, "a payment in another currency or of an unknown amount is not counted")
+	}
+	if r.Price.Unclear {
+		parts = append(parts, "an earlier payment or refund has not stated its amount")
+	}
+	return parts
+}

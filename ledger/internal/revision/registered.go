@@ -1,0 +1,102 @@
+package revision
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Return is a successful refund or chargeback of a registered payment. It requires store format 6.
+type Return struct {
+	// Payment and ID are hashes, because an order can have two thousand returns.
+	Payment, ID uint64
+	Amount      int64
+	Kind        ReturnKind
+	// Excess is as in [Refund]. It is fixed once Counted is set.
+	Excess  int64
+	Counted bool
+}
+
+// ReturnKind says what has gone back.
+type ReturnKind uint8
+
+// Kinds of returns. Their numbers are stored.
+const (
+	OfGoods   ReturnKind = iota // benefits return with it
+	OfMoney                     // a part of the payment alone
+	OfPayment                   // it counts as a reversal
+)
+
+// NewReturn returns the record of a refund or chargeback.
+func NewReturn(payment, id string, amount int64, kind ReturnKind) Return {
+	return Return{Payment: ledger.Hash64(0, payment), ID: ledger.Hash64(0, id), Amount: amount, Kind: kind}
+}
+
+// HearReturns replaces the returns of a registered payment. work reports whether the verdict may have changed.
+func (h *History) HearReturns(payment string, returns []Return) (work bool) {
+	hash := ledger.Hash64(0, payment)
+	before := len(h.Returns)
+	h.Returns = slices.DeleteFunc(h.Returns, func(old Return) bool {
+		return old.Payment == hash && !slices.ContainsFunc(returns, old.same)
+	})
+	changed := len(h.Returns) < before
+
+	for _, r := range returns {
+		if !slices.ContainsFunc(h.Returns, r.same) {
+			h.Returns = append(h.Returns, r)
+			changed = true
+		}
+	}
+	return changed && h.hasOneCase()
+}
+
+func (r Return) same(other Return) bool {
+	return r.Payment == other.Payment && r.ID == other.ID && r.Amount == other.Amount && r.Kind == other.Kind
+}
+
+// countReturns fixes how much of each new return has paid back an excess.
+func (h *History) countReturns(benefits Benefits) {
+	for i := range h.Returns {
+		if r := &h.Returns[i]; r.Kind == OfMoney && !r.Counted {
+			r.Excess = min(r.Amount, h.Excess(benefits))
+			r.Counted = true
+		}
+	}
+}
+
+// registeredReturn returns the return with the given refund ID, or nil.
+func (h *History) registeredReturn(id string) *Return {
+	hash := ledger.Hash64(0, id)
+	if i := slices.IndexFunc(h.Returns, func(r Return) bool { return r.ID == hash }); i >= 0 {
+		return &h.Returns[i]
+	}
+	return nil
+}
+
+// deductRegistered counts the returns of p. One event counts once, so the order's own record of it takes precedence.
+func (h *History) deductRegistered(b *Balance, p *Payment) {
+	for _, registered := range h.Returns {
+		if registered.Payment != ledger.Hash64(0, p.ID) {
+			continue
+		}
+		own := h.findRefund(func(r *Refund) bool { return r.Priced && ledger.Hash64(0, r.ID) == registered.ID })
+
+		switch {
+		case own != nil && (own.Reversal != nil || own.Request.PaymentAmount != nil):
+		case own != nil && own.ofGoods():
+			b.refunded += registered.Amount
+		case registered.Kind == OfPayment:
+			b.reversed += registered.Amount
+		default:
+			b.refunded += registered.Amount - registered.Excess
+			b.reversed += registered.Excess
+		}
+	}
+}
+
+// ExcessBefore is like Excess, but without what a registered payment has already reported under a refund ID.
+func (h *History) ExcessBefore(id string, benefits Benefits) int64 {
+	without := *h
+	without.Returns = slices.DeleteFunc(slices.Clone(h.Returns), func(r Return) bool { return r.ID == ledger.Hash64(0, id) })
+	return without.Excess(benefits)
+}

@@ -1,0 +1,138 @@
+package revision
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Plan says which benefits a reversal returns.
+type Plan struct {
+	Reversal
+	Scope Scope
+	// Amounts is by benefit key. It lists a zero-cost benefit if its use returns.
+	Amounts map[string]int64
+	// Purchases lists those whose lines leave the quotes. Fallback is the revision that applies again, or nil.
+	Purchases []uint64
+	Fallback  *Revision
+}
+
+// PlanReversal decides a reversal whose payment has succeeded. kept lists the benefits that must stay spent.
+func (h *History) PlanReversal(r *Refund, kept []string, benefits Benefits) *Plan {
+	plan := &Plan{Scope: NoBenefit, Reversal: Reversal{LastHeld: h.Accepted}}
+	p, paid := h.Payment(r.Request.Payment), h.judged()
+
+	after := *h
+	after.Refunds = append(slices.Clone(h.Refunds), Refund{ID: r.ID, Request: r.Request, Priced: true, Scope: NoBenefit, Reversal: &Reversal{}})
+
+	wasGone := h.findRefund(func(old *Refund) bool { return old.Request.Payment == p.ID && h.keepsPaymentAway(old) }) != nil
+	plan.Completes = after.reversed(p) && !wasGone
+	if !plan.Completes || paid == nil || h.refundedAsWhole(paid) || after.coversWithout(paid, nil, benefits) {
+		return plan
+	}
+
+	if after.backed(paid.Number) {
+		after.returnOwnPurchases(plan, p, benefits)
+		return plan
+	}
+	after.fallBack(plan, h.fallbacks(), benefits)
+
+	// What a wallet still pays for has not gone back, so the customer owes the rest of it.
+	if slices.ContainsFunc(kept, func(benefit string) bool { return plan.Amounts[benefit] > 0 }) {
+		plan.Ends = nil
+	}
+	return plan
+}
+
+// returnOwnPurchases plans the return of what only p has paid for, while the paid revision keeps a payment of its own.
+func (h *History) returnOwnPurchases(plan *Plan, p *Payment, benefits Benefits) {
+	plan.Purchases = slices.DeleteFunc(h.PurchasesOf(p.ID), h.hasStandingPayer)
+	if len(plan.Purchases) == 0 {
+		return
+	}
+
+	plan.Scope, plan.Amounts = OnePayment, map[string]int64{}
+	benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
+		for _, c := range h.costs(benefit, a, nil) {
+			if c.left > 0 && slices.Contains(plan.Purchases, c.purchase) {
+				plan.Amounts[benefit] += c.left
+			}
+		}
+	})
+}
+
+// fallBack ends the given revisions in turn, until one has a payment of its own or is covered by the others.
+func (h *History) fallBack(plan *Plan, revisions []*Revision, benefits Benefits) {
+	for _, r := range revisions {
+		amounts := h.spentBeyond(r, benefits)
+		if h.backed(r.Number) || h.coversWithout(r, amounts, benefits) {
+			plan.Scope, plan.Amounts, plan.Fallback = OnePayment, amounts, r
+			plan.Purchases = slices.DeleteFunc(h.purchases(), func(number uint64) bool { return number <= h.purchaseOf(r.Number) })
+			return
+		}
+		plan.Ends = append(plan.Ends, r.Number)
+	}
+
+	plan.Scope, plan.Amounts = LastPayment, h.spentBeyond(nil, benefits)
+}
+
+// spentBeyond returns how much of each benefit is spent that r, which may be nil, does not state.
+func (h *History) spentBeyond(r *Revision, benefits Benefits) map[string]int64 {
+	amounts := map[string]int64{}
+	benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
+		l := r.Line(benefit)
+		if l == nil || l.Attempt != a.Number {
+			amounts[benefit] = NetSpent(a)
+			return
+		}
+
+		var stays int64
+		for _, c := range h.costs(benefit, a, nil) {
+			if c.purchase <= h.purchaseOf(r.Number) {
+				stays += c.left
+			}
+		}
+		if beyond := NetSpent(a) - min(stays, l.Amount-l.StillRefunded(a)); beyond > 0 {
+			amounts[benefit] = beyond
+		}
+	})
+	return amounts
+}
+
+// coversWithout reports whether the total of r is paid, once the given amounts of its benefits have returned.
+func (h *History) coversWithout(r *Revision, returned map[string]int64, benefits Benefits) bool {
+	if !r.priced() {
+		return false
+	}
+
+	amount, _ := h.sumPayments(r.Price.Currency, isSettled)
+	benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
+		if a.Leg.Currency == r.Price.Currency {
+			amount -= returned[benefit]
+		}
+	})
+	return h.isCovered(r, amount, benefits)
+}
+
+// PurchasesOf returns the purchases that a payment has paid for.
+func (h *History) PurchasesOf(payment string) []uint64 {
+	p := h.Payment(payment)
+	return slices.DeleteFunc(h.purchases(), func(number uint64) bool { return !slices.Contains(h.payers(number), p) })
+}
+
+// LinesBefore returns the order lines that an attempt had paid for before the given revision was bought. It returns
+// false if no purchase since then has changed them.
+func (h *History) LinesBefore(number uint64, benefit string, attempt uint32) (lines []ledger.QuoteLine, changed bool) {
+	first := true
+	for _, purchase := range h.purchases() {
+		l := h.Find(purchase).Line(benefit)
+		if l == nil || l.Attempt != attempt {
+			continue
+		}
+		if purchase >= number && (first || l.Before != nil) {
+			return l.Before, true
+		}
+		first = false
+	}
+	return nil, false
+}

@@ -1,0 +1,177 @@
+package revision
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Bill returns the order's total, what is due, and the verdict. The history must be started.
+func (h *History) Bill(now time.Time, benefits Benefits) ledger.Bill {
+	current, paid := h.Current(), h.judged()
+	bill := ledger.Bill{HoldsEnded: h.holdsEnded(current, now, benefits)}
+
+	shown := current
+	onOffer := h.Unpaid(current.Number) && current.End != Released
+	if paid != nil && !onOffer {
+		shown = paid
+	}
+	if shown.priced() {
+		bill.Total, bill.Currency = new(h.total(shown, benefits)), shown.Price.Currency
+		if due, known := h.due(shown, benefits); known {
+			bill.Due = &due
+		}
+	}
+
+	gap := h.compare(benefits)
+	bill.Verdict = h.verdict(gap, benefits)
+	if paid != nil && bill.Verdict != ledger.VerdictUnpaid {
+		bill.Revision = paid.Number
+	}
+	if bill.Verdict == ledger.VerdictUnderpaid || bill.Verdict == ledger.VerdictOverpaid {
+		bill.Difference = gap.Size()
+	}
+	return bill
+}
+
+// holdsEnded reports whether a payment for r might not find the benefits that r states.
+func (h *History) holdsEnded(r *Revision, now time.Time, benefits Benefits) bool {
+	if r.End != Live || h.ended(r.Number) || h.refundedAsWhole(r) {
+		return true
+	}
+
+	return slices.ContainsFunc(r.Lines, func(l Line) bool {
+		_, due := benefits.Lacks(&l)
+		return l.State == Open && due && (!benefits.Covers(&l) || benefits.Attempt(&l).Overdue(now))
+	})
+}
+
+// verdict completes the result of compare with what a person has accepted, and with what is still undecided.
+func (h *History) verdict(gap Gap, benefits Benefits) ledger.Verdict {
+	verdict := gap.Verdict
+	if gap == h.Case.Accepted {
+		verdict = ledger.VerdictShip
+		if h.refundedAsWhole(h.judged()) {
+			verdict = ledger.VerdictRefunded
+		}
+	}
+
+	calm := verdict == ledger.VerdictShip || verdict == ledger.VerdictUnpaid
+	if calm && h.hasUndecided(benefits) {
+		return ledger.VerdictReview
+	}
+	return verdict
+}
+
+// hasUndecided reports whether money has moved in a way that compare does not count. Each has a case of its own.
+func (h *History) hasUndecided(benefits Benefits) bool {
+	_, paid := h.Paid()
+
+	uncounted := func(p *Payment) bool {
+		outside := !h.arrived(p) || p.Settled && !paid
+		return p.Outcome == Succeeded && outside && h.problemOf(p, benefits) != nil
+	}
+	stuck := func(r *Refund) bool {
+		blocked := r.Waits() && r.Request.Everything && h.succeeded(r.Request.Payment)
+		return blocked || r.Undone && !h.hasOneCase() && h.unmovedProblem(r, benefits) != nil
+	}
+	return h.findPayment(uncounted) != nil || h.findRefund(stuck) != nil
+}
+
+// compare compares the paid revision with what the customer has given.
+func (h *History) compare(benefits Benefits) (gap Gap) {
+	r := h.judged()
+	switch {
+	case r == nil:
+		return Gap{Verdict: ledger.VerdictUnpaid}
+	case r.priced():
+		gap = h.compareAmounts(r, benefits)
+	case h.Case.Reported.Amount != 0 && !h.refundedAsWhole(r): // an edit without a total settles no difference
+		return h.Case.Reported
+	default:
+		gap = h.comparePayers(r, benefits)
+	}
+
+	for _, problem := range h.problems(benefits) {
+		if problem.showsAs(r) == 0 {
+			gap.Doubts++
+		}
+	}
+	if gap.Doubts > 0 && !gap.needsPerson() {
+		gap.Verdict = ledger.VerdictReview
+	}
+	return gap
+}
+
+// compareAmounts applies the equation to a priced revision.
+func (h *History) compareAmounts(r *Revision, benefits Benefits) Gap {
+	received, unknown := h.sumPayments(r.Price.Currency, isSettled)
+	given := received + benefits.spent(r.Price.Currency)
+	total := h.total(r, benefits)
+
+	gap := Gap{Amount: given - total, Doubts: unknown}
+	if r.lacksArchived(benefits) || r.Price.Unclear && given > 0 {
+		gap.Doubts++
+	}
+	refunded := h.refundedAsWhole(r) || total == 0 && r.Price.Total > 0
+
+	switch {
+	case gap.Doubts > 0:
+		gap.Verdict = ledger.VerdictReview
+	case given == 0 && refunded:
+		gap.Verdict = ledger.VerdictRefunded
+	case given == 0 && total > 0 && h.anyWentBack():
+		gap.Verdict = ledger.VerdictUnpaid
+	case given < total:
+		gap.Verdict = ledger.VerdictUnderpaid
+	case given > total:
+		gap.Verdict = ledger.VerdictOverpaid
+	default:
+		gap.Verdict = ledger.VerdictShip
+	}
+	return gap
+}
+
+// comparePayers judges a revision without a total, by which payments stand.
+func (h *History) comparePayers(r *Revision, benefits Benefits) Gap {
+	if len(h.Refunds)+len(h.Returns) == 0 && benefits.AnySpent() && !h.anyWentBack() {
+		return Gap{Verdict: ledger.VerdictShip}
+	}
+
+	purchase := h.purchaseOf(r.Number)
+	unpaid := !h.hasStandingPayer(purchase)
+	earlierUnpaid := h.findRefund(func(refund *Refund) bool {
+		p := h.Payment(refund.Request.Payment)
+		ofEarlier := refund.Scope == OnePayment && p != nil && p.purchase() < purchase && refund.Revision == purchase
+		return ofEarlier && refund.inEffect() && !h.hasStandingPayer(p.purchase())
+	}) != nil
+	allRefunded := len(r.Lines) > 0 && !slices.ContainsFunc(r.Lines, func(l Line) bool { return !benefits.refundedInFull(&l) })
+
+	switch {
+	case h.refundedAsWhole(r):
+		return Gap{Verdict: ledger.VerdictRefunded}
+	case unpaid && !benefits.AnySpent():
+		return Gap{Verdict: ledger.VerdictUnpaid}
+	case unpaid, earlierUnpaid:
+		return Gap{Verdict: ledger.VerdictUnderpaid}
+	case allRefunded:
+		return Gap{Verdict: ledger.VerdictRefunded}
+	}
+
+	gap := Gap{Verdict: ledger.VerdictShip}
+	for _, p := range h.Successes() {
+		if b := h.BalanceOf(p); b.reversed > 0 && !b.Returned {
+			gap.Doubts++
+		}
+	}
+	return gap
+}
+
+// Excess returns by how much the order is overpaid.
+func (h *History) Excess(benefits Benefits) int64 {
+	if gap := h.compare(benefits); gap.Verdict == ledger.VerdictOverpaid {
+		return gap.Amount
+	}
+	return 0
+}

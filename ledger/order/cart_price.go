@@ -1,0 +1,64 @@
+package order
+
+import (
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+	"github.com/coffer-ledger/coffer/ledger/money"
+)
+
+// price returns the total that the cart states, or nil.
+func (c cart) price() *revision.Price {
+	request := c.Command.Cart
+	if request.Total == nil {
+		return nil
+	}
+	return &revision.Price{Total: *request.Total, Currency: request.Currency}
+}
+
+// paysTotal reports whether a benefit in the given currency counts towards the order's total. Points do not.
+func (c cart) paysTotal(currency string) bool {
+	return c.Command.Cart.Total != nil && currency == c.Command.Cart.Currency
+}
+
+// findRoom returns what the order's total leaves for its up-to benefits, or rejects a total that is too low.
+func (c cart) findRoom() (room int64, _ *ledger.Rejection) {
+	request, h := c.Command.Cart, c.order.History
+	if request.Total == nil {
+		return 0, nil
+	}
+	if r := h.CheckCurrency(request.Currency); r != nil {
+		return 0, r
+	}
+
+	received, _ := h.Received(request.Currency, c.order.Benefits)
+	fixed, paidUpTo := c.leastBenefits()
+
+	total := *request.Total
+	if least := received + fixed + paidUpTo; total < least {
+		return 0, &ledger.Rejection{
+			Code: ledger.TotalTooLow, Field: "total_minor", Value: fmt.Sprint(total), Limit: fmt.Sprint("at least ", least),
+			Currency: request.Currency, Requested: total, Available: least,
+			Message: "is " + money.Text(least-total, request.Currency) + " less than the order's benefits and payments",
+		}
+	}
+	return total - received - fixed, nil
+}
+
+// leastBenefits returns what the benefits pay of the total in any case: those that are fixed or omitted, and the paid
+// parts of the up-to ones.
+func (c cart) leastBenefits() (fixed, paidUpTo int64) {
+	for _, res := range c.order.Benefits {
+		switch b, a := c.requested(res.Key.Benefit), revision.Active(res); {
+		case b == nil && a != nil && c.paysTotal(a.Leg.Currency):
+			fixed += revision.NetSpent(a)
+		case b == nil || !c.paysTotal(b.Currency):
+		case b.UpTo:
+			paidUpTo += c.standing(b).Committed - c.standing(b).Reversed
+		default:
+			fixed += min(c.gross(b)-c.standing(b).Reversed, ledger.MaxSum)
+		}
+	}
+	return fixed, paidUpTo
+}

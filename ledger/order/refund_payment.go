@@ -1,0 +1,80 @@
+package order
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// planReversal finds the shares of a reversal.
+func (d *division) planReversal() error {
+	if err := d.keepWallets(); err != nil {
+		return err
+	}
+
+	d.plan = d.History.PlanReversal(d.refund, d.kept, d.Benefits)
+	d.scope = d.plan.Scope
+	if d.scope == revision.NoBenefit {
+		return nil
+	}
+	return d.divide()
+}
+
+// cancelReversal makes a reversal's payment stand again. The history decides whether its shares are spent again.
+func (f refunder) cancelReversal(c *ledger.Command, r *revision.Refund) error {
+	if err := f.tx.Admit(f.undoCommand(r, c.By), amountsOf(r.Shares)); err != nil {
+		return err
+	}
+
+	r.Reversal.Cancelled = true
+	r.By, r.Correlation = c.By.Person, c.Correlation
+	f.History.Uncover()
+	return nil
+}
+
+// checkPaymentAmount rejects a refund of goods that gives back more than its payment has brought.
+func (f refunder) checkPaymentAmount(request *ledger.RefundRequest) *ledger.Rejection {
+	p := f.History.Payment(request.Payment)
+	if request.PaymentAmount == nil || request.Reversal || p == nil {
+		return nil
+	}
+
+	refundable, known := f.History.Refundable(p)
+	if !known || *request.PaymentAmount <= refundable {
+		return nil
+	}
+	return &ledger.Rejection{
+		Code: ledger.RefundExceedsPaid, Field: "payment_amount_minor", Value: fmt.Sprint(*request.PaymentAmount),
+		Limit: fmt.Sprint("up to ", refundable), Message: "exceeds the paid amount not yet refunded",
+	}
+}
+
+// addPaymentAmount records the payment's amount if only the repeat of a refund states it.
+func (f refunder) addPaymentAmount(c *ledger.Command, r *revision.Refund) *ledger.Rejection {
+	repeat := c.Cart.Refund
+	if r.Request.PaymentAmount != nil || repeat.PaymentAmount == nil || r.Undone || c.By.Proposes {
+		return nil
+	}
+
+	if !r.Waits() {
+		if rejection := cmp.Or(f.checkPaymentArrived(repeat), f.checkPaymentAmount(repeat)); rejection != nil {
+			return rejection
+		}
+	}
+
+	r.Request.Payment = cmp.Or(r.Request.Payment, repeat.Payment)
+	r.Request.PaymentAmount = repeat.PaymentAmount
+	return nil
+}
+
+// excessOf returns how much of a refund pays back an overpayment. If money alone lowered the total, the order would
+// stay overpaid, and ask for the same refund again.
+func (f refunder) excessOf(r *revision.Refund) int64 {
+	request := &r.Request
+	if request.PaymentAmount == nil || request.Reversal || len(request.Lines)+len(request.Amounts) > 0 {
+		return 0
+	}
+	return min(*request.PaymentAmount, f.History.ExcessBefore(r.ID, f.Benefits))
+}

@@ -1,0 +1,243 @@
+package schema
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+	"github.com/coffer-ledger/coffer/ledger/order"
+	"github.com/coffer-ledger/coffer/ledger/payment"
+)
+
+// This file holds the tagged fields that format 6 adds to an order's history.
+
+// Tags of a revision, after revisionGross.
+const (
+	revisionPrice tag = iota + 2
+	revisionOrderLines
+)
+
+func (e *enc) revisionTotal(r *revision.Revision) {
+	e.tagged(revisionPrice, r.Price != nil, func() {
+		e.svarint(r.Price.Total)
+		e.str(r.Price.Currency)
+		e.svarint(r.Price.Refunded)
+		e.svarint(r.Price.Due)
+		e.flag(r.Price.Unclear)
+	})
+
+	hasOrderLines := func(l revision.Line) bool { return len(l.Returned)+len(l.Before) > 0 }
+	e.tagged(revisionOrderLines, slices.ContainsFunc(r.Lines, hasOrderLines), func() {
+		for i := range r.Lines {
+			e.quoteLines(r.Lines[i].Returned)
+			e.quoteLines(r.Lines[i].Before)
+		}
+	})
+}
+
+func (d *dec) revisionTotal(r *revision.Revision) {
+	d.tagged(revisionPrice, func() {
+		r.Price = &revision.Price{Total: d.svarint(), Currency: d.str(), Refunded: d.svarint(), Due: d.svarint(), Unclear: d.flag()}
+	})
+
+	d.tagged(revisionOrderLines, func() {
+		for i := range r.Lines {
+			r.Lines[i].Returned = d.quoteLines()
+			r.Lines[i].Before = d.quoteLines()
+		}
+	})
+}
+
+// Tags of the bindings, after bindingsPurchases.
+const (
+	bindingsAmounts tag = iota + 2
+	bindingsReturns
+	bindingsCase
+)
+
+func (e *enc) bindingsTotal(b *revision.Bindings) {
+	stated := func(p revision.Payment) bool { return p.Amount.Stated }
+	e.tagged(bindingsAmounts, slices.ContainsFunc(b.Payments, stated), func() {
+		for i := range b.Payments {
+			a := &b.Payments[i].Amount
+			e.flag(a.Stated)
+			e.svarint(a.Minor)
+			e.str(a.Currency)
+			e.uvarint(a.Revision)
+		}
+	})
+
+	e.tagged(bindingsReturns, len(b.Returns) > 0, func() {
+		e.uvarint(uint64(len(b.Returns)))
+		for _, r := range b.Returns {
+			e.uvarint(r.Payment)
+			e.uvarint(r.ID)
+			e.svarint(r.Amount)
+			e.uvarint(uint64(r.Kind))
+			e.svarint(r.Excess)
+			e.flag(r.Counted)
+		}
+	})
+
+	e.tagged(bindingsCase, b.Case != revision.Case{}, func() {
+		e.gap(b.Case.Reported)
+		e.uvarint(uint64(b.Case.Reports))
+		e.gap(b.Case.Accepted)
+	})
+}
+
+func (d *dec) bindingsTotal(b *revision.Bindings) {
+	d.tagged(bindingsAmounts, func() {
+		for i := range b.Payments {
+			b.Payments[i].Amount = revision.Amount{Stated: d.flag(), Minor: d.svarint(), Currency: d.str(), Revision: d.uvarint()}
+		}
+	})
+
+	d.tagged(bindingsReturns, func() {
+		for range d.bounded(payment.MaxPerOrder * (payment.MaxRefunds + payment.MaxBooked)) {
+			b.Returns = append(b.Returns, revision.Return{
+				Payment: d.uvarint(), ID: d.uvarint(), Amount: d.svarint(),
+				Kind: revision.ReturnKind(d.bounded(uint64(revision.OfPayment))), Excess: d.svarint(), Counted: d.flag(),
+			})
+		}
+	})
+
+	d.tagged(bindingsCase, func() { b.Case = revision.Case{Reported: d.gap(), Reports: d.u32(), Accepted: d.gap()} })
+}
+
+func (e *enc) gap(g revision.Gap) {
+	e.uvarint(uint64(g.Verdict))
+	e.svarint(g.Amount)
+	e.uvarint(uint64(g.Doubts))
+}
+
+func (d *dec) gap() revision.Gap {
+	return revision.Gap{Verdict: ledger.Verdict(d.bounded(uint64(ledger.VerdictReview))), Amount: d.svarint(), Doubts: d.u32()}
+}
+
+// Tags of a refund, after refundScope.
+const (
+	refundPayment tag = iota + 2
+	refundReversal
+	refundCircumstances
+	refundRequotes
+)
+
+func (e *enc) refundTotal(r *revision.Refund) {
+	e.refundedPayment(refundPayment, &r.Request)
+
+	e.tagged(refundReversal, r.Reversal != nil, func() {
+		e.flag(r.Reversal.Cancelled)
+		e.flag(r.Reversal.Completes)
+		e.uvarint(r.Reversal.LastHeld)
+		e.uvarint(uint64(len(r.Reversal.Ends)))
+		for _, number := range r.Reversal.Ends {
+			e.uvarint(number)
+		}
+	})
+
+	e.tagged(refundCircumstances, r.Excess != 0 || len(r.Payments)+len(r.Unquoted)+len(r.Unusable) > 0, func() {
+		e.svarint(r.Excess)
+		e.strs(r.Payments)
+		e.strs(r.Unquoted)
+		e.strs(r.Unusable)
+	})
+
+	e.tagged(refundRequotes, len(r.Requotes) > 0, func() {
+		e.uvarint(uint64(len(r.Requotes)))
+		for i := range r.Requotes {
+			q := &r.Requotes[i]
+			e.str(q.Benefit)
+			e.uvarint(uint64(q.Attempt))
+			e.quoteLines(q.From)
+			e.quote(&q.To)
+			e.flag(q.OfUndo)
+		}
+	})
+}
+
+func (d *dec) refundTotal(r *revision.Refund) {
+	d.refundedPayment(refundPayment, &r.Request)
+
+	d.tagged(refundReversal, func() {
+		r.Reversal = &revision.Reversal{Cancelled: d.flag(), Completes: d.flag(), LastHeld: d.uvarint()}
+		for range d.bounded(2 * revision.MaxPayments) {
+			r.Reversal.Ends = append(r.Reversal.Ends, d.uvarint())
+		}
+	})
+	if r.Scope == revision.NoBenefit && r.Reversal == nil {
+		d.fail(ErrValue)
+	}
+
+	d.tagged(refundCircumstances, func() {
+		r.Excess = d.svarint()
+		r.Payments = d.strs(revision.MaxPayments)
+		r.Unquoted = d.strs(2 * order.MaxBenefits)
+		r.Unusable = d.strs(2 * order.MaxBenefits)
+	})
+
+	d.tagged(refundRequotes, func() {
+		for range d.bounded(2 * order.MaxBenefits) {
+			q := revision.Requote{Benefit: d.str(), Attempt: d.u32(), From: d.quoteLines(), To: *d.quote(), OfUndo: d.flag()}
+			r.Requotes = append(r.Requotes, q)
+		}
+	})
+}
+
+// refundedPayment writes what a request says about its payment's money.
+func (e *enc) refundedPayment(t tag, r *ledger.RefundRequest) {
+	e.tagged(t, r.Reversal || r.PaymentAmount != nil, func() {
+		e.flag(r.Reversal)
+		e.optionalAmount(r.PaymentAmount)
+	})
+}
+
+func (d *dec) refundedPayment(t tag, r *ledger.RefundRequest) {
+	d.tagged(t, func() {
+		r.Reversal = d.flag()
+		r.PaymentAmount = d.optionalAmount()
+	})
+}
+
+// changeTotal writes the total or the payment's amount of a pending change, which may be nil.
+func (e *enc) changeTotal(p *order.Change) {
+	if p == nil {
+		return
+	}
+
+	cart := p.Command.Cart
+	e.tagged(orderTotal, cart.Total != nil || cart.Amount != nil, func() {
+		e.optionalAmount(cart.Total)
+		e.optionalAmount(cart.Amount)
+		e.str(cart.Currency)
+		e.svarint(p.Room)
+	})
+}
+
+func (d *dec) changeTotal(p *order.Change) {
+	if p == nil {
+		return
+	}
+
+	cart := p.Command.Cart
+	d.tagged(orderTotal, func() {
+		cart.Total = d.optionalAmount()
+		cart.Amount = d.optionalAmount()
+		cart.Currency = d.str()
+		p.Room = d.svarint()
+	})
+}
+
+func (e *enc) optionalAmount(amount *int64) {
+	e.flag(amount != nil)
+	if amount != nil {
+		e.svarint(*amount)
+	}
+}
+
+func (d *dec) optionalAmount() *int64 {
+	if !d.flag() {
+		return nil
+	}
+	return new(d.svarint())
+}
