@@ -16,6 +16,7 @@ type codeCheck struct {
 	Customer  string            `help:"Customer who wants to redeem the code." placeholder:"ID"`
 	Order     string            `help:"Order that would redeem the code; what it holds counts as available." placeholder:"ID"`
 	Budget    string            `help:"Refuse the code unless it belongs to this budget." placeholder:"BUDGET"`
+	Type      string            `help:"Refuse the code unless it is of this type: coupon or gift-card." enum:",coupon,gift-card" default:"" placeholder:"TYPE"`
 	Attribute map[string]string `help:"Other attribute that the order would have, such as address=203.0.113.7; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
 }
 
@@ -36,6 +37,7 @@ Examples:
 // Run executes "coffer code check".
 func (l *codeCheck) Run(c *cli.Context) error {
 	req := &cofferv1.CheckCodeRequest{Code: l.Code, OrderId: l.Order, Budget: l.Budget, Attributes: withCustomer(l.Attribute, l.Customer)}
+	req.CodeType = cli.CodeType(l.Type)
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CheckCodeResponse, error) {
 		return s.CheckCode(ctx, req)
 	})

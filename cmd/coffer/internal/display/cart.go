@@ -20,6 +20,7 @@ func Order(c *cli.Context, o *cofferv1.Order) error {
 		}
 		if len(o.GetBenefits()) == 0 {
 			c.Printf("order %s holds nothing\n", o.GetOrderId())
+			bill(c, o)
 			return
 		}
 		t := c.Table([]string{"order", "revision", "benefit", "budget", "state", "held", "committed", "currency", "expires"}, "revision", "held", "committed")
@@ -32,5 +33,6 @@ func Order(c *cli.Context, o *cofferv1.Order) error {
 				terminal.Major(b.GetHeldMinor(), cur), terminal.Major(b.GetCommittedMinor(), cur), cur, expires)
 		}
 		t.Print()
+		bill(c, o)
 	})
 }

@@ -39,10 +39,15 @@ func OrderSummary(c *cli.Context, res *cofferv1.GetOrderResponse) {
 		c.Printf("\n")
 		benefitTable(c, o.GetBenefits())
 	}
+	if len(res.GetPayments()) > 0 && o.TotalMinor != nil {
+		c.Printf("\n")
+		paymentTable(c, res.GetPayments())
+	}
 	if len(res.GetRefunds()) > 0 {
 		c.Printf("\n")
 		refundTable(c, res.GetRefunds()...)
 	}
+	bill(c, o)
 }
 
 func benefitTable(c *cli.Context, benefits []*cofferv1.BenefitState) {
@@ -68,11 +73,15 @@ func orderRefund(c *cli.Context, o *cofferv1.Order) error {
 		}
 		c.Notef("warning: no quote of the order has a line %q, so it returned nothing%s\n", id, hint)
 	}
+	if others := o.GetRefund().GetOtherPaymentIds(); len(others) > 0 {
+		c.Notef("warning: the whole order is refunded, so also refund %s\n", strings.Join(others, ", "))
+	}
 	return c.Show(o, func() {
 		if o.GetReplayed() {
 			c.Printf("already done; this is the refund's current state\n\n")
 		}
 		refundTable(c, o.GetRefund())
+		bill(c, o)
 	})
 }
 

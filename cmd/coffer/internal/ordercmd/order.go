@@ -18,14 +18,15 @@ import (
 type Order struct {
 	cli.ServerFlags `embed:""`
 
-	Hold    orderHold    `cmd:"" help:"Hold all benefits of a cart, or change them."`
-	Commit  orderCommit  `cmd:"" help:"Spend all holds of an order, or one in full or in part."`
-	Release orderRelease `cmd:"" help:"Release all holds of an order, or one."`
-	Refund  orderRefund  `cmd:"" aliases:"reverse" help:"Refund part or all of what was spent."`
-	Get     orderGet     `cmd:"" help:"Show an order's status, benefits and refunds."`
-	Explain orderExplain `cmd:"" help:"Show everything that happened to an order."`
-	List    orderList    `cmd:"" help:"List the orders of a budget by state and age."`
-	Find    orderFind    `cmd:"" help:"Find orders by payment, refund, operation or correlation ID."`
+	Hold           orderHold           `cmd:"" help:"Hold all benefits of a cart, or change them."`
+	Commit         orderCommit         `cmd:"" help:"Spend all holds of an order, or one in full or in part."`
+	Release        orderRelease        `cmd:"" help:"Release all holds of an order, or one."`
+	Refund         orderRefund         `cmd:"" aliases:"reverse" help:"Refund part or all of what was spent."`
+	ReversePayment orderReversePayment `cmd:"" help:"Report that a payment has gone back, though no goods did."`
+	Get            orderGet            `cmd:"" help:"Show an order's status, benefits and refunds."`
+	Explain        orderExplain        `cmd:"" help:"Show everything that happened to an order."`
+	List           orderList           `cmd:"" help:"List the orders of a budget by state and age."`
+	Find           orderFind           `cmd:"" help:"Find orders by payment, refund, operation or correlation ID."`
 
 	Reserve   orderReserve   `cmd:"" group:"One benefit at a time:" help:"Hold money for one benefit of one order."`
 	Extend    orderExtend    `cmd:"" group:"One benefit at a time:" help:"Extend a hold's expiry."`
@@ -172,6 +173,8 @@ type orderCommit struct {
 	Increase            bool              `help:"Add the amount to a benefit that is already committed, without counting another use. Requires --payment." xor:"mode"`
 	Payment             string            `help:"Payment ID that distinguishes a reservation's commits. Each ID commits once." placeholder:"ID"`
 	Paid                bool              `help:"For the whole order: the customer has already paid, so spend what can be spent and open a case for the rest." xor:"quotes"`
+	PaymentAmount       string            `help:"For the whole order: the amount of the payment (default: what was due)." placeholder:"12.34"`
+	Currency            string            `help:"Currency of that amount (default: that of the order's total)." placeholder:"BRL"`
 	Quote               string            `help:"JSON quote file for the actual purchase; replaces the quote of the reserve." type:"existingfile" placeholder:"FILE"`
 	BenefitQuote        map[string]string `help:"For the whole order: JSON quote file for the actual purchase of one benefit; repeatable." placeholder:"KEY=FILE" mapsep:"none" xor:"quotes"`
 	cli.CorrelationFlag `embed:""`
@@ -196,7 +199,7 @@ lines must add up to the total committed, including this commit. See "coffer ord
 
 Examples:
   coffer order commit o-1001
-  coffer order commit o-1001 --paid --payment p-1 --revision 2
+  coffer order commit o-1001 --paid --payment p-1 --payment-amount 37.50 --revision 2
   coffer order commit o-1001 coupon:SPRING
   coffer order commit o-1002 coupon:SPRING --amount 10.00 --quote quote.json
   coffer order commit o-1001 coupon:SPRING --amount 4.00 --partial --payment p-1
@@ -205,6 +208,15 @@ Examples:
 
 // Check requires an amount with --partial and --increase, and an ID with --increase.
 func (o *orderCommit) Check(given map[string]bool) error {
+	if o.Benefit == "" && given["amount"] {
+		return errors.New("--amount requires a benefit after the order ID; for the payment's amount, use --payment-amount")
+	}
+	if o.Benefit != "" && given["payment-amount"] {
+		return errors.New("--payment-amount applies to the whole order; omit the benefit")
+	}
+	if err := checkAmountFlag(given, "payment-amount", o.PaymentAmount); err != nil {
+		return err
+	}
 	if err := o.checkScope(given, "amount", "minor", "partial", "increase", "quote"); err != nil {
 		return err
 	}

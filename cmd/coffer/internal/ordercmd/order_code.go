@@ -110,6 +110,8 @@ func (o *orderHold) resolveCurrencies(ctx context.Context, s *cli.Server, benefi
 			if b.options["currency"], err = payerCurrency(ctx, s, b.options["budget"], b.options["wallet"]); err != nil {
 				return err
 			}
+		case o.Currency != "":
+			b.options["currency"] = o.Currency
 		default:
 			b.options["currency"] = provisionalCurrency(ctx, s, benefitArgs{Order: o.Order, Benefit: b.key}, b.major())
 			provisional[b.key] = b
@@ -140,8 +142,8 @@ func (o *orderHold) resolveCurrencies(ctx context.Context, s *cli.Server, benefi
 	return nil
 }
 
-// checkCurrencies sets the currencies of codes for the checkout role, which may not preview. The hold itself reports a
-// code that is not valid.
+// checkCurrencies sets the currencies of codes for the checkout role, which an older server does not let preview. The
+// hold itself reports a code that is not valid.
 func (o *orderHold) checkCurrencies(ctx context.Context, s *cli.Server, benefits map[string]*benefitFlag) error {
 	for _, b := range benefits {
 		res, err := s.CheckCode(ctx, &cofferv1.CheckCodeRequest{Code: b.options["code"], OrderId: o.Order, Attributes: o.Attribute})

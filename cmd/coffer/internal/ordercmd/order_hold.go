@@ -25,6 +25,8 @@ type orderHold struct {
 	Benefit             []string      `help:"A benefit of the cart; repeatable, up to 16." placeholder:"KEY,budget=BUDGET,amount=12.34" sep:"none" xor:"cart"`
 	Empty               bool          `help:"The cart has no benefits; remove all that the order holds." xor:"cart"`
 	Revision            uint64        `help:"Version of the cart; must increase with each change (default: the next one)." placeholder:"N" range:"1 or more"`
+	Total               string        `help:"Price of the order before its benefits. With it, the result says what is due." placeholder:"100.00"`
+	Currency            string        `help:"Currency of the total and of the codes (default: that of the benefits)." placeholder:"BRL"`
 	Net                 bool          `help:"Confirm that the amounts exclude what was refunded."`
 	UpToTotal           string        `help:"The most that the up-to benefits take together, in the order given." placeholder:"70.00"`
 	TTL                 time.Duration `help:"How long the holds last." default:"15m" name:"ttl" range:"1ms to 9600h"`
@@ -46,6 +48,7 @@ A benefit is its key, followed by options that are separated by commas:
   budget=NAME or wallet=NAME   who pays
   code=CODE                    a coupon code or gift card, which implies who pays; with
                                budget or wallet, any other payer's code is refused
+  type=coupon or gift-card     what the code must be; any other is refused
   amount=12.34 or minor=1234   the amount, in major or minor units
   up-to=12.34                  as much of the amount as is available
   zero-cost                    no money, but one use in limits
@@ -60,7 +63,7 @@ A quote's amounts are in minor units, and add up to the benefit. Only lines is r
    "funders": [{"funder_id": "brand", "weight": 60}, {"funder_id": "shop", "weight": 40}]}
 
 Examples:
-  coffer order hold o-1001 --revision 1 --benefit coupon:SPRING,budget=SPRING,amount=12.50
+  coffer order hold o-1001 --revision 1 --total 100.00 --benefit coupon:SPRING,budget=SPRING,amount=12.50
   coffer order hold o-1001 --revision 2 --attribute customer=c-17 \
     --benefit coupon:SPRING,budget=SPRING,amount=8.00 --benefit credit,wallet=c-17,up-to=70.00
   coffer order hold o-1002 --up-to-total 70.00 \
@@ -68,11 +71,11 @@ Examples:
 }
 
 // Check requires --benefit or --empty, so that a forgotten flag does not empty the cart.
-func (orderHold) Check(given map[string]bool) error {
+func (o *orderHold) Check(given map[string]bool) error {
 	if !given["benefit"] && !given["empty"] {
 		return errors.New("a cart is required; pass --benefit KEY,budget=BUDGET,amount=12.34 for each benefit, or --empty")
 	}
-	return nil
+	return checkAmountFlag(given, "total", o.Total)
 }
 
 // Run executes "coffer order hold".
@@ -96,6 +99,10 @@ func (o *orderHold) Run(c *cli.Context) error {
 			return err
 		}
 		req.UpToTotalMinor = total
+		req.TotalMinor, req.Currency, err = o.total(ctx, s, benefits)
+		if err != nil {
+			return err
+		}
 		return runOnOrder(ctx, c, s, o.DryRun, s.HoldOrder, req)
 	})
 }
@@ -130,7 +137,7 @@ func (o *orderHold) upToTotal(benefits []benefitFlag) (int64, error) {
 	return total, nil
 }
 
-// request builds the HoldOrderRequest, apart from its up-to total. Each benefit must have a currency.
+// request builds the HoldOrderRequest, apart from its totals. Each benefit must have a currency.
 func (o *orderHold) request(benefits []benefitFlag) (*cofferv1.HoldOrderRequest, error) {
 	req := &cofferv1.HoldOrderRequest{
 		OrderId: o.Order, Revision: o.Revision, Ttl: durationpb.New(o.TTL), Attributes: o.Attribute, Net: o.Net,
@@ -183,7 +190,7 @@ type benefitFlag struct {
 // Options of --benefit. A benefit has exactly one of amountOptions.
 var (
 	amountOptions  = []string{"amount", "minor", "up-to", "zero-cost"}
-	benefitOptions = slices.Concat([]string{"budget", "wallet", "code"}, amountOptions, []string{"currency", "quote"})
+	benefitOptions = slices.Concat([]string{"budget", "wallet", "code"}, amountOptions, []string{"currency", "quote", "type"})
 )
 
 func (b *benefitFlag) parse(text string) (err error) {
@@ -211,6 +218,8 @@ func (b *benefitFlag) parse(text string) (err error) {
 		return errors.New("budget cannot be combined with wallet")
 	case b.count("budget", "wallet", "code") == 0:
 		return errors.New("it requires one of budget, wallet, code")
+	case b.count("type") > 0 && cli.CodeType(b.options["type"]) == 0:
+		return fmt.Errorf("type is %.40q (allowed: coupon, gift-card)", b.options["type"])
 	case b.count(amountOptions...) != 1:
 		return fmt.Errorf("it requires exactly one of %s", strings.Join(amountOptions, ", "))
 	}
@@ -236,7 +245,7 @@ func (b *benefitFlag) message() (m *cofferv1.CartBenefit, err error) {
 	_, zeroCost := b.options["zero-cost"]
 	m = &cofferv1.CartBenefit{
 		BenefitKey: b.key, Budget: b.options["budget"], Wallet: b.options["wallet"], Code: b.options["code"], Currency: b.options["currency"],
-		UpTo: b.options["up-to"] != "", ZeroCost: zeroCost, Quote: b.quote,
+		UpTo: b.options["up-to"] != "", ZeroCost: zeroCost, Quote: b.quote, CodeType: cli.CodeType(b.options["type"]),
 	}
 	if minor := b.options["minor"]; minor != "" {
 		if m.AmountMinor, err = strconv.ParseInt(minor, 10, 64); err != nil {
@@ -294,7 +303,12 @@ func (o *orderCommit) commitOrder(c *cli.Context) error {
 		}
 		req.Quotes[key] = quote
 	}
-	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) (err error) {
+		flag := amountOfOrder{order: o.Order, payment: o.Payment, flag: "--payment-amount", major: o.PaymentAmount, currency: o.Currency}
+		req.AmountMinor, req.Currency, err = flag.parse(ctx, s)
+		if err != nil {
+			return err
+		}
 		return runOnOrder(ctx, c, s, o.DryRun, commitAndWarn(c, s), req)
 	})
 }

@@ -23,6 +23,8 @@ type orderRefund struct {
 	KeepWallets         bool     `help:"With --all, leave gift cards and store credit spent, as after a chargeback."`
 	Undo                bool     `help:"Take the refund back, because it failed or a dispute was won."`
 	Payment             string   `help:"Payment that the provider has refunded. The refund then waits if it does not fit yet." placeholder:"ID"`
+	PaymentAmount       string   `help:"What that payment gives back. Alone, it records goodwill or a partial capture." placeholder:"12.34"`
+	Currency            string   `help:"Currency of that amount (default: that of the payment)." placeholder:"BRL"`
 	cli.AmountFlags     `embed:""`
 	Attempt             uint32   `help:"Attempt number of the benefit, 1 to 16." default:"1" range:"1 to 16"`
 	Line                []string `help:"Deprecated: use --item." placeholder:"LINE" sep:"none" hidden:""`
@@ -42,7 +44,7 @@ With a benefit after the order ID, only that benefit is refunded: by --amount, -
 never to refund too much.
 
 Examples:
-  coffer order refund o-1001 --refund r-1 --item socks=2 --item shoes
+  coffer order refund o-1001 --refund r-1 --item socks=2 --item shoes --payment p-1 --payment-amount 86.33
   coffer order refund o-1001 --refund r-2 --benefit gift=5.00
   coffer order refund o-1001 --refund r-3 --all
   coffer order refund o-1001 --refund r-3 --undo
@@ -61,7 +63,7 @@ func (o *orderRefund) Check(given map[string]bool) error {
 	if o.Benefit == "" {
 		return o.checkWholeOrder(given)
 	}
-	for _, flag := range []string{"benefit", "keep-wallets", "undo", "payment"} {
+	for _, flag := range []string{"benefit", "keep-wallets", "undo", "payment", "payment-amount", "currency"} {
 		if given[flag] {
 			return fmt.Errorf("--%s applies to the whole order; omit the benefit after the order ID", flag)
 		}

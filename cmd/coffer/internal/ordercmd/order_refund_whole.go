@@ -25,10 +25,10 @@ func (o *orderRefund) checkWholeOrder(given map[string]bool) error {
 		return cli.UnusedFlagError("keep-wallets", "with --all")
 	case partial && o.All:
 		return errors.New("--all can't be used together with --item or --benefit")
-	case !partial && !o.All && !o.Undo:
+	case !partial && !o.All && !o.Undo && !given["payment-amount"]:
 		return errors.New("say what to refund; pass --item LINE=UNITS, --benefit KEY=AMOUNT or --all")
 	}
-	return nil
+	return checkAmountFlag(given, "payment-amount", o.PaymentAmount)
 }
 
 // refundOrder executes "coffer order refund" without a benefit.
@@ -37,9 +37,16 @@ func (o *orderRefund) refundOrder(ctx context.Context, c *cli.Context, s *cli.Se
 	if err != nil {
 		return err
 	}
+
+	flag := amountOfOrder{order: o.Order, payment: o.Payment, flag: "--payment-amount", major: o.PaymentAmount, currency: o.Currency}
+	paymentAmount, _, err := flag.parse(ctx, s)
+	if err != nil {
+		return err
+	}
+
 	return runOnOrder(ctx, c, s, o.DryRun, s.RefundWholeOrder, &cofferv1.RefundOrderRequest{
 		OrderId: o.Order, RefundId: o.Refund, Lines: lines, AmountsMinor: amounts, Everything: o.All,
-		KeepWallets: o.KeepWallets, Undo: o.Undo, PaymentId: o.Payment, CorrelationId: o.Correlation,
+		KeepWallets: o.KeepWallets, Undo: o.Undo, PaymentId: o.Payment, PaymentAmountMinor: paymentAmount, CorrelationId: o.Correlation,
 	})
 }
 

@@ -30,13 +30,16 @@ type factArgs struct {
 
 type factSubmit struct {
 	factArgs            `embed:""`
-	Kind                string   `arg:"" help:"payment-succeeded, payment-declined, payment-failed, order-completed, order-cancelled, refund-succeeded, refund-cancelled, job-succeeded or job-failed." enum:"payment-succeeded,payment-declined,payment-failed,order-completed,order-cancelled,refund-succeeded,refund-cancelled,job-succeeded,job-failed"`
+	Kind                string   `arg:"" help:"payment-succeeded, payment-declined, payment-failed, payment-reversed, order-completed, order-cancelled, refund-succeeded, refund-cancelled, job-succeeded or job-failed." enum:"payment-succeeded,payment-declined,payment-failed,payment-reversed,order-completed,order-cancelled,refund-succeeded,refund-cancelled,job-succeeded,job-failed"`
 	Order               string   `arg:"" help:"Order or job ID."`
-	Reference           string   `help:"Payment or refund ID; required for refunds." placeholder:"ID"`
+	Reference           string   `help:"Payment, refund or reversal ID; required for refunds and reversals." placeholder:"ID"`
 	Revision            uint64   `help:"Revision of the order that the payment is for (default: the current one when the payment was first reported)." placeholder:"N" range:"1 or more"`
 	Attempt             uint32   `help:"Attempt number of the benefits or the job." default:"1" range:"1 to 16"`
 	Benefit             []string `help:"Affected benefit, as BENEFIT or BENEFIT=AMOUNT (3.00 with --currency, or 300 in minor units); repeatable. Defaults to all of the order's benefits." sep:"none" placeholder:"BENEFIT=AMOUNT"`
 	lineFlag            `embed:""`
+	Amount              string `help:"Amount of a successful payment, or what a refund or reversal gives back of one. Requires --currency." placeholder:"12.34"`
+	Payment             string `help:"Payment that a reversal, or a refund with --amount, gives back." placeholder:"ID"`
+	Wallets             string `help:"For a reversal, whether gift cards and store credit return: return or keep." enum:",return,keep" default:"" placeholder:"return|keep"`
 	Currency            string `help:"Currency; must match the reservations'." placeholder:"BRL"`
 	cli.CorrelationFlag `embed:""`
 }
@@ -66,16 +69,39 @@ Examples:
   coffer fact submit renderer evt-4 job-failed j-1`
 }
 
+// amount returns --amount in minor units, or nil.
+func (f *factSubmit) amount() (*int64, error) {
+	if f.Amount == "" {
+		return nil, nil
+	}
+	if f.Currency == "" {
+		return nil, cli.Usagef("--amount requires --currency")
+	}
+
+	minor, err := terminal.ParseMajor("--amount", f.Amount, f.Currency)
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	return &minor, nil
+}
+
 // Run executes "coffer fact submit".
 func (f *factSubmit) Run(c *cli.Context) error {
 	lines, err := f.parse(c, f.Benefit, f.Currency)
 	if err != nil {
 		return err
 	}
+	amount, err := f.amount()
+	if err != nil {
+		return err
+	}
+
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) ([]*cofferv1.SubmitFactsResult, error) {
 		return s.SubmitFacts(ctx, &cofferv1.NewFact{
 			Source: f.Source, EventId: f.Event, Kind: cofferv1.FactKind(cofferv1.FactKind_value["FACT_KIND_"+cli.EnumName(f.Kind)]), OrderId: f.Order,
 			ReferenceId: f.Reference, Revision: f.Revision, Attempt: f.Attempt, Lines: lines, Currency: f.Currency, CorrelationId: f.Correlation,
+			AmountMinor: amount, PaymentId: f.Payment,
+			Wallets: cofferv1.ReversalWallets(cofferv1.ReversalWallets_value["REVERSAL_WALLETS_"+cli.EnumName(f.Wallets)]),
 		})
 	})
 	if err != nil {

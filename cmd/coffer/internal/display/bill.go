@@ -1,0 +1,49 @@
+package display
+
+import (
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// bill prints what is due and the verdict. Without a total, it prints only a verdict that nothing else shows.
+func bill(c *cli.Context, o *cofferv1.Order) {
+	hasTotal := o != nil && o.TotalMinor != nil
+	if !hasTotal && !o.GetRefund().GetReversal() && o.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID {
+		return
+	}
+
+	c.Printf("\n")
+	if hasTotal {
+		due := "unknown"
+		if o.DueMinor != nil {
+			due = terminal.Money(o.GetDueMinor(), o.GetCurrency())
+		}
+		c.Printf("total %s, due %s\n", terminal.Money(o.GetTotalMinor(), o.GetCurrency()), due)
+	}
+	if o.GetHoldsEnded() && o.GetDueMinor() > 0 {
+		c.Printf("the holds have ended; hold a new revision before you charge\n")
+	}
+
+	c.Printf("verdict: %s", terminal.Enum(o.GetVerdict(), "ORDER_VERDICT_"))
+	if o.GetDifferenceMinor() != 0 {
+		c.Printf(" by %s", terminal.Money(o.GetDifferenceMinor(), o.GetCurrency()))
+	}
+	if o.GetVerdictRevision() != 0 {
+		c.Printf(", revision %d", o.GetVerdictRevision())
+	}
+	c.Printf("\n")
+}
+
+// paymentTable prints the payments of an order with a total.
+func paymentTable(c *cli.Context, payments []*cofferv1.OrderPayment) {
+	t := c.Table([]string{"payment", "revision", "amount", "stands", "currency"}, "revision", "amount", "stands")
+	for _, p := range payments {
+		amount, standing := "unknown", "unknown"
+		if p.AmountMinor != nil {
+			amount, standing = terminal.Major(p.GetAmountMinor(), p.GetCurrency()), terminal.Major(p.GetStandingMinor(), p.GetCurrency())
+		}
+		t.Row(p.GetPaymentId(), p.GetRevision(), amount, standing, p.GetCurrency())
+	}
+	t.Print()
+}
