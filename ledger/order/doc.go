@@ -10,7 +10,7 @@
 //	CommitOrder   Retake ──▶ Spend
 //	                └──────▶ Untake ──▶ rejected
 //	ReleaseOrder  Release
-//	RefundOrder   Refund
+//	RefundOrder   Refund ──▶ Requote
 //
 // Before and after each command, the order does the work that payments have left: Trim returns the holds that nothing
 // needs, and Retake and Spend carry out a reported success, which is never rolled back.
@@ -31,6 +31,8 @@
 //   - amounts: Amounts exclude refunds, and cannot fall below what was paid. (amount, checkAmount, isAmbiguous)
 //   - paid-benefit: A paid benefit keeps its budget and code, and stays if it is omitted. (checkSameSource, line)
 //   - shared-total: Up-to benefits share a total in the order given. (shareOfTotal)
+//   - total: A total caps the up-to benefits, and cannot fall below the others and the payments. (findRoom)
+//   - code-type: A code of the wrong type is unknown. The store sees to that before the order runs.
 //   - attributes: Only an attribute that a limit or a code reads moves a hold. (findMoved)
 //   - code-once: An order has a coupon code once; a gift card may pay several benefits. (codeConflict, exceptGiftCards)
 //   - pinned-holds: What a payment pins stays held, and can block a revision. (remaining, replacesPinned, blamePins)
@@ -42,6 +44,8 @@
 //   - refunded-line: A refunded line takes no part in later scaling. (withoutRefunds)
 //   - line-shares: The shares of benefits with one total never exceed a line. (divideTogether)
 //   - undo-beside-edit: An undo adds its amount and its lines to an unpaid edit. (draft.record)
+//   - reversed-lines: The lines of a purchase go back with its payment. (requoteWithoutPurchases)
+//   - lost-value: Value that nobody can use or collect gets a note. (benefitNotes, commitNote)
 //   - zero-cost: A zero-cost use returns with the whole order. (addFree)
 //   - overfull: An overfull order only finishes what it has begun. (leaveOutExcess)
 //   - duplicates: Of concurrent duplicates, one response is the first. (complete)
@@ -69,5 +73,5 @@
 //
 // A refund is priced, checked and approved as a whole in the transaction that records its shares and fences the order,
 // so its steps cannot be rejected and need no rollback. An undo can be, because the money may be spent again by then.
-// Like a reported success, it takes what it can and leaves a case for the rest.
+// Like a reported success, it takes what it can and leaves a case for the rest. A ReversePayment runs as a refund.
 package order

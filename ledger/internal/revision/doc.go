@@ -30,6 +30,17 @@
 //   - spare-payment: The refund of a payment that the order does not need returns nothing (IsSpare).
 //   - waiting-refund: A refund waits for its payment (Awaits).
 //   - any-order: Refunds and undos have the same outcome in any order (Cover, Uncover).
+//   - later-attempt: An undo adds to a benefit that was spent again since its refund (Heir).
+//
+// From store format 6 on, a revision may state its total, and a payment its amount. The rules above still decide what
+// is spent. The equation in price.go then decides whether that is enough:
+//
+//   - due: What is due is the total, less the benefits and the payments that stand (due).
+//   - verdict: Payments add up, and the order ships when exactly its total is given (compare, CheckAmount).
+//   - accepted-difference: A difference has one case, in which a person can accept it (OpenGap, AcceptGap).
+//   - refunded-goods: A refund of goods lowers both sides (refundedGoods).
+//   - reversal: A payment that goes back takes its purchase along, unless the others cover it (PlanReversal).
+//   - paid-again: Those benefits are spent again if the paid revision lacks them (needsShares).
 //
 // A refund has one of five states; refund_state.go has their table.
 //

@@ -16,6 +16,7 @@ type check func(n *node, history []exchange) error
 
 // checks run after every step. That a correlation ID has no effect is checked by a variant; see script.compare.
 var checks = []check{
+	shippedIsPaid,
 	purchasesStaySpent,
 	deliveredWorkIsBilled,
 	redemptionsArePaid,
@@ -56,7 +57,7 @@ func toldRefund(x exchange, key ledger.OrderKey) (amount int64) {
 			amount = o.GetAmountMinor()
 		}
 
-	case *cofferv1.RefundOrderResponse:
+	case interface{ GetOrder() *cofferv1.Order }:
 		refund := r.GetOrder().GetRefund()
 		isNew := !r.GetOrder().GetReplayed() && refund.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_APPLIED
 		for _, share := range refund.GetShares() {
@@ -71,7 +72,7 @@ func toldRefund(x exchange, key ledger.OrderKey) (amount int64) {
 // asksForUntoldAmount reports whether a call may refund benefits of an order, now or later, without telling how much.
 func asksForUntoldAmount(x exchange, order string) bool {
 	switch r := x.response.(type) {
-	case *cofferv1.RefundOrderResponse:
+	case interface{ GetOrder() *cofferv1.Order }:
 		refund := r.GetOrder().GetRefund()
 		waits := refund.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_WAITING
 		return x.order() == order && (waits || refund.GetNote() != "")
@@ -81,7 +82,7 @@ func asksForUntoldAmount(x exchange, order string) bool {
 
 	case *cofferv1.SubmitFactsResponse:
 		kind := short(r.GetResults()[0].GetFact().GetFact().GetKind())
-		return x.order() == order && !strings.HasPrefix(kind, "payment_")
+		return x.order() == order && (kind == "payment_reversed" || !strings.HasPrefix(kind, "payment_"))
 
 	case *cofferv1.ExecuteResponse, *cofferv1.ApproveResponse: // a repair, or a refund that needed approval
 		return true

@@ -54,7 +54,7 @@ func describeRejection(d *cofferv1.ErrorDetail) string {
 func describe(response proto.Message) []string {
 	switch r := response.(type) {
 	case interface{ GetOrder() *cofferv1.Order }:
-		return marked(describeOrder(r.GetOrder()), r.GetOrder(), r.GetOrder().GetRefund())
+		return marked(describeOrder(r.GetOrder())+describeBill(r.GetOrder()), r.GetOrder(), r.GetOrder().GetRefund())
 
 	case interface{ GetPayment() *cofferv1.Payment }:
 		p := r.GetPayment()
@@ -113,6 +113,30 @@ func describeOrder(o *cofferv1.Order) string {
 		items = append(items, b.GetBenefitKey()+" "+short(b.GetState())+" "+major(b.GetAmountMinor(), b.GetCurrency()))
 	}
 	return list(fmt.Sprint("revision ", o.GetRevision()), items)
+}
+
+// describeBill returns what follows the summary of an order with a total, or of a reversal.
+func describeBill(o *cofferv1.Order) (text string) {
+	switch {
+	case o.DueMinor != nil:
+		text = fmt.Sprintf("; total %s, due %s", major(o.GetTotalMinor(), o.GetCurrency()), major(o.GetDueMinor(), o.GetCurrency()))
+	case o.TotalMinor != nil:
+		text = fmt.Sprintf("; total %s, due unknown", major(o.GetTotalMinor(), o.GetCurrency()))
+	case !o.GetRefund().GetReversal():
+		return ""
+	}
+
+	if o.GetHoldsEnded() {
+		text += "; holds ended"
+	}
+	text += "; " + short(o.GetVerdict())
+	if o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_SHIP {
+		text += fmt.Sprint(" revision ", o.GetVerdictRevision())
+	}
+	if o.GetDifferenceMinor() != 0 {
+		text += " by " + major(o.GetDifferenceMinor(), o.GetCurrency())
+	}
+	return text
 }
 
 func describeFact(f *cofferv1.Fact) string {
