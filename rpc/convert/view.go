@@ -246,7 +246,7 @@ func ChainOf(r *audit.Replay) *cofferv1.VerifyChainResponse {
 
 // ExplanationOf converts an order's reservations and timeline to a response.
 func ExplanationOf(now time.Time, e *views.Explanation) *cofferv1.ExplainOrderResponse {
-	m := &cofferv1.ExplainOrderResponse{OrderId: e.Order, Timeline: TimelineOf(e)}
+	m := &cofferv1.ExplainOrderResponse{OrderId: e.Order, Timeline: TimelineOf(e), OpenCaseIds: e.OpenCases}
 	for i := range e.Reservations {
 		m.Reservations = append(m.Reservations, AttemptsOf(now, &e.Reservations[i])...)
 	}

@@ -146,7 +146,7 @@ func addReceiptEvents(ex *Explanation, res *ledger.Reservation, a *ledger.Attemp
 	}
 }
 
-// addCaseEvents appends the opening and closing of each case to the timeline.
+// addCaseEvents appends the opening and closing of each case to the timeline, and lists those that are open.
 func addCaseEvents(ex *Explanation, orderCases []casefile.Case) {
 	for i := range orderCases {
 		c := &orderCases[i]
@@ -158,6 +158,8 @@ func addCaseEvents(ex *Explanation, orderCases []casefile.Case) {
 		ex.Timeline = append(ex.Timeline, opened)
 		if c.State == casefile.Closed {
 			ex.Timeline = append(ex.Timeline, TimelineEvent{Time: c.Closed, About: "case", AboutID: c.ID(), Text: fmt.Sprintf("case %s was closed: %s", c.ID(), c.Resolution)})
+		} else {
+			ex.OpenCases = append(ex.OpenCases, c.ID())
 		}
 	}
 }

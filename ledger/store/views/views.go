@@ -75,6 +75,8 @@ type Explanation struct {
 	// Allocations has one element for each attempt that was reserved with a quote.
 	Allocations []Allocation
 	Timeline    []TimelineEvent
+	// OpenCases holds the IDs of the order's open cases, other than requests for approval.
+	OpenCases []string
 
 	// payments holds the facts and the history of an order that has the open case of a fact.
 	payments fact.View
