@@ -133,6 +133,8 @@ var pageCalls = map[string][2]string{
 	"approvals": {"ApprovalService/ListApprovals"},
 	"approval":  {"ApprovalService/GetApproval", "id=" + approval.IDOf(&closing)},
 	"import":    {"ImportService/ImportRecords"},
+
+	"order-cases": {"CaseService/ListCases"},
 }
 
 // Every call and page admits exactly the visitors that the role reference names. Pages are slow, so without

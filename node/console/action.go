@@ -96,6 +96,8 @@ var actions = map[string]action{
 	"retry-fact":   {cofferv1connect.FactServiceRetryFactProcedure, (*visit).confirmRetryFact, (*visit).retryFact, "The message was processed again."},
 	"resolve-fact": {cofferv1connect.FactServiceResolveFactProcedure, (*visit).confirmResolveFact, (*visit).resolveFact, "The message is resolved."},
 
+	"accept-difference": {cofferv1connect.FactServiceResolveFactProcedure, (*visit).confirmAcceptDifference, (*visit).acceptDifference, "The difference is accepted."},
+
 	"close-cases":  {cofferv1connect.CaseServiceCloseCaseProcedure, closeCases.confirm, closeCases.submit, "The cases are closed."},
 	"repair-cases": {cofferv1connect.ReservationServiceReinstateProcedure, repairCases.confirm, repairCases.submit, "The repairs were recorded. Each case closes once its discrepancy is gone."},
 	"retry-facts":  {cofferv1connect.FactServiceRetryFactProcedure, retryFacts.confirm, retryFacts.submit, "The messages were processed again."},

@@ -18,7 +18,8 @@ const (
 
 // refundable is what the refund of an order can name, including what has already come back.
 type refundable struct {
-	lines []returnableLine
+	summary orderSummary
+	lines   []returnableLine
 	// unquoted holds the benefits that have no lines, and are refunded by amount.
 	unquoted []*cofferv1.Reservation
 }
@@ -46,7 +47,12 @@ func (v *visit) refundable() (*refundable, error) {
 		}
 	}
 
-	o := &refundable{}
+	summary, err := v.orderSummary(v.arg("id"))
+	if err != nil {
+		return nil, err
+	}
+
+	o := &refundable{summary: summary}
 	for _, r := range res.GetReservations() {
 		if r == lastPaid[r.GetBenefitKey()] {
 			o.add(r)
@@ -92,7 +98,24 @@ func (o *refundable) fields() (fields []field) {
 			})
 		}
 	}
-	return fields
+	return append(fields, o.paymentFields()...)
+}
+
+// paymentFields returns the inputs for what the bank gives back, if the order has a total.
+func (o *refundable) paymentFields() []field {
+	var ids []string
+	for _, p := range o.summary.refundablePayments() {
+		ids = append(ids, p.GetPaymentId())
+	}
+	if ids == nil {
+		return nil
+	}
+
+	amount := field{
+		Name: "payment_amount", Label: "Amount of the payment in " + o.summary.GetOrder().GetCurrency(), Optional: true, Max: 30,
+		Hint: "What you refund at the payment provider, or 0. Without it, Coffer cannot say what is due if the order is edited",
+	}
+	return []field{{Name: "payment", Label: "Payment", Options: ids}, amount}
 }
 
 func (v *visit) confirmRefundOrder() (*confirmation, error) {
@@ -102,11 +125,6 @@ func (v *visit) confirmRefundOrder() (*confirmation, error) {
 	}
 
 	id, parts := v.arg("id"), o.fields()
-	summary, err := v.orderSummary(id)
-	if err != nil {
-		return nil, err
-	}
-
 	extent := field{Name: "extent", Label: "Refund", Options: []string{refundPart, refundEverything}}
 	if len(parts) == 0 {
 		extent.Options = []string{refundEverything}
@@ -114,7 +132,7 @@ func (v *visit) confirmRefundOrder() (*confirmation, error) {
 
 	form := &confirmation{
 		Title: "Refund order " + id, Area: "Orders", Button: "Refund", Back: v.To("order", "id", id),
-		Text:   refundAdvice(summary),
+		Text:   refundAdvice(o.summary),
 		Fields: slices.Concat([]field{extent}, parts, []field{reasonField(v, "Recorded in the ledger")}),
 		CLI:    "coffer order refund " + shellQuote(id) + " --refund ID --item LINE=UNITS",
 	}
@@ -166,7 +184,15 @@ func (v *visit) refundOrderRequest(o *refundable) (m *cofferv1.RefundOrderReques
 		}
 	}
 
-	entered := len(m.GetLines())+len(m.GetAmountsMinor()) > 0
+	if text := v.arg("payment_amount"); text != "" {
+		amount, err := parseAmount("The amount of the payment", text, o.summary.GetOrder().GetCurrency())
+		if err != nil {
+			return nil, err
+		}
+		m.PaymentId, m.PaymentAmountMinor = v.arg("payment"), &amount
+	}
+
+	entered := len(m.GetLines())+len(m.GetAmountsMinor()) > 0 || m.PaymentAmountMinor != nil
 	if entered == m.GetEverything() {
 		return nil, formError("Either enter units or amounts, or choose Everything.")
 	}

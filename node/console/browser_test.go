@@ -113,7 +113,7 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 	defer stop()
 	console := chromedp.Console(reading)
 	for i, path := range []string{
-		"", "budgets", "budget?id=SPRING", "entries?id=SPRING", "proof?id=SPRING", "orders?budget=SPRING", "order?id=o-1", "search?q=none", "wallets", "wallet?id=acme", "payments", "payment?id=p-2", "settle-payment?id=p-1",
+		"", "budgets", "budget?id=SPRING", "entries?id=SPRING", "proof?id=SPRING", "orders?budget=SPRING", "order-cases", "order?id=o-1", "search?q=none", "wallets", "wallet?id=acme", "payments", "payment?id=p-2", "settle-payment?id=p-1",
 		"keys", "create-key", "cases", "case?id=HELD_TWICE%2Fo-3%2Fcoupon", "events", "sink?id=bus", "queues", "queue?id=mail", "cluster", "fund?id=SPRING", "fund?id=SPRING&amount=5&reason=r", "refund?id=o-1&benefit=coupon&attempt=1", "budget?id=none",
 		"order?id=o-6", "refund?id=o-6&benefit=gift&attempt=1", "refund?id=o-6&benefit=gift&attempt=1&units0=1&reason=r", "update?id=SPRING", "limit?id=once&by.customer=c-17", "order?id=j-1", "grant?id=acme", "reclaim?id=o-2&benefit=coupon&attempt=1",
 		"approvals", "approval?id=" + approval.IDOf(&closing), "approve?seen=1&id=" + approval.IDOf(&closing),

@@ -119,6 +119,8 @@ var views = map[string]view{
 
 	"approvals": (*visit).approvalList,
 	"approval":  (*visit).approval,
+
+	"order-cases": (*visit).ordersWithCases,
 }
 
 // Mount registers the pages on mux, which may also serve other paths.

@@ -152,6 +152,9 @@ var caseLabels = map[string]string{
 	factException: "Order update not applied", "DEAD_LETTERS": "Failed queue tasks", "EVENTS_PARKED": "Events not delivered", "APPROVAL_ASKED": "Approval requested",
 	"TRANSFER_LATE": "Transfer between regions overdue", "REGION_OVERSPENT": "Region overspent",
 	"PAID_TWICE":     "Cart paid twice",
+	"UNDERPAID":      "Order underpaid",
+	"OVERPAID":       "Order overpaid",
+	"ORDER_UNCLEAR":  "Order needs review",
 	"STORE_RESTORED": "Recent changes may be lost",
 	"WALLET_HISTORY": "Too old for the wallet's history",
 }
@@ -208,7 +211,7 @@ var stateClasses = map[string]string{
 	"frozen": "bad", "dead": "bad", "exception": "bad", "parked": "bad", "unreachable": "bad", "failing": "bad", "mismatch": "bad", "overdue": "bad", "exhausted": "bad", "used up": "past",
 	"released": "past", "expired": "past", "rejected": "past", "cancelled": "past", "void": "past", "refunded": "past", "closed": "past", "ended": "past", "scheduled": "past",
 	"discarded": "past", "none": "past", "idle": "past",
-	"not paid": "held", "needs review": "bad", "undone": "past",
+	"not paid": "held", "needs review": "bad", "undone": "past", "underpaid": "bad", "overpaid": "bad", "returned": "past",
 }
 
 // stateBadge renders a state as a badge that does not rely on color.

@@ -162,7 +162,7 @@ func (v *visit) order() (*page, error) {
 	}
 
 	d.Summary, err = v.orderSummary(id)
-	d.Summary.timeline = res.GetTimeline()
+	d.Summary.OpenCases = caseLinks(res.GetOpenCaseIds())
 	return p, err
 }
 

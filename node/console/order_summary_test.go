@@ -69,7 +69,7 @@ func TestRefundedDuplicateSaysSo(t *testing.T) {
 			s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{
 				OrderId: "twice", RefundId: "re_1", PaymentId: c.refunded, Everything: true,
 			}))
-			p := expectStates("refunded")
+			p := expectStates("returned")
 			p.has(t, "Ship the revision of the payment that you kept.")
 			p.omits(t, "Do not ship", "Ship only")
 
@@ -89,7 +89,7 @@ func TestPaidEditEndsTheBannerOfADuplicate(t *testing.T) {
 	s.must(s.api.CommitOrder(t.Context(), &cofferv1.CommitOrderRequest{OrderId: "twice", Revision: 3, PaymentId: "pi_3", Paid: true}))
 
 	p := b.open("order?id=twice")
-	p.has(t, ">paid<", ">refunded<")
+	p.has(t, ">paid<", ">returned<")
 	p.omits(t, `role="alert"`)
 }
 

@@ -21,9 +21,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// Fields of the refund form of the order "basket".
+// Fields of the refund form.
 var (
 	sockUnits      = fmt.Sprintf("units_%x", "socks")
+	cardAmount     = fmt.Sprintf("amount_%x", "card")
 	shippingAmount = fmt.Sprintf("amount_%x", "shipping")
 )
 

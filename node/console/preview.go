@@ -106,7 +106,9 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 			form.Changes = append(form.Changes, change{t.Name, before[i].Text, t.Text})
 		}
 	}
-	form.Changes = append(form.Changes, refundChanges(result.GetOrder().GetRefund())...)
+	if err := previewRefund(form, result.GetOrder()); err != nil {
+		return err
+	}
 	for _, l := range res.GetLimits() {
 		form.Changes = append(form.Changes, limitChange(l.GetBefore(), l.GetAfter()))
 	}
@@ -114,16 +116,32 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 	return nil
 }
 
-// refundChanges returns a preview row for each share of an order's refund, which may be nil.
-func refundChanges(r *cofferv1.OrderRefund) (rows []change) {
-	for _, s := range r.GetShares() {
-		before, after := money.Text(0, s.GetCurrency()), money.Text(s.GetAmountMinor(), s.GetCurrency())
+// previewRefund adds the refund of an order to form. Both the order and its refund may be nil.
+func previewRefund(form *confirmation, o *cofferv1.Order) error {
+	r := o.GetRefund()
+	// The ledger rejects no refund that names a payment, but a person can still correct this one.
+	if r.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_WAITING {
+		return formError("This refund does not fit the order: " + cmp.Or(r.GetNote(), "it asks for more than is left") + ".")
+	}
+	if r.GetNote() != "" {
+		form.Text += " Note: " + r.GetNote() + "."
+	}
+
+	add := func(name string, amount int64, currency string) {
+		before, after := money.Text(0, currency), money.Text(amount, currency)
 		if r.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_UNDONE {
 			before, after = after, before
 		}
-		rows = append(rows, change{"Refund of " + s.GetBenefitKey(), before, after})
+		form.Changes = append(form.Changes, change{"Refund of " + name, before, after})
 	}
-	return rows
+
+	for _, s := range r.GetShares() {
+		add(s.GetBenefitKey(), s.GetAmountMinor(), s.GetCurrency())
+	}
+	if r.GetPaymentAmountMinor() > 0 {
+		add("payment "+r.GetPaymentId(), r.GetPaymentAmountMinor(), o.GetCurrency())
+	}
+	return nil
 }
 
 // limitChange returns a preview row with the amount left under a limit before and after a command.

@@ -130,6 +130,7 @@ var operations = []operation{
 	{call, "/payments", ``},
 	{call, "/payment", `id=p-0`},
 	{call, "/cases", ``},
+	{call, "/order-cases", ``},
 	{call, "/case", `id=$case`},
 	{call, "/events", ``},
 	{call, "/sink", `id=hook`},

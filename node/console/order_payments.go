@@ -1,0 +1,106 @@
+package console
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger/money"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// orderPayment is a payment on the page of its order.
+type orderPayment struct {
+	ID, State string
+	// Amount and Kept are empty if they are unknown.
+	Amount, Kept string
+	Registered   bool
+}
+
+// paymentRows lists the payments that have succeeded, and then the other registered ones.
+func (s orderSummary) paymentRows(registered []*cofferv1.Payment) (rows []orderPayment) {
+	for _, p := range s.GetPayments() {
+		rows = append(rows, succeededRow(p))
+	}
+
+	for _, p := range registered {
+		i := slices.IndexFunc(rows, func(r orderPayment) bool { return r.ID == p.GetPaymentId() })
+		if i < 0 {
+			i = len(rows)
+			rows = append(rows, orderPayment{ID: p.GetPaymentId()})
+		}
+
+		r := &rows[i]
+		r.Registered = true
+		r.Amount = money.Text(p.GetAmountMinor(), p.GetCurrency())
+		// A reversal that only the order has heard of leaves the registered payment succeeded.
+		if r.State == "" || p.GetState() != cofferv1.PaymentState_PAYMENT_STATE_SUCCEEDED {
+			r.State = enumLabel(p.GetState())
+		}
+	}
+	return rows
+}
+
+func succeededRow(p *cofferv1.OrderPayment) orderPayment {
+	row := orderPayment{ID: p.GetPaymentId(), State: "succeeded"}
+	if p.AmountMinor != nil {
+		row.Amount = money.Text(p.GetAmountMinor(), p.GetCurrency())
+	}
+	if p.StandingMinor != nil {
+		row.Kept = money.Text(p.GetStandingMinor(), p.GetCurrency())
+	}
+
+	switch {
+	case p.GetReturned():
+		row.State = "returned"
+	case p.StandingMinor != nil && p.GetStandingMinor() < p.GetAmountMinor():
+		row.State = "partly returned"
+	}
+	return row
+}
+
+// refundablePayments returns the payments of which a refund can state an amount.
+func (s orderSummary) refundablePayments() (payments []*cofferv1.OrderPayment) {
+	for _, p := range s.GetPayments() {
+		counts := s.HasTotal() && p.GetCurrency() == s.GetOrder().GetCurrency()
+		if counts && p.GetPaymentId() != "" && p.GetStandingMinor() > 0 {
+			payments = append(payments, p)
+		}
+	}
+	return payments
+}
+
+// Returned describes each thing that a refund or reversal gives back.
+func (s orderSummary) Returned(r *cofferv1.OrderRefund) (parts []string) {
+	currency := s.GetOrder().GetCurrency()
+	for _, p := range s.GetPayments() {
+		if p.GetPaymentId() == r.GetPaymentId() {
+			currency = p.GetCurrency()
+		}
+	}
+
+	switch {
+	case r.GetPaymentAmountMinor() > 0:
+		parts = append(parts, money.Text(r.GetPaymentAmountMinor(), currency)+" of payment "+r.GetPaymentId())
+	case r.GetReversal():
+		parts = append(parts, "All of payment "+r.GetPaymentId())
+	}
+
+	for _, share := range r.GetShares() {
+		parts = append(parts, money.Text(share.GetAmountMinor(), share.GetCurrency())+" of "+share.GetBenefitKey())
+	}
+	return parts
+}
+
+// hasRefundedDuplicate reports whether one payment is left after the refund of its duplicates. The order's paid revision
+// may then be that of a refunded payment.
+func (s orderSummary) hasRefundedDuplicate() bool {
+	payments := s.GetPaymentIds()
+	kept := slices.DeleteFunc(slices.Clone(payments), s.isRefundedDuplicate)
+	return len(payments) > 1 && len(kept) == 1
+}
+
+func (s orderSummary) isRefundedDuplicate(payment string) bool {
+	return slices.ContainsFunc(s.GetRefunds(), func(r *cofferv1.OrderRefund) bool {
+		applied := r.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_APPLIED
+		return applied && payment != "" && r.GetSparePaymentId() == payment
+	})
+}

@@ -1,0 +1,103 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+
+	"github.com/coffer-ledger/coffer/ledger/money"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+const (
+	doNotShip   = "Do not ship."
+	needsReview = "needs review"
+)
+
+// advice says whether to ship an order, and what to do next.
+type advice struct {
+	// Label is the order's state. Heading is empty if there is nothing to advise.
+	Label, Heading, Text string
+	// Routine is set if nothing needs attention.
+	Routine bool
+}
+
+// Advice puts the order's verdict into words.
+func (s orderSummary) Advice() advice {
+	if s.Overfull && len(s.OpenCases) > 0 {
+		return advice{Label: needsReview, Heading: doNotShip, Text: "This order has an open case."}
+	}
+	if s.GetOrderResponse == nil {
+		return advice{}
+	}
+	if s.GetArchived() { // its payments are gone, and with them the verdict
+		return advice{Label: enumLabel(s.GetStatus())}
+	}
+
+	switch s.GetOrder().GetVerdict() {
+	case cofferv1.OrderVerdict_ORDER_VERDICT_SHIP:
+		return s.adviseShipping()
+
+	case cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID:
+		problem := "A payment has gone back."
+		if s.GetOrder().GetDifferenceMinor() > 0 {
+			problem = "The customer has given " + s.difference() + " too little."
+		}
+		const next = " Collect the difference, refund the order, or have an operator accept the difference."
+		return advice{Label: "underpaid", Heading: doNotShip, Text: problem + next + " " + s.note()}
+
+	case cofferv1.OrderVerdict_ORDER_VERDICT_OVERPAID:
+		const next = " Pay that back at the payment provider and report it as a reversal, or have an operator accept the difference."
+		return advice{Label: "overpaid", Heading: doNotShip, Text: "The customer has given " + s.difference() + " too much." + next}
+
+	case cofferv1.OrderVerdict_ORDER_VERDICT_REVIEW:
+		text := cmp.Or(s.note(), "Coffer cannot tell whether the order is paid in full. Compare its payments with the provider's.")
+		return advice{Label: needsReview, Heading: doNotShip, Text: text}
+
+	case cofferv1.OrderVerdict_ORDER_VERDICT_REFUNDED:
+		return advice{Label: "refunded"}
+
+	default:
+		if s.GetStatus() == cofferv1.OrderStatus_ORDER_STATUS_OPEN || len(s.GetPayments()) > 0 {
+			return advice{Label: "not paid"}
+		}
+		return advice{Label: enumLabel(s.GetStatus())}
+	}
+}
+
+func (s orderSummary) adviseShipping() advice {
+	a := advice{Label: "paid"}
+	if s.GetStatus() == cofferv1.OrderStatus_ORDER_STATUS_PARTLY_REFUNDED {
+		a.Label = enumLabel(s.GetStatus())
+	}
+
+	paid := s.GetOrder().GetVerdictRevision()
+	switch {
+	case !s.HasTotal() && s.hasRefundedDuplicate():
+		a.Heading = "Ship the revision of the payment that you kept."
+		a.Text = "The order was paid twice, and the duplicate is refunded."
+	case paid != 0 && paid < s.GetOrder().GetRevision():
+		a.Heading = fmt.Sprintf("Ship only revision %d.", paid)
+		a.Text = "The order was edited afterwards, and the edit is not paid."
+	case s.HasTotal():
+		a.Heading = fmt.Sprintf("Ship revision %d.", paid)
+		a.Routine = true
+	}
+	return a
+}
+
+func (s orderSummary) difference() string {
+	return money.Text(s.GetOrder().GetDifferenceMinor(), s.GetOrder().GetCurrency())
+}
+
+// trailingCode matches the error code at the end of an order's note.
+var trailingCode = regexp.MustCompile(` \([A-Z_]+\)$`)
+
+// note returns the order's note as a sentence, or "".
+func (s orderSummary) note() string {
+	note := s.GetOrder().GetNote()
+	if note == "" {
+		return ""
+	}
+	return capitalize(trailingCode.ReplaceAllString(note, "")) + "."
+}

@@ -1,0 +1,153 @@
+package console_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+const pricedPage = "order?id=priced"
+
+// holdPriced holds the order "priced", of which a gift card pays 50.00.
+func (s *till) holdPriced(revision uint64, total int64) {
+	ctx := context.Background()
+	s.must(s.api.Grant(ctx, &cofferv1.GrantRequest{Wallet: "card-1", AmountMinor: 5000, Currency: "BRL", IdempotencyKey: "priced"}))
+	s.must(s.api.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
+		OrderId: "priced", Revision: revision, TotalMinor: &total, Currency: "BRL", Ttl: durationpb.New(time.Hour),
+		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "card", Wallet: "card-1", AmountMinor: 5000}},
+	}))
+}
+
+func (s *till) payPriced(payment string, amount int64) {
+	s.must(s.api.CommitOrder(context.Background(), &cofferv1.CommitOrderRequest{
+		OrderId: "priced", Revision: 1, PaymentId: payment, AmountMinor: &amount, Paid: true,
+	}))
+}
+
+func (s *till) reversePriced(reversal, payment string, amount int64) {
+	s.must(s.api.ReversePayment(context.Background(), &cofferv1.ReversePaymentRequest{
+		OrderId: "priced", ReversalId: reversal, PaymentId: payment, AmountMinor: &amount,
+		Wallets: cofferv1.ReversalWallets_REVERSAL_WALLETS_KEEP,
+	}))
+}
+
+func TestOrderShowsTotalDueAndVerdict(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	b.open("order?id=basket").omits(t, "<dt>Total", "<dt>Due")
+
+	s.holdPriced(1, 8000)
+	b.open(pricedPage).has(t, ">not paid<", "Total</dt><dd>80.00", "Due</dt><dd>30.00")
+
+	s.payPriced("pi_1", 2000)
+	p := b.open(pricedPage)
+	p.has(t, ">underpaid<", "Do not ship.", "10.00 BRL too little", "Collect the difference", "Due</dt><dd>10.00")
+	p.omits(t, "accept-difference", "case?id=")
+
+	s.payPriced("pi_2", 1500)
+	b.open(pricedPage).has(t, ">overpaid<", "5.00 BRL too much", "Due</dt><dd>0.00")
+
+	s.reversePriced("excess", "pi_2", 500)
+	p = b.open(pricedPage)
+	p.has(t, ">paid<", "Ship revision 1.", ">partly returned<", "5.00 BRL of payment pi_2")
+	p.omits(t, `role="alert"`)
+
+	s.holdPriced(2, 9500)
+	b.open(pricedPage).has(t, "Ship only revision 1.", "Total</dt><dd>95.00", "Due</dt><dd>15.00")
+}
+
+func TestPaymentThatWentBackSaysSo(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.holdPriced(1, 8000)
+	s.payPriced("pi_1", 3000)
+	s.reversePriced("re_1", "pi_1", 3000)
+
+	p := b.open(pricedPage)
+	p.has(t, ">underpaid<", "30.00 BRL too little", ">reversal<")
+	if got := p.paymentState("pi_1"); got != "returned" {
+		t.Errorf("the payment is %q, want returned", got)
+	}
+}
+
+func TestOperatorAcceptsADifference(t *testing.T) {
+	t.Parallel()
+	s, support := openTill(t)
+	b := s.as(t, "operator")
+	s.holdPriced(1, 8000)
+	s.payPriced("pi_1", 2990)
+
+	p := b.open("order-cases")
+	p.has(t, pricedPage, "Order underpaid</a>: 0.10 BRL", "order?id=short")
+	p.omits(t, "order?id=basket")
+
+	b.perform(pricedPage, "accept-difference")
+	support.open(pricedPage).has(t, ">paid<", "Ship revision 1.")
+	b.open("order-cases").omits(t, pricedPage)
+}
+
+func TestOutdatedFormAcceptsNoOtherDifference(t *testing.T) {
+	t.Parallel()
+	s, _ := openTill(t)
+	b := s.as(t, "operator")
+	s.holdPriced(1, 8000)
+	s.payPriced("pi_1", 2990)
+
+	open, err := s.api.ListCases(t.Context(), &cofferv1.ListCasesRequest{OrderId: "priced"})
+	s.must(nil, err)
+	id := open.GetCases()[0].GetCaseId()
+	b.open("case?id="+id).has(t, "Accept difference…")
+	form := b.open("accept-difference?id=" + id)
+
+	s.reversePriced("dispute", "pi_1", 2000)
+	b.fill(form, "reason", "rounding").omits(t, "The difference is accepted.")
+	b.open(pricedPage).has(t, "20.10 BRL too little")
+}
+
+func TestRefundFormTakesThePaymentsAmount(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	b.open("refund-order?id=basket").omits(t, "payment_amount")
+	s.holdPriced(1, 8000)
+	s.payPriced("pi_1", 3000)
+
+	preview := func(values ...string) *page {
+		return b.send("show?view=refund-order", append(values, "id", "priced", "payment", "pi_1", "reason", "scratched")...)
+	}
+	preview("payment_amount", "7.00", "extent", "Everything").has(t, "Either enter units or amounts")
+	preview("payment_amount", "30.01").has(t, `role="alert"`, ">Preview<")
+	preview("payment_amount", "7.00", cardAmount, "50.01").has(t, `role="alert"`, ">Preview<")
+
+	p := preview("payment_amount", "20.00", cardAmount, "3.00")
+	p.has(t, "Refund of payment pi_1", "20.00 BRL", "Refund of card")
+	for range 2 {
+		b.fill(p).has(t, "The refund was recorded.", "Total</dt><dd>57.00", "Ship revision 1.")
+	}
+	s.wantRefunded("card-1", 300)
+}
+
+func TestRefundPreviewNamesWhatItLeavesOut(t *testing.T) {
+	t.Parallel()
+	_, b := openTill(t)
+	b.send("show?view=refund-order", "id", "basket", sockUnits, "1", "reason", "torn").has(t, "Note: ", "no quote")
+}
+
+func TestOrderHasAdviceBeforeFormat6(t *testing.T) {
+	t.Parallel()
+	w := &world{Store: storetest.NewAtFormat(t, schema.Format5)}
+	s := newTill(w, serve(t, w.node(t)))
+	b := newBrowser(t, s.at)
+
+	b.open("order?id=short").has(t, "Do not ship.", ">needs review<")
+	b.open("order?id=basket").has(t, ">paid<", "<td>pi_basket<td>")
+
+	s.payTwice("pi_1", "pi_2", 1000)
+	s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "twice", RefundId: "re_1", PaymentId: "pi_1", Everything: true}))
+	b.open("order?id=twice").has(t, "that you kept", ">returned<")
+}
