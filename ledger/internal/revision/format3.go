@@ -1,6 +1,10 @@
 package revision
 
-import "github.com/coffer-ledger/coffer/ledger"
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
 
 // fromFormat3 reconstructs the revisions of an order from store format 3, given the one that its reservations show. It
 // also returns the payments that have bought the first of them.
@@ -17,7 +21,31 @@ func fromFormat3(last Revision, benefits Benefits, released bool) (revisions []R
 	if len(buyers) == 0 {
 		return []Revision{last}, nil
 	}
+	if last.wasCommittedInPart(benefits) {
+		return []Revision{last}, buyers
+	}
 	return []Revision{last.paidPart(benefits), last}, buyers
+}
+
+// wasCommittedInPart reports whether the order's last commit has left a hold behind. What is open of r is then the rest
+// of the cart, and no edit.
+func (r *Revision) wasCommittedInPart(benefits Benefits) bool {
+	var last ledger.Outcome
+	benefits.eachSpent(func(_ string, a *ledger.Attempt) {
+		for i := range a.Receipts {
+			if rc := &a.Receipts[i]; spends(rc) && !rc.Outcome.At.Before(last.At) {
+				last = rc.Outcome
+			}
+		}
+	})
+
+	return slices.ContainsFunc(r.Lines, func(l Line) bool {
+		a := benefits.Attempt(&l)
+		if IsPaid(a) {
+			return l.State == Open && last.Held > 0 && a.Edit() == nil
+		}
+		return a.Created.Before(last.At)
+	})
 }
 
 // addReleased adds the benefits that a ReleaseOrder has ended, so that a success can still take them.

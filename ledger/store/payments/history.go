@@ -47,6 +47,14 @@ func (d *paymentTxn) tellHistory(tx kv.Tx, view *payment.View, old *payment.Paym
 		return
 	}
 
+	// So do the later parts of its price, or each set of rules would wait for the parts that the other has.
+	unboundPart := func(other payment.Payment) bool {
+		return other.Parts > 1 && other.Round == p.Round && h.Payment(other.ID) == nil
+	}
+	if old == nil && p.Parts > 1 && h.Payment(p.ID) == nil && slices.ContainsFunc(view.All, unboundPart) {
+		return
+	}
+
 	if m := p.Message(); old == nil || old.Message() != m {
 		m.Cause.By = d.actor
 		if h.Format6 && m.Outcome == revision.Succeeded {
