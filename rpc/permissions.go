@@ -80,7 +80,7 @@ var permissions = map[string]permission{
 	cofferv1connect.ReservationServiceGetOrderProcedure:         {readerRoles | checkoutRole | orderStaff, false},
 	cofferv1connect.ReservationServiceReserveProcedure:          {serviceRole, false},
 	cofferv1connect.ReservationServiceCommitProcedure:           {serviceRole | proposerRole, false},
-	cofferv1connect.ReservationServiceExtendProcedure:           {serviceRole, false},
+	cofferv1connect.ReservationServiceExtendProcedure:           {serviceRole | checkoutRole, false},
 	cofferv1connect.ReservationServiceReleaseProcedure:          {serviceRole | proposerRole | supportRole, false},
 	cofferv1connect.ReservationServiceReclaimProcedure:          {serviceRole | proposerRole, false},
 	cofferv1connect.ReservationServiceReverseProcedure:          {serviceRole | proposerRole | supportRole, false},

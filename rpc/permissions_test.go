@@ -32,6 +32,7 @@ ReservationService HoldOrder service
 ReservationService CommitOrder service
 ReservationService ReleaseOrder service
 ReservationService RefundOrder service proposer
+ReservationService ReversePayment service proposer
 ReservationService GetOrder service auditor approver proposer
 ReservationService Reserve service
 ReservationService Commit service proposer
@@ -161,7 +162,7 @@ BudgetService ReshardBudget proposer
 
 // jobCalls independently lists the calls of each job role.
 const jobCalls = `
-checkout ReservationService HoldOrder CommitOrder ReleaseOrder RefundOrder GetOrder Execute
+checkout ReservationService HoldOrder CommitOrder ReleaseOrder RefundOrder ReversePayment GetOrder Execute Preview Extend
 checkout CouponService CheckCode CheckCodes ClaimCode ClaimCodes
 checkout PaymentService StartPayment ReportPayment RefundPayment GetPayment
 checkout FactService SubmitFacts GetFact
@@ -183,7 +184,7 @@ support CouponService CheckCode CheckCodes
 support ApprovalService GetApprovalPolicy ListApprovals GetApproval Reject
 support LedgerService ListRefusals ExplainOrder
 support ReservationService GetOrder GetReservation ListReservations FindReservations RefundOrder Refund
-support ReservationService Reverse Preview Execute
+support ReservationService Reverse ReversePayment Preview Execute
 support CreditService GetWallet ListWallets Statement GetJob CreateWallet Grant
 support CreditService Refund ReleaseHold
 support ReservationService Release ReleaseOrder
