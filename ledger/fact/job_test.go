@@ -89,6 +89,9 @@ func TestOrderFactsLeaveJobsAlone(t *testing.T) {
 		if k.isJob() || k == RefundSucceeded {
 			continue // a charge fact, or one that requires lines
 		}
+		if k == PaymentReversed || k == OrderUnbalanced {
+			continue // the whole order decides it, and leaves charges out of its benefits
+		}
 		v := jobView(ledger.StateReserved)
 		v.Facts = []Row{{Fact: says(k, "r"), State: Pending, Version: 1, Deadline: t0.Add(time.Hour)}}
 		state, reason := Pending, "the order has no reservation yet"
@@ -118,7 +121,7 @@ func TestEveryCodePassesOrIsFinal(t *testing.T) {
 		ledger.SagaNotFound, ledger.SagaIllegalState, ledger.CaseNotFound, ledger.CaseIllegalState, ledger.LimitNotFound, ledger.LimitInUse, ledger.BadCursor, ledger.EventsTrimmed, ledger.SinkNotFound, ledger.SinkChanged, ledger.SinkLimit, ledger.ParkedNotFound, ledger.NodeNotFound, ledger.RegionNotFound,
 		ledger.CodeRefused, ledger.TooManyGuesses, ledger.CodeNotFound, ledger.CodeExists, ledger.CodeIllegalState, ledger.OutOfStock, ledger.ClaimLimit, ledger.PatternExhausted, ledger.BatchNotFound,
 		ledger.StaleRevision, ledger.PaymentInProgress, ledger.AmbiguousAmount, ledger.Unauthenticated, ledger.PermissionDenied, ledger.ApprovalNotFound, ledger.ApprovalChanged, ledger.ApprovalIllegalState,
-		ledger.ErasureNotFound, ledger.APIKeyNotFound, ledger.APIKeyExists,
+		ledger.ErasureNotFound, ledger.APIKeyNotFound, ledger.APIKeyExists, ledger.TotalTooLow, ledger.PaymentTooLow,
 	} {
 		final[c] = true
 	}

@@ -28,6 +28,10 @@ type rule struct {
 // action decides the step for one line of a fact.
 type action func(*subject) step
 
+var neverActs = [...]action{noop, noop, noop, noop, noop, noop, noop, noop, noop, noop}
+
+func findNothing(*subject) (step, bool) { return step{}, false }
+
 // rules holds the rule for each kind. Charges never reach PARTLY_REVERSED, but have an action for completeness.
 var rules = map[Kind]rule{
 	PaymentSucceeded: {
@@ -60,10 +64,7 @@ var rules = map[Kind]rule{
 			ledger.StateVoid:           noop,
 		},
 	},
-	PaymentDeclined: {
-		rank: 2, findEffect: func(*subject) (step, bool) { return step{}, false },
-		on: [...]action{noop, noop, noop, noop, noop, noop, noop, noop, noop, noop}, // the holds stay for the next try
-	},
+	PaymentDeclined: {rank: 2, findEffect: findNothing, on: neverActs}, // the holds stay for the next try
 	OrderCancelled: {
 		rank: 5, findEffect: findCancellation,
 		on: [...]action{
@@ -124,9 +125,9 @@ var rules = map[Kind]rule{
 			ledger.StateVoid:           failWith("has a cancelled refund, but its reserve was voided"),
 		},
 	},
-	// The order as a whole decides these two.
-	PaymentReversed: {rank: 3, ref: true},
-	OrderUnbalanced: {rank: 7},
+	// The order as a whole decides these two, and they do nothing to a single benefit.
+	PaymentReversed: {rank: 3, ref: true, findEffect: findNothing, on: neverActs},
+	OrderUnbalanced: {rank: 7, findEffect: findNothing, on: neverActs},
 	JobSucceeded: {
 		rank: 1, findEffect: findDelivery,
 		on: [...]action{

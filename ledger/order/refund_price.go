@@ -87,7 +87,7 @@ func (d *division) recordCircumstances() error {
 	case d.plan != nil:
 		d.History.RecordReversal(r, d.plan)
 	case d.ofWholeOrder() && d.scope == revision.WholeOrder:
-		r.Payments = d.History.ReturnedWithOrder(r.Request.Payment, d.Benefits)
+		d.History.RecordRepaid(r, d.Benefits)
 	}
 	return nil
 }

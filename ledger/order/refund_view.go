@@ -21,9 +21,7 @@ func refundView(o *Order, r *revision.Refund) *ledger.OrderRefund {
 	if o.History.Format6 {
 		view.Payment, view.PaymentAmount = r.Request.Payment, r.Request.PaymentAmount
 		view.Reversal = r.Request.Reversal || r.Reversal != nil
-	}
-	if r.Request.Payment != "" && !r.Undone {
-		view.OtherPayments = r.Payments
+		view.OtherPayments = o.History.OtherPayments(r)
 	}
 
 	notes := append(expiryNotes(o, r), benefitNotes(r)...)

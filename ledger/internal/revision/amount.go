@@ -99,29 +99,42 @@ type Balance struct {
 func (h *History) BalanceOf(p *Payment) (b Balance) {
 	b.Amount, b.Known = h.amountOf(p)
 
-	withOrder := false
+	var everything *Refund
 	for i := range h.Refunds {
 		switch r := &h.Refunds[i]; {
 		case !r.Undone && r.returns(p):
-			b.Returned = true
-			withOrder = withOrder || r.ofGoods()
+			everything = r
 		case r.Request.Payment == p.ID:
 			b.deduct(r)
 		}
 	}
 	h.deductRegistered(&b, p)
 
-	left := max(0, b.Amount-b.refunded-b.reversed)
-	b.allReversed = b.allReversed || b.Known && b.reversed > 0 && left == 0
-	b.Returned = b.Returned || b.allReversed || p.Refunded || b.Known && b.Amount > 0 && left == 0
+	b.Standing = max(0, b.Amount-b.refunded-b.reversed)
+	b.allReversed = b.allReversed || b.Known && b.reversed > 0 && b.Standing == 0
+	if everything != nil {
+		b.deductRest(everything, p)
+	}
+	if p.Refunded {
+		b.Standing = 0
+	}
 
-	if withOrder {
-		b.refunded = b.Amount
-	}
-	if !b.Returned {
-		b.Standing = left
-	}
+	wentBack := everything != nil || b.allReversed || p.Refunded || b.Amount > 0
+	b.Returned = wentBack && b.Standing == 0
 	return b
+}
+
+// deductRest counts a refund of everything.
+func (b *Balance) deductRest(r *Refund, p *Payment) {
+	var notRepaid int64
+	if repaid := r.repaid(p.ID); repaid != nil {
+		notRepaid = min(repaid.Reversed, b.Amount)
+	}
+
+	b.Standing = min(b.Standing, max(0, notRepaid-b.reversed))
+	if r.ofGoods() {
+		b.refunded = b.Amount - notRepaid
+	}
 }
 
 // deduct counts a refund or a reversal that names the payment.
@@ -129,6 +142,7 @@ func (b *Balance) deduct(r *Refund) {
 	switch amount := r.Request.PaymentAmount; {
 	case r.reversesNow() && amount == nil:
 		b.allReversed = true
+		b.reversed += b.Amount
 	case r.reversesNow():
 		b.reversed += *amount
 	case r.inEffect() && amount != nil:
@@ -186,20 +200,6 @@ func isSettled(p *Payment) bool { return p.Settled }
 // anyWentBack reports whether a payment has gone back in full.
 func (h *History) anyWentBack() bool {
 	return slices.ContainsFunc(h.Successes(), func(p *Payment) bool { return !h.stands(p) })
-}
-
-// ReturnedWithOrder returns the payments that a refund of everything gives back, besides the one that it names. A
-// duplicate needs a refund of its own.
-func (h *History) ReturnedWithOrder(named string, benefits Benefits) (ids []string) {
-	allNeeded := h.HasTotal() && h.Excess(benefits) == 0
-
-	for _, p := range h.Successes() {
-		needed := p.Bought || allNeeded && p.Settled
-		if needed && p.ID != named && !p.Anonymous && h.backs(p) {
-			ids = append(ids, p.ID)
-		}
-	}
-	return ids
 }
 
 // Refundable returns how much of a payment the order's refunds of goods have left, and false if that is unknown.

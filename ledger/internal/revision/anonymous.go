@@ -20,8 +20,13 @@ func (h *History) unclaimedOf(number uint64) *Payment {
 }
 
 // claim records that p is the payment behind a commit without a payment ID.
-func (p *Payment) claim(commit *Payment) {
+func (h *History) claim(p, commit *Payment) {
 	commit.Claimed = true
+	for i := range h.Refunds {
+		if repaid := h.Refunds[i].repaid(commit.ID); repaid != nil {
+			repaid.ID = p.ID
+		}
+	}
 
 	p.Bought, p.Settled = true, true
 	p.Refusal = commit.Refusal
@@ -32,3 +37,6 @@ func (p *Payment) claim(commit *Payment) {
 
 // Commits reports whether anything was spent on the word of p, or by a commit without a payment ID for its revision.
 func (h *History) Commits(p *Payment) bool { return p.Bought || h.unclaimedOf(p.Revision) != nil }
+
+// HasEditBehindCommit reports whether a success that names no revision would claim a commit instead of buying an edit.
+func (h *History) HasEditBehindCommit() bool { return h.HasUnpaidEdit() && h.oldestUnclaimed() != nil }

@@ -34,7 +34,7 @@ func (h *History) bind(m *Message) *Payment {
 	bareSuccess := m.Outcome == Succeeded && m.Revision == 0 && !m.Registered
 	if commit := h.oldestUnclaimed(); bareSuccess && commit != nil {
 		p.Revision, p.Outcome = commit.Revision, Succeeded
-		p.claim(commit)
+		h.claim(&p, commit)
 	}
 
 	if m.Parts > 1 && p.Bound {

@@ -51,7 +51,12 @@ func (h *History) Received(currency string, benefits Benefits) (amount int64, kn
 	if unknown > 0 || amount > 0 && h.hasRefundWithoutAmount(benefits) {
 		return 0, false
 	}
-	return amount - h.waived(benefits), true
+	return amount + h.notToCharge(currency, benefits), true
+}
+
+// notToCharge returns what the order lacks, and must not ask the customer for.
+func (h *History) notToCharge(currency string, benefits Benefits) int64 {
+	return h.awaitingEdit(currency, benefits) - h.waived(benefits)
 }
 
 // hasRefundWithoutAmount reports whether lines have come back, and nobody has said what the payment gave back for them.
@@ -122,7 +127,7 @@ func (h *History) isForGoods(id string) bool {
 func (h *History) due(r *Revision, benefits Benefits) (amount int64, known bool) {
 	currency := r.Price.Currency
 	received, unknown := h.sumPayments(currency, h.arrived)
-	amount = h.total(r, benefits) - benefits.spent(currency) - received + h.waived(benefits)
+	amount = h.total(r, benefits) - benefits.spent(currency) - received - h.notToCharge(currency, benefits)
 
 	for i := range r.Lines {
 		l := &r.Lines[i]
@@ -156,7 +161,7 @@ func otherCurrency(currency string, price *Price) *ledger.Rejection {
 }
 
 // CheckAmount rejects a CommitOrder without paid that would leave its revision underpaid. further is set if the commit
-// brings another payment for a revision that is paid already, which counts like a reported success.
+// names a payment for a revision that is paid already, which counts like a reported success.
 func (h *History) CheckAmount(id string, cart *ledger.Cart, benefits Benefits) (further bool, _ *ledger.Rejection) {
 	p := h.Payment(id)
 	succeeded := p != nil && p.Outcome == Succeeded
@@ -168,9 +173,12 @@ func (h *History) CheckAmount(id string, cart *ledger.Cart, benefits Benefits) (
 	}
 
 	further = h.bought(r.Number)
-	repeat := succeeded && (further || cart.Revision <= p.Revision)
+	if repeat := succeeded && (further || cart.Revision <= p.Revision); repeat {
+		return further, nil
+	}
+
 	onlyCollects := further && (id == "" || cart.Amount == nil && r.owes(benefits))
-	if repeat || onlyCollects {
+	if onlyCollects {
 		return false, nil
 	}
 	if cart.Currency != "" && cart.Currency != r.Price.Currency {

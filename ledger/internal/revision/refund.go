@@ -42,8 +42,10 @@ type Refund struct {
 
 	// Reversal is nil unless only a payment has gone back.
 	Reversal *Reversal
-	// Payments lists those that a refund of everything gives back, besides the one that it names.
-	Payments []string
+	// Repaid lists the payments that a refund of everything gives back. If OnlyRepaid is not set, so it does any other
+	// that buys one of its revisions.
+	Repaid     []Repaid
+	OnlyRepaid bool
 	// Excess is the part of the payment's amount that has paid back an overpayment, and so leaves the total as it is.
 	Excess int64
 	// Unquoted lists the benefits that a refund of lines has left out for lack of a quote. Unusable lists those whose

@@ -37,13 +37,19 @@ func (h *History) givenBack(p *Payment) bool {
 		return l != nil && l.State == Owed
 	}
 	return h.reversed(p) || h.findRefund(func(r *Refund) bool {
-		return !r.Undone && r.returns(p) && !slices.ContainsFunc(r.Kept, owed)
+		return !r.Undone && (r.returns(p) || r.takesBackPurchase(p)) && !slices.ContainsFunc(r.Kept, owed)
 	}) != nil
 }
 
 // returns reports whether r, unless it is undone, returns all of p. For reversals, see reversed.
 func (r *Refund) returns(p *Payment) bool {
-	ofOrder := !r.Spare && r.Scope == WholeOrder && p.Bought && p.Revision <= r.Revision
-	named := r.Request.Payment == p.ID || slices.Contains(r.Payments, p.ID)
-	return r.Priced && r.Request.Everything && r.Reversal == nil && (ofOrder || named)
+	named := r.Request.Payment == p.ID || r.repaid(p.ID) != nil
+	return r.ofEverything() && named || r.takesBackPurchase(p) && !r.OnlyRepaid
 }
+
+// takesBackPurchase reports whether r, unless it is undone, refunds the whole order with the revision that p has bought.
+func (r *Refund) takesBackPurchase(p *Payment) bool {
+	return r.ofEverything() && !r.Spare && r.Scope == WholeOrder && p.Bought && p.Revision <= r.Revision
+}
+
+func (r *Refund) ofEverything() bool { return r.Priced && r.Request.Everything && r.Reversal == nil }

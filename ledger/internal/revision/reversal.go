@@ -111,6 +111,9 @@ func (h *History) retakeShares(benefits Benefits) {
 	for i := range r.Shares {
 		r.Shares[i].Done = false
 	}
+	if !h.keepsPaymentAway(r) {
+		r.Reversal.Ends = nil
+	}
 	r.BeginUndo()
 	h.Uncover()
 

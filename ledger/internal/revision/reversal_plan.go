@@ -25,7 +25,9 @@ func (h *History) PlanReversal(r *Refund, kept []string, benefits Benefits) *Pla
 	after := *h
 	after.Refunds = append(slices.Clone(h.Refunds), Refund{ID: r.ID, Request: r.Request, Priced: true, Scope: NoBenefit, Reversal: &Reversal{}})
 
-	wasGone := h.findRefund(func(old *Refund) bool { return old.Request.Payment == p.ID && h.keepsPaymentAway(old) }) != nil
+	wasGone := h.findRefund(func(old *Refund) bool {
+		return old.Request.Payment == p.ID && old.inEffect() && h.keepsPaymentAway(old)
+	}) != nil
 	plan.Completes = after.reversed(p) && !wasGone
 	if !plan.Completes || paid == nil || h.refundedAsWhole(paid) || after.coversWithout(paid, nil, benefits) {
 		return plan

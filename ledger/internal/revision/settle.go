@@ -82,7 +82,7 @@ func (h *History) succeed(p *Payment, benefits Benefits) {
 
 	switch {
 	case commit != nil && !r.open(benefits):
-		p.claim(commit)
+		h.claim(p, commit)
 	case h.otherPartBought(p):
 		p.Bought, p.Settled = true, true
 	case paidAlready && !p.Anonymous:

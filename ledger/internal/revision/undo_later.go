@@ -87,9 +87,31 @@ func (h *History) retryUndos(benefits Benefits) {
 
 	for i := range h.Refunds {
 		r := &h.Refunds[i]
-		wasBlocked := r.State() == UndoTried && r.Code == ledger.AttemptHoldsMoney
-		if wasBlocked && h.RefundProblem(r, benefits) != nil && !slices.ContainsFunc(h.Outstanding(r, benefits), blocked) {
+		if h.wasBlocked(r, benefits) && !slices.ContainsFunc(h.Outstanding(r, benefits), blocked) {
 			r.Advance(Retry)
 		}
 	}
+}
+
+// awaitingEdit returns how much undos will add to the benefits once the edit that holds them is paid.
+func (h *History) awaitingEdit(currency string, benefits Benefits) (sum int64) {
+	for i := range h.Refunds {
+		r := &h.Refunds[i]
+		if !h.wasBlocked(r, benefits) {
+			continue
+		}
+
+		for _, s := range h.Outstanding(r, benefits) {
+			res := benefits.Get(s.Benefit)
+			if a := Active(res); a != nil && s.Currency == currency && sameSource(a, res.Attempt(s.Attempt)) {
+				sum += s.Amount
+			}
+		}
+	}
+	return sum
+}
+
+// wasBlocked reports whether another attempt was in the way of the undo of r, and the order still lacks its shares.
+func (h *History) wasBlocked(r *Refund, benefits Benefits) bool {
+	return r.State() == UndoTried && r.Code == ledger.AttemptHoldsMoney && h.RefundProblem(r, benefits) != nil
 }

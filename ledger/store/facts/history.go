@@ -72,9 +72,31 @@ func (l *listener) hear(now time.Time, f *fact.Fact) error {
 		if binds, err := l.binds(o, f); err != nil || !binds {
 			return err
 		}
+		if err := l.hearEarlierClaim(now, o, f); err != nil {
+			return err
+		}
 	}
 	o.Hear(l.tx, now, m)
 	return nil
+}
+
+// hearEarlierClaim lets a success from store format 3 claim the commit without a payment ID that the new success f would
+// otherwise take for its own. That format has no record of claims. Few orders get as far as the read.
+func (l *listener) hearEarlierClaim(now time.Time, o *history.Order, f *fact.Fact) error {
+	if f.Kind != fact.PaymentSucceeded || f.Revision != 0 || !o.History.HasEditBehindCommit() {
+		return nil
+	}
+
+	stored, err := schema.Facts.DecodeAll(l.store.keys, l.store.ReadFacts(l.tx, f.Tenant, f.Order))
+	for i := range stored {
+		earlier := &stored[i]
+		m, ok := earlier.Message()
+		if ok && earlier.Kind == fact.PaymentSucceeded && earlier.State == fact.Applied && o.History.Payment(m.ID) == nil {
+			o.Hear(l.tx, now, m)
+			break
+		}
+	}
+	return err
 }
 
 // binds reports whether a fact binds a payment that its order has not heard of.

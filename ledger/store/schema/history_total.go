@@ -120,6 +120,7 @@ const (
 	refundPayment tag = iota + 2
 	refundReversal
 	refundCircumstances
+	refundRepaid
 	refundRequotes
 )
 
@@ -136,11 +137,19 @@ func (e *enc) refundTotal(r *revision.Refund) {
 		}
 	})
 
-	e.tagged(refundCircumstances, r.Excess != 0 || len(r.Payments)+len(r.Unquoted)+len(r.Unusable) > 0, func() {
+	e.tagged(refundCircumstances, r.Excess != 0 || len(r.Unquoted)+len(r.Unusable) > 0, func() {
 		e.svarint(r.Excess)
-		e.strs(r.Payments)
 		e.strs(r.Unquoted)
 		e.strs(r.Unusable)
+	})
+
+	e.tagged(refundRepaid, r.OnlyRepaid || len(r.Repaid) > 0, func() {
+		e.flag(r.OnlyRepaid)
+		e.uvarint(uint64(len(r.Repaid)))
+		for _, p := range r.Repaid {
+			e.str(p.ID)
+			e.svarint(p.Reversed)
+		}
 	})
 
 	e.tagged(refundRequotes, len(r.Requotes) > 0, func() {
@@ -171,9 +180,15 @@ func (d *dec) refundTotal(r *revision.Refund) {
 
 	d.tagged(refundCircumstances, func() {
 		r.Excess = d.svarint()
-		r.Payments = d.strs(revision.MaxPayments)
 		r.Unquoted = d.strs(2 * order.MaxBenefits)
 		r.Unusable = d.strs(2 * order.MaxBenefits)
+	})
+
+	d.tagged(refundRepaid, func() {
+		r.OnlyRepaid = d.flag()
+		for range d.bounded(revision.MaxPayments) {
+			r.Repaid = append(r.Repaid, revision.Repaid{ID: d.str(), Reversed: d.svarint()})
+		}
 	})
 
 	d.tagged(refundRequotes, func() {
