@@ -78,6 +78,9 @@ func (s *Store) apply(ctx context.Context, w *workload) ([]Applied, error) {
 		if out, err = b.runAll(w, counted); err != nil {
 			return err
 		}
+		if err := b.reportGaps(); err != nil {
+			return err
+		}
 
 		b.saveHints()
 		writes := b.flush()

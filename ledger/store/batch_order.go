@@ -8,7 +8,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
-	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -99,55 +98,6 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 func statesMoney(c *ledger.Cart) bool {
 	ofPayment := c.Refund != nil && (c.Refund.Reversal || c.Refund.PaymentAmount != nil)
 	return c.Total != nil || c.Amount != nil || ofPayment
-}
-
-// reportProblems stores a fact for each success that came with a CommitOrder and has not spent its revision. The fact
-// waits for a revision that is still to come, and opens the case. So does that of an incomplete refund.
-// runErr is the error of the command c.
-func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) error {
-	if o.History == nil || o.Pending != nil || b.dryRun {
-		return nil
-	}
-	var reports []fact.Fact
-	switch archived := runErr != nil && errors.Is(runErr, &ledger.Rejection{Code: ledger.Gone}); {
-	case archived && c.Cart.Paid:
-		reports = append(reports, fact.OfPaidCommit(o.Tenant, o.ID, c.ID, 0))
-	case archived && reportsRefund(c) && o.History.Format5:
-		reports = append(reports, fact.OfArchivedRefund(o.Tenant, o.ID, c.ID, c.Op == ledger.OpUndoRefund))
-	}
-	for _, p := range o.History.Unreported(o.Benefits) {
-		reports = append(reports, fact.OfPaidCommit(o.Tenant, o.ID, p.ID, p.Revision))
-	}
-	for _, r := range o.History.UnreportedRefunds(o.Benefits) {
-		reports = append(reports, fact.OfOrderRefund(o.Tenant, o.ID, r))
-	}
-
-	h := o.History
-	h.ForgetAccepted(o.Benefits)
-	hasCase := h.OpenGap(o.Benefits) != revision.Gap{} || h.Case.Reported != revision.Gap{}
-	if reports == nil && !hasCase {
-		return nil
-	}
-
-	v := &fact.View{Now: b.now, History: o.History}
-	for _, res := range o.Benefits {
-		v.Reservations = append(v.Reservations, *res)
-	}
-	if hasCase {
-		if err := b.s.Jobs.ReportGap(b.tx, v, o.Tenant, o.ID); err != nil || reports == nil {
-			return err
-		}
-	}
-	return b.s.Jobs.SubmitPlanned(b.tx, v, reports)
-}
-
-// reportsRefund reports whether c passes on a provider's word that money has moved: a refund that names its payment, a
-// chargeback, or an undo.
-func reportsRefund(c *ledger.Command) bool {
-	if c.Op == ledger.OpRefundOrder {
-		return c.Cart.Refund.Payment != "" || c.Cart.Refund.KeepWallets
-	}
-	return c.Op == ledger.OpUndoRefund
 }
 
 // orderTransaction implements order.Transaction.

@@ -241,6 +241,7 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 		}
 	}
 	b.prefetchRetakes(cmds)
+	b.prefetchRefundedCards(cmds)
 	if last == nil {
 		return nil
 	}

@@ -1,11 +1,14 @@
 package store
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Allocation returns the allocation of an attempt that has a quote.
@@ -22,13 +25,32 @@ func (t orderTransaction) Split(key ledger.OrderKey, attempt uint32, refund stri
 	return v.Allocation, v.Split, err
 }
 
+// prefetchRefundedCards issues the reads that AreUnusable needs.
+func (b *batch) prefetchRefundedCards(cmds []*ledger.Command) {
+	for _, c := range cmds {
+		if c.Op != ledger.OpRefundOrder || b.format < schema.Format6 {
+			continue
+		}
+		for _, res := range b.rows.Order(c.Key).Benefits {
+			if a := revision.Active(res); a != nil {
+				b.prefetchCard(a)
+			}
+		}
+	}
+}
+
+// prefetchCard issues the reads of an attempt's wallet and code, unless a campaign pays for it.
+func (b *batch) prefetchCard(a *ledger.Attempt) {
+	if a.Charge != nil {
+		b.books.PrefetchBudget(a.Leg.Bucket.Budget)
+		b.codes.PrefetchHeld(a.Leg.Bucket.Budget.Tenant, a)
+	}
+}
+
 // AreUnusable reports, for each attempt, whether it has paid from a wallet that its customer cannot spend from now.
 func (t orderTransaction) AreUnusable(attempts []*ledger.Attempt) ([]bool, error) {
 	for _, a := range attempts {
-		if a.Charge != nil {
-			t.books.PrefetchAll(a.Leg.Bucket.Budget)
-			t.codes.PrefetchHeld(a.Leg.Bucket.Budget.Tenant, a)
-		}
+		t.prefetchCard(a)
 	}
 
 	unusable := make([]bool, len(attempts))
@@ -51,14 +73,11 @@ func (t orderTransaction) isUsable(a *ledger.Attempt) (bool, error) {
 	if budget == nil {
 		return false, err
 	}
-	wallet, err := t.books.Bucket(a.Leg.Bucket)
-	if err != nil {
-		return false, err
-	}
 
 	switch {
-	case !wallet.Value.MergedInto().IsZero(): // its successor gets the refund
-		return true, nil
+	case budget.State == ledger.BudgetClosed: // if it was merged, its successor gets the refund
+		wallet, err := t.books.Bucket(a.Leg.Bucket)
+		return err == nil && !wallet.Value.MergedInto().IsZero(), err
 	case budget.State != ledger.BudgetOpen:
 		return false, nil
 	case a.RedeemedCode() == "":
@@ -73,6 +92,9 @@ func (t orderTransaction) isUsable(a *ledger.Attempt) (bool, error) {
 
 	// A lost card has a new code. That is rare, so it is not prefetched.
 	codes, err := t.s.cardCodes(t.tx, budget.ID)
+	if errors.Is(err, &ledger.Rejection{Code: ledger.InvalidArgument}) { // too many to tell, which must not stop a refund
+		return false, nil
+	}
 	return slices.ContainsFunc(codes, pays), err
 }
 

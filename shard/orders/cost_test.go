@@ -21,6 +21,23 @@ import (
 func TestCostOfCheckouts(t *testing.T) {
 	testengine.OnlyEmbedded(t, "every engine gets the same operations")
 	t.Parallel()
+
+	t.Run("plain", func(t *testing.T) { checkCostOfCheckouts(t, func(*ledger.Command) {}) })
+	t.Run("with totals", func(t *testing.T) { checkCostOfCheckouts(t, stateTotal) })
+}
+
+// stateTotal adds all that a shop can say about the price of a checkout whose benefits pay 15.
+func stateTotal(c *ledger.Command) {
+	if c.Op == ledger.OpCommitOrder {
+		c.Cart.Amount = new(int64(85))
+		return
+	}
+
+	c.Cart.Total, c.Cart.Currency = new(int64(100)), c.Cart.Benefits[0].Currency
+	c.Cart.Benefits[0].CodeType = ledger.CodeTypeCoupon
+}
+
+func checkCostOfCheckouts(t *testing.T, complete func(*ledger.Command)) {
 	const batches, carts = 20, 20
 	const checkouts = batches * carts
 
@@ -57,6 +74,7 @@ func TestCostOfCheckouts(t *testing.T) {
 			var cmds []ledger.Command
 			for i := range carts {
 				cmds = append(cmds, step.command(fmt.Sprint("o", batch*carts+i)))
+				complete(&cmds[i])
 			}
 
 			s.Clock.Advance(15 * time.Millisecond)

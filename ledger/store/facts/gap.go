@@ -5,56 +5,94 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// ReportGap opens and closes the case of an order that is underpaid, overpaid or unclear. v lacks only the order's facts.
-// The caller must store v.History.
-func (s *Store) ReportGap(tx kv.Tx, v *fact.View, tenant, order string) error {
-	stored, err := schema.Facts.DecodeAll(s.keys, s.ReadFacts(tx, tenant, order))
+// Unbalanced is an order that has a gap, or has had one until now. View lacks only its facts.
+type Unbalanced struct {
+	Tenant, Order string
+	View          *fact.View
+}
+
+// factChange is the new state of a fact. old is nil if the fact is new.
+type factChange struct {
+	old  *fact.Row
+	next fact.Row
+}
+
+// ReportGaps opens and closes the cases of orders that are underpaid, overpaid or unclear. One mistake in a shop can
+// unbalance all of its orders, so they share their round trips. The caller must store their histories.
+func (s *Store) ReportGaps(tx kv.Tx, orders []Unbalanced) error {
+	stored, err := db.Gather(tx, orders, func(r kv.Reader, o Unbalanced) ([]fact.Row, error) {
+		return schema.Facts.DecodeAll(s.keys, s.ReadFacts(r, o.Tenant, o.Order))
+	})
 	if err != nil {
 		return err
 	}
-	stored = slices.DeleteFunc(stored, func(r fact.Row) bool { return r.Kind != fact.OrderUnbalanced || !r.State.Open() })
 
-	h := v.History
+	var changes []factChange
+	for i, o := range orders {
+		changes = append(changes, s.planGap(o, stored[i])...)
+	}
+
+	var before, after []casefile.Case
+	for _, c := range changes {
+		if c.old != nil {
+			before = append(before, c.old.Cases()...)
+		}
+		after = append(after, c.next.Cases()...)
+	}
+	if err := s.cases.Prefetch(tx, before, after); err != nil {
+		return err
+	}
+
+	for _, c := range changes {
+		if err := s.putFact(tx, c.old, &c.next); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// planGap returns the changes after which only the order's present gap has an open fact.
+func (s *Store) planGap(o Unbalanced, stored []fact.Row) (changes []factChange) {
+	open := slices.DeleteFunc(stored, func(r fact.Row) bool { return r.Kind != fact.OrderUnbalanced || !r.State.Open() })
+	v, h := o.View, o.View.History
 	gap := h.OpenGap(revision.BenefitsOf(v.Reservations))
 
 	// Only the worker reads archived benefits, so it has the last word on such an order.
 	archived := slices.ContainsFunc(v.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 })
 	leaveToWorker := archived && gap.Verdict == ledger.VerdictReview
-	if gap == h.Case.Reported && (len(stored) > 0 || leaveToWorker) {
+	if gap == h.Case.Reported && (len(open) > 0 || leaveToWorker) {
 		return nil
 	}
 
 	h.Case.Reported = gap
-	v.Facts = stored
+	v.Facts = open
 	if gap != (revision.Gap{}) {
 		h.Case.Reports++
-		v.Facts = append(v.Facts, s.newInternal(v.Now, fact.OfGap(tenant, order, h)))
+		v.Facts = append(v.Facts, s.newInternal(v.Now, fact.OfGap(o.Tenant, o.Order, h)))
 	}
 
 	for _, verdict := range fact.Plan(v) {
 		i := slices.IndexFunc(v.Facts, func(r fact.Row) bool { return r.ID == verdict.ID })
 
-		var old *fact.Row
-		if i < len(stored) {
-			old = &stored[i]
+		change := factChange{next: v.Facts[i]}
+		if i < len(open) {
+			change.old = &open[i]
 		}
-
-		next := v.Facts[i]
-		if old != nil || !leaveToWorker {
-			next, _ = fact.Mark(v.Now, next, &verdict, s.internalSchedule())
+		if change.old != nil || !leaveToWorker {
+			change.next, _ = fact.Mark(v.Now, change.next, &verdict, s.internalSchedule())
 		}
-		if err := s.putFact(tx, old, &next); err != nil {
-			return err
-		}
+		changes = append(changes, change)
 	}
-	return nil
+	return changes
 }
 
 // acceptGap tells an order that a person has resolved the fact f, if that reports its gap.

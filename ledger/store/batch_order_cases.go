@@ -1,0 +1,71 @@
+package store
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
+)
+
+// reportProblems stores a fact for each success that came with a CommitOrder and has not spent its revision. The fact
+// waits for a revision that is still to come, and opens the case. So does that of an incomplete refund.
+// runErr is the error of the command c.
+func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) error {
+	if o.History == nil || o.Pending != nil || b.dryRun {
+		return nil
+	}
+	var reports []fact.Fact
+	switch archived := runErr != nil && errors.Is(runErr, &ledger.Rejection{Code: ledger.Gone}); {
+	case archived && c.Cart.Paid:
+		reports = append(reports, fact.OfPaidCommit(o.Tenant, o.ID, c.ID, 0))
+	case archived && reportsRefund(c) && o.History.Format5:
+		reports = append(reports, fact.OfArchivedRefund(o.Tenant, o.ID, c.ID, c.Op == ledger.OpUndoRefund))
+	}
+	for _, p := range o.History.Unreported(o.Benefits) {
+		reports = append(reports, fact.OfPaidCommit(o.Tenant, o.ID, p.ID, p.Revision))
+	}
+	for _, r := range o.History.UnreportedRefunds(o.Benefits) {
+		reports = append(reports, fact.OfOrderRefund(o.Tenant, o.ID, r))
+	}
+
+	o.History.ForgetAccepted(o.Benefits)
+	if reports == nil {
+		return nil
+	}
+	return b.s.Jobs.SubmitPlanned(b.tx, b.factView(o), reports)
+}
+
+// reportGaps brings the cases of the batch's orders in line with their verdicts, once all commands have run.
+func (b *batch) reportGaps() error {
+	var unbalanced []facts.Unbalanced
+	for _, o := range b.rows.Orders() {
+		h := o.History
+		ran := o.Unusable == nil && h != nil && h.Format6
+		if ran && o.Pending == nil && cmp.Or(h.Case.Reported, h.OpenGap(o.Benefits)) != (revision.Gap{}) {
+			unbalanced = append(unbalanced, facts.Unbalanced{Tenant: o.Tenant, Order: o.ID, View: b.factView(o)})
+		}
+	}
+	return b.s.Jobs.ReportGaps(b.tx, unbalanced)
+}
+
+// factView returns an order as its facts see it, but without them.
+func (b *batch) factView(o *rows.Order) *fact.View {
+	v := &fact.View{Now: b.now, History: o.History}
+	for _, res := range o.Benefits {
+		v.Reservations = append(v.Reservations, *res)
+	}
+	return v
+}
+
+// reportsRefund reports whether c passes on a provider's word that money has moved: a refund that names its payment, a
+// chargeback, or an undo.
+func reportsRefund(c *ledger.Command) bool {
+	if c.Op == ledger.OpRefundOrder {
+		return c.Cart.Refund.Payment != "" || c.Cart.Refund.KeepWallets
+	}
+	return c.Op == ledger.OpUndoRefund
+}
