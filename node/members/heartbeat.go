@@ -5,9 +5,17 @@ import (
 	"errors"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger/store/cluster"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/internal/health"
 )
+
+// rosterTable extends [Table], and saves each tick a transaction.
+type rosterTable interface {
+	HeartbeatAndRead(ctx context.Context, m schema.Member) (schema.Member, *cluster.Roster, error)
+}
+
+var _ rosterTable = (*cluster.Cluster)(nil)
 
 // SetHealth makes heartbeats carry the reports of a node's monitor, and the node drain while it is withdrawn. Call it
 // before Run.
@@ -15,22 +23,34 @@ func (m *Members) SetHealth(monitor *health.Monitor) { m.monitor = monitor }
 
 func (m *Members) withdrawn() bool { return m.monitor != nil && m.monitor.Withdrawn() }
 
-// tick writes this node's heartbeat and then reads all heartbeats.
+// tick writes this node's heartbeat and reads all heartbeats.
 func (m *Members) tick(ctx context.Context) error {
 	m.beginTick()
 	defer m.endTick()
 
+	var roster *cluster.Roster
 	written := make(chan error, 1)
-	go func() { written <- m.write(ctx) }()
+	go func() {
+		var err error
+		roster, err = m.write(ctx)
+		written <- err
+	}()
 
-	for {
+	for slow := false; ; slow = true {
 		select {
 		case err := <-written:
 			if _, inUse := errors.AsType[*InUseError](err); inUse {
 				return err
 			}
-			if readErr := m.read(ctx); err != nil || readErr != nil {
-				return errors.Join(err, readErr)
+
+			// After a slow write the roster is older than the last read, and a step back would pass for a sign of life.
+			if roster == nil || slow {
+				err = errors.Join(err, m.read(ctx))
+			} else {
+				m.observe(roster)
+			}
+			if err != nil {
+				return err
 			}
 			return m.forget(ctx)
 
@@ -53,8 +73,8 @@ func (m *Members) endTick() {
 	m.lastTick, m.tickBegan = time.Since(m.tickBegan), time.Time{}
 }
 
-// write writes this node's heartbeat.
-func (m *Members) write(ctx context.Context) error {
+// write writes this node's heartbeat. The roster is nil unless the same transaction has read it.
+func (m *Members) write(ctx context.Context) (roster *cluster.Roster, err error) {
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.DeadAfter)
 	defer cancel()
 
@@ -72,11 +92,17 @@ func (m *Members) write(ctx context.Context) error {
 	own.Address, own.Beat = m.address, m.beat
 	m.mu.Unlock()
 
-	stored, err := m.table.Heartbeat(ctx, own, schema.Member{})
-	if err == nil && stored.Run != m.run {
-		return &InUseError{Node: m.self, Address: stored.Address, Lost: true}
+	var stored schema.Member
+	if table, ok := m.table.(rosterTable); ok {
+		stored, roster, err = table.HeartbeatAndRead(ctx, own)
+	} else {
+		stored, err = m.table.Heartbeat(ctx, own, schema.Member{})
 	}
-	return err
+
+	if err == nil && stored.Run != m.run {
+		return nil, &InUseError{Node: m.self, Address: stored.Address, Lost: true}
+	}
+	return roster, err
 }
 
 // read reads all heartbeats. If it fails, the heartbeats read earlier stay in effect, so their nodes eventually count as
@@ -86,19 +112,26 @@ func (m *Members) read(ctx context.Context) error {
 	defer cancel()
 
 	rows, drainRequests, err := m.table.Members(ctx)
-	if err != nil && m.withdrawn() {
-		return err // the fault is this node's own, so it must not take its peers' buckets
+	switch {
+	case err == nil:
+		m.observe(&cluster.Roster{Members: rows, Drain: drainRequests})
+	case !m.withdrawn(): // otherwise the fault is this node's own, so it must not take its peers' buckets
+		m.observe(nil)
 	}
+	return err
+}
 
+// observe updates the view. roster is nil if it could not be read.
+func (m *Members) observe(roster *cluster.Roster) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if err == nil {
-		m.drainRequested.Store(drainRequests[m.self])
-		m.recordHeartbeats(rows)
+
+	if roster != nil {
+		m.drainRequested.Store(roster.Drain[m.self])
+		m.recordHeartbeats(roster.Members)
 		m.compareHealth()
 	}
 	m.rebuildView()
-	return err
 }
 
 // compareHealth passes the heartbeats of the other live nodes to the monitor. m.mu must be held.

@@ -15,6 +15,30 @@ import (
 // has seen stop changing. Any other stored heartbeat belongs to a live process with the same node ID and is returned
 // unchanged. A new node is rejected if the cluster is full.
 func (s *Cluster) Heartbeat(ctx context.Context, m, stale schema.Member) (stored schema.Member, err error) {
+	return s.heartbeat(ctx, m, stale, func(kv.Reader) error { return nil })
+}
+
+// HeartbeatAndRead is [Cluster.Heartbeat] and [Cluster.Members] in one transaction. The roster is nil if m was not
+// written, or if a row is corrupt, which must not stop the heartbeats of other nodes.
+func (s *Cluster) HeartbeatAndRead(ctx context.Context, m schema.Member) (schema.Member, *Roster, error) {
+	var all Roster
+	var readErr error
+	stored, err := s.heartbeat(ctx, m, schema.Member{}, func(r kv.Reader) error {
+		all, readErr = s.readRoster(r)
+		if schema.IsCorrupt(readErr) {
+			return nil
+		}
+		return readErr
+	})
+
+	if err != nil || readErr != nil || stored.Run != m.Run {
+		return stored, nil, err
+	}
+	return stored, &all, nil
+}
+
+// heartbeat calls afterWrite with a snapshot, so that the heartbeats of different nodes never conflict.
+func (s *Cluster) heartbeat(ctx context.Context, m, stale schema.Member, afterWrite func(kv.Reader) error) (stored schema.Member, err error) {
 	if m.Node == "" || len(m.Node) > ledger.MaxIDBytes || len(m.Address) > schema.MaxAddress || len(m.Sees) > schema.MaxMembers {
 		return schema.Member{}, &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "node", Value: fmt.Sprintf("%.40q", m.Node),
@@ -49,7 +73,7 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, stale schema.Member) (stored
 		if m.Health != "" {
 			tx.Set(s.keys.Member(schema.MemberHealth, m.Node), []byte(m.Health))
 		}
-		return nil
+		return afterWrite(tx.Snapshot())
 	})
 	if err != nil {
 		return schema.Member{}, err
@@ -113,25 +137,39 @@ func (s *Cluster) MarkDrain(ctx context.Context, node string, drain bool) error 
 
 // Members returns the heartbeats of all nodes, ordered by ID, and the set of nodes with a drain request.
 func (s *Cluster) Members(ctx context.Context) (members []schema.Member, drain map[string]bool, err error) {
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		members, drain = nil, map[string]bool{}
-		heartbeatsRead := r.Range(s.keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{Limit: schema.MaxMembers})
-		drainsRead := r.Range(s.keys.MembersOf(schema.MemberDrain).All(), kv.RangeOptions{Limit: schema.MaxMembers})
-		healthRead := r.Range(s.keys.MembersOf(schema.MemberHealth).All(), kv.RangeOptions{Limit: maxHealthRows})
-		if members, err = db.MemberRows(s.db, heartbeatsRead, schema.DecodeMember); err != nil {
-			return err
-		}
-		if err := s.addHealth(members, healthRead); err != nil {
-			return err
-		}
-
-		draining, err := db.MemberRows(s.db, drainsRead, func(node string, _ []byte) (string, error) { return node, nil })
-		for _, node := range draining {
-			drain[node] = true
-		}
+	var all Roster
+	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
+		all, err = s.readRoster(r)
 		return err
 	})
-	return members, drain, err
+	return all.Members, all.Drain, err
+}
+
+// Roster holds the results of [Cluster.Members].
+type Roster struct {
+	Members []schema.Member
+	Drain   map[string]bool
+}
+
+func (s *Cluster) readRoster(r kv.Reader) (Roster, error) {
+	heartbeatsRead := r.Range(s.keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{Limit: schema.MaxMembers})
+	drainsRead := r.Range(s.keys.MembersOf(schema.MemberDrain).All(), kv.RangeOptions{Limit: schema.MaxMembers})
+	healthRead := r.Range(s.keys.MembersOf(schema.MemberHealth).All(), kv.RangeOptions{Limit: maxHealthRows})
+
+	members, err := db.MemberRows(s.db, heartbeatsRead, schema.DecodeMember)
+	if err != nil {
+		return Roster{}, err
+	}
+	if err := s.addHealth(members, healthRead); err != nil {
+		return Roster{}, err
+	}
+
+	all := Roster{Members: members, Drain: map[string]bool{}}
+	draining, err := db.MemberRows(s.db, drainsRead, func(node string, _ []byte) (string, error) { return node, nil })
+	for _, node := range draining {
+		all.Drain[node] = true
+	}
+	return all, err
 }
 
 // maxHealthRows leaves room for the rows of nodes that an earlier release has forgotten, since it does not delete them.
