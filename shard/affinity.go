@@ -34,9 +34,10 @@ func (r *router) nodeOf(id ledger.BucketID) string {
 		return ""
 	}
 
-	def := r.cached(id.Budget)
-	byIndex := def != nil && def.Epoch.ByOrder && def.Buckets() > 1
-	if peers, ok := r.peers.(IndexPeers); ok && byIndex {
+	if r.isScarce(id.Budget) {
+		return r.peers.Prefer(ledger.BucketID{Budget: id.Budget})
+	}
+	if peers, ok := r.peers.(IndexPeers); ok && isSpread(r.cached(id.Budget)) {
 		return peers.PreferIndex(id.Budget.Tenant, id.Index)
 	}
 	return r.peers.Prefer(id)

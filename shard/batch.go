@@ -49,6 +49,7 @@ func (n *batch) execute(ctx context.Context, segments []segment) {
 		n.batcher.expect(len(out))
 	}
 	e.router.learn(out)
+	n.noteScarcity()
 
 	for _, p := range segments {
 		if err != nil {
@@ -87,7 +88,7 @@ func (e *Executor) reply(p segment, out []store.Applied) {
 			return
 		}
 
-		out[i].Contended = p.chain.call.localOnly && e.isContendedWallet(t.bucket.Budget)
+		out[i].Contended = p.chain.call.localOnly && e.warnsPeer(t.bucket.Budget)
 		p.chain.reply(out[i].Reply)
 	}
 }

@@ -27,7 +27,7 @@
 //  2. A further lane opens if a full batch is waiting, if the store is distant, or if the embedded engine is only
 //     syncing the previous batch (see openLane).
 //  3. What would cost the others runs apart, in a batch of its own budget: commands on the budget itself, unrouted
-//     orders, and budgets that the store finds contended. Lanes pass that budget by, and never wait for it.
+//     orders, and budgets that the store finds contended or scarce. Lanes pass that budget by, and never wait for it.
 //  4. At a distance, a lane waits up to one round trip for callers that send again as soon as they have a reply. They
 //     would otherwise just miss it (see gather.go).
 //
@@ -51,7 +51,8 @@
 //
 // Each bucket has a preferred node (see Prefer and IndexPeers), for which other nodes queue its commands. One
 // request per peer is in flight, one more for urgent calls, and one for contended wallets. Commands that arrive
-// meanwhile are sent in the next request.
+// meanwhile are sent in the next request. A campaign that is running out of funds has one node for all of its buckets
+// (see scarce.go).
 //
 // If the peer does not respond in time, the commands run locally. This is safe because a command that already
 // took effect finds its receipt. Commands that a peer of another version does not understand also run locally, so a

@@ -239,7 +239,7 @@ func (p segment) applyPeerReplies(replies []ledger.Reply) (healthy bool) {
 		}
 
 		if r.Contended {
-			p.chain.call.e.store.MarkContended(p.tasks[i].bucket.Budget)
+			p.chain.call.e.heedWarning(p.tasks[i].bucket.Budget)
 			r.Contended = false
 		}
 		p.chain.reply(r)

@@ -125,7 +125,7 @@ func (e *Executor) runsApart(t *task) bool {
 		return true
 	}
 
-	contended := func(id ledger.BucketID) bool { return e.store.Contended(id.Budget) }
+	contended := func(id ledger.BucketID) bool { return e.store.Contended(id.Budget) || e.router.isScarce(id.Budget) }
 	return contended(t.bucket) || slices.ContainsFunc(t.others, contended)
 }
 

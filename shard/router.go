@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/capped"
@@ -24,6 +25,8 @@ type router struct {
 	peers Peers // nil on a single node
 	mu    sync.RWMutex
 	defs  capped.Map[ledger.BudgetID, *ledger.Budget]
+	// scarceUntil holds the marks of scarce.go.
+	scarceUntil capped.Map[ledger.BudgetID, time.Time]
 }
 
 // route sets the queue or the routing error of every task. Budget-level commands go to bucket 0, and moves to their

@@ -326,6 +326,7 @@ func (b *batch) prefetchCounters(bucket ledger.BucketID, attributes []ledger.Att
 
 // saveHints remembers the budgets and limits that the batch has read, for the plans of later batches.
 func (b *batch) saveHints() {
+	scarce := b.books.Scarce()
 	for id, bg := range b.books.Budgets() {
 		b.s.hints.update(id, func(h *hint) {
 			if bg == nil || isPlainWallet(bg) {
@@ -333,6 +334,9 @@ func (b *batch) saveHints() {
 				return
 			}
 			h.budget = bg
+			if !b.dryRun {
+				h.scarce = slices.Contains(scarce, id)
+			}
 			if limits := b.usage.Loaded(bg); limits != nil { // otherwise no command needed them
 				h.limits = limits
 			}

@@ -34,6 +34,9 @@ func (s *Store) Contended(id ledger.BudgetID) bool { return s.hints.of(id).conte
 // MarkContended records that another node has found a budget contended.
 func (s *Store) MarkContended(id ledger.BudgetID) { s.hints.markContended(id) }
 
+// Scarce reports whether a budget's last batch on this node found a bucket about to need the funds of the others.
+func (s *Store) Scarce(id ledger.BudgetID) bool { return s.hints.of(id).scarce }
+
 // workload holds the commands of a batch across its attempts.
 type workload struct {
 	at   []ledger.BucketID

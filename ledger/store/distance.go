@@ -55,6 +55,8 @@ type hint struct {
 	limits []*ledger.Limit
 	// conflicted is when the budget last delayed a batch.
 	conflicted time.Time
+	// scarce is the result of [Store.Scarce].
+	scarce bool
 }
 
 func (h hint) contended() bool {

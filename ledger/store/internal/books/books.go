@@ -65,6 +65,8 @@ type Bucket struct {
 	owned bool
 	// checked is the available balance that was last compared with the wallet's alert.
 	checked int64
+	// drawn is the amount that orders have taken from the available balance. Returns do not lower it.
+	drawn int64
 	// last is the stored timestamp of the bucket's last block.
 	last time.Time
 	// storedSeq is the sequence number with which the bucket was read, once it is Dirty.

@@ -37,6 +37,7 @@ func (b *Books) appendEntry(k *Bucket, en *ledger.Entry, actor string) {
 // view.
 func (b *Books) Apply(c *ledger.Command, d *ledger.Decision, bucket, sink *Bucket, actor string) {
 	if d.Entry != nil {
+		bucket.drawn += max(0, bucket.Value.Available-d.Entry.After.Available)
 		b.applyEntries(d, bucket, actor)
 		if d.Entry.Type.Opens() && len(d.Attempt.Attributes) > 0 {
 			bucket.attributes = append(bucket.attributes, schema.EntryAttributes{Seq: d.Entry.Seq, Attributes: d.Attempt.Attributes})

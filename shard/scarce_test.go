@@ -1,0 +1,85 @@
+package shard
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// alternatePeers gives one of two nodes the even buckets, and the other the odd ones.
+type alternatePeers struct {
+	own   uint16
+	other farNode
+}
+
+func (p alternatePeers) Prefer(b ledger.BucketID) string {
+	if b.Index%2 == p.own {
+		return ""
+	}
+	return "other"
+}
+
+func (p alternatePeers) Forward(ctx context.Context, _ string, cmds []ledger.Command) ([]ledger.Reply, error) {
+	return p.other.Local().DoAll(ctx, cmds), nil
+}
+
+// sell starts a checkout every millisecond, on each node in turn. A third of the holds are released late.
+func sell(t *testing.T, nodes [2]farNode, id ledger.BudgetID, first, count int) {
+	t.Helper()
+
+	var shoppers sync.WaitGroup
+	for i := first; i < first+count; i++ {
+		shoppers.Go(func() {
+			_, err := nodes[i%2].Do(t.Context(), reserve(id, i, 1))
+			if errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget}) {
+				return
+			}
+
+			end := ledger.Command{Op: ledger.OpCommit, Key: orderKey(i), Budget: id}
+			if i%3 == 0 {
+				end.Op = ledger.OpRelease
+				time.Sleep(30 * trip)
+			}
+			if _, endErr := nodes[i%2].Do(t.Context(), end); err != nil || endErr != nil {
+				t.Errorf("order %d: reserve: %v; %s: %v", i, err, end.Op, endErr)
+			}
+		})
+		time.Sleep(time.Millisecond)
+	}
+	shoppers.Wait()
+}
+
+func TestScarceCampaignHasOneNode(t *testing.T) {
+	farTest(t, func(t *testing.T, a, b farNode) {
+		const funds, shoppers = 500, 4000
+		id := a.limited("sale", 12, funds)
+		a.SetPeers(alternatePeers{0, b})
+		b.SetPeers(alternatePeers{1, a})
+		nodes := [2]farNode{a, b}
+
+		sell(t, nodes, id, 0, shoppers)
+		if got := a.totals(id).Committed; got != funds {
+			t.Errorf("%d are spent, want %d", got, funds)
+		}
+		if got := a.store.Retries() + b.store.Retries(); got > 8 {
+			t.Errorf("%d retries, want at most 8, for the change of nodes", got)
+		}
+
+		// The marks must lapse under traffic.
+		a.must(ledger.Command{Op: ledger.OpFund, Budget: id, Amount: 1_000_000, Currency: "BRL", ID: "more"})
+		for i := range int(scarcePause / time.Second) {
+			sell(t, nodes, id, shoppers+10*i, 10)
+			time.Sleep(time.Second)
+		}
+
+		odd := ledger.BucketID{Budget: id, Index: 1}
+		if got := [2]string{a.router.nodeOf(odd), b.router.nodeOf(odd)}; got != [2]string{"other", ""} {
+			t.Errorf("after funding, the nodes send an odd bucket to %q, want it on the second", got)
+		}
+		a.store.Audit()
+	})
+}
