@@ -84,6 +84,7 @@ func (n *Node) handler(p *components, exec rpc.Executor, reg *prometheus.Registr
 		Executor: exec, Reader: p.ledger.Auditor(), Lists: p.ledger.Lists, Orders: p.ledger.Reconciler, Archive: p.archive, Previewer: p.ledger, Limits: p.ledger.Limits, Cases: p.ledger.Cases, Regions: p.ledger.Regions, Hear: p.shares.Refresh, Sharing: p.shares, Loads: p.exec, Maintainer: drainableMaintainer{p.ledger.Auditor(), n.drainStarted},
 		Queue: p.ledger.Jobs, Facts: p.facts, FactLists: p.ledger.Jobs, Coupons: p.ledger.Coupons, CodeChecker: p.ledger, Imports: p.ledger, Sagas: p.sagas, SagaLists: p.ledger.Jobs, Approvals: p.ledger.Approvals,
 		RefusedCheck: p.record.RefusedCheck,
+		Distance:     p.ledger.Distance,
 		Payments:     p.payments, PaymentStore: p.ledger.Jobs, Reports: p.ledger.Reports(), Refusals: p.ledger.Calls, FlushCalls: p.record.FlushOrder, Leaving: n.drainStarted,
 		Cluster: clusterView{n, p}, Snapshot: n.snapshot(p.engine), Peers: n.peerService(p), Tokens: p.tokenSource(), Sessions: p.ledger.Cluster,
 		Events: p.ledger.Outbox, EventSignals: p.signals, EventAttributes: p.ledger.Outbox.AddAttributes, Sinks: p.ledger.Outbox, SinkDrivers: p.drivers,

@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
@@ -24,20 +25,21 @@ const (
 type cartGates struct {
 	shed          *prometheus.CounterVec
 	maxCheckCalls int
+	distance      func() time.Duration // may be nil
 
 	mu       sync.Mutex
 	byTenant capped.Map[string, *shedding.Gate]
 }
 
-func newCartGates(cfg Config, reg prometheus.Registerer) *cartGates {
-	shed := promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
+func newCartGates(cfg Config, deps *Deps) *cartGates {
+	shed := promauto.With(deps.Registerer).NewCounterVec(prometheus.CounterOpts{
 		Name: "coffer_rpc_shed_total", Help: "Holds of carts and checks of codes refused during an overload, by kind.",
 	}, []string{"kind"})
 	shed.WithLabelValues(shedding.Hold.String())
 	shed.WithLabelValues(shedding.Check.String())
 
 	// A tenant may use half of MaxCalls. Its waiting checks leave a quarter of that to reads and reports of payments.
-	return &cartGates{shed: shed, maxCheckCalls: cfg.MaxCalls * 3 / 8}
+	return &cartGates{shed: shed, maxCheckCalls: cfg.MaxCalls * 3 / 8, distance: deps.Distance}
 }
 
 func (g *cartGates) of(tenant string) *shedding.Gate {
@@ -45,7 +47,9 @@ func (g *cartGates) of(tenant string) *shedding.Gate {
 	defer g.mu.Unlock()
 
 	if g.byTenant[tenant] == nil {
-		g.byTenant.Put(tenant, shedding.New(g.maxCheckCalls), maxCartGates)
+		opened := shedding.New(g.maxCheckCalls)
+		opened.Distance = g.distance
+		g.byTenant.Put(tenant, opened, maxCartGates)
 	}
 	return g.byTenant[tenant]
 }

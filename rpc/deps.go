@@ -102,6 +102,8 @@ type Deps struct {
 	Sharing Sharing
 	// Loads provides bucket loads for GetBuckets. It may be nil.
 	Loads Loads
+	// Distance returns the round trip to the store without load. If it is nil, the store counts as near.
+	Distance func() time.Duration
 	// Queue serves QueueService; Facts and FactLists serve FactService. Nil disables the service.
 	Queue     Queue
 	Facts     Facts

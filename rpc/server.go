@@ -55,7 +55,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	m := newMetrics(deps.Registerer)
 	s := &Server{cfg: cfg, ready: deps.Ready, gate: newGate(cfg, &deps), mux: http.NewServeMux(), draining: deps.Leaving}
 	s.rpc = connect.NewServer(newInterceptors(cfg, &deps, s.gate, m, rules)...)
-	s.carts = newCartGates(cfg, deps.Registerer)
+	s.carts = newCartGates(cfg, &deps)
 	s.registerApprovalsAndWrapExecutor(&deps)
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, refreshShare: deps.Hear, sharing: sharing{deps.Sharing}})
 	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: gatedExecutor{deps.Executor, s.carts}, reads: deps.Reader, lists: deps.Lists, facts: deps.FactLists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})

@@ -40,6 +40,9 @@ const (
 
 // Gate admits the new work of one tenant. It is safe for concurrent use.
 type Gate struct {
+	// Distance, if not nil, returns the round trip to the store without load. Set it before the first call.
+	Distance func() time.Duration
+
 	maxCheckCalls int
 
 	mu      sync.Mutex
@@ -158,6 +161,9 @@ func (g *Gate) leave(items int, began time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
+	if g.Distance != nil {
+		g.window.distance = g.Distance()
+	}
 	g.window.leave(items, time.Since(began))
 
 	for kind := range kinds {

@@ -168,6 +168,44 @@ func TestLoadOfOtherNodesIsNoBaseline(t *testing.T) {
 	})
 }
 
+// widest returns the largest size of a window that is always full. took returns the latency of item i of a turnover.
+func widest(w *window, took func(i, size int) time.Duration) (most int) {
+	for range 100 {
+		size := int(w.size)
+		most = max(most, size)
+		time.Sleep(took(0, size))
+
+		for i := range size {
+			w.running = int(w.size)
+			w.leave(1, took(i, size))
+		}
+	}
+	return most
+}
+
+// The same latencies mean saturation if the store is near, and leave room if it is distant.
+func TestOverloadFromTheFirstCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		took := func(_, size int) time.Duration { return time.Duration(200+size) * time.Millisecond }
+
+		within(t, "window of a near store", widest(&window{size: minSize}, took), minSize, 2*minSize)
+		within(t, "window of a distant store", widest(&window{size: minSize, distance: 70 * time.Millisecond}, took), 300, 400)
+	})
+}
+
+// Once a campaign is sold out, most calls are checks that fail quickly.
+func TestQuickChecksHideNoSlowHolds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		took := func(i, size int) time.Duration {
+			if i%2 == 1 {
+				return 20 * time.Millisecond
+			}
+			return time.Duration(5*size) * time.Millisecond
+		}
+		within(t, "size of the window", widest(&window{size: minSize}, took), minSize, 2*minSize)
+	})
+}
+
 // However slow a node becomes, 64 callers find room, and so can share a batch.
 func TestSlowNodeKeepsItsBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

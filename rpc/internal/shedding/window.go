@@ -14,18 +14,25 @@ const (
 	minTarget = 50 * time.Millisecond
 	maxTarget = 2 * time.Second
 
+	// A wider window may add maxQueueing and queueingTrips round trips to the best latency. A multiple of that latency would
+	// not do, because a node that is overloaded from its first call has never measured a good one.
+	maxQueueing   = 50 * time.Millisecond
+	queueingTrips = 4
+
 	// sampleItems is enough for a mean over both checks and holds.
 	sampleItems = 64
 	// relearnAfter is long enough for a window to shrink, and for some sample to find little of other nodes' work ahead.
 	relearnAfter = 5 * time.Second
 )
 
-// window is the number of items that may run at once. It settles where they take twice as long as at best. With a
-// distant store, more items take no longer, so it grows. On a saturated node, twice as many take twice as long, so it
+// window is the number of items that may run at once. It settles where they take a little longer than at best. With
+// a distant store, more items take no longer, so it grows. On a saturated node, twice as many take twice as long, so it
 // stays small.
 type window struct {
 	size    float64
 	running int
+	// distance is the round trip to the store without load.
+	distance time.Duration
 
 	// The sample in progress.
 	sampled int
@@ -44,17 +51,21 @@ func (w *window) timeFor(items int) time.Duration {
 	return w.latest * time.Duration(items) / time.Duration(w.size)
 }
 
-func (w *window) target() time.Duration { return min(max(2*w.best, minTarget), maxTarget) }
+func (w *window) target() time.Duration {
+	target := w.best + min(w.best, maxQueueing+queueingTrips*w.distance)
+	return min(max(target, minTarget), maxTarget)
+}
 
 // leave removes finished items. Each widens the window if it beat the target, and narrows it otherwise, so one turnover
 // of the window can at most double or halve it.
 func (w *window) leave(items int, took time.Duration) {
-	step := 2 * (1 - float64(took)/float64(w.target()))
+	target := w.target()
+	step := 2 * (1 - float64(took)/float64(target))
 	step = min(max(step, -0.5), 1)
 
-	// A window that is mostly empty says nothing about a wider one.
-	inUse := 2*w.running >= int(w.size)
-	if inUse || step < 0 {
+	// A window that is mostly empty says nothing about a wider one. Nor do quick checks among slow holds.
+	mayWiden := 2*w.running >= int(w.size) && w.latest <= target
+	if mayWiden || step < 0 {
 		w.size = min(max(w.size+step*float64(items), minSize), maxSize)
 	}
 	w.running -= items
@@ -76,9 +87,9 @@ func (w *window) endSample() {
 		return
 	}
 
-	// If no sample has met the target, narrowing does not help, as when the store has moved away. Otherwise the best
+	// If even the narrowest window misses the target, the store has become slower or has moved away. Otherwise the best
 	// latency must stand, or nodes that wait behind each other's work would raise their targets in turn.
-	if w.recentBest > w.target() {
+	if w.size == minSize && w.recentBest > w.target() {
 		w.best = w.recentBest
 	}
 	w.recentBest, w.recentSince = 0, time.Now()
