@@ -115,6 +115,9 @@ func (s schemas) value(f *protogen.Field) *openapi3.SchemaRef {
 // required reports whether a request without the field is rejected.
 func required(f *protogen.Field) bool {
 	r := rulesOf(f)
+	if f.Desc.HasOptionalKeyword() { // its bounds apply only if it is set
+		return r.GetRequired()
+	}
 	return r.GetRequired() || r.GetString().GetMinLen() > 0 || r.GetRepeated().GetMinItems() > 0 || r.GetInt64().HasGt() ||
 		r.GetUint32().GetGte() > 0 || len(r.GetEnum().GetIn()) > 0 && !slices.Contains(r.GetEnum().GetIn(), 0)
 }

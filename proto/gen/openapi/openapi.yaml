@@ -7445,7 +7445,6 @@ components:
       required:
         - order_id
         - reversal_id
-        - amount_minor
       type: object
     ReversePaymentResponse:
       properties:

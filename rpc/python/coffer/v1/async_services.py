@@ -1463,7 +1463,7 @@ class ReservationService(AsyncService):
         order_id: str,
         reversal_id: str,
         payment_id: str | None = None,
-        amount_minor: int,
+        amount_minor: int | None = None,
         wallets: messages.ReversalWallets | None = None,
         undo: bool | None = None,
         correlation_id: str | None = None,
