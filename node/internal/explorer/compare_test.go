@@ -213,6 +213,7 @@ func describeView(v model.View) string {
 type response struct {
 	err      error
 	replayed bool
+	noted    bool
 	order    *ledger.Order
 	payment  *payment.Payment
 	// refund is the command for a model.Refund, and repaired has the cases of a model.Repair.
@@ -230,7 +231,7 @@ func compareResponse(at *position, r response, want model.Response) *difference 
 		return compareRefusal(at, r.err, want.Refused)
 	}
 	m := at.last
-	var got model.Response
+	got := model.Response{RefundNoted: r.noted}
 	got.Replayed = r.replayed && (m.Kind == model.Hold || m.Kind == model.Commit || m.Kind == model.Start)
 	got.Warned = r.order != nil && r.order.Note != ""
 	if m.Kind == model.Hold && !r.replayed {

@@ -6,7 +6,8 @@
 // The product is visited once per state of the model, so the search cannot see state that only the product has. Seeded
 // walks look for that.
 //
-// To cover a new rule, add it to the model, and its events to a scenario.
+// To cover a new rule, add it to the model, and its events to a scenario. Orders with a total have a world of their
+// own, in package totals.
 package explorer
 
 import (

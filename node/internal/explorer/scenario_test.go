@@ -165,6 +165,16 @@ var scenarios = []scenario{
 		},
 	},
 	{
+		name: "reversed lines", depth: 3, world: model.State{Extra: 1},
+		start:    []model.Event{hold(quoted(lineY), card(1)), paid(p1, 1), hold(quoted(lineX | lineY | lineZ)), paid(p2, 2)},
+		alphabet: []model.Event{reverse(p2), refundLine(lineY), refundAmount(nobody, cardKey), revoke(model.Card), undo(0)},
+	},
+	{
+		name: "renewed benefits", depth: 3,
+		start:    []model.Event{hold(card(1)), paid(p1, 1), refundAmount(nobody, cardKey), net(hold(card(1)))},
+		alphabet: []model.Event{paid(p2, 2), undo(0), refundAmount(nobody, cardKey), hold(card(2))},
+	},
+	{
 		name: "shared lines", depth: 3,
 		start:    []model.Event{take(model.Lenient, 1), sharedLines, commit(p1, 0)},
 		alphabet: []model.Event{refundLine(lineX), refundLine(lineY), undo(0), undo(1), take(model.Card, 2), giveBack(model.Card)},

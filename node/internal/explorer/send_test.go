@@ -47,7 +47,9 @@ func (p *product) send(at *position, m message) response {
 		c := p.refundCommand(m)
 		return response{err: p.do(c).Err, refund: &c}
 	case model.RefundOrder, model.Undo:
-		return response{err: p.do(orderRefundCommand(m)).Err}
+		r := p.do(orderRefundCommand(m))
+		isNew := r.Err == nil && m.Kind == model.RefundOrder && !at.repeats(m)
+		return response{err: r.Err, noted: isNew && namesBenefit(r.Result.Order.Refund.Note)}
 	case model.Chargeback:
 		return paymentResponse(p.payments.Refund(ctx, key, payment.Return{ID: m.name("r"), Taken: true}))
 	case model.RefundPayment:
@@ -68,6 +70,11 @@ func (p *product) send(at *position, m message) response {
 	default:
 		return response{err: p.expiry.Pass(ctx)}
 	}
+}
+
+// namesBenefit tells a refund's notes about lost value from those about its payment.
+func namesBenefit(note string) bool {
+	return slices.ContainsFunc(keyNames[:extraKey+1], func(key string) bool { return strings.Contains(note, `"`+key+`"`) })
 }
 
 func (m message) name(prefix string) string { return fmt.Sprint(prefix, "-", m.id) }

@@ -97,6 +97,26 @@ func (s *State) restoreLine(k int, line uint8, worth int8) {
 	}
 }
 
+// reversesLastEdit reports whether r is the order's first refund, and takes back exactly what its last edit has added
+// to benefit k.
+func (s *State) reversesLastEdit(r orderRefund, k int) bool {
+	edit := &s.revisions[s.paid]
+	isFirst := s.NextRefund() == 0 && s.refunded[k] == 0
+	ofEdit := r.extent == Reversal && !r.spare && s.payments[r.payment].revision == s.paid && s.Current == s.paid
+	return isFirst && ofEdit && r.shares[k] == edit.cost[k] && edit.earlier[k] != worths{}
+}
+
+// revertLines gives benefit k the lines that it had before the last edit.
+func (s *State) revertLines(k int) {
+	b := &s.benefits[k]
+	b.lines, b.worths, b.sinceQuote = 0, s.revisions[s.paid].earlier[k], 0
+	for i, worth := range b.worths {
+		if worth > 0 {
+			b.lines |= 1 << i
+		}
+	}
+}
+
 // exchanged reports whether the unpaid edit has taken a line out of its quote, so that it cannot be refunded too.
 func (s *State) exchanged(line uint8) bool {
 	r := &s.revisions[s.Current]

@@ -113,6 +113,12 @@ func (s *State) buy(id int8) {
 // spends what is held or can be held again.
 func (s *State) buyRevision(n, spender int8) {
 	r := &s.revisions[n]
+	if r.standing != bought {
+		for k, b := range s.benefits {
+			r.earlier[k] = b.worths
+		}
+	}
+
 	r.standing, s.paid = bought, n
 	s.markVersions(n)
 	for later := n + 1; later <= s.Last; later++ {

@@ -31,6 +31,8 @@ type orderRefund struct {
 	undone  bool
 	// outdated is set once a benefit that it has emptied is held anew.
 	outdated bool
+	// bequeathed is the share that its undo then adds to the new benefit, if that has the same source.
+	bequeathed [Keys]Item
 }
 
 // NextRefund returns the first refund ID that is unused, or Refunds.
@@ -63,21 +65,31 @@ func (s *State) refundOrder(e Event) Response {
 		s.trim(0)
 	}
 
+	noted := false
 	for k, amount := range r.shares {
-		switch b := &s.benefits[k]; {
+		b := &s.benefits[k]
+		leftOut := e.Extent == ByLine && b.spent > 0 && b.lines == 0
+		noted = noted || leftOut || amount > 0 && b.source == Card && s.revoked[Card]
+
+		reverts := s.reversesLastEdit(r, k)
+		switch {
+		case reverts:
 		case b.lines&e.Line != 0:
 			r.quoting |= 1 << k
 			s.takeLine(k, e.Line)
-		case b.lines != 0 && amount > 0:
+		case b.lines != 0 && (amount > 0 || e.Extent == Reversal):
 			s.blurred = true
 		}
 		if amount > 0 {
 			s.refund(k, amount)
 		}
+		if reverts {
+			s.revertLines(k)
+		}
 	}
 
 	s.refunds[e.Refund] = r
-	return Response{}
+	return Response{RefundNoted: noted}
 }
 
 // divide returns the refund that e asks for, and whether it ends the order.
@@ -156,6 +168,8 @@ func (s *State) undo(id int8) {
 	r := &s.refunds[id]
 	r.undone = true
 	s.returnedLines &^= r.line
+	s.blurred = s.blurred || r.extent == Reversal
+	s.inherit(r)
 
 	for k, amount := range r.shares {
 		before := *s
@@ -173,6 +187,28 @@ func (s *State) undo(id int8) {
 			s.blurred = true
 		}
 	}
+}
+
+// inherit adds the shares of an outdated refund to the benefits that were spent anew. It reports whether there were any,
+// and all of them fit.
+func (s *State) inherit(r *orderRefund) (fits bool) {
+	for k, share := range r.bequeathed {
+		b, paid := &s.benefits[k], &s.revisions[s.paid]
+		if share.Amount == 0 {
+			continue
+		}
+		if b.source != share.Source || b.spent == 0 || s.Current != s.paid || s.revoked[b.source] {
+			return false
+		}
+
+		b.spent += share.Amount
+		paid.wants[k].Amount += share.Amount
+		paid.cost[k] += share.Amount
+		s.blurred, fits = true, true
+	}
+
+	r.bequeathed = [Keys]Item{}
+	return fits && s.excess() == 0
 }
 
 // reinstate is the inverse of refund. It adds to every revision, and so to an unpaid edit.
@@ -196,6 +232,7 @@ func (s *State) reinstate(k int, amount int8) {
 
 // renew starts benefit k afresh. What it has cost and refunded belongs to the past.
 func (s *State) renew(k int, source Source, customer int8) {
+	old := s.emptied[k].source
 	s.benefits[k] = benefit{source: source, customer: customer}
 	s.emptied[k] = benefit{}
 
@@ -204,6 +241,7 @@ func (s *State) renew(k int, source Source, customer int8) {
 	}
 	for i := range s.refunds {
 		if r := &s.refunds[i]; r.shares[k] > 0 && !r.undone {
+			r.bequeathed[k] = Item{Source: old, Amount: r.shares[k]}
 			r.shares[k], r.outdated = 0, true
 		}
 	}
@@ -239,7 +277,10 @@ func (s *State) undoInScope(id int8) bool {
 			return false
 		}
 	}
-	return r.extent != 0 && !r.outdated && s.isPlainlyPaid()
+
+	trial := *s
+	hasHeir := r.extent == ByAmount && trial.inherit(&r)
+	return r.extent != 0 && (!r.outdated || hasHeir) && s.isPlainlyPaid()
 }
 
 func (s *State) isPlainlyPaid() bool {

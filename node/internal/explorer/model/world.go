@@ -171,6 +171,8 @@ type Response struct {
 	Replayed bool
 	// Warned is set if the order has a note: a payment did not spend its whole revision, or an amount was taken as gross.
 	Warned bool
+	// RefundNoted is set if a refund has left out a benefit without a quote, or has refilled a revoked gift card.
+	RefundNoted bool
 	// Amount and Held describe the benefits that a new revision lists.
 	Amount, Held [Keys]int8
 }
@@ -251,6 +253,8 @@ type revision struct {
 	refused  Reasons
 	wants    [Keys]Item
 	worths   [Keys]worths
+	// earlier is what each line was worth before the revision was bought.
+	earlier [Keys]worths
 	// overRefunded is by how much refunds would have taken wants below 0.
 	overRefunded [Keys]int8
 	// inherits has a bit for each benefit that takes over the quote of the previous revision.
