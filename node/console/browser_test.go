@@ -99,7 +99,10 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 	w := newWorld(t)
 	at := serve(t, w.node(t))
 	w.populate(at)
-	newTill(w, at)
+	shop := newTill(w, at)
+	shop.holdPriced(1, 8000)
+	shop.payPriced("pi_1", 3000)
+	shop.reversePriced("dispute", "pi_1", 1000)
 	type mode struct {
 		width  int64
 		scheme string
@@ -122,6 +125,7 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 		"sell-card", "goodwill?id=c-17", "merge-wallet?id=acme", "move-credits?id=acme", "redeem-code?id=acme", "replace-card?id=acme", "export", "zone",
 		"change-code?id=" + w.codeID, "search?q=HELLO",
 		"order?id=short", "order?id=basket", "refund-order?id=basket", "refund-order?id=basket&reason=r&" + sockUnits + "=1", "search?q=ana@example.com",
+		pricedPage, "refund-order?id=priced",
 	} {
 		do(t, ctx, chromedp.Navigate(at+"/"+path))
 		for _, m := range modes {
