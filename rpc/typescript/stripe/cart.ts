@@ -1,5 +1,5 @@
-/** Holds a cart's benefits, and computes what is left to pay from Coffer's response. */
-import { type BenefitState, type Coffer, CofferError } from "@coffer-ledger/client";
+/** Holds a cart's benefits, and learns from Coffer what is left to pay. */
+import { type BenefitState, CodeType, type Coffer, CofferError, type Order } from "@coffer-ledger/client";
 
 type Hold = Parameters<Coffer["reservations"]["holdOrder"]>[0];
 type Benefit = NonNullable<Hold["benefits"]>[number];
@@ -7,17 +7,16 @@ type Benefit = NonNullable<Hold["benefits"]>[number];
 export interface Cart {
   orderId: string;
   currency: string;
-  /** The full price, before discounts and gift cards. */
+  /** The price with tax and shipping, before discounts and gift cards. */
   totalMinor: bigint;
-  /** Give gift cards `upTo`. They then share what the other benefits leave of the total. */
+  /** Give gift cards `upTo`. Without a `codeType`, a code with `upTo` must be a gift card, and any other a coupon. */
   benefits: Benefit[];
   ttl: { seconds: bigint };
   attributes?: Record<string, string>;
 }
 
 /** What to show the shopper. It may have less than the cart asked for. */
-export interface Offer {
-  orderId: string;
+export interface Offer extends Pick<Cart, "orderId" | "currency" | "totalMinor"> {
   revision: bigint;
   dueMinor: bigint;
   /** Stripe takes `dueMinor`; or nothing is due; or it is too little for Stripe, and the cart must change. */
@@ -41,55 +40,55 @@ export interface Carts {
 
 /** Holds as much of the cart as Coffer accepts. Each further round has fewer benefits, or leaves more to pay. */
 export async function holdCart(coffer: Coffer, carts: Carts, cart: Cart): Promise<Offer> {
-  const { totalMinor, ...request } = cart;
+  const { orderId, currency, totalMinor } = cart;
   const minimum = minimumOf(carts, cart);
   const dropped: Offer["dropped"] = {};
-  let leftToStripe = 0n;
+  let upToTotalMinor: bigint | undefined;
 
   for (;;) {
     const wanted = cart.benefits.filter(({ benefitKey = "" }) => !Object.hasOwn(dropped, benefitKey));
-    const fixed = wanted.filter((benefit) => !benefit.upTo);
-    const upToTotalMinor = totalMinor - sum(fixed) - leftToStripe;
-    if (upToTotalMinor < 0n) {
-      throw new RangeError(`the benefits of order ${cart.orderId} exceed its total`);
-    }
-
-    // To Coffer, a total of 0 means no limit.
-    const shared = upToTotalMinor > 0n && wanted.length > fixed.length;
-    const amounts = shared ? { benefits: wanted, upToTotalMinor } : { benefits: fixed };
+    const sent = wanted.filter(({ upTo }) => !upTo || upToTotalMinor !== 0n).map(withCodeType); // to Coffer, 0 is no limit
     const revision = await carts.newRevision(cart);
 
-    let benefits: BenefitState[];
+    let order: Order;
     try {
-      const { order } = await coffer.reservations.holdOrder({ ...request, ...amounts, revision } as Hold);
-      benefits = order!.benefits.filter((held) => amounts.benefits.some((b) => b.benefitKey === held.benefitKey));
+      order = (await coffer.reservations.holdOrder({ ...cart, benefits: sent, upToTotalMinor, revision } as Hold)).order!;
     } catch (error) {
-      Object.assign(dropped, malformedCode(error, amounts.benefits) ?? rejectedBenefits(error, wanted));
-      leftToStripe = 0n;
+      Object.assign(dropped, malformedCode(error, sent) ?? rejectedBenefits(error, sent));
+      upToTotalMinor = undefined;
       continue;
     }
 
-    const dueMinor = totalMinor - sum(benefits);
-    const next = nextStep(dueMinor, minimum);
-    const cardsCanPayLess = leftToStripe === 0n && upToTotalMinor >= minimum;
-    if (next !== "below-minimum" || !cardsCanPayLess) {
-      return { orderId: cart.orderId, revision, dueMinor, next, benefits, dropped, unsent: false };
+    const { dueMinor, benefits } = order;
+    if (dueMinor === undefined) {
+      throw new Error(`Coffer cannot say what is due for order ${orderId}`);
     }
-    leftToStripe = minimum;
+
+    // If Stripe would refuse so small an amount, the gift cards leave it more.
+    const next = nextStep(dueMinor, minimum);
+    const cards = benefits.filter(({ benefitKey }) => sent.some((b) => b.upTo && b.benefitKey === benefitKey));
+    const lowered = cards.reduce((sum, card) => sum + card.amountMinor, dueMinor - minimum);
+    const cardsCanPayLess = upToTotalMinor === undefined && lowered >= 0n;
+    if (next !== "below-minimum" || !cardsCanPayLess) {
+      return { orderId, currency, totalMinor, revision, dueMinor, next, benefits, dropped, unsent: false };
+    }
+    upToTotalMinor = lowered;
   }
+}
+
+/** Without a type, a coupon in the gift card's field would pay the whole order from its campaign. */
+function withCodeType(benefit: Benefit): Benefit {
+  const codeType = benefit.codeType || (benefit.upTo ? CodeType.GIFT_CARD : CodeType.COUPON);
+  return { ...benefit, codeType: benefit.code ? codeType : CodeType.UNSPECIFIED };
 }
 
 /** Offers the cart without Coffer. That takes a new revision, because an unanswered hold may have taken effect. */
 export async function atFullPrice(carts: Carts, cart: Cart): Promise<Offer> {
-  return {
-    orderId: cart.orderId,
-    revision: await carts.newRevision(cart),
-    dueMinor: cart.totalMinor,
-    next: nextStep(cart.totalMinor, minimumOf(carts, cart)),
-    benefits: [],
-    dropped: Object.fromEntries(cart.benefits.map((benefit) => [benefit.benefitKey, "UNAVAILABLE"])),
-    unsent: true,
-  };
+  const { orderId, currency, totalMinor } = cart;
+  const revision = await carts.newRevision(cart);
+  const next = nextStep(totalMinor, minimumOf(carts, cart));
+  const dropped = Object.fromEntries(cart.benefits.map((benefit) => [benefit.benefitKey, "UNAVAILABLE"]));
+  return { orderId, currency, totalMinor, revision, dueMinor: totalMinor, next, benefits: [], dropped, unsent: true };
 }
 
 /** Returns the benefit whose text cannot be a code, if that is the error. Coffer reports an empty code as a missing budget. */
@@ -122,8 +121,4 @@ function minimumOf({ minimumMinor }: Carts, { currency }: Cart): bigint {
     throw new RangeError(`minimumMinor needs a positive amount for ${currency}`);
   }
   return minimum;
-}
-
-export function sum(benefits: { amountMinor?: bigint }[]): bigint {
-  return benefits.reduce((total, { amountMinor = 0n }) => total + amountMinor, 0n);
 }

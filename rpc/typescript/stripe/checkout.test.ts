@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { after, afterEach, before, test } from "node:test";
+import { after, before, test } from "node:test";
 
 import { Coffer } from "@coffer-ledger/client";
 import Stripe from "stripe";
@@ -16,7 +16,6 @@ before(async () => {
   // Enough attempts that the faults never add up to an outage.
   coffer = new Coffer({ baseUrl: dev.baseUrl, token: dev.token, maxAttempts: 30 });
 });
-afterEach(() => dev.assertSound());
 after(() => dev.stop());
 
 /** Runs a story on several orders with three socks in the cart. Each gets its webhooks in another order. */
@@ -28,6 +27,14 @@ function each(name: string, story: (purchase: Purchase) => Promise<void>): Promi
     return purchase;
   };
   return Promise.all(Array.from({ length: ordersPerTest }, (_, i) => run(`${name}-${i}`)));
+}
+
+/** Asserts that the order is underpaid with one case, and that it ships once a person accepts that. */
+async function acceptShortfall(p: Purchase, amount: bigint): Promise<void> {
+  assert.equal(p.decision?.note, `UNDERPAID by ${amount}`);
+  await dev.acceptDifference(p.id, amount);
+  await p.checkout.settle(p.intent.id);
+  assert.equal(p.decision?.action, "ship");
 }
 
 const stories: Record<string, (p: Purchase) => Promise<void>> = {
@@ -67,20 +74,30 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
   },
   async "a failed refund returns nothing, and its replacement returns the lines"(p) {
     p.payment("succeeded");
+    p.refund("re_1", 1400, 2, "succeeded");
+    await p.deliver();
     p.refund("re_1", 1400, 2, "succeeded", "failed");
     p.refund("re_2", 1400, 2, "pending", "succeeded");
     await p.expect({ spent: 1 });
   },
-  async "a partial refund without lines returns nothing"(p) {
+  async "goodwill returns no benefit, and the order still ships"(p) {
+    p.payment("succeeded");
+    p.refund("re_1", 500, "{}", "succeeded");
+    await p.expect({ spent: 3 });
+    assert.equal(p.decision?.action, "ship");
+  },
+  async "a partial refund without units leaves the order short"(p) {
     p.payment("succeeded");
     p.refund("re_1", 500, 0, "succeeded");
     await p.expect({ spent: 3 });
+    await acceptShortfall(p, 500n);
   },
   async "a full refund of the bank card returns the discount"(p) {
     p.payment("succeeded");
     p.refund("re_1", 2100, 0, "succeeded", "failed");
     p.refund("re_2", 2100, 0, "succeeded");
     await p.expect({ spent: 0, gift: 3 });
+    await acceptShortfall(p, 2400n);
   },
   async "an authorization spends, and its partial capture returns the rest"(p) {
     p.authorize();
@@ -94,7 +111,7 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
     p.capture(1400, '{"socks":1}');
     p.refund("re_1", 1400, 0, "succeeded");
     await p.expect({ spent: 0, gift: 2 });
-    assert.equal(p.decision?.action, "do-not-ship");
+    await acceptShortfall(p, 1600n);
   },
   async "a cancelled authorization returns everything, and the order is paid anew"(p) {
     p.authorize();
@@ -118,11 +135,14 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
     p.refund("re_1", 700, 1, "succeeded");
     p.dispute("lost");
     await p.expect({ spent: 0, gift: 2 });
+    await acceptShortfall(p, 1600n);
   },
   async "a dispute is won on appeal, after a refund"(p) {
     p.payment("succeeded");
     p.refund("re_1", 700, 1, "succeeded");
-    p.dispute("lost", "won");
+    p.dispute("lost");
+    await p.deliver();
+    p.dispute("won");
     await p.expect({ spent: 2 });
   },
   async "payments that are not for Coffer's orders are ignored"(p) {
@@ -138,6 +158,7 @@ test("webhooks, repeated and in random order", { concurrency: true }, async (t) 
     t.test(name, async () => void (await each(`story${i}`, story))),
   );
   await Promise.all(runs);
+  await dev.assertSound();
 });
 
 test("an abandoned page frees its holds, and can still be cancelled or paid", async () => {
@@ -149,6 +170,7 @@ test("an abandoned page frees its holds, and can still be cancelled or paid", as
     await p.expect({ spent: i % 2 ? 0 : 3 });
   };
   await Promise.all(purchases.map(comeBack));
+  await dev.assertSound();
 });
 
 test("a wrong signature is rejected", async () => {

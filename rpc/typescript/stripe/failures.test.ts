@@ -93,8 +93,7 @@ for (const [name, story] of Object.entries(stories)) {
       link.restore();
       await p.deliver();
       await assertPaid(p, price);
-      const actions = [...p.decisions.values()].map(({ action }) => action).filter((action) => action !== "do-not-ship");
-      assert.deepEqual(actions, price > 0 ? ["ship"] : []);
+      assert.equal(p.decision?.action, price > 0 ? "ship" : "do-not-ship");
     });
     t.diagnostic(calls.join(" "));
     await dev.advance(48n);
@@ -109,7 +108,7 @@ test("a second outage interrupts the webhook of a sale at full price", async () 
     assert.deepEqual(offer.dropped, { coupon: "UNAVAILABLE", gift: "UNAVAILABLE" });
     p.payment("succeeded");
     await assert.rejects(link.losing(method, () => p.deliver()));
-    assert.equal(p.decisions.size, 0);
+    assert.equal(p.decisions.length, 0);
 
     await p.deliver();
     await assertPaid(p, 3000);
@@ -169,14 +168,14 @@ for (const { coupon, gift, due, held, next } of [
 
 test("an order is not placed without a payment if anything is due, or its card is spent", async () => {
   const p = await start("uncovered");
-  await assert.rejects(p.cart(1n, { coupon: 1001n }), /exceed its total/);
+  await assert.rejects(p.cart(1n, { coupon: 1001n }), { reason: "TOTAL_TOO_LOW" });
   await assert.rejects(p.checkout.placeWithoutPayment(p.intent.id, await p.cart(1n)), /700 left to pay/);
 
   const offer = await p.cart(1n, { gift: 900n });
   await dev.advance(1n);
   await p.spendCardElsewhere(10_000n);
   await p.checkout.placeWithoutPayment(p.intent.id, offer);
-  assert.deepEqual([...p.decisions.values()].map(({ action }) => action), ["do-not-ship"]);
+  assert.deepEqual(p.decisions.map(({ action }) => action), ["do-not-ship"]);
   assert.deepEqual((await p.balances())[0], { held: 0, spent: 0 });
 });
 
@@ -201,36 +200,42 @@ test("a cancellation overtakes the webhook of its authorization", async () => {
   assert.equal(p.decision?.action, "do-not-ship");
 });
 
-test("a second payment does not ship, even after its refund", async () => {
+test("an order that is paid twice ships after one refund", async () => {
   const p = await start("twice");
   await p.cart(3n);
   p.payment("succeeded");
-  const first = p.intent.id;
   p.newIntent();
   await p.cart(3n);
   await p.deliver();
 
   p.payment("succeeded");
   await p.expect({ spent: 3 });
-  assert.match(p.decision!.note, /another payment has paid/);
+  assert.match(p.decision!.note, /OVERPAID by 2100/);
 
   p.refund("re_1", 2100, 0, "succeeded");
   await p.expect({ spent: 3 });
-  assert.equal(p.decision?.action, "do-not-ship");
-  assert.equal(p.decisions.get(first)?.action, "ship");
+  assert.equal(p.decision?.action, "ship");
 });
 
 const stops: [string, RegExp, (p: Purchase) => Promise<void>][] = [
-  ["short", /6\.00 USD of .*gift.* could not be spent/, async (p) => {
+  ["short", /UNDERPAID by 600/, async (p) => {
     p.payment("succeeded");
     await dev.advance(1n);
     await p.spendCardElsewhere(10_000n);
   }],
-  ["unexplained", /1400 of 2100 was captured/, async (p) => p.capture(1400)],
+  ["unexplained", /UNDERPAID by 700/, async (p) => p.capture(1400)],
   ["mistyped", /no quote lists sock/, async (p) => p.capture(1400, '{"sock":1}')],
-  ["lowered", /2100 is due/, async (p) => {
+  ["lowered", /UNDERPAID by 2000/, async (p) => {
     p.intent.amount = 100;
     p.payment("succeeded");
+  }],
+  ["euros", /REVIEW/, async (p) => {
+    p.intent.currency = "eur";
+    p.payment("succeeded");
+  }],
+  ["refunding", /re_1 is not decided/, async (p) => {
+    p.payment("succeeded");
+    p.refund("re_1", 2100, 0, "pending");
   }],
   ["archived", /GONE/, async (p) => {
     link.gone = /CommitOrder/;
@@ -259,7 +264,7 @@ test("a refund that Coffer cannot book is acknowledged and reviewed", async () =
   link.gone = /RefundOrder/;
   p.refund("re_2", 700, 1, "succeeded");
   await p.deliver();
-  assert.deepEqual([...p.reviews], ['re_1: coffer_lines is not of the form {"socks":2}', "re_2: GONE"]);
+  assert.deepEqual([...p.reviews], ['re_1: the units are not of the form {"socks":2}', "re_2: GONE"]);
 });
 
 test("a wrong token fails the webhook, so that Stripe repeats it", async () => {
@@ -305,34 +310,58 @@ test("an open page pays while the order is placed without a payment", async () =
 
   await p.checkout.placeWithoutPayment(p.intent.id, offer);
   await p.deliver();
-  assert.deepEqual([...p.decisions.values()].map(({ action }) => action), ["ship", "do-not-ship"]);
+  assert.equal(p.decision?.note, "OVERPAID by 700");
 });
 
 for (const socks of [0, 1]) {
-  test(`refunds that add up to the payment and name ${socks} of 3 units are reviewed`, async () => {
+  test(`refunds that add up to the payment and name ${socks} of 3 units leave the order short`, async () => {
     const p = await start(`parts-${socks}`);
     await p.cart(3n);
     p.payment("succeeded");
     p.refund("re_1", 1400, 0, "succeeded");
     await p.deliver();
-    assert.equal(p.reviews.size, 0);
+    assert.equal(p.decision?.note, "UNDERPAID by 1400");
 
     p.refund("re_2", 700, socks, "succeeded");
     await p.deliver();
-    assert.match([...p.reviews].join(), /re_1 names no units/);
+    assert.match(p.decision.note, socks ? /UNDERPAID/ : /UNDERPAID by 2400/);
   });
 }
 
-for (const [status, action] of Object.entries({ won: "ship", warning_closed: "ship", under_review: "do-not-ship", lost: "do-not-ship" })) {
-  test(`a dispute with the status ${status}: ${action}`, async () => {
-    const p = await start(`dispute-${status}`);
+const caseType = (case_type: string) => ({ payment_method_details: { card: { case_type } } });
+const disputes: [status: string, fields: object, note: string][] = [
+  ["won", {}, ""],
+  ["warning_closed", {}, ""],
+  ["under_review", {}, "du_1 is not decided yet"],
+  ["lost", {}, "UNDERPAID by 2400"], // with the discount, which has returned
+  ["lost", { amount: 2097 }, "UNDERPAID by 2400"],
+  ["lost", { amount: 2103 }, "UNDERPAID by 2400"],
+  ["lost", { amount: 700 }, "UNDERPAID by 700"],
+  ["prevented", caseType("block"), ""],
+  ["prevented", caseType("resolution"), "UNDERPAID by 2400"],
+  ["prevented", { balance_transactions: [{ amount: -2100 }] }, "UNDERPAID by 2400"],
+];
+
+for (const [i, [status, fields, note]] of disputes.entries()) {
+  test(`a dispute with the status ${status} and ${JSON.stringify(fields)}`, async () => {
+    const p = await start(`dispute-${i}`);
     await p.cart(3n);
     p.payment("succeeded");
-    p.dispute(status);
+    p.disputeWith(fields, status);
     await p.deliver();
-    assert.equal(p.decision?.action, action);
+    assert.equal(p.decision?.note, note);
+    assert.equal(p.decision.action, note ? "do-not-ship" : "ship");
   });
 }
+
+test("a coupon that is typed as a gift card pays nothing", async () => {
+  const p = await start("mixed-up");
+  await dev.coffer.coupons.createCode({ budget: p.id, code: "SAVE10" });
+  const benefits = [{ benefitKey: "gift", code: "SAVE10", amountMinor: 10_000n, upTo: true }];
+  const offer = await p.checkout.setCart(p.intent.id, { orderId: p.id, totalMinor: 10_000n, currency: "USD", ttl: { seconds: 900n }, benefits });
+  assert.deepEqual(offer.dropped, { gift: "CODE_REFUSED" });
+  assert.equal(offer.dueMinor, 10_000n);
+});
 
 for (const [i, code] of ["x".repeat(200), "é".repeat(100), "x".repeat(128), "", " ", "a\0b"].entries()) {
   test(`text that cannot be a code is dropped: ${i}`, async () => {

@@ -1,90 +1,88 @@
-/** Reads what a PaymentIntent buys, and whether its money is still there. */
+/** Reads what a PaymentIntent buys, and how much of its money has gone back. */
 import type Stripe from "stripe";
 
 import type { Offer } from "./cart.js";
 
-/** `offeredMinor` is what the benefits took off the price. */
-export type Purchase = Pick<Offer, "orderId" | "revision" | "unsent"> & { paymentId: string; offeredMinor: bigint };
-export type Line = { lineId: string; quantity: bigint };
+export type Purchase = Pick<Offer, "orderId" | "revision" | "currency" | "unsent"> & { totalMinor?: bigint };
+export type Payment = { intent: Stripe.PaymentIntent; returns: Return[] };
+
+/** Money that goes back to the shopper: a refund, a dispute, or what a capture has left out. */
+export interface Return {
+  id: string;
+  state: "open" | "done" | "undone";
+  /** Absent if it is all that remains of the payment. */
+  amountMinor?: bigint;
+  /** The goods that go back with it, such as {"socks":2}, or {} for goodwill. Absent if the price stays. */
+  units?: string;
+}
 
 /** The statuses of an intent that the shopper has yet to pay. */
 export const unpaid = ["requires_payment_method", "requires_confirmation", "requires_action"];
 
-/** The statuses of a dispute that has ended and left you the money. */
-const dismissed = ["won", "warning_closed"];
+/** The final statuses of refunds and disputes. */
+const outcomes: Record<string, Return["state"]> = { succeeded: "done", lost: "done", prevented: "done", failed: "undone", canceled: "undone", won: "undone" };
 
-/** Returns an intent with its charge. Stripe's `disputed` stays true after a dispute is won, so this clears it. */
-export async function retrieve(stripe: Stripe, intentId: string): Promise<Stripe.PaymentIntent> {
-  const intent = await stripe.paymentIntents.retrieve(intentId, { expand: ["latest_charge"] });
-  const charge = chargeOf(intent);
-  if (charge?.disputed) {
-    const { data } = await stripe.disputes.list({ payment_intent: intentId, limit: 100 });
-    charge.disputed = data.length === 0 || data.some(({ status }) => !dismissed.includes(status));
-  }
-  return intent;
+/** Exchange rates move a dispute's amount, so one for this share of a payment is for all of it. */
+const nearlyAll = 0.95;
+
+export function metadataOf({ orderId, revision, totalMinor, unsent }: Offer): Stripe.Metadata {
+  return { coffer_order: orderId, coffer_revision: String(revision), coffer_total: String(totalMinor), coffer_unsent: String(unsent) };
 }
 
-export function refundsOf(stripe: Stripe, intentId: string): Promise<Stripe.Refund[]> {
-  return stripe.refunds.list({ payment_intent: intentId }).autoPagingToArray({ limit: 1000 });
-}
-
-/** Returns a note if the whole payment has gone back in parts, of which one has returned no benefit, or "". */
-export async function partsNote(stripe: Stripe, intent: Stripe.PaymentIntent): Promise<string> {
-  if (!chargeOf(intent)?.refunded) {
-    return "";
-  }
-
-  const refunds = await refundsOf(stripe, intent.id);
-  const parts = refunds.filter(({ status, amount }) => status === "succeeded" && amount < intent.amount_received);
-  const unnamed = parts.find(({ metadata }) => parseLines(metadata?.coffer_lines)?.length === 0);
-  return unnamed ? `the whole payment is refunded, but ${unnamed.id} names no units, so benefits may still be spent` : "";
-}
-
-export function isIntent(paymentId: string): boolean {
-  return paymentId.startsWith("pi_");
-}
-
-/** Returns what an intent buys, or undefined if it is not for one of Coffer's orders. */
-export function purchaseOf({ id, metadata }: Stripe.PaymentIntent): Purchase | undefined {
-  const { coffer_order, coffer_revision, coffer_unsent, coffer_offered = "0" } = metadata;
-  if (!coffer_order || !coffer_revision) {
+/** Returns what an intent or session buys, or undefined if it is not for one of Coffer's orders. */
+export function purchaseOf({ metadata, currency }: Stripe.PaymentIntent | Stripe.Checkout.Session): Purchase | undefined {
+  const { coffer_order, coffer_revision, coffer_total, coffer_unsent } = metadata ?? {};
+  if (!coffer_order || !coffer_revision || !currency) {
     return undefined;
   }
 
-  const offeredMinor = BigInt(coffer_offered);
-  return { orderId: coffer_order, revision: BigInt(coffer_revision), paymentId: id, unsent: coffer_unsent === "true", offeredMinor };
+  const totalMinor = coffer_total ? BigInt(coffer_total) : undefined;
+  return { orderId: coffer_order, revision: BigInt(coffer_revision), totalMinor, currency: currency.toUpperCase(), unsent: coffer_unsent === "true" };
 }
 
-export function requireUnpaid({ id, status }: Stripe.PaymentIntent): void {
-  if (!unpaid.includes(status)) {
-    throw new Error(`the cart cannot change, because payment ${id} has the status ${status}`);
-  }
-}
-
-/** Returns a reason not to ship that only Stripe knows, or "". */
-export function paymentNote(intent: Stripe.PaymentIntent): string {
-  const charge = chargeOf(intent);
-  if (charge?.refunded) {
-    return "the payment was refunded";
-  }
-  if (charge?.disputed) {
-    return "the payment was disputed";
+export async function readPayment(stripe: Stripe, id: string): Promise<Payment> {
+  const intent = await stripe.paymentIntents.retrieve(id, { expand: ["latest_charge"] });
+  if (intent.status !== "succeeded") {
+    return { intent, returns: [] };
   }
 
-  const due = Number(intent.metadata.coffer_due ?? intent.amount);
-  return intent.amount < due ? `the payment is for ${intent.amount}, but ${due} is due` : "";
+  const returns: Return[] = [];
+  const uncaptured = BigInt(intent.amount - intent.amount_received);
+  if (uncaptured > 0n) {
+    returns.push({ id: `${id}:uncaptured`, state: "done", amountMinor: uncaptured, units: intent.metadata.coffer_uncaptured });
+  }
+
+  const newestFirst = await stripe.refunds.list({ payment_intent: id }).autoPagingToArray({ limit: 1000 });
+  for (const { id, status, amount, metadata } of newestFirst.reverse()) {
+    returns.push({ id, state: outcomes[status ?? ""] ?? "open", amountMinor: BigInt(amount), units: metadata?.coffer_lines });
+  }
+
+  const remaining = intent.amount_received - chargeOf(intent).amount_refunded;
+  const disputes = await stripe.disputes.list({ payment_intent: id, limit: 100 });
+  for (const { id, status, amount } of disputes.data.filter(claimsMoney)) {
+    const amountMinor = amount < nearlyAll * remaining ? BigInt(amount) : undefined;
+    returns.push({ id, state: outcomes[status] ?? "open", amountMinor });
+  }
+  return { intent, returns };
 }
 
-export function chargeOf({ latest_charge }: Stripe.PaymentIntent): Stripe.Charge | null {
-  return typeof latest_charge === "string" ? null : latest_charge;
+/** A dispute is prevented either by blocking it, which leaves you the money, or by paying the shopper back. */
+function claimsMoney({ status, payment_method_details, balance_transactions }: Stripe.Dispute): boolean {
+  if (status !== "prevented") {
+    return status !== "warning_closed";
+  }
+
+  const withdrawn = balance_transactions.reduce((sum, { amount }) => sum - amount, 0);
+  return withdrawn > 0 || payment_method_details?.card?.case_type === "resolution";
 }
 
-export function stateOf(intent: Stripe.PaymentIntent): string {
-  return `${intent.status} ${paymentNote(intent)}`;
+/** Returns the charge of a confirmed intent that readPayment has read. */
+export function chargeOf(intent: Stripe.PaymentIntent): Stripe.Charge {
+  return intent.latest_charge as Stripe.Charge;
 }
 
 /** Parses units by line, such as {"socks":2}. Returns undefined for anything else. */
-export function parseLines(text = "{}"): Line[] | undefined {
+export function parseLines(text: string): { lineId: string; quantity: bigint }[] | undefined {
   try {
     const units = Object.entries<number>(JSON.parse(text));
     const lines = units.map(([lineId, quantity]) => ({ lineId, quantity: BigInt(quantity) }));

@@ -50,11 +50,12 @@ for (const end of ["cancellation", "refund"]) {
   }
 }
 
-test("no cart is offered while another payment stands", async () => {
+test("only the rest is due while another payment stands", async () => {
   const p = await authorized("stands");
   await p.deliver();
   p.newIntent();
-  await assert.rejects(p.cart(3n), /the cart cannot change/);
+  assert.equal((await p.cart(4n)).dueMinor, 700n);
+  await assert.rejects(p.cart(2n), { reason: "TOTAL_TOO_LOW" });
 });
 
 for (const socks of [2, 3, 5]) {
@@ -78,7 +79,7 @@ for (const socks of [2, 3, 5]) {
       await p.checkout.settle(intent.id);
       const [coupon, card] = await p.balances();
       const paid = coupon.spent + card.spent + intent.amount;
-      assert.ok(paid >= price || p.decisions.get(intent.id)?.action === "do-not-ship", `it ships for ${paid} of ${price}`);
+      assert.ok(paid === price || p.decision?.action === "do-not-ship", `it ships for ${paid} of ${price}`);
     });
   }
 }

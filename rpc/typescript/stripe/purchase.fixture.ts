@@ -15,9 +15,23 @@ interface Intent {
   status: string;
   amount: number;
   amount_received: number;
-  latest_charge: { amount_refunded: number; refunded: boolean; disputed: boolean };
+  currency: string;
+  latest_charge: { id: string; amount_refunded: number };
   metadata: Record<string, string>;
 }
+
+export interface Session {
+  object: "checkout.session";
+  id: string;
+  status: "open" | "complete" | "expired";
+  currency: string;
+  payment_intent: string | null;
+  metadata: Record<string, string>;
+  /** The request that created it. */
+  fields: URLSearchParams;
+}
+
+type PerUnit = { coupon?: bigint; gift?: bigint };
 
 const secret = "whsec_test";
 const open = "requires_payment_method";
@@ -26,19 +40,22 @@ const open = "requires_payment_method";
 export class Purchase {
   intent!: Intent;
   readonly checkout: StripeCheckout;
-  readonly decisions = new Map<string, Decision>();
+  session?: Session;
+  readonly decisions: Decision[] = [];
+  /** The total of each revision. */
+  readonly totals = new Map<bigint, bigint>();
   readonly reviews = new Set<string>();
   /** Runs once, after Stripe has answered the next request. */
   meanwhile?: () => void | Promise<void>;
 
-  private revision = 0n;
-  private readonly intents = new Map<string, Intent>();
+  readonly intents = new Map<string, Intent>();
+  private readonly sessions = new Map<string, Session>();
   /** Every object as its latest event has it. */
   private readonly objects = new Map<string, Record<string, unknown>>();
   private readonly events: string[] = [];
-  private readonly unacknowledged = new Set<string>();
+  readonly unacknowledged = new Set<string>();
 
-  private constructor(
+  constructor(
     private readonly dev: Dev,
     coffer: Coffer,
     readonly id: string,
@@ -54,9 +71,13 @@ export class Purchase {
 
     this.checkout = new StripeCheckout(coffer, new Stripe("sk_test_offline", { host: "127.0.0.1", httpClient, telemetry: false }), {
       webhookSecret: secret,
-      minimumMinor: { USD: 50n },
-      newRevision: async () => ++this.revision,
-      decide: async (decision) => void this.decisions.set(decision.paymentId, decision),
+      minimumMinor: { USD: 50n, BRL: 50n },
+      newRevision: async ({ totalMinor }) => {
+        const revision = BigInt(this.totals.size + 1);
+        this.totals.set(revision, totalMinor);
+        return revision;
+      },
+      decide: async (decision) => void this.decisions.push(decision),
       review: async (_, note) => void this.reviews.add(note),
     });
     this.newIntent();
@@ -69,15 +90,16 @@ export class Purchase {
   }
 
   private answer(url: URL, fields: URLSearchParams): Response {
-    const [kind, id = "", action] = url.pathname.split("/").slice(2);
+    const [kind, id = "", action] = url.pathname.replace("/checkout", "").split("/").slice(2);
+    if (kind === "sessions") {
+      return id ? this.answerForSession(this.sessions.get(id)!, action) : this.createSession(fields);
+    }
     if (!id) {
       const ofIntent = [...this.objects.values()].filter((o) => o.payment_intent === url.searchParams.get("payment_intent"));
-      return Response.json({ object: "list", has_more: false, data: ofIntent.filter((o) => `${o.object}s` === kind) });
+      return Response.json({ object: "list", has_more: false, data: ofIntent.filter((o) => `${o.object}s` === kind).reverse() });
     }
 
     const intent = this.intents.get(id)!;
-    const refuse = (message: string) => Response.json({ error: { type: "invalid_request_error", message } }, { status: 400 });
-
     if ((action || fields.has("amount")) && intent.status !== open) {
       return refuse("payment_intent_unexpected_state");
     }
@@ -85,39 +107,83 @@ export class Purchase {
       return refuse("amount_too_small");
     }
     if (action === "cancel") {
-      this.payment("canceled");
+      intent.status = "canceled";
+      this.emit("payment_intent.canceled", intent);
     }
 
     intent.amount = Number(fields.get("amount") ?? intent.amount);
-    for (const [field, value] of fields) {
-      const key = /^metadata\[(.*)\]$/.exec(field)?.[1];
-      if (key) {
-        intent.metadata[key] = value;
-      }
-    }
+    intent.currency = fields.get("currency") ?? intent.currency;
+    Object.assign(intent.metadata, nested(fields, "metadata"));
     return Response.json(url.search.includes("latest_charge") ? intent : { ...intent, latest_charge: "ch_1" });
   }
 
+  private createSession(fields: URLSearchParams): Response {
+    const minutes = (Number(fields.get("expires_at")) - Date.now() / 1000) / 60;
+    if (minutes < 30 || minutes > 24 * 60) {
+      return refuse("expires_at is out of range");
+    }
+
+    const id = `cs_${this.sessions.size}`;
+    const currency = fields.get("line_items[0][price_data][currency]")!;
+    this.session = { object: "checkout.session", id, status: "open", currency, payment_intent: null, metadata: nested(fields, "metadata"), fields };
+    this.sessions.set(id, this.session);
+    return Response.json(this.session);
+  }
+
+  private answerForSession(session: Session, action?: string): Response {
+    if (action === "expire") {
+      if (session.status !== "open") {
+        return refuse("the session is not open");
+      }
+      this.expire(session);
+    }
+    return Response.json(session);
+  }
+
+  expire(session = this.session!): void {
+    session.status = "expired";
+    this.emit("checkout.session.expired", session);
+  }
+
+  /** Confirms a session, which creates its intent. */
+  confirm(status: string, session = this.session!): void {
+    this.newIntent();
+    this.intent.amount = Number(session.fields.get("line_items[0][price_data][unit_amount]"));
+    this.intent.currency = session.currency;
+    this.intent.metadata = nested(session.fields, "payment_intent_data[metadata]");
+    this.payment(status);
+
+    session.status = "complete";
+    session.payment_intent = this.intent.id;
+    this.emit("checkout.session.completed", session);
+  }
+
   get decision(): Decision | undefined {
-    return this.decisions.get(this.intent.id);
+    return this.decisions.at(-1);
   }
 
   newIntent(): void {
     const id = `pi_${this.id}_${this.intents.size}`;
-    const latest_charge = { amount_refunded: 0, refunded: false, disputed: false };
-    this.intent = { object: "payment_intent", id, status: open, amount: 0, amount_received: 0, latest_charge, metadata: {} };
+    const latest_charge = { id: `ch_${this.intents.size}`, amount_refunded: 0 };
+    this.intent = { object: "payment_intent", id, status: open, amount: 0, amount_received: 0, currency: "usd", latest_charge, metadata: {} };
     this.intents.set(id, this.intent);
   }
 
-  /** `coupon` and `gift` are amounts per unit. */
-  cart(quantity: bigint, { coupon = 100n, gift = 200n } = {}): Promise<Offer> {
+  cart(quantity: bigint, perUnit: PerUnit = {}): Promise<Offer> {
+    return this.checkout.setCart(this.intent.id, this.socks(quantity, perUnit));
+  }
+
+  openSession(quantity: bigint, perUnit: PerUnit = {}): Promise<Offer> {
+    return this.checkout.openSession(this.session?.id, this.socks(quantity, perUnit), {});
+  }
+
+  private socks(quantity: bigint, { coupon = 100n, gift = 200n }: PerUnit): Cart {
     const priced = (amountMinor: bigint) => ({ amountMinor, quote: { lines: [{ lineId: "socks", quantity, amountMinor }] } });
     const benefits = [
       { benefitKey: "coupon", budget: this.id, ...priced(coupon * quantity) },
       { benefitKey: "gift", wallet: `card-${this.id}`, upTo: true, ...priced(gift * quantity) },
     ];
-    const cart: Cart = { orderId: this.id, totalMinor: 1000n * quantity, benefits, currency: "USD", ttl: { seconds: 900n } };
-    return this.checkout.setCart(this.intent.id, cart);
+    return { orderId: this.id, totalMinor: 1000n * quantity, benefits, currency: "USD", ttl: { seconds: 900n } };
   }
 
   async spendCardElsewhere(amountMinor: bigint): Promise<void> {
@@ -152,17 +218,19 @@ export class Purchase {
       this.emit(`refund.${type}`, { object: "refund", id, amount, status, metadata, payment_intent: this.intent.id });
     }
 
-    const charge = this.intent.latest_charge;
-    charge.amount_refunded += statuses.includes("failed") ? 0 : amount;
-    charge.refunded = charge.amount_refunded === this.intent.amount_received;
+    const standing = [...this.objects.values()].filter((o) => o.object === "refund" && o.payment_intent === this.intent.id && o.status !== "failed");
+    this.intent.latest_charge.amount_refunded = standing.reduce((sum, refund) => sum + Number(refund.amount), 0);
   }
 
   /** Disputes what has not been refunded. */
   dispute(...outcomes: string[]): void {
+    this.disputeWith({}, ...outcomes);
+  }
+
+  disputeWith(fields: object, ...outcomes: string[]): void {
     const { id, amount_received, latest_charge } = this.intent;
     const amount = amount_received - latest_charge.amount_refunded;
-    const dispute = { object: "dispute", id: "du_1", amount, metadata: {}, payment_intent: id };
-    latest_charge.disputed = true;
+    const dispute = { object: "dispute", id: "du_1", amount, balance_transactions: [], payment_intent: id, ...fields };
 
     this.emit("charge.dispute.created", { ...dispute, status: "needs_response" });
     for (const status of outcomes) {
@@ -170,14 +238,14 @@ export class Purchase {
     }
   }
 
-  private emit<T extends { id: string }>(type: string, object: T): void {
+  emit<T extends { id: string }>(type: string, object: T): void {
     this.objects.set(object.id, object);
     const payload = JSON.stringify({ object: "event", id: `evt_${this.events.length}`, type, data: { object } });
     this.events.push(payload);
     this.unacknowledged.add(payload);
   }
 
-  private async post(payload: string): Promise<void> {
+  async post(payload: string): Promise<void> {
     await this.checkout.webhook(payload, Stripe.webhooks.generateTestHeaderString({ payload, secret }));
     this.unacknowledged.delete(payload);
   }
@@ -210,4 +278,14 @@ export class Purchase {
     ];
     assert.deepEqual(got, want, `${this.id} has ${JSON.stringify(got)} after\n${payloads.join("\n")}`);
   }
+}
+
+function refuse(message: string): Response {
+  return Response.json({ error: { type: "invalid_request_error", message } }, { status: 400 });
+}
+
+/** Returns the form's fields that are named like parent[key], by key. */
+function nested(fields: URLSearchParams, parent: string): Record<string, string> {
+  const children = [...fields].filter(([name]) => name.startsWith(`${parent}[`));
+  return Object.fromEntries(children.map(([name, value]) => [name.slice(parent.length + 1, -1), value]));
 }

@@ -93,6 +93,15 @@ export class Dev {
     });
   }
 
+  /** Asserts that an order has one open case, for this amount, and accepts the difference. */
+  async acceptDifference(orderId: string, amountMinor: bigint): Promise<void> {
+    const { cases } = await this.coffer.cases.listCases({ orderId, state: CaseState.OPEN });
+    assert.deepEqual(cases.map((c) => c.amountMinor), [amountMinor]);
+
+    const [source, eventId] = cases[0]!.subject.split("/");
+    await this.coffer.facts.resolveFact({ source, eventId, reason: "accepted" });
+  }
+
   /** Asserts that no case is open and that the audit passes. */
   async assertSound(): Promise<void> {
     const { cases } = await this.coffer.cases.listCases({ state: CaseState.OPEN });
