@@ -1,4 +1,5 @@
 /** Derives what an order owes to Coffer from Vendure's own records. */
+import { CodeType } from "@coffer-ledger/client";
 import type { Order, Payment } from "@vendure/core";
 
 declare module "@vendure/core/dist/entity/custom-entity-fields" {
@@ -26,7 +27,10 @@ export interface Benefit {
   benefitKey: string;
   /** Absent once a gift card is charged. */
   code?: string;
+  codeType: CodeType;
   amountMinor: bigint;
+  /** As in Coupon. */
+  unit: number;
 }
 
 /** Starts a gift card's benefit key, which is also its payment's transaction ID. */
@@ -58,14 +62,39 @@ export function keptOnRelease(order: Order): Benefit[] {
 function couponBenefit(order: Order, { key, code, unit, promotions }: Coupon): Benefit {
   const discounts = order.discounts.filter((discount) => promotions.includes(discount.adjustmentSource));
   const amount = discounts.reduce((sum, discount) => sum - discount.amountWithTax, 0);
-  return { benefitKey: key, code, amountMinor: toMinor(amount, unit) };
+  return { benefitKey: key, code, codeType: CodeType.COUPON, amountMinor: toMinor(amount, unit), unit };
 }
 
 /** Returns what the card pays after its refunds and a further one. Refunds to other destinations do not count. */
 export function giftCardBenefit({ transactionId, amount, refunds, metadata }: Payment, further = 0): Benefit {
   const returned = refunds.filter((refund) => refund.state === "Settled" && !refund.destination);
   const rest = returned.reduce((sum, refund) => sum - refund.total, amount - further);
-  return { benefitKey: transactionId, code: metadata.code, amountMinor: toMinor(rest, metadata.unit) };
+  const { code, unit } = metadata;
+  return { benefitKey: transactionId, code, codeType: CodeType.GIFT_CARD, amountMinor: toMinor(rest, unit), unit };
+}
+
+/** Returns the order's price before Coffer's discounts. */
+export function totalOf(order: Order, benefits: Benefit[]): bigint {
+  const coupons = benefits.filter(({ codeType }) => codeType === CodeType.COUPON);
+  return coupons.reduce((sum, coupon) => sum + coupon.amountMinor, toMinor(order.totalWithTax, unitOf(order, benefits)));
+}
+
+/** Returns what all payments but gift cards pay after their refunds. */
+export function bankShareOf(order: Order): bigint {
+  const payments = order.payments.filter(isBankCharge);
+  const refunds = payments.flatMap((payment) => payment.refunds).filter((refund) => refund.state === "Settled");
+  const paid = payments.reduce((sum, payment) => sum + payment.amount, 0);
+  const refunded = refunds.reduce((sum, refund) => sum + refund.total, 0);
+  return toMinor(paid - refunded, unitOf(order, couponsOf(order)));
+}
+
+export function isBankCharge(payment: Payment): boolean {
+  return !isGiftCard(payment) && (payment.state === "Authorized" || payment.state === "Settled");
+}
+
+/** An order that uses Coffer has a coupon or a gift card's payment, even after their removal. */
+function unitOf(order: Order, known: { unit: number }[]): number {
+  return known[0]?.unit ?? order.payments.find(isGiftCard)?.metadata.unit;
 }
 
 export function toMinor(amount: number, unit: number): bigint {

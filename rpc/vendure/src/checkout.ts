@@ -2,8 +2,9 @@
 import { CofferError } from "@coffer-ledger/client";
 import { Inject, Injectable } from "@nestjs/common";
 import {
-  assertFound, ConfigService, EventBus, HistoryEntryEvent, type ID, Logger, Order, OrderEvent, type OrderHistoryEntry,
-  OrderService, type OrderState, Payment, type RequestContext, TransactionalConnection, UserInputError,
+  assertFound, ConfigService, EventBus, HistoryEntryEvent, type ID, idsAreEqual, Logger, Order, OrderEvent, type OrderHistoryEntry,
+  OrderService, type OrderState, Payment, PaymentStateTransitionEvent, RefundStateTransitionEvent, type RequestContext,
+  TransactionalConnection, UserInputError,
 } from "@vendure/core";
 
 import { Backlog, isOutage } from "./backlog.js";
@@ -25,6 +26,8 @@ export class Checkout {
   ) {
     events.registerBlockingEventHandler({ id: "coffer", event: OrderEvent, handler: (e) => this.modified(e) });
     events.registerBlockingEventHandler({ id: "coffer", event: HistoryEntryEvent, handler: (e) => this.cancelled(e) });
+    events.registerBlockingEventHandler({ id: "coffer", event: RefundStateTransitionEvent, handler: (e) => this.paidBack(e, "Settled") });
+    events.registerBlockingEventHandler({ id: "coffer", event: PaymentStateTransitionEvent, handler: (e) => this.paidBack(e, "Cancelled") });
   }
 
   /** Locks the order until the transaction ends, and returns it with all that its benefits depend on. */
@@ -144,6 +147,20 @@ export class Checkout {
     if (modification && !modification.refund && !modification.refunds?.length && couponsOf(entity).length > 0) {
       const order = await this.lock(ctx, entity.id);
       await this.hold(ctx, order);
+    }
+  }
+
+  /** Reports a refunded or cancelled payment. The provider has moved the money, so no error of Coffer may roll this back. */
+  private async paidBack(event: PaymentStateTransitionEvent | RefundStateTransitionEvent, state: string): Promise<void> {
+    if (event.toState !== state) {
+      return;
+    }
+
+    const order = await this.lock(event.ctx, event.order.id);
+    const id = "payment" in event ? event.payment.id : event.refund.paymentId;
+    const toGiftCard = order.payments.some((payment) => idsAreEqual(payment.id, id) && isGiftCard(payment));
+    if (usesCoffer(order) && !toGiftCard) {
+      await this.ledger.lowerBankShare(order).catch(() => this.backlog.add(event.ctx, order));
     }
   }
 

@@ -2,7 +2,7 @@
  * Gift cards as a payment method. To Vendure, a card's payment is settled at once, so that the next payment completes
  * the order. Coffer only holds the amount, and the order cannot be placed unless Coffer commits it.
  */
-import { CodeKind } from "@coffer-ledger/client";
+import { CodeKind, CodeType } from "@coffer-ledger/client";
 import {
   type CreatePaymentResult, idsAreEqual, LanguageCode, type Order, PaymentMethodHandler, type RequestContext,
   UserInputError,
@@ -70,6 +70,7 @@ async function pay(ctx: RequestContext, order: Order, due: number, code: string)
   }
   const unit = checkout.unit(decimals);
   const amount = Math.max(0, Math.min(due, Math.floor(Number(balanceMinor) * unit)));
-  await checkout.hold(ctx, order, [...benefitsOf(order), { benefitKey, code, amountMinor: toMinor(amount, unit) }]);
+  const card = { benefitKey, code, codeType: CodeType.GIFT_CARD, amountMinor: toMinor(amount, unit), unit };
+  await checkout.hold(ctx, order, [...benefitsOf(order), card]);
   return { state: "Settled", amount, transactionId: benefitKey, metadata: { code, unit } };
 }

@@ -2,10 +2,12 @@
  * The plugin's calls to Coffer. They cannot join Vendure's transaction, so each one reads Coffer's order and sends only
  * the difference. An operation that is repeated after a rollback or a lost response therefore moves its money once.
  */
-import { type BenefitState, type CheckCodeResponse, Coffer, CofferError, type Options } from "@coffer-ledger/client";
+import {
+  type BenefitState, type CheckCodeResponse, Coffer, CofferError, type Options, type OrderPayment, OrderVerdict, ReversalWallets,
+} from "@coffer-ledger/client";
 import { type Order, UserInputError } from "@vendure/core";
 
-import type { Benefit } from "./benefits.js";
+import { type Benefit, bankShareOf, totalOf } from "./benefits.js";
 
 /** The client's options, and the plugin's own. */
 export interface CofferPluginOptions extends Options {
@@ -18,8 +20,15 @@ export interface CofferPluginOptions extends Options {
 interface Recorded {
   benefits: BenefitState[];
   revision: bigint;
-  refunds: number;
+  refundIds: string[];
+  paid: boolean;
+  /** Absent until the order is paid, and if it was paid without a total. */
+  bank?: OrderPayment;
+  overpaidMinor: bigint;
 }
+
+/** Coffer knows an order's other payments as one, because a commit that it may still reject must cover all that is due. */
+const paymentId = "vendure";
 
 /** A refund that takes effect once it is approved in Coffer. */
 export class PendingRefund extends Error {}
@@ -51,25 +60,84 @@ export class Ledger {
     return check;
   }
 
-  /** Holds what the benefits have not spent yet, and frees other holds. Returns the revision, if it holds anything. */
-  async hold(order: Order, wanted: Benefit[]): Promise<bigint | undefined> {
+  /** Holds what the benefits have not spent yet, and frees other holds. A modification gets its total with its commit. */
+  async hold(order: Order, wanted: Benefit[]): Promise<void> {
     const recorded = await this.read(order);
-    const benefits = wanted.filter((b) => b.code && b.amountMinor > spent(find(recorded.benefits, b)));
-    const cart = { orderId: order.code, revision: recorded.revision + 1n, currency: order.currencyCode, benefits };
+    const benefits = unspent(recorded, wanted);
+    const totalMinor = benefits.length > 0 && !recorded.paid ? totalOf(order, wanted) : undefined;
     if (recorded.revision > 0n || benefits.length > 0) {
-      const attributes = this.attributes(order);
-      await this.coffer.reservations.holdOrder({ ...cart, attributes, ttl: this.ttl, net: true });
+      await this.revise(order, recorded.revision + 1n, benefits, totalMinor);
     }
-    return benefits.length > 0 ? cart.revision : undefined;
   }
 
-  /** Makes the order cost exactly these benefits. It holds them again first, in case they have expired or changed. */
+  /** Makes the order cost exactly these benefits, and throws unless they and the payments make up its total. */
   async commit(order: Order, wanted: Benefit[]): Promise<void> {
-    const revision = await this.hold(order, wanted);
-    if (revision) {
-      await this.coffer.reservations.commitOrder({ orderId: order.code, revision });
-    }
+    await this.lowerBankShare(order);
+    await this.spend(order, wanted);
     await this.refundTo(order, wanted);
+
+    const { overpaidMinor } = await this.read(order);
+    if (overpaidMinor > 0n) {
+      throw new UserInputError("OVERPAID");
+    }
+  }
+
+  /** Holds the benefits again, in case they have expired or changed, and commits them. Coffer rejects a short payment. */
+  private async spend(order: Order, wanted: Benefit[]): Promise<void> {
+    const recorded = await this.read(order);
+    const { paid, bank } = recorded;
+    const benefits = unspent(recorded, wanted);
+    const added = bankShareOf(order) - (bank?.standingMinor ?? 0n);
+    const usesExcess = recorded.overpaidMinor > 0n && totalOf(order, wanted) === acceptedFor(order, wanted); // as after a gift card is taken off
+    const buysMore = benefits.length > 0 || (bank && added > 0n) || usesExcess;
+    if (!buysMore) {
+      return this.hold(order, wanted);
+    }
+
+    const revision = recorded.revision + 1n;
+    const paidWithoutTotal = paid && !bank;
+    const totalMinor = paidWithoutTotal ? undefined : totalToCommit(order, recorded, wanted);
+    const { order: held } = await this.revise(order, revision, benefits, totalMinor);
+
+    const payment = held?.totalMinor === undefined ? {} : { paymentId, amountMinor: (bank?.amountMinor ?? 0n) + added };
+    await this.coffer.reservations.commitOrder({ orderId: order.code, revision, ...payment });
+  }
+
+  /** A store takes totals and types from format 6 on. Until then, the checks of Vendure and of `check`'s callers remain. */
+  private async revise(order: Order, revision: bigint, benefits: Benefit[], totalMinor?: bigint) {
+    const { reservations } = this.coffer;
+    const cart = { orderId: order.code, revision, currency: order.currencyCode, attributes: this.attributes(order), ttl: this.ttl, net: true };
+    try {
+      return await reservations.holdOrder({ ...cart, benefits, totalMinor });
+    } catch (error) {
+      if (!(error instanceof CofferError && error.reason === "UPGRADE_REQUIRED")) {
+        throw error;
+      }
+      return reservations.holdOrder({ ...cart, benefits: benefits.map((b) => ({ ...b, codeType: undefined })) });
+    }
+  }
+
+  /** Reports what the other payments have given back: first any excess, and then a part of the price. */
+  async lowerBankShare(order: Order): Promise<void> {
+    const { bank, overpaidMinor } = await this.read(order);
+    if (!bank?.amountMinor || !bank.standingMinor) {
+      return;
+    }
+
+    const returned = bank.standingMinor - bankShareOf(order);
+    const excess = min(returned, overpaidMinor);
+    const call = { orderId: order.code, paymentId };
+
+    // The IDs name what had gone back before, so of calls from the same state at most one takes effect.
+    const before = bank.amountMinor - bank.standingMinor;
+    if (excess > 0n) {
+      const reversal = { reversalId: `bank-${before}`, amountMinor: excess, wallets: ReversalWallets.KEEP };
+      await this.coffer.reservations.reversePayment({ ...call, ...reversal });
+    }
+    if (returned > excess) {
+      const refund = { refundId: `bank-${before + excess}`, paymentAmountMinor: returned - excess };
+      await this.coffer.reservations.refundOrder({ ...call, ...refund });
+    }
   }
 
   /** Frees the order's holds. */
@@ -112,21 +180,22 @@ export class Ledger {
 
   /** Refunds what the order has spent beyond `kept`: on all its benefits, or `only` on the one with that key. */
   async refundTo(order: Order, kept: Benefit[], only?: string): Promise<void> {
-    const { benefits, refunds } = await this.read(order);
+    const { benefits, refundIds } = await this.read(order);
     const affected = benefits.filter((benefit) => !only || benefit.benefitKey === only);
     if (only && affected.length === 0) {
       throw new UserInputError("NOT_CHARGED");
     }
     const amountsMinor: Record<string, bigint> = {};
     for (const benefit of affected) {
-      const excess = spent(benefit) - (find(kept, benefit)?.amountMinor ?? 0n);
+      const excess = surplus(benefit, kept);
       if (excess > 0n) {
         amountsMinor[benefit.benefitKey] = excess;
       }
     }
     if (Object.keys(amountsMinor).length > 0) {
       // Refunds computed from the same state share an ID, so at most one of them takes effect.
-      const refundId = `vendure-${refunds + 1}`;
+      const earlier = refundIds.filter((id) => !id.startsWith("bank-"));
+      const refundId = `vendure-${earlier.length + 1}`;
       await this.coffer.reservations.refundOrder({ orderId: order.code, refundId, amountsMinor }).catch(markPending);
     }
   }
@@ -134,11 +203,18 @@ export class Ledger {
   /** Returns Coffer's record of the order, which is empty if it has none. */
   async read({ code }: Pick<Order, "code">): Promise<Recorded> {
     try {
-      const { order, lastRevision, refunds } = await this.coffer.reservations.getOrder({ orderId: code });
-      return { benefits: order?.benefits ?? [], revision: lastRevision, refunds: refunds.length };
+      const { order, lastRevision, refunds, payments } = await this.coffer.reservations.getOrder({ orderId: code });
+      return {
+        benefits: order?.benefits ?? [],
+        revision: lastRevision,
+        refundIds: refunds.map(({ refundId }) => refundId),
+        paid: payments.length > 0,
+        bank: payments.find((payment) => payment.paymentId === paymentId),
+        overpaidMinor: order?.verdict === OrderVerdict.OVERPAID ? order.differenceMinor : 0n,
+      };
     } catch (error) {
       if (error instanceof CofferError && error.reason === "RESERVATION_NOT_FOUND") {
-        return { benefits: [], revision: 0n, refunds: 0 };
+        return { benefits: [], revision: 0n, refundIds: [], paid: false, overpaidMinor: 0n };
       }
       throw error;
     }
@@ -148,6 +224,29 @@ export class Ledger {
 /** Returns the benefits that Coffer has rejected, if that is the error. */
 export function rejectedKeys(error: unknown): string[] {
   return error instanceof CofferError && !error.unanswered ? error.detail.benefits.map((b) => b.benefitKey) : [];
+}
+
+function unspent({ benefits }: Recorded, wanted: Benefit[]): Benefit[] {
+  return wanted.filter((b) => b.code && b.amountMinor > spent(find(benefits, b)));
+}
+
+/**
+ * Once an order is placed, Vendure's total ignores goodwill and anticipates refunds, so the price is what Vendure has
+ * accepted in payment. Benefits that are refunded after the commit still count.
+ */
+function totalToCommit(order: Order, { benefits }: Recorded, wanted: Benefit[]): bigint {
+  const price = order.orderPlacedAt ? acceptedFor(order, wanted) : totalOf(order, wanted);
+  return benefits.reduce((sum, benefit) => sum + surplus(benefit, wanted), price);
+}
+
+function acceptedFor(order: Order, wanted: Benefit[]): bigint {
+  return wanted.reduce((sum, benefit) => sum + benefit.amountMinor, bankShareOf(order));
+}
+
+/** Returns what a benefit has spent beyond `kept`. */
+function surplus(benefit: BenefitState, kept: Benefit[]): bigint {
+  const keptMinor = find(kept, benefit)?.amountMinor ?? 0n;
+  return spent(benefit) - min(spent(benefit), keptMinor);
 }
 
 function markPending(error: unknown): never {
@@ -161,7 +260,7 @@ function customerOf({ customerId }: Order): Record<string, string> {
   return customerId ? { customer: String(customerId) } : {};
 }
 
-function find<T extends Benefit>(benefits: T[], { benefitKey }: Benefit): T | undefined {
+function find<T extends Benefit | BenefitState>(benefits: T[], { benefitKey }: Benefit | BenefitState): T | undefined {
   return benefits.find((benefit) => benefit.benefitKey === benefitKey);
 }
 

@@ -7,7 +7,7 @@ import {
 } from "@vendure/core";
 
 import { Backlog, isOutage, type Task } from "./backlog.js";
-import { benefitsOf, couponsOf, isGiftCard, keptOnRelease } from "./benefits.js";
+import { benefitsOf, couponsOf, isBankCharge, keptOnRelease } from "./benefits.js";
 import { Checkout, summaryOf, usesCoffer } from "./checkout.js";
 import { Ledger } from "./ledger.js";
 
@@ -73,6 +73,7 @@ export class Recovery implements OnModuleInit {
       } else {
         await this.ledger.lowerTo(order, benefitsOf(order));
       }
+      await this.ledger.lowerBankShare(order);
     } catch (error) {
       // Nothing comes back from the archive, or against a reviewer's decision. Any other error may pass.
       if (!(error instanceof CofferError && ["GONE", "APPROVAL_REJECTED"].includes(error.reason))) {
@@ -115,6 +116,5 @@ export class Recovery implements OnModuleInit {
 
 /** Reports whether no money has moved for the order. Until it is placed, its gift cards are only held. */
 function isUnpaid({ orderPlacedAt, payments }: Order): boolean {
-  const charged = payments.some((p) => !isGiftCard(p) && (p.state === "Authorized" || p.state === "Settled"));
-  return !orderPlacedAt && !charged;
+  return !orderPlacedAt && !payments.some(isBankCharge);
 }

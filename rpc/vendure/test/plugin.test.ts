@@ -254,3 +254,82 @@ test("wrong codes are refused by name", async () => {
   await assert.rejects(ann.payByGiftCard("UNLISTED"), /NOT_A_GIFT_CARD/);
   await assert.rejects(ann.payByGiftCard(""), /INVALID/);
 });
+
+test("a careless shopper reloads every page", async () => {
+  const ann = await paying("RELOAD");
+  await assert.rejects(ann.go("ArrangingPayment"), /Cannot transition/);
+  await assert.rejects(ann.payByGiftCard("GIFT-CARD-RELOAD"), /ALREADY_APPLIED/);
+  await ann.payByBank();
+  await assert.rejects(ann.payByBank(), /NO_ACTIVE_ORDER/);
+  await ann.expect("PaymentSettled", { discount: 600, gift: 2000, bank: 3900 });
+});
+
+test("a careless shopper adds to the cart in one tab, and pays the old amount in another", async () => {
+  const ann = await paying("TABS");
+  await ann.go("AddingItems");
+  await ann.add(shoes, 1);
+  await ann.go("ArrangingPayment");
+  assert.equal((await ann.payByBank("Settled", 3900)).state, "ArrangingPayment");
+  await ann.payByBank();
+  await ann.expect("PaymentSettled", { discount: 1200, bank: 11_300 });
+});
+
+test("a careless shopper types the coupon as a gift card", async () => {
+  const ann = await paying("FIELD");
+  await shop.campaign("OTHER");
+  await assert.rejects(ann.payByGiftCard("OTHER"), /NOT_A_GIFT_CARD/);
+  await ann.payByBank();
+  await ann.expect("PaymentSettled", { discount: 600, gift: 2000, bank: 3900 });
+  assert.deepEqual(await shop.dev.balance("OTHER"), { held: 0, spent: 0 });
+});
+
+test("a careless shopper pauses, and then pays a page from before the gift card", async () => {
+  const ann = await paying("PAUSE");
+  await shop.dev.advance(24n);
+  assert.equal((await ann.payByBank("Settled", 5900)).state, "ArrangingPayment");
+
+  // Vendure refunds only placed orders.
+  await shop.dev.acceptDifference((await ann.view()).code, 2000n);
+  await ann.move("PaymentSettled");
+  await ann.refund("bank", "amount: 2000");
+  await ann.expect("PaymentSettled", { discount: 600, gift: 2000, bank: 3900 });
+});
+
+test("a careless shopper pays twice, and the order waits until one payment is cancelled", async () => {
+  const ann = await paying("DOUBLE");
+  await link.losing(/./, () => ann.payByBank());
+  assert.equal((await ann.payByBank("Settled", 3900)).state, "ArrangingPayment");
+  assert.equal(await shop.jobs.run(), 0);
+  await assert.rejects(ann.move("PaymentSettled"), /OVERPAID/);
+
+  await shop.mutate(`cancelPayment(id: "${await ann.payment("bank")}") { __typename }`);
+  await ann.expect("PaymentSettled", { discount: 600, gift: 2000, bank: 3900 });
+});
+
+test("the gift card of an overpaid order is cancelled instead", async () => {
+  const ann = await paying("INSTEAD");
+  await ann.payByBank("Settled", 5900);
+  await shop.mutate(`cancelPayment(id: "${await ann.payment("gift")}") { __typename }`);
+  await ann.expect("PaymentSettled", { discount: 600, bank: 5900 });
+});
+
+test("an order that was committed without a total, as by release 0.5.0, is placed, modified and refunded", async () => {
+  const ann = await paying("EARLIER");
+  const { reservations } = shop.dev.coffer;
+  const cart = { orderId: (await ann.view()).code, revision: 10n };
+  const { order } = await reservations.getOrder(cart);
+  const benefits = order!.benefits.map(({ benefitKey, budget, amountMinor }) => ({ benefitKey, code: budget, amountMinor }));
+  await reservations.holdOrder({ ...cart, benefits, currency: "USD", ttl: { seconds: 900n } });
+  await reservations.commitOrder(cart);
+
+  await link.losing(/./, () => ann.payByBank());
+  assert.equal(await shop.jobs.run(), 0);
+  await ann.move("Modifying");
+  await ann.modify(`adjustOrderLines: ${await ann.line(0, 2)}`);
+  await ann.move("ArrangingAdditionalPayment");
+  await ann.payManually();
+  await ann.move("PaymentSettled");
+  await ann.refund("bank", "amount: 100");
+  await ann.refund("gift", "amount: 500");
+  assert.deepEqual(await ann.ledger(), { held: 0, discount: 1200, gift: 1500 });
+});

@@ -100,9 +100,12 @@ test("Coffer is cut off at each call of a refund and a cancellation", async (t) 
     const { ann } = await link.spared(paying);
     await link.spared(() => ann.payByBank());
     assert.equal(await ann.refund("gift", "amount: 500"), "Settled");
+    assert.equal(await ann.refund("bank", "amount: 900"), "Settled");
     await ann.cancel();
 
     await recover();
+    const { payments } = await shop.dev.coffer.reservations.getOrder({ orderId: (await ann.view()).code });
+    assert.equal(payments[0]?.standingMinor, 3000n);
     assert.deepEqual(await ann.ledger(), { held: 0, discount: 0, gift: 1500 });
   });
   t.diagnostic(calls.join(" "));
@@ -233,6 +236,7 @@ test("a refund that awaits approval is recorded, so that nobody pays it again", 
     const { ann } = await paying();
     await ann.payByBank();
     assert.equal(await ann.refund("gift", "amount: 500"), "Settled");
+    assert.equal(await ann.refund("bank", "amount: 100"), "Settled");
     assert.equal(await ann.refund("gift", "amount: 300"), "Settled");
     assert.equal(await shop.jobs.run(), 2);
     assert.equal((await ann.ledger()).gift, 2000);

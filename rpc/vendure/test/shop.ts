@@ -1,6 +1,7 @@
 /** A Vendure shop with the plugin, driven through its GraphQL APIs. */
 import assert from "node:assert/strict";
 
+import { OrderVerdict } from "@coffer-ledger/client";
 import type { INestApplication } from "@nestjs/common";
 import { bootstrap, JobQueueService, LanguageCode, mergeConfig, PaymentMethodHandler, Populator } from "@vendure/core";
 import { SimpleGraphQLClient, testConfig } from "@vendure/testing";
@@ -32,7 +33,7 @@ const bank = new PaymentMethodHandler({
   code: "bank",
   description: [],
   args: {},
-  createPayment: (_ctx, _order, amount, _args, { state }) => ({ amount, state, errorMessage: state }),
+  createPayment: (_ctx, _order, due, _args, { state, amount }) => ({ amount: amount ?? due, state, errorMessage: state }),
   settlePayment: () => ({ success: true }),
   createRefund: () => ({ state: "Settled" }),
 });
@@ -173,8 +174,9 @@ export class Shopper {
     return mutate(this.client, `transitionOrderToState(state: "${state}") ${transition}`);
   }
 
-  payByBank(state = "Settled") {
-    return this.pay(`method: "bank", metadata: { state: "${state}" }`);
+  /** An amount stands for a provider's page that was opened for an earlier cart. */
+  payByBank(state = "Settled", amount: number | null = null) {
+    return this.pay(`method: "bank", metadata: { state: "${state}", amount: ${amount} }`);
   }
 
   payByGiftCard(code: string) {
@@ -266,6 +268,12 @@ export class Shopper {
       [],
       "gift card codes are erased",
     );
+
+    if (discount + gift > 0) {
+      const known = await this.shop.dev.coffer.reservations.getOrder({ orderId: order.code });
+      assert.equal(known.order?.verdict, OrderVerdict.SHIP);
+      assert.deepEqual(known.payments.map((payment) => payment.standingMinor), [BigInt(bank)]);
+    }
   }
 
   /** Returns what Coffer holds for the order, and what budgets and gift cards have spent on it. */
