@@ -208,7 +208,10 @@ func TestManualClientExamples(t *testing.T) {
 				}
 				example = file
 			}
-			contains(t, foreign(t, c.language, append(c.command, example)...), "1250")
+			printed := foreign(t, c.language, append(c.command, example)...)
+			if documented := documentedOutput(examples[0]); printed == "" || printed != documented {
+				t.Errorf("the code prints\n%sbut the page has\n%s", printed, documented)
+			}
 		})
 	}
 }

@@ -20,7 +20,7 @@ func ExampleClient_HoldOrder() {
 	defer cancel()
 
 	order, err := c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
-		OrderId: "o-1001", Revision: 3, Currency: "BRL", Ttl: durationpb.New(15 * time.Minute),
+		OrderId: "o-1001", Revision: 3, TotalMinor: new(int64(10000)), Currency: "BRL", Ttl: durationpb.New(15 * time.Minute),
 		Benefits: []*cofferv1.CartBenefit{
 			{BenefitKey: "coupon:SPRING", Budget: "SPRING", AmountMinor: 800},
 			{BenefitKey: "credit", Wallet: "c-17", AmountMinor: 7000, UpTo: true},
@@ -31,13 +31,13 @@ func ExampleClient_HoldOrder() {
 			fmt.Println(b.GetBenefitKey(), "is not available:", b.GetDetail().GetReason())
 		}
 	}
-	if err != nil {
-		return
-	}
-	for _, b := range order.GetBenefits() {
-		fmt.Println(b.GetBenefitKey(), "pays", b.GetHeldMinor())
+	if err != nil || order.DueMinor == nil || order.GetHoldsEnded() {
+		return // charge nothing, and hold a new revision
 	}
 
-	_, err = c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1001", Revision: order.GetRevision(), PaymentId: "pay-77"})
-	fmt.Println(err)
+	// Once the bank has taken what is due:
+	order, err = c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{
+		OrderId: "o-1001", Revision: 3, PaymentId: "pay-77", AmountMinor: order.DueMinor, Paid: true,
+	})
+	fmt.Println(order.GetVerdict(), order.GetVerdictRevision(), err)
 }

@@ -20,14 +20,15 @@ func TestCommitsPassOnlyTheHoldsOfOtherOrders(t *testing.T) {
 		synctest.Wait()
 		for _, order := range []string{"a", "b"} {
 			go func() { _, _ = c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: order}) }()
+			go func() { _, _ = c.ReversePayment(ctx, &cofferv1.ReversePaymentRequest{OrderId: order}) }()
 		}
 		synctest.Wait()
 
-		if got := c.lanes[laneCarts].orders["a"]; got != 2 {
-			t.Errorf("%d commands of order a are with the holds, want 2", got)
+		if got := c.lanes[laneCarts].orders["a"]; got != 3 {
+			t.Errorf("%d commands of order a are with the holds, want 3", got)
 		}
-		if got := c.lanes[laneSettling].orders["b"]; got != 1 {
-			t.Errorf("%d commands of order b are with the commits, want 1", got)
+		if got := c.lanes[laneSettling].orders["b"]; got != 2 {
+			t.Errorf("%d commands of order b are with the commits, want 2", got)
 		}
 
 		cancel()

@@ -16,7 +16,7 @@ func (c *Client) HoldOrder(ctx context.Context, req *cofferv1.HoldOrderRequest) 
 }
 
 // CommitOrder spends one revision of an order, entirely or not at all. If the customer has already paid, set Paid: the
-// call then spends what it can instead of being rejected, and the order's Note says what is missing.
+// call then spends what it can instead of being rejected, and the order's Verdict says whether to ship.
 func (c *Client) CommitOrder(ctx context.Context, req *cofferv1.CommitOrderRequest) (*cofferv1.Order, error) {
 	return wholeOrder(ctx, c, c.reservations.CommitOrder, req)
 }

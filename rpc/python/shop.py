@@ -16,29 +16,31 @@ url = sys.argv[1] if len(sys.argv) > 1 else "http://127.0.0.1:7420"
 orders = int(sys.argv[2]) if len(sys.argv) > 2 else 50
 coffer = Client(url, deadline=20)  # seconds per call, with its retries
 reservations = coffer.reservations
+PRICE = 2000  # of each article, in cents
 SOCKS = 200  # the discount on a pair of socks, in cents
 
 
-def hold(order: str, revision: int, code: str, discounts: dict[str, int]) -> bool:
-    """Sends the whole cart, with the discount of each line, and reports whether it is held."""
+def hold(order: str, revision: int, code: str, discounts: dict[str, int]) -> int | None:
+    """Sends the whole cart, with the discount of each line, and returns what is due if it is held."""
     try:
-        reservations.hold_order(order_id=order, revision=revision, currency="BRL", ttl="15m", benefits=[{
-            "benefit_key": "coupon", "code": code, "amount_minor": sum(discounts.values()),
-            "quote": {"lines": [{"line_id": line, "quantity": 1, "amount_minor": n} for line, n in discounts.items()]},
-        }])
-        return True
+        cart = reservations.hold_order(
+            order_id=order, revision=revision, total_minor=PRICE * len(discounts), currency="BRL", ttl="15m", benefits=[{
+                "benefit_key": "coupon", "code": code, "code_type": "CODE_TYPE_COUPON", "amount_minor": sum(discounts.values()),
+                "quote": {"lines": [{"line_id": line, "quantity": 1, "amount_minor": n} for line, n in discounts.items()]}}])
+        return cart["order"]["due_minor"]
     except CofferError as error:
         if error.reason != "INSUFFICIENT_BUDGET" and not error.unknown:
             raise
     # This returns the earlier revision's hold, and blocks this one if it is still in flight.
     reservations.release_order(order_id=order, revision=revision)
-    return False
+    return None
 
 
 def refund_socks(order: str) -> None:
     """Refunds one line. If no response arrives, the order shows whether the refund took effect."""
     try:
-        reservations.refund_order(order_id=order, refund_id="r-1", lines=[{"line_id": "socks", "quantity": 1}])
+        reservations.refund_order(order_id=order, refund_id="r-1", lines=[{"line_id": "socks", "quantity": 1}],
+                                  payment_id=f"pay-{order}", payment_amount_minor=PRICE - SOCKS)
     except CofferError as error:
         if not error.unknown or not reservations.get_order(order_id=order)["refunds"]:
             raise
@@ -47,9 +49,12 @@ def refund_socks(order: str) -> None:
 def sell(number: int, order: str, code: str, own: Counter[str]) -> None:
     """Processes one order. Its number decides what the simulated customer does."""
     shoes = 300 + 25 * (number % 10)
-    if not coffer.coupons.check_code(code=code, order_id=order)["valid"]:
+    if not coffer.coupons.check_code(code=code, code_type="CODE_TYPE_COUPON", order_id=order)["valid"]:
         return  # sold without the coupon
-    if not hold(order, 1, code, {"socks": SOCKS}) or not hold(order, 2, code, {"socks": SOCKS, "shoes": shoes}):
+    due = hold(order, 1, code, {"socks": SOCKS})
+    if due is not None:
+        due = hold(order, 2, code, {"socks": SOCKS, "shoes": shoes})
+    if due is None:
         return
     if number % 8 == 0:  # the card is declined, and the customer may try again
         own["reserved"] += SOCKS + shoes
@@ -57,9 +62,9 @@ def sell(number: int, order: str, code: str, own: Counter[str]) -> None:
     if number % 5 == 0:  # the customer cancels
         reservations.release_order(order_id=order, revision=2)
         return
-    paid = reservations.commit_order(order_id=order, revision=2, payment_id=f"pay-{order}", paid=True)["order"]
-    if paid["note"]:
-        sys.exit(f"do not ship {order}: {paid['note']}")
+    paid = reservations.commit_order(order_id=order, revision=2, payment_id=f"pay-{order}", amount_minor=due, paid=True)["order"]
+    if paid["verdict"] != "ORDER_VERDICT_SHIP":
+        sys.exit(f"do not ship {order}: {paid['verdict']}")
     own["committed"] += SOCKS + shoes
     if number % 7 == 0:
         refund_socks(order)

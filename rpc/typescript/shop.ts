@@ -6,25 +6,27 @@
  */
 import { randomUUID } from "node:crypto";
 
-import { Coffer, CofferError } from "@coffer-ledger/client";
+import { CodeType, Coffer, CofferError, OrderVerdict } from "@coffer-ledger/client";
 
 const [url = "http://127.0.0.1:7420", orders = "50"] = process.argv.slice(2);
 // No shopper waits for this program. A page needs a deadline of a few seconds.
 const { budgets, coupons, reservations } = new Coffer({ baseUrl: url, deadlineMs: 60_000 });
 const currency = "BRL";
+const price = 2000n; // of each article, in cents
 const socks = 200n; // the discount on a pair of socks, in cents
 
 /** The shop's record of a budget, whose name is also its coupon code. */
 type Account = { budget: string; reserved: bigint; committed: bigint; refunded: bigint };
 
-/** Sends the whole cart, with the discount of each line, and reports whether it is held. */
-async function hold(orderId: string, revision: bigint, code: string, cart: Record<string, bigint>): Promise<boolean> {
+/** Sends the whole cart, with the discount of each line, and returns what is due if it is held. */
+async function hold(orderId: string, revision: bigint, code: string, cart: Record<string, bigint>): Promise<bigint | undefined> {
   const lines = Object.entries(cart).map(([lineId, amountMinor]) => ({ lineId, quantity: 1n, amountMinor }));
   const amountMinor = lines.reduce((sum, line) => sum + line.amountMinor, 0n);
-  const benefits = [{ benefitKey: "coupon", code, amountMinor, quote: { lines } }];
+  const benefits = [{ benefitKey: "coupon", code, codeType: CodeType.COUPON, amountMinor, quote: { lines } }];
+  const totalMinor = price * BigInt(lines.length);
   try {
-    await reservations.holdOrder({ orderId, revision, benefits, currency, ttl: { seconds: 900n } });
-    return true;
+    const { order } = await reservations.holdOrder({ orderId, revision, totalMinor, benefits, currency, ttl: { seconds: 900n } });
+    return order?.dueMinor;
   } catch (error) {
     if (!(error instanceof CofferError) || (error.reason !== "INSUFFICIENT_BUDGET" && !error.unknown)) {
       throw error;
@@ -32,13 +34,14 @@ async function hold(orderId: string, revision: bigint, code: string, cart: Recor
   }
   // This returns the earlier revision's hold, and blocks this one if it is still in flight.
   await reservations.releaseOrder({ orderId, revision });
-  return false;
+  return undefined;
 }
 
 /** Refunds one line. If no response arrives, the order shows whether the refund took effect. */
 async function refundSocks(orderId: string): Promise<void> {
   try {
-    await reservations.refundOrder({ orderId, refundId: "r-1", lines: [{ lineId: "socks", quantity: 1n }] });
+    const bank = { paymentId: `pay-${orderId}`, paymentAmountMinor: price - socks };
+    await reservations.refundOrder({ orderId, refundId: "r-1", ...bank, lines: [{ lineId: "socks", quantity: 1n }] });
   } catch (error) {
     const unknown = error instanceof CofferError && error.unknown;
     if (!unknown || (await reservations.getOrder({ orderId })).refunds.length === 0) {
@@ -51,9 +54,10 @@ async function refundSocks(orderId: string): Promise<void> {
 async function sell(number: number, orderId: string, own: Account): Promise<void> {
   const code = own.budget;
   const shoes = 300n + 25n * BigInt(number % 10);
-  const { valid } = await coupons.checkCode({ code, orderId });
-  const held = valid && (await hold(orderId, 1n, code, { socks })) && (await hold(orderId, 2n, code, { socks, shoes }));
-  if (!held) {
+  const { valid } = await coupons.checkCode({ code, codeType: CodeType.COUPON, orderId });
+  const held = valid && (await hold(orderId, 1n, code, { socks })) !== undefined;
+  const due = held ? await hold(orderId, 2n, code, { socks, shoes }) : undefined;
+  if (due === undefined) {
     return; // sold without the coupon
   }
   if (number % 8 === 0) { // the card is declined, and the customer may try again
@@ -64,9 +68,9 @@ async function sell(number: number, orderId: string, own: Account): Promise<void
     await reservations.releaseOrder({ orderId, revision: 2n });
     return;
   }
-  const { order } = await reservations.commitOrder({ orderId, revision: 2n, paymentId: `pay-${orderId}`, paid: true });
-  if (order?.note) {
-    throw new Error(`do not ship ${orderId}: ${order.note}`);
+  const { order } = await reservations.commitOrder({ orderId, revision: 2n, paymentId: `pay-${orderId}`, amountMinor: due, paid: true });
+  if (order?.verdict !== OrderVerdict.SHIP) {
+    throw new Error(`do not ship ${orderId}: ${OrderVerdict[order!.verdict]}`);
   }
   own.committed += socks + shoes;
   if (number % 7 === 0) {

@@ -31,7 +31,8 @@ func (s *Shop) Checkout(ctx dbos.Context, o Order) (string, error) {
 	if err != nil {
 		return "", errors.Join(err, step("give back discount", 1000, s.Discount.GiveBack))
 	}
-	if err = step("take payment", 10, s.Payment.Take); err == nil {
+	charge := func(ctx context.Context, o Order) error { return s.Discount.charge(ctx, o, s.Payment) }
+	if err = step("take payment", 10, charge); err == nil {
 		err = step("spend discount", 10, s.Discount.Spend)
 	}
 	if err != nil {

@@ -3,6 +3,7 @@ package examples
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -19,6 +20,10 @@ type Order struct {
 	ID string
 	// DiscountMinor is in cents.
 	DiscountMinor int64
+	// TotalMinor is the price before the discount. Without it, the Payment must know its own amount.
+	TotalMinor *int64
+	// DueMinor is the amount that Payment.Take must charge. The workflow sets it, if the order has a total.
+	DueMinor *int64
 }
 
 // Discount performs an order's ledger operations. All methods are idempotent: repeating one for the same order
@@ -33,14 +38,33 @@ const revision = 1
 
 // Hold reserves the discount for the order. Choose a TTL longer than the workflow takes.
 func (d *Discount) Hold(ctx context.Context, o Order) error {
-	_, err := d.Coffer.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
-		OrderId: o.ID, Revision: revision, Currency: d.Currency, Ttl: durationpb.New(24 * time.Hour),
-		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "discount", Budget: d.Budget, AmountMinor: o.DiscountMinor}},
-	})
+	_, err := d.hold(ctx, o)
 	return err
 }
 
+func (d *Discount) hold(ctx context.Context, o Order) (*cofferv1.Order, error) {
+	return d.Coffer.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
+		OrderId: o.ID, Revision: revision, TotalMinor: o.TotalMinor, Currency: d.Currency, Ttl: durationpb.New(24 * time.Hour),
+		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "discount", Budget: d.Budget, AmountMinor: o.DiscountMinor}},
+	})
+}
+
+// charge takes what is due. It repeats the hold to learn that, because a workflow may resume after the hold has ended.
+func (d *Discount) charge(ctx context.Context, o Order, p Payment) error {
+	cart, err := d.hold(ctx, o)
+	if err != nil {
+		return err
+	}
+	if cart.GetHoldsEnded() {
+		return fmt.Errorf("%w: the discount is no longer held", ErrRefused)
+	}
+
+	o.DueMinor = cart.DueMinor
+	return p.Take(ctx, o)
+}
+
 // Spend commits the discount. It does not set Paid, because the workflow undoes the payment if this is rejected.
+// The payment counts as what was due, which is what Take has charged.
 func (d *Discount) Spend(ctx context.Context, o Order) error {
 	_, err := d.Coffer.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: o.ID, Revision: revision, PaymentId: o.ID})
 	return err

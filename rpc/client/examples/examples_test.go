@@ -28,6 +28,7 @@ import (
 const (
 	orders   = 12
 	discount = 1250
+	total    = int64(10000)
 )
 
 // fakePayment implements Payment. It declines every third order.
@@ -39,6 +40,9 @@ type fakePayment struct {
 func (p *fakePayment) Take(_ context.Context, o Order) error {
 	if n := len(o.ID); o.ID[n-1]%3 == 0 {
 		return fmt.Errorf("the card of order %s is %w", o.ID, ErrRefused)
+	}
+	if *o.DueMinor != total-discount {
+		return fmt.Errorf("a charge of %d is %w", *o.DueMinor, ErrRefused)
 	}
 	p.set(o, true)
 	return nil
@@ -115,7 +119,7 @@ func checkConsistent(t *testing.T, c *client.Client, p *fakePayment, failed int)
 
 func each(do func(Order) error) (failed int) {
 	for i := range orders {
-		if do(Order{ID: fmt.Sprintf("o-%c", 'A'+i), DiscountMinor: discount}) != nil {
+		if do(Order{ID: fmt.Sprintf("o-%c", 'A'+i), TotalMinor: new(total), DiscountMinor: discount}) != nil {
 			failed++
 		}
 	}

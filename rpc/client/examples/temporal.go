@@ -35,7 +35,7 @@ func (a *Activities) GiveBackDiscount(ctx context.Context, o Order) error {
 
 // TakePayment charges the customer.
 func (a *Activities) TakePayment(ctx context.Context, o Order) error {
-	return markNonRetryable(a.Payment.Take(ctx, o))
+	return markNonRetryable(a.Discount.charge(ctx, o, a.Payment))
 }
 
 // GiveBackPayment undoes TakePayment.

@@ -22,6 +22,7 @@ import (
 
 const (
 	currency = "BRL"
+	price    = 2000             // of each article, in cents
 	deadline = 20 * time.Second // of each call, with its retries
 )
 
@@ -68,13 +69,17 @@ func sell(ctx context.Context, c *client.Client, n int, order string, acct *acco
 	socks := &cofferv1.QuoteLine{LineId: "socks", Quantity: 1, AmountMinor: 200}
 	shoes := &cofferv1.QuoteLine{LineId: "shoes", Quantity: 1, AmountMinor: 300 + 25*int64(n%10)}
 	discount := socks.GetAmountMinor() + shoes.GetAmountMinor()
-	code, err := call(ctx, c.CheckCode, &cofferv1.CheckCodeRequest{Code: acct.budget, OrderId: order})
+	code, err := call(ctx, c.CheckCode, &cofferv1.CheckCodeRequest{Code: acct.budget, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, OrderId: order})
 	check(err)
-	held := code.GetValid() &&
-		hold(ctx, c, order, 1, acct.budget, socks) &&
-		hold(ctx, c, order, 2, acct.budget, socks, shoes)
+	var due *int64
+	if code.GetValid() {
+		due = hold(ctx, c, order, 1, acct.budget, socks)
+	}
+	if due != nil {
+		due = hold(ctx, c, order, 2, acct.budget, socks, shoes)
+	}
 	switch {
-	case !held: // sold without the coupon
+	case due == nil: // sold without the coupon
 	case n%8 == 0: // the card is declined, and the customer may try again
 		acct.reserved += discount
 	case n%5 == 0: // the customer cancels
@@ -82,44 +87,45 @@ func sell(ctx context.Context, c *client.Client, n int, order string, acct *acco
 		check(err)
 	default:
 		paid, err := call(ctx, c.CommitOrder, &cofferv1.CommitOrderRequest{
-			OrderId: order, Revision: 2, PaymentId: "pay-" + order, Paid: true,
+			OrderId: order, Revision: 2, PaymentId: "pay-" + order, AmountMinor: due, Paid: true,
 		})
 		check(err)
-		if paid.GetNote() != "" {
-			check(fmt.Errorf("do not ship %s: %s", order, paid.GetNote()))
+		if paid.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_SHIP {
+			check(fmt.Errorf("do not ship %s: %s", order, paid.GetVerdict()))
 		}
 		acct.committed += discount
 		if n%7 == 0 {
-			check(refundSocks(ctx, c, order))
+			check(refundSocks(ctx, c, order, price-socks.GetAmountMinor()))
 			acct.refunded += socks.GetAmountMinor()
 		}
 	}
 }
 
-// hold sends the whole cart, with the discount of each line, and reports whether it is held.
-func hold(ctx context.Context, c *client.Client, order string, revision uint64, code string, lines ...*cofferv1.QuoteLine) bool {
-	coupon := &cofferv1.CartBenefit{BenefitKey: "coupon", Code: code, Quote: &cofferv1.Quote{Lines: lines}}
+// hold sends the whole cart, with the discount of each line, and returns what is due if it is held.
+func hold(ctx context.Context, c *client.Client, order string, revision uint64, code string, lines ...*cofferv1.QuoteLine) *int64 {
+	coupon := &cofferv1.CartBenefit{BenefitKey: "coupon", Code: code, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, Quote: &cofferv1.Quote{Lines: lines}}
 	for _, line := range lines {
 		coupon.AmountMinor += line.GetAmountMinor()
 	}
-	_, err := call(ctx, c.HoldOrder, &cofferv1.HoldOrderRequest{
+	cart, err := call(ctx, c.HoldOrder, &cofferv1.HoldOrderRequest{
 		OrderId: order, Revision: revision, Currency: currency, Ttl: durationpb.New(15 * time.Minute),
-		Benefits: []*cofferv1.CartBenefit{coupon},
+		TotalMinor: new(price * int64(len(lines))), Benefits: []*cofferv1.CartBenefit{coupon},
 	})
 	if client.ReasonOf(err) != ledger.InsufficientBudget && !errors.Is(err, client.ErrOutcomeUnknown) {
 		check(err)
-		return true
+		return cart.DueMinor // the getter would turn an absent amount into 0
 	}
 	// This returns the earlier revision's hold, and blocks this one if it is still in flight.
 	_, err = call(ctx, c.ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: order, Revision: revision})
 	check(err)
-	return false
+	return nil
 }
 
 // refundSocks refunds one line. If no response arrives, the order shows whether the refund took effect.
-func refundSocks(ctx context.Context, c *client.Client, order string) error {
+func refundSocks(ctx context.Context, c *client.Client, order string, bankShare int64) error {
 	_, err := call(ctx, c.RefundWholeOrder, &cofferv1.RefundOrderRequest{
 		OrderId: order, RefundId: "r-1", Lines: []*cofferv1.RefundLine{{LineId: "socks", Quantity: 1}},
+		PaymentId: "pay-" + order, PaymentAmountMinor: &bankShare,
 	})
 	if !errors.Is(err, client.ErrOutcomeUnknown) {
 		return err
