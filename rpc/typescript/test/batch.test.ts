@@ -101,7 +101,7 @@ test("concurrent commands share a request and get their own results", async (t) 
 
 test("all commands on orders and charges can be batched, except resolve", () => {
   const batched = (service: typeof ReservationService | typeof CreditService) => service.methods.filter((m) => encodeCommand(m, {})).map((m) => m.name).join(" ");
-  assert.equal(batched(ReservationService), "HoldOrder CommitOrder ReleaseOrder RefundOrder Reserve Commit Extend Release Reclaim Reverse Refund Reinstate");
+  assert.equal(batched(ReservationService), "HoldOrder CommitOrder ReleaseOrder RefundOrder ReversePayment Reserve Commit Extend Release Reclaim Reverse Refund Reinstate");
   assert.equal(batched(CreditService), "Charge Refund Reclaim Hold Settle ReleaseHold");
 });
 
