@@ -169,6 +169,12 @@ class Calls(unittest.TestCase):
             self.server((status, body)).hold_order(order_id="o-1")
         self.assertEqual(raised.exception.benefits, {"coupon": "CODE_REFUSED"})
 
+    def test_a_reversal_is_repeated_and_an_absent_due_stays_absent(self) -> None:
+        client = self.server(rejection(503, "unavailable", "OVERLOADED"), (200, {"order": {"total_minor": "0"}}))
+        self.assertEqual(client.reverse_payment(order_id="o-1", reversal_id="d-1", undo=True), {"total_minor": 0})
+        self.assertEqual([seen[1] for seen in self.seen], 2 * [{"order_id": "o-1", "reversal_id": "d-1", "undo": True}])
+        self.assertNotIn("due_minor", client.reservations.reverse_payment(order_id="o-1", reversal_id="d-1")["order"])
+
     def test_durations_are_sent_as_seconds(self) -> None:
         client = self.server((200, {"order": {}}))
         for ttl, sent in [("5m", "300s"), ("1h30m", "5400s"), ("7d", "604800s"), ("250ms", "0.25s"), ("900s", "900s"),

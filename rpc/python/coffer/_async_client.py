@@ -79,6 +79,11 @@ class AsyncClient:
         response = await self.call("ReservationService/RefundOrder", **command)
         return cast(Json, response["order"])
 
+    async def reverse_payment(self, **command: Any) -> Json:
+        """An untyped shortcut for reservations.reverse_payment that returns the order."""
+        response = await self.call("ReservationService/ReversePayment", **command)
+        return cast(Json, response["order"])
+
     async def get_order(self, order_id: str) -> Json:
         """An untyped shortcut for reservations.get_order."""
         return await self.call("ReservationService/GetOrder", order_id=order_id)

@@ -78,6 +78,10 @@ class Client:
         """An untyped shortcut for reservations.refund_order that returns the order."""
         return cast(Json, self.call("ReservationService/RefundOrder", **command)["order"])
 
+    def reverse_payment(self, **command: Any) -> Json:
+        """An untyped shortcut for reservations.reverse_payment that returns the order."""
+        return cast(Json, self.call("ReservationService/ReversePayment", **command)["order"])
+
     def get_order(self, order_id: str) -> Json:
         """An untyped shortcut for reservations.get_order."""
         return self.call("ReservationService/GetOrder", order_id=order_id)
