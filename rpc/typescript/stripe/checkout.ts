@@ -7,7 +7,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 
-import { type Coffer, CofferError, OrderVerdict, ReservationState, ReversalWallets } from "@coffer-ledger/client";
+import { type BenefitState, type Coffer, CofferError, OrderVerdict, ReservationState, ReversalWallets } from "@coffer-ledger/client";
 import type Stripe from "stripe";
 
 import { atFullPrice, type Cart, type Carts, holdCart, type Offer } from "./cart.js";
@@ -31,15 +31,15 @@ export interface Shop extends Carts {
   webhookSecret: string;
   /** Stores a decision in place of the order's earlier one. Decisions repeat, so ship an order only once. */
   decide(decision: Decision): Promise<void>;
-  /** Tells your staff about a refused token, or a refund that has not had its full effect in Coffer. It may repeat. */
+  /** Tells your staff about a refused token, or a refund or extension that has not had its full effect. It may repeat. */
   review(orderId: string, note: string): Promise<void>;
 }
 
 /** Stripe keeps a session open for 30 minutes to 24 hours. Its holds last a margin longer, for the webhook. */
 const sessionSeconds = { least: 31 * 60, most: 23 * 3600, margin: 10 * 60 };
 
-/** How long holds wait for a bank debit, if their budget's max_lifetime allows. */
-const debitTtl = { seconds: 21n * 86_400n };
+/** Holds wait for a bank debit for the first of these that their max_lifetime allows. */
+const debitDays = [20n, 6n];
 
 export class StripeCheckout {
   constructor(
@@ -237,11 +237,22 @@ export class StripeCheckout {
     } else if (status === "canceled") {
       await this.release(purchase);
     } else if (status === "processing" && !purchase.unsent) {
-      // If a hold cannot be extended, the commit takes it again or finds the order underpaid.
-      for (const { benefitKey, attempt } of known?.order?.benefits.filter((b) => b.state === ReservationState.RESERVED) ?? []) {
-        await reservations.extend({ orderId, benefitKey, attempt, ttl: debitTtl, operationId: chargeOf(intent)?.id }).catch(rejectionNote);
+      for (const benefit of known?.order?.benefits.filter((b) => b.state === ReservationState.RESERVED) ?? []) {
+        await this.extend(orderId, benefit, chargeOf(intent)?.id ?? paymentId);
       }
     }
+  }
+
+  private async extend(orderId: string, { benefitKey, attempt }: BenefitState, debitId: string): Promise<void> {
+    let rejected = "";
+    for (const days of debitDays) {
+      const extension = { orderId, benefitKey, attempt, ttl: { seconds: days * 86_400n }, operationId: `${debitId}:${days}` };
+      rejected = await this.coffer.reservations.extend(extension).then(() => "", rejectionNote);
+      if (!rejected) {
+        return;
+      }
+    }
+    await this.shop.review(orderId, `${benefitKey} may expire before ${debitId} is paid: ${rejected}`);
   }
 
   /** Returns a reason not to ship, or "". */

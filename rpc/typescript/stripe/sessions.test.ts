@@ -64,8 +64,9 @@ test("the holds last while a debit is processing", async () => {
   const p = await opened("debit");
   p.confirm("processing");
   await p.deliver();
-  await dev.advance(6n * 24n);
+  await dev.advance(5n * 24n);
   await p.expect({ held: 3 });
+  assert.deepEqual([...p.reviews], []);
   assert.equal(p.decision?.action, "do-not-ship");
 
   p.payment("succeeded");
