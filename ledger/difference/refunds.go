@@ -47,7 +47,7 @@ func (f *finder) checkRefunds(b *benefit) {
 // unreturned returns how much of b is still spent for one of an edited order's payments that has gone back in full.
 func (f *finder) unreturned(b *benefit) int64 {
 	refunded := func(p payment.Payment) bool { return p.Message().Refunded }
-	if f.isWallet(b) || !slices.ContainsFunc(f.Payments, refunded) || f.anyRefundPending() {
+	if f.History.ExplainsRefunds() || f.isWallet(b) || !slices.ContainsFunc(f.Payments, refunded) || f.anyRefundPending() {
 		return 0
 	}
 
@@ -78,8 +78,10 @@ func (f *finder) refunded(b *benefit) (sum int64, source string) {
 		}
 	}
 
-	for _, amount := range refunds {
-		sum += amount
+	for id, amount := range refunds {
+		if r := f.History.Refund(id); r == nil || !r.Cancelled() || !f.History.HasTotal() {
+			sum += amount
+		}
 	}
 	return sum, source
 }
@@ -108,6 +110,9 @@ func extentOf(paid, refunded int64) extent {
 func (f *finder) refundExtent(b *benefit) extent {
 	if l := f.File; l != nil && l.Money && b.current {
 		return extentOf(l.Paid, l.Refunded)
+	}
+	if f.History.ExplainsRefunds() {
+		return inconclusive
 	}
 	if slices.ContainsFunc(f.History.Buyers(), f.unregistered) {
 		return inconclusive // nothing is known about the refunds of that payment

@@ -66,9 +66,9 @@ func (h *History) problemOf(p *Payment, benefits Benefits) *Problem {
 	case !p.Settled:
 		return &Problem{Waits: true, Reason: p.describe("whose other parts are not paid yet")}
 	case p.Bought:
-		return cmp.Or(h.missing(p, p.Refusal, benefits), p.voidedCredits(benefits))
+		return cmp.Or(h.missing(p, p.Refusal, benefits), h.voidedCredits(p, benefits))
 	case p.Fault == SecondPayment && !h.isOneTooMany(p):
-		return h.inherited(p, benefits)
+		return cmp.Or(h.inherited(p, benefits), h.voidedCredits(p, benefits))
 	default:
 		return h.boughtNothing(p)
 	}
@@ -167,8 +167,12 @@ func (h *History) missing(p *Payment, refusal ledger.Code, benefits Benefits) *P
 
 // voidedCredits returns the problem of a payment whose commit has spent credits that were taken back while they were
 // held, or nil.
-func (p *Payment) voidedCredits(benefits Benefits) (problem *Problem) {
-	isOwn := func(id string) bool { return id == p.ID || id == "" && p.Anonymous || id == AnonymousID(p.Revision) }
+func (h *History) voidedCredits(p *Payment, benefits Benefits) (problem *Problem) {
+	isOwn := func(id string) bool {
+		spender := h.Payment(id)
+		inherited := spender != nil && !h.stands(spender)
+		return id == p.ID || id == "" && p.Anonymous || id == AnonymousID(p.Revision) || inherited
+	}
 
 	benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
 		for i := range a.Receipts {

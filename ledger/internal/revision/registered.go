@@ -100,3 +100,16 @@ func (h *History) ExcessBefore(id string, benefits Benefits) int64 {
 	without.Returns = slices.DeleteFunc(slices.Clone(h.Returns), func(r Return) bool { return r.ID == ledger.Hash64(0, id) })
 	return without.Excess(benefits)
 }
+
+// ExplainsRefunds reports whether the order's verdict accounts for the money that has gone back, so that reconciliation
+// need not compare the benefits with the registered payments. It does not if those name the benefits that return, which
+// may be too few. h may be nil.
+func (h *History) ExplainsRefunds() bool {
+	if !h.Started() || !h.hasOneCase() {
+		return false
+	}
+
+	statesMoney := func(r *Refund) bool { return r.reversesNow() || r.inEffect() && r.Request.PaymentAmount != nil }
+	namesBenefits := slices.ContainsFunc(h.Returns, func(r Return) bool { return r.Kind == OfGoods })
+	return !namesBenefits && (h.findRefund(statesMoney) != nil || h.HasTotal() && len(h.Returns) > 0)
+}

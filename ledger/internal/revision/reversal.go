@@ -73,9 +73,13 @@ func (h *History) IsReversal(request *ledger.RefundRequest, benefits Benefits) b
 
 	p := h.Payment(request.Payment)
 	others, _ := h.sumPayments(h.judged().Price.Currency, func(other *Payment) bool { return other != p && other.Settled })
-	covered := h.isCovered(h.judged(), others, benefits)
-	free := h.stands(p) && !h.backs(p)
-	return request.KeepWallets || covered && !free || h.Excess(benefits) > 0 && h.IsSpare(p.ID)
+
+	// A payment is no duplicate just because it was for nothing, or because its own refunds have lowered the total.
+	balance := h.BalanceOf(p)
+	free := balance.Known && balance.Amount == 0
+	unneeded := !free && h.isCovered(h.judged(), others-balance.refunded, benefits)
+	duplicate := h.Excess(benefits) > 0 && h.IsSpare(p.ID)
+	return request.KeepWallets || unneeded || duplicate
 }
 
 // isCovered reports whether the spent benefits and an amount reach the total of r.
@@ -143,7 +147,8 @@ func (h *History) needsShares(r *Refund, benefits Benefits) bool {
 		return false
 	}
 	if !paid.priced() {
-		return stands || h.backed(p.purchase()) || paid.Number > r.Revision && !paid.adds(h.Find(r.Revision))
+		paidAsOtherVersion := paid.Number > r.Revision && !paid.adds(h.Find(r.Revision))
+		return stands || h.backed(p.purchase()) || paidAsOtherVersion
 	}
 
 	var value int64

@@ -57,8 +57,8 @@ func (h *History) verdict(gap Gap, benefits Benefits) ledger.Verdict {
 		}
 	}
 
-	calm := verdict == ledger.VerdictShip || verdict == ledger.VerdictUnpaid
-	if calm && h.hasUndecided(benefits) {
+	settled := verdict == ledger.VerdictShip || verdict == ledger.VerdictUnpaid
+	if settled && h.hasUndecided(benefits) {
 		return ledger.VerdictReview
 	}
 	return verdict
@@ -135,7 +135,8 @@ func (h *History) compareAmounts(r *Revision, benefits Benefits) Gap {
 
 // comparePayers judges a revision without a total, by which payments stand.
 func (h *History) comparePayers(r *Revision, benefits Benefits) Gap {
-	if len(h.Refunds)+len(h.Returns) == 0 && benefits.AnySpent() && !h.anyWentBack() {
+	untouched := len(h.Refunds)+len(h.Returns) == 0 && benefits.AnySpent() && !h.anyWentBack()
+	if untouched {
 		return Gap{Verdict: ledger.VerdictShip}
 	}
 
