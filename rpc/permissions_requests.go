@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"iter"
+	"slices"
 	"strings"
 	"sync"
 
@@ -67,6 +68,8 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 		case roles&role == 0:
 		case isPreview && rolesForChoice(m)&role == 0:
 			objection = "may preview only the commands that it may send"
+		case role == checkoutRole && probesCurrency(m):
+			objection = "learns the currency of a code from CheckCode"
 		case role == supportRole:
 			objection, err = g.supportObjection(ctx, request)
 		case role == marketingRole:
@@ -84,6 +87,14 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 	}
 	by.roles, by.Proposes = roles, p.onlyProposes(roles)
 	return nil
+}
+
+// probesCurrency reports whether m, which may be nil, is the command line's way to find the currency of a code. With the
+// checkout role, that would fail for a repeated hold, and released command lines ask CheckCode only after a denial.
+func probesCurrency(m *cofferv1.PreviewRequest) bool {
+	return slices.ContainsFunc(m.GetCommand().GetHoldOrder().GetBenefits(), func(b *cofferv1.CartBenefit) bool {
+		return strings.HasPrefix(b.GetCurrency(), "XXX/")
+	})
 }
 
 // supportObjection says why support may not make a request, or returns "".

@@ -142,7 +142,7 @@ func (o *orderHold) resolveCurrencies(ctx context.Context, s *cli.Server, benefi
 	return nil
 }
 
-// checkCurrencies sets the currencies of codes for the checkout role, which an older server does not let preview. The
+// checkCurrencies sets the currencies of codes for the checkout role, which may not preview a provisional one. The
 // hold itself reports a code that is not valid.
 func (o *orderHold) checkCurrencies(ctx context.Context, s *cli.Server, benefits map[string]*benefitFlag) error {
 	for _, b := range benefits {
