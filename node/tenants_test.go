@@ -235,6 +235,8 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 		out["records"] = []any{map[string]any{"code": map[string]any{"code": "OURS-777123", "budget": "B"}}}
 	case "EraseCustomer":
 		out["customer"] = "c-1"
+	case "ReversePayment":
+		out["reversal_id"], out["wallets"] = "back", "REVERSAL_WALLETS_KEEP"
 	case "RefundOrder":
 		out["everything"] = true
 	case "ImportCodes":

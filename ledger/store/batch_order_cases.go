@@ -7,8 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
-	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
+	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 )
 
 // reportProblems stores a fact for each success that came with a CommitOrder and has not spent its revision. The fact
@@ -41,12 +41,12 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 
 // reportGaps brings the cases of the batch's orders in line with their verdicts, once all commands have run.
 func (b *batch) reportGaps() error {
-	var unbalanced []facts.Unbalanced
+	var unbalanced []jobs.Unbalanced
 	for _, o := range b.rows.Orders() {
 		h := o.History
 		ran := o.Unusable == nil && h != nil && h.Format6
 		if ran && o.Pending == nil && cmp.Or(h.Case.Reported, h.OpenGap(o.Benefits)) != (revision.Gap{}) {
-			unbalanced = append(unbalanced, facts.Unbalanced{Tenant: o.Tenant, Order: o.ID, View: b.factView(o)})
+			unbalanced = append(unbalanced, jobs.Unbalanced{Tenant: o.Tenant, Order: o.ID, View: b.factView(o)})
 		}
 	}
 	return b.s.Jobs.ReportGaps(b.tx, unbalanced)

@@ -47,6 +47,7 @@ type (
 	Enqueued      = queues.Enqueued
 	QueueStats    = queues.Stats
 	Submitted     = facts.Submitted
+	Unbalanced    = facts.Unbalanced
 	FactGauges    = facts.Gauges
 	Asked         = payments.PendingHold
 	ChannelView   = payments.ChannelView

@@ -1,6 +1,7 @@
 package copies
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -102,8 +103,12 @@ var usedBy = map[string][]ledger.Op{
 	"Cart":                        ops("ORDERS"),
 	"Cart.Revision":               ops("HOLD_ORDER COMMIT_ORDER RELEASE_ORDER"),
 	"Cart.Refund":                 ops("REFUND_ORDER"),
+	"Cart.Refund.Reversal":        nil, // a request of its own; see TestCopiesOfAReversal
 	"Cart.Net":                    ops("HOLD_ORDER"),
 	"Cart.UpToTotal":              ops("HOLD_ORDER"),
+	"Cart.Total":                  ops("HOLD_ORDER"),
+	"Cart.Amount":                 ops("COMMIT_ORDER"),
+	"Cart.Currency":               ops("HOLD_ORDER COMMIT_ORDER"),
 	"Cart.Paid":                   ops("COMMIT_ORDER"),
 	"Cart.Benefits":               ops("HOLD_ORDER COMMIT_ORDER"),
 	"Cart.Benefits.Budget":        ops("HOLD_ORDER"),
@@ -114,6 +119,7 @@ var usedBy = map[string][]ledger.Op{
 	"Cart.Benefits.Wallet":        ops("HOLD_ORDER"),
 	"Cart.Benefits.Code":          ops("HOLD_ORDER"),
 	"Cart.Benefits.CodeID":        ops("HOLD_ORDER"),
+	"Cart.Benefits.CodeType":      ops("HOLD_ORDER"),
 	"Cart.Benefits.BudgetGuessed": ops("HOLD_ORDER"),
 }
 
@@ -166,7 +172,7 @@ var commandCopies = map[string]commandCopy{
 			{codes, nil, "a code may be a secret, so CodeID stands for it"},
 			{"Cart.Benefits.Budget", nil, "CodeID determines it; TestCartDigestHasTheBudget covers a benefit without a code"},
 			{"Cart.Paid", nil, "a reported success is recognized by its payment's ID, not by the digest"},
-			{"Cart.Refund.Payment", nil, "a retry may omit it; RefundRequest.Differing compares it otherwise"},
+			{"Cart.Benefits.CodeType", nil, "a code of the wrong type has another CodeID"},
 			{"Terms.Name", ops("FUND"), "the key of an opening balance determines its predecessor"},
 			{"Terms.Successor", nil, "the key of an opening balance determines its successor"},
 			{"Wallet", nil, "it only confirms the kind of Budget"},
@@ -194,6 +200,7 @@ var commandCopies = map[string]commandCopy{
 		omits: []omission{
 			{"Budget Term " + progress, nil, "they belong to one sending of the command, not to the change"},
 			{"Cart.Benefits.BudgetGuessed", nil, "the guess was verified"},
+			{"Cart.Benefits.CodeType", nil, "it was checked"},
 			{"By.Proposes", nil, "a change is approved before it starts"},
 			{"Cart.Refund", nil, "the order's history has it"},
 			{"Cart.Benefits.Code", nil, "a code may be a secret, so CodeID stands for it"},
@@ -212,6 +219,8 @@ var commandCopies = map[string]commandCopy{
 			{guesses, nil, "they describe a routing hint"},
 			{"By.Proposes", nil, "a proposer cannot start a saga"},
 			{codes, nil, "a code may be a secret, and a saga's definition and input are stored and shown"},
+			{"Cart.Benefits.CodeType", nil, "a step has no code"},
+			{"Cart.Total Cart.Amount Cart.Currency", nil, "cancelling the step could not report what became of the payment"},
 			{"Partial Increase", nil, "cancelling the step could not restore the hold"},
 			{"Cart.Benefits", ops("COMMIT_ORDER"), "the step commits the cart with the quotes that it was held with"},
 		},
@@ -247,6 +256,24 @@ func TestGrantIsForwarded(t *testing.T) {
 	lost, err := keeps.lost(skip, func(c *ledger.Command) { c.Op, c.Terms.PaidBy = ledger.OpFund, order.Order })
 	if err != nil || len(lost) > 0 {
 		t.Errorf("rpc/convert/forward_grant.go loses %v: %v", lost, err)
+	}
+}
+
+func TestCopiesOfAReversal(t *testing.T) {
+	for _, want := range []*ledger.RefundRequest{
+		{Reversal: true, Everything: true, Payment: "p"},
+		{Reversal: true, Everything: true, Payment: "p", KeepWallets: true, PaymentAmount: new(int64(5))},
+	} {
+		key := ledger.OrderKey{Tenant: tenant, Order: "o"}
+		for name, copyOf := range map[string]func(*ledger.Command) (*ledger.Command, error){"forwarded": forwarded, "proposed": proposed} {
+			got, err := copyOf(&ledger.Command{Op: ledger.OpRefundOrder, Key: key, ID: "back", Cart: &ledger.Cart{Refund: want}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !reflect.DeepEqual(got.Cart.Refund, want) {
+				t.Errorf("%s %+v, want %+v", name, got.Cart.Refund, want)
+			}
+		}
 	}
 }
 
