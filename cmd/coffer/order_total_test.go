@@ -23,7 +23,7 @@ func TestCheckoutRolePreviewsOnlyWhatItMaySend(t *testing.T) {
 	s.mayNot(t, web, "PERMISSION_DENIED", strings.Fields("order reserve o a --budget B --amount 1 --currency BRL --dry-run")...)
 }
 
-// The payment has gone back whether or not anybody approves, so the order must not ship meanwhile.
+// The payment has gone back whether or not anybody approves, so the order must not ask for a refund meanwhile.
 func TestReversalWaitsForApproval(t *testing.T) {
 	t.Parallel()
 	tokens := filepath.Join(t.TempDir(), "tokens.yaml")
@@ -35,9 +35,9 @@ func TestReversalWaitsForApproval(t *testing.T) {
 	run("budget fund B --amount 1000 --key k")
 	run("approval policy set refund --above 100 --currency BRL")
 	contains(t, run("order hold o --total 230 --benefit a,budget=B,amount=200"), "total 230.00 BRL, due 30.00 BRL")
-	contains(t, run("order commit o --paid --payment p --payment-amount 30"), "verdict: SHIP, revision 1")
+	contains(t, run("order commit o --paid --payment p --payment-amount 32"), "verdict: OVERPAID by 2.00 BRL, revision 1")
 
-	out := run("order reverse-payment o --reversal back --payment p --amount 30 --wallets return")
+	out := run("order reverse-payment o --reversal back --payment p --amount 32 --wallets return")
 	contains(t, out, "WAITING", "verdict: REVIEW")
 
 	_, id, _ := strings.Cut(out, "request ")

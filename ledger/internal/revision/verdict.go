@@ -58,10 +58,15 @@ func (h *History) verdict(gap Gap, benefits Benefits) ledger.Verdict {
 	}
 
 	settled := verdict == ledger.VerdictShip || verdict == ledger.VerdictUnpaid
-	if settled && h.hasUndecided(benefits) {
+	if settled && h.hasUndecided(benefits) || h.findRefund(h.isBlocked) != nil {
 		return ledger.VerdictReview
 	}
 	return verdict
+}
+
+// isBlocked reports whether a payment has gone back with r, which cannot be booked yet, as for lack of an approval.
+func (h *History) isBlocked(r *Refund) bool {
+	return r.Waits() && r.Request.Everything && h.succeeded(r.Request.Payment)
 }
 
 // hasUndecided reports whether money has moved in a way that compare does not count. Each has a case of its own.
@@ -72,10 +77,7 @@ func (h *History) hasUndecided(benefits Benefits) bool {
 		outside := !h.arrived(p) || p.Settled && !paid
 		return p.Outcome == Succeeded && outside && h.problemOf(p, benefits) != nil
 	}
-	stuck := func(r *Refund) bool {
-		blocked := r.Waits() && r.Request.Everything && h.succeeded(r.Request.Payment)
-		return blocked || r.Undone && !h.hasOneCase() && h.unmovedProblem(r, benefits) != nil
-	}
+	stuck := func(r *Refund) bool { return r.Undone && !h.hasOneCase() && h.unmovedProblem(r, benefits) != nil }
 	return h.findPayment(uncounted) != nil || h.findRefund(stuck) != nil
 }
 
