@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -135,7 +136,7 @@ type orderData struct {
 
 func (v *visit) order() (*page, error) {
 	id := v.arg("id")
-	res, err := v.ledger.ExplainOrder(v.ctx, &cofferv1.ExplainOrderRequest{OrderId: id})
+	res, err := v.explainOrder(id)
 	if err != nil {
 		return nil, err
 	}
@@ -164,6 +165,19 @@ func (v *visit) order() (*page, error) {
 	d.Summary, err = v.orderSummary(id)
 	d.Summary.OpenCases = caseLinks(res.GetOpenCaseIds())
 	return p, err
+}
+
+// explainOrder is like ExplainOrder, but also finds an order without benefits, which has no history.
+func (v *visit) explainOrder(id string) (*cofferv1.ExplainOrderResponse, error) {
+	res, err := v.ledger.ExplainOrder(v.ctx, &cofferv1.ExplainOrderRequest{OrderId: id})
+	if err == nil || ignoreNotFound(err) != nil {
+		return res, err
+	}
+
+	if _, missing := v.reservations.GetOrder(v.ctx, &cofferv1.GetOrderRequest{OrderId: id}); missing != nil {
+		return nil, cmp.Or(ignoreNotFound(missing), err)
+	}
+	return &cofferv1.ExplainOrderResponse{OrderId: id}, nil
 }
 
 // reservation returns the reservation that the request parameters id, benefit and attempt identify.

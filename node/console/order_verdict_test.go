@@ -7,6 +7,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -130,6 +132,34 @@ func TestRefundFormTakesThePaymentsAmount(t *testing.T) {
 		b.fill(p).has(t, "The refund was recorded.", "Total</dt><dd>57.00", "Ship revision 1.")
 	}
 	s.wantRefunded("card-1", 300)
+}
+
+func TestRefundOfAPaymentWaitsForApproval(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.holdPriced(1, 8000)
+	s.payPriced("pi_1", 3000)
+	policy := approval.Policy{Tenant: tenant, Rules: []approval.Rule{{Op: ledger.OpReverse, Above: 100}}}
+	s.must(s.Approvals.SetPolicy(t.Context(), policy, ledger.Caller{Person: "ana"}))
+
+	p := b.send("show?view=refund-order", "id", "priced", "payment", "pi_1", "payment_amount", "2.00", cardAmount, "3.00", "reason", "torn")
+	p.has(t, "This will wait for 1 approval.")
+	b.fill(p).has(t, ">waiting<")
+	s.wantRefunded("card-1", 0)
+}
+
+func TestOrderWithoutBenefitsHasAVerdict(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.must(s.api.HoldOrder(t.Context(), &cofferv1.HoldOrderRequest{
+		OrderId: "priced", Revision: 1, TotalMinor: new(int64(3000)), Currency: "BRL", Ttl: durationpb.New(time.Hour),
+	}))
+	s.payPriced("pi_1", 3000)
+	b.send("search", "q", "priced").has(t, "Ship revision 1.", "refund-order?")
+	b.open("refund-order?id=priced").has(t, "Amount of the payment")
+
+	s.reversePriced("dispute", "pi_1", 1000)
+	b.open(pricedPage).has(t, ">underpaid<", "Open case: Order underpaid")
 }
 
 func TestRefundPreviewNamesWhatItLeavesOut(t *testing.T) {

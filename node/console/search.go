@@ -62,6 +62,10 @@ func (v *visit) search() (*page, error) {
 		d.Next = v.To("search", "q", q, "page", token)
 	}
 
+	if len(d.Rows) == 0 && err == nil {
+		d.Rows, err = v.orderWithoutBenefits(q)
+	}
+
 	d.Archived = res.GetArchiveOmitted()
 	if name, value, ok := search.Attribute(d.Query); ok {
 		d.Attribute = name + "=" + value
@@ -78,6 +82,14 @@ func (v *visit) search() (*page, error) {
 		return p, nil
 	}
 	return nil, nil //nolint:nilnil // already redirected
+}
+
+// orderWithoutBenefits finds an order that no index of reservations lists.
+func (v *visit) orderWithoutBenefits(id string) ([]searchResult, error) {
+	if _, err := v.reservations.GetOrder(v.ctx, &cofferv1.GetOrderRequest{OrderId: id}); err != nil {
+		return nil, ignoreFailedLookup(err)
+	}
+	return []searchResult{{"Order", id, v.To("order", "id", id), "No funds were held"}}, nil
 }
 
 // orderResults returns one row for each order and charge in res.
