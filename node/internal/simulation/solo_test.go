@@ -80,12 +80,16 @@ func startSolos(a *agent) {
 		}
 		a.spawn(strings.ReplaceAll(name, " ", "-"), a.home, roleShop, func(a *agent) {
 			a.pause(0, arrivalPeriod/2)
-			operator := *a
-			operator.role = roleOperator
-			solos[name](&solo{agent: a, account: a.openAccount(a.topic), operator: &operator, benefit: "coupon"})
+			solos[name](newSolo(a))
 			a.note(name)
 		})
 	}
+}
+
+func newSolo(a *agent) *solo {
+	operator := *a
+	operator.role = roleOperator
+	return &solo{agent: a, account: a.openAccount(a.topic), operator: &operator, benefit: "coupon"}
 }
 
 // another returns the solo with a second order or job, which appears in the same story.
