@@ -1,0 +1,298 @@
+package totals
+
+import (
+	"cmp"
+	"slices"
+)
+
+// books is the shop's record of what it has sent and been told. It knows arithmetic, and no rule of Coffer.
+type books struct {
+	// last is the highest revision that was sent, and cart the last HoldOrder if it was accepted.
+	last int
+	cart event
+	// gross has the total of each accepted revision before all refunds, and due what the shop was told to charge for it.
+	gross, due [maxRevision + 1]int
+
+	payments [maxPayment + 1]payment
+	refunds  [maxRefund + 1]giveback
+	// accepted is the excess that a person has accepted, for as long as it stays the same.
+	accepted       int
+	frozen, voided bool
+}
+
+type payment struct {
+	revision, amount           int
+	succeeded, stated, foreign bool
+	registered                 bool
+}
+
+// giveback is a refund or a reversal.
+type giveback struct {
+	event
+	// value is by how much it lowers the order's price.
+	value int
+	// disputed has, for a refund of everything, what it could not give back of each payment because that had gone back
+	// already. repaid marks the payments of which it has given back the rest.
+	disputed [maxPayment + 1]int
+	repaid   [maxPayment + 1]bool
+	undone   bool
+}
+
+// record enters an event that has led from one view to the next.
+func (b *books) record(e event, got answer, before, after view) {
+	if e.kind == holds {
+		b.last, b.cart = e.revision, event{}
+	}
+	if got.refusal != "" {
+		return
+	}
+
+	switch e.kind {
+	case holds:
+		b.cart = e
+		b.gross[e.revision] = e.amount + b.refundedValue()
+		b.due[e.revision] = got.due
+	case registers, pays, commits:
+		b.recordPayment(e)
+	case refunds, refundsAll, reverses:
+		b.recordGiveback(e, before, after)
+	case undoes:
+		b.refunds[e.refund].undone = true
+	case accepts:
+		b.accepted = before.excess()
+	case releases:
+		b.cart = event{}
+	case freezes:
+		b.frozen = true
+	case voids:
+		b.voided = true
+	}
+
+	if b.excess(after) != b.accepted || b.hasForeignMoney() {
+		b.accepted = 0
+	}
+}
+
+func (b *books) recordPayment(e event) {
+	p := &b.payments[e.payment]
+	switch {
+	case e.amount != 0:
+		p.amount, p.stated = max(p.amount, e.amount), true
+	case e.revision > p.revision:
+		p.amount += b.due[e.revision]
+	}
+
+	p.revision = max(p.revision, e.revision)
+	p.succeeded = p.succeeded || e.kind != registers
+	p.registered = p.registered || e.via == byRegistration
+	p.foreign = e.foreign
+}
+
+func (b *books) recordGiveback(e event, before, after view) {
+	r := giveback{event: e, undone: b.refunds[e.refund].undone}
+	switch e.kind {
+	case refunds:
+		r.value = e.amount + before.spent.sum() - after.spent.sum()
+		if e.isMoneyAlone() { // the shop pays an excess back before it gives anything away
+			r.value = max(0, e.amount-max(0, before.excess(), b.accepted))
+		}
+	case refundsAll:
+		for id := range b.payments {
+			r.repaid[id], r.disputed[id] = b.standing(id) > 0, b.reversed(id)
+		}
+	}
+	b.refunds[e.refund] = r
+}
+
+// has reports whether a refund or reversal that is in effect matches.
+func (b *books) has(matches func(giveback) bool) bool {
+	return slices.ContainsFunc(b.refunds[:], func(r giveback) bool { return r.kind != 0 && !r.undone && matches(r) })
+}
+
+func (b *books) refundedValue() (value int) {
+	for _, r := range b.refunds {
+		if !r.undone {
+			value += r.value
+		}
+	}
+	return value
+}
+
+// price returns what the customer has to give for the goods of a revision that have not come back.
+func (b *books) price(revision int) int {
+	if b.isCancelled() {
+		return 0
+	}
+	return max(0, b.gross[revision]-b.refundedValue())
+}
+
+// excess returns how much more the customer has given than the paid revision costs.
+func (b *books) excess(v view) int { return v.spent.sum() + b.bank() - b.price(v.paid) }
+
+// standing returns how much of a payment the shop has.
+func (b *books) standing(id int) int {
+	if !b.payments[id].succeeded {
+		return 0
+	}
+
+	left := b.payments[id].amount
+	for _, r := range b.refunds {
+		switch {
+		case r.undone:
+		case r.repaid[id]:
+			left = min(left, r.disputed[id])
+		case r.kind == refunds && r.payment == id:
+			left -= r.amount
+		}
+	}
+	return max(0, left-b.reversed(id))
+}
+
+func (b *books) reversed(id int) (sum int) {
+	for _, r := range b.refunds {
+		if r.kind == reverses && r.payment == id && !r.undone {
+			sum += cmp.Or(r.amount, b.payments[id].amount)
+		}
+	}
+	return sum
+}
+
+// bank returns how much the shop has of all payments.
+func (b *books) bank() (sum int) {
+	for id := range b.payments {
+		sum += b.standing(id)
+	}
+	return sum
+}
+
+func (b *books) hasForeignMoney() bool {
+	for id, p := range b.payments {
+		if p.foreign && b.standing(id) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// isUntold reports whether the shop has refunded a line without saying what the bank gave back.
+func (r giveback) isUntold() bool { return r.line && r.amount == 0 }
+
+func (b *books) hasUntoldRefund() bool { return b.has(giveback.isUntold) }
+
+func (b *books) isCancelled() bool {
+	return b.has(func(r giveback) bool { return r.kind == refundsAll })
+}
+
+// undoMayWait reports whether the order lacks a share that an undo is to take back once an edit is decided.
+func (b *books) undoMayWait(v view) bool {
+	undone := func(r giveback) bool { return r.kind == refunds && r.undone && !r.isMoneyAlone() }
+	return v.verdict == underpaid && v.revision > v.paid && slices.ContainsFunc(b.refunds[:], undone)
+}
+
+func (b *books) hasPaymentInFlight() bool {
+	return slices.ContainsFunc(b.payments[:], func(p payment) bool { return p.registered && !p.succeeded })
+}
+
+func (b *books) nextRefund() int {
+	return 1 + slices.IndexFunc(b.refunds[1:], func(r giveback) bool { return r.kind == 0 })
+}
+
+// complete gives an event its IDs and its route, and reports whether it can happen at a shop with these books.
+func (b *books) complete(e event, w world, v view) (_ event, possible bool) {
+	switch e.kind {
+	case holds:
+		e.revision = b.last + 1
+		return e, e.revision <= maxRevision && !b.isCancelled()
+	case reloads:
+		e = b.cart
+		e.kind = reloads
+		return e, e.revision != 0
+	case registers, pays, commits:
+		if b.isCancelled() && e.revision > v.paid { // nobody can say what the edit of a refunded order costs
+			return e, false
+		}
+		return b.completePayment(e)
+	case refunds, refundsAll, reverses:
+		e.refund = b.nextRefund()
+		e.via = b.routeOfGiveback(e, v)
+		return e, e.refund < maxRefund && b.canGiveBack(e, w, v)
+	case undoes:
+		r := b.refunds[e.refund]
+		e.via, e.payment = r.via, r.payment
+		return e, v.revision > 0 && e.refund <= b.nextRefund() && r.via != byRegistration
+	case accepts:
+		return e, v.differences != ""
+	case freezes:
+		return e, !b.frozen
+	case voids:
+		return e, !b.voided && v.held[gift] > 0
+	default:
+		return e, b.last > 0
+	}
+}
+
+func (b *books) completePayment(e event) (_ event, possible bool) {
+	p := b.payments[e.payment]
+	due := b.due[e.revision]
+	if b.gross[e.revision] == 0 || e.amount == 0 && due <= 0 {
+		return e, false
+	}
+
+	if p.registered && !p.succeeded { // its own channel reports it
+		e.via = byRegistration
+		return e, e.kind == pays && !e.foreign && e.revision == p.revision && e.amount == p.amount
+	}
+	if e.kind == commits || e.foreign || p.succeeded && e.via == byRegistration {
+		e.via = byCall
+	}
+	if e.via == byRegistration {
+		e.amount = cmp.Or(e.amount, due)
+	}
+
+	switch {
+	case e.kind == registers:
+		return e, e.via == byRegistration && p.revision == 0
+	case p.revision == 0:
+		return e, true
+	case e.foreign != p.foreign:
+		return e, false
+	case e.revision == p.revision && (e.amount == 0 || e.amount == p.amount):
+		return e, true
+	}
+
+	// Only an authorization of which nothing has gone back can be raised.
+	untouched := !p.registered && !p.foreign && b.standing(e.payment) == p.amount
+	raises := e.amount == 0 || e.amount > p.amount
+	return e, untouched && raises && (e.revision == p.revision || e.revision > p.revision && e.kind == commits)
+}
+
+// routeOfGiveback returns the event's route if that can carry it, and otherwise byCall.
+func (b *books) routeOfGiveback(e event, v view) route {
+	fitsPayment := b.payments[e.payment].registered && e.amount < b.standing(e.payment) && !b.refunds[e.refund].undone
+	waitsForEdit := e.benefits.sum() > 0 && v.held.sum() > 0
+
+	carries := [routes]bool{
+		byFact:         e.kind != refundsAll && !e.line,
+		byRegistration: fitsPayment && !e.line && !waitsForEdit,
+		byRefund:       e.keep && e.amount == 0,
+	}
+	if carries[e.via] {
+		return e.via
+	}
+	return byCall
+}
+
+func (b *books) canGiveBack(e event, w world, v view) bool {
+	switch {
+	case e.kind == reverses: // also before the payment's success
+		return v.revision > 0
+	case e.kind == refundsAll:
+		return v.verdict == ship && b.accepted <= 0 || v.verdict == underpaid
+	case v.verdict != ship && v.verdict != overpaid, b.standing(e.payment) < max(1, e.amount):
+		return false
+	case e.line:
+		return w.quoted[coupon] && v.spent[coupon] > 0 && !b.has(func(r giveback) bool { return r.line })
+	default:
+		return e.benefits.beyond(v.spent) == amounts{}
+	}
+}

@@ -1,0 +1,195 @@
+package totals
+
+// The benefits of the order.
+const (
+	coupon = iota
+	gift
+	benefits
+)
+
+// Bounds of the world. Revisions, payments and refunds count from 1.
+const (
+	maxRevision = 5
+	p1, p2, p3  = 1, 2, 3
+	// maxPayment and maxRefund are kept for following the advice of a verdict.
+	maxPayment = 4
+	maxRefund  = 6
+
+	// funds is the initial balance of the campaign and of the gift card.
+	funds = 9
+	// lineShare is what a benefit with a quote pays for the line "x". Its rest is for the line "y".
+	lineShare = 2
+)
+
+// amounts has an amount for each benefit.
+type amounts [benefits]int
+
+func (a amounts) sum() int { return a[coupon] + a[gift] }
+
+func (a amounts) plus(b amounts) amounts { return amounts{a[coupon] + b[coupon], a[gift] + b[gift]} }
+
+func (a amounts) minus(b amounts) amounts { return amounts{a[coupon] - b[coupon], a[gift] - b[gift]} }
+
+// beyond returns by how much each amount exceeds that of b.
+func (a amounts) beyond(b amounts) amounts {
+	return amounts{max(0, a[coupon]-b[coupon]), max(0, a[gift]-b[gift])}
+}
+
+// world is what no event changes.
+type world struct {
+	// strict gives the campaign late_commit=reject.
+	strict bool
+	// apart keeps the campaign from sharing a transaction, so that the order goes through its phases.
+	apart  bool
+	quoted [benefits]bool
+}
+
+type kind uint8
+
+const (
+	holds      kind = iota + 1 // HoldOrder, of the next revision
+	reloads                    // the last HoldOrder is repeated
+	checks                     // CheckCode
+	registers                  // StartPayment
+	pays                       // a reported success
+	commits                    // CommitOrder without paid
+	refunds                    // goods come back, or the shop gives goodwill
+	refundsAll                 // RefundOrder of everything
+	reverses                   // a payment goes back
+	undoes                     // a refund or reversal is taken back
+	accepts                    // a person accepts the difference
+	releases                   // ReleaseOrder
+	expires                    // the holds' time to live passes
+	freezes                    // the gift card's wallet is frozen
+	voids                      // the gift card's grant is taken back
+)
+
+// route is the way in which Coffer hears of a payment, a refund or a reversal.
+type route uint8
+
+const (
+	byCall route = iota
+	byFact
+	byRegistration
+	// byRefund reports a chargeback as RefundOrder of everything with keep_wallets, and is otherwise like byCall.
+	byRefund
+	routes
+)
+
+// event is a message to Coffer, or something that happens in the world.
+type event struct {
+	kind kind
+	via  route
+	// refund is the ID of a refund or reversal.
+	revision, payment, refund int
+	// amount is a revision's total, or the money that moves at the bank. 0 states none.
+	amount int
+	// benefits is what a revision asks for, or what a refund returns.
+	benefits amounts
+
+	upTo      bool // the gift card pays what it can
+	misplaced bool // each code is typed into the field of the other
+	foreign   bool // the payment has another currency
+	line      bool // the refund is of the line "x"
+	keep      bool // the reversal leaves the gift card spent
+}
+
+func (e event) isMoneyAlone() bool { return !e.line && e.benefits.sum() == 0 }
+
+func hold(total, ofCoupon, ofGift int) event {
+	return event{kind: holds, amount: total, benefits: amounts{ofCoupon, ofGift}}
+}
+
+func pay(payment, revision, amount int) event {
+	return event{kind: pays, payment: payment, revision: revision, amount: amount}
+}
+
+func commit(payment, revision, amount int) event {
+	return event{kind: commits, payment: payment, revision: revision, amount: amount}
+}
+
+func register(payment, revision, amount int) event {
+	return event{kind: registers, payment: payment, revision: revision, amount: amount}
+}
+
+func refund(payment, amount, ofCoupon, ofGift int) event {
+	return event{kind: refunds, payment: payment, amount: amount, benefits: amounts{ofCoupon, ofGift}}
+}
+
+func refundLine(payment, amount int) event {
+	return event{kind: refunds, payment: payment, amount: amount, line: true}
+}
+
+// cancel is a reversal that returns the gift card, and chargeback one that does not.
+func cancel(payment, amount int) event {
+	return event{kind: reverses, payment: payment, amount: amount}
+}
+
+func chargeback(payment, amount int) event {
+	return event{kind: reverses, payment: payment, amount: amount, keep: true}
+}
+
+func undo(refund int) event { return event{kind: undoes, refund: refund} }
+
+func upTo(e event) event      { e.upTo = true; return e }
+func misplaced(e event) event { e.misplaced = true; return e }
+func foreign(e event) event   { e.foreign = true; return e }
+
+var (
+	reload    = event{kind: reloads}
+	checkCode = event{kind: checks}
+	refundAll = event{kind: refundsAll}
+	accept    = event{kind: accepts}
+	release   = event{kind: releases}
+	expire    = event{kind: expires}
+	freeze    = event{kind: freezes}
+	void      = event{kind: voids}
+)
+
+// The verdicts.
+const (
+	unpaid    = "UNPAID"
+	ship      = "SHIP"
+	underpaid = "UNDERPAID"
+	overpaid  = "OVERPAID"
+	refunded  = "REFUNDED"
+	review    = "REVIEW"
+)
+
+// absent stands for an amount that a response leaves out.
+const absent = -1
+
+// figures is what a response says about the order.
+type figures struct {
+	revision, total, due int
+	holdsEnded           bool
+
+	verdict          string
+	paid, difference int
+}
+
+// excess returns the difference with its sign.
+func (f figures) excess() int {
+	if f.verdict == underpaid {
+		return -f.difference
+	}
+	return f.difference
+}
+
+// answer is the response to an event. Only the calls on a whole order have figures and notes.
+type answer struct {
+	refusal string
+	figures
+	note, refundNote bool
+	// shares is what a refund or reversal says that it has returned.
+	shares amounts
+}
+
+// view is what the shop can read after an event.
+type view struct {
+	figures
+	spent, held amounts
+	standing    [maxPayment + 1]int
+	// differences lists the open cases about a difference, such as "UNDERPAID 3", and otherCases the kinds of the rest.
+	differences, otherCases string
+}

@@ -1,0 +1,147 @@
+package totals
+
+import (
+	"fmt"
+	"strings"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+const succeeded = cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED
+
+func paymentID(n int) string { return when(n != 0, fmt.Sprint("p", n)) }
+
+func refundID(n int) string { return fmt.Sprint("r", n) }
+
+// submit completes and sends a fact.
+func (p *product) submit(e event, f *cofferv1.NewFact, flags ...any) {
+	f.Source, f.EventId, f.OrderId = "shop", fmt.Sprint("e", len(p.at.events())), orderID
+	f.AmountMinor = e.stated()
+	name := strings.ReplaceAll(strings.TrimPrefix(f.GetKind().String(), "FACT_KIND_"), "_", "-")
+
+	res := call(p, p.facts.SubmitFacts, &cofferv1.SubmitFactsRequest{Facts: []*cofferv1.NewFact{f}},
+		"fact submit shop", f.GetEventId(), strings.ToLower(name), "o --reference", f.GetReferenceId(),
+		when(e.amount != 0, "--amount", e.amount, "--currency", currency), fmt.Sprintln(flags...))
+	for _, result := range res.GetResults() {
+		p.at.got.refusal = result.GetError().GetReason()
+	}
+}
+
+// register starts a payment, which supersedes any other that is in flight.
+func (p *product) register(e event) {
+	request := &cofferv1.StartPaymentRequest{
+		PaymentId: paymentID(e.payment), OrderId: orderID, Revision: uint64(e.revision), AmountMinor: int64(e.amount),
+		Currency: currency, Channel: "acme",
+	}
+	for id, other := range p.at.books.payments {
+		if other.registered && !other.succeeded {
+			request.Supersedes = paymentID(id)
+		}
+	}
+
+	call(p, p.payments.StartPayment, request,
+		"payment start", request.GetPaymentId(), "--order o --channel acme --currency", currency, "--revision", e.revision,
+		"--amount", e.amount, when(request.GetSupersedes() != "", "--supersedes", request.GetSupersedes()))
+}
+
+func (p *product) pay(e event) {
+	id := paymentID(e.payment)
+	switch e.via {
+	case byFact:
+		f := &cofferv1.NewFact{Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, ReferenceId: id, Revision: uint64(e.revision)}
+		p.submit(e, f, "--revision", e.revision)
+
+	case byRegistration:
+		if !p.at.books.payments[e.payment].registered {
+			p.register(e)
+		}
+		call(p, p.payments.ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: id, Result: succeeded},
+			"payment report", id, "--result succeeded")
+
+	default:
+		request := &cofferv1.CommitOrderRequest{
+			OrderId: orderID, PaymentId: id, Revision: uint64(e.revision), Paid: e.kind == pays, AmountMinor: e.stated(),
+			Currency: when(e.foreign, "KRW"),
+		}
+		call(p, p.orders.CommitOrder, request, "order commit o --payment", id, "--revision", e.revision, when(e.kind == pays, "--paid"),
+			when(e.amount != 0, "--payment-amount", e.amount), when(e.foreign, "--currency KRW"))
+	}
+}
+
+func (p *product) refund(e event) {
+	id, of := refundID(e.refund), paymentID(e.payment)
+	var lines []*cofferv1.FactLine
+	var lineFlags, benefitFlags string
+	shares := map[string]int64{}
+	for k, amount := range e.benefits {
+		if amount > 0 {
+			shares[keys[k]] = int64(amount)
+			lines = append(lines, &cofferv1.FactLine{BenefitKey: keys[k], AmountMinor: int64(amount)})
+			lineFlags += fmt.Sprintf(" --line %s=%d", keys[k], amount)
+			benefitFlags += fmt.Sprintf(" --benefit %s=%d", keys[k], amount)
+		}
+	}
+
+	switch e.via {
+	case byFact:
+		f := &cofferv1.NewFact{Kind: cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, ReferenceId: id, PaymentId: of, Lines: lines}
+		p.submit(e, f, "--payment", of, lineFlags)
+
+	case byRegistration:
+		call(p, p.payments.RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: of, RefundId: id, AmountMinor: int64(e.amount), Lines: lines},
+			"payment refund", of, "--refund", id, "--amount", e.amount, lineFlags)
+		call(p, p.payments.ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: of, RefundId: id, Result: succeeded},
+			"payment report", of, "--refund", id, "--result succeeded")
+
+	default:
+		request := &cofferv1.RefundOrderRequest{
+			OrderId: orderID, RefundId: id, PaymentId: of, PaymentAmountMinor: e.stated(), AmountsMinor: shares, Everything: e.kind == refundsAll,
+		}
+		if e.line {
+			request.Lines = []*cofferv1.RefundLine{{LineId: "x", Quantity: 1}}
+		}
+		call(p, p.orders.RefundOrder, request, "order refund o --refund", id, when(of != "", "--payment", of), benefitFlags,
+			when(e.amount != 0, "--payment-amount", e.amount), when(e.line, "--item x=1"), when(e.kind == refundsAll, "--all"))
+	}
+}
+
+func (p *product) reverse(e event) {
+	id, of, amountFlag := refundID(e.refund), paymentID(e.payment), when(e.amount != 0, "--amount", e.amount)
+	wallets, walletsFlag := cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN, "--wallets return"
+	if e.keep {
+		wallets, walletsFlag = cofferv1.ReversalWallets_REVERSAL_WALLETS_KEEP, "--wallets keep"
+	}
+
+	switch e.via {
+	case byFact:
+		f := &cofferv1.NewFact{Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_REVERSED, ReferenceId: id, PaymentId: of, Wallets: wallets}
+		p.submit(e, f, "--payment", of, walletsFlag)
+
+	case byRefund:
+		request := &cofferv1.RefundOrderRequest{OrderId: orderID, RefundId: id, PaymentId: of, Everything: true, KeepWallets: true}
+		call(p, p.orders.RefundOrder, request, "order refund o --all --keep-wallets --refund", id, "--payment", of)
+
+	case byRegistration: // ReversePayment under the same ID returns the benefits, and the money counts once
+		request := &cofferv1.RefundPaymentRequest{PaymentId: of, RefundId: id, AmountMinor: int64(e.amount), Chargeback: true}
+		call(p, p.payments.RefundPayment, request, "payment refund", of, "--chargeback --refund", id, amountFlag)
+		fallthrough
+
+	default:
+		request := &cofferv1.ReversePaymentRequest{OrderId: orderID, ReversalId: id, PaymentId: of, AmountMinor: e.stated(), Wallets: wallets}
+		call(p, p.orders.ReversePayment, request, "order reverse-payment o --reversal", id, "--payment", of, amountFlag, walletsFlag)
+	}
+}
+
+func (p *product) undo(e event) {
+	id := refundID(e.refund)
+	switch {
+	case e.via == byFact:
+		p.submit(e, &cofferv1.NewFact{Kind: cofferv1.FactKind_FACT_KIND_REFUND_CANCELLED, ReferenceId: id})
+	case e.via == byCall && p.at.books.refunds[e.refund].kind == reverses:
+		call(p, p.orders.ReversePayment, &cofferv1.ReversePaymentRequest{OrderId: orderID, ReversalId: id, Undo: true},
+			"order reverse-payment o --undo --reversal", id)
+	default:
+		call(p, p.orders.RefundOrder, &cofferv1.RefundOrderRequest{OrderId: orderID, RefundId: id, Undo: true},
+			"order refund o --undo --refund", id)
+	}
+}

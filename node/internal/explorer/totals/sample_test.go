@@ -1,0 +1,37 @@
+package totals
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+)
+
+// cmd/coffer/internal/scripts runs the sample, so the commands that a fault prints are known to lead to the same order.
+func TestPrintsScripts(t *testing.T) {
+	t.Parallel()
+	s := &search{product: newProduct(t, world{quoted: [benefits]bool{coupon: true}})}
+	events := []event{
+		checkCode, upTo(hold(12, 3, 3)), expire, pay(p1, 1, 7), accept, refundLine(p1, 1), refund(p1, 1, 0, 1), undo(2), cancel(p1, 1),
+		undo(3), chargeback(p1, 0),
+	}
+
+	var stories []string
+	for via := range routes {
+		at, f := s.follow(routed(events, via))
+		if f != nil {
+			t.Fatalf("%s is wrong: %s\n%s", f.what, f.detail, at.script())
+		}
+		stories = append(stories, fmt.Sprintf("story\n----\n\n%s\norder get o | order.total_minor order.difference_minor\n----\n"+
+			"total_minor=%d difference_minor=%d\n", at.script(), at.seen.total, at.seen.difference))
+	}
+
+	const path = "../testdata/totals.txt"
+	printed := strings.Join(stories, "\n")
+	if os.Getenv("COFFER_TEST_SAMPLES") == "write" {
+		s.must(os.WriteFile(path, []byte(printed), 0o600))
+	}
+	if stored, err := os.ReadFile(path); err != nil || string(stored) != printed {
+		t.Errorf("%s is outdated (%v); COFFER_TEST_SAMPLES=write replaces it with\n%s", path, err, printed)
+	}
+}
