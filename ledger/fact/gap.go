@@ -44,7 +44,7 @@ func (p *planner) planGap(f *Row) Verdict {
 	}
 
 	evidence, currency := h.DescribeGap(gap, benefits)
-	v.Code, v.Reason = gapCodes[gap.Verdict], ledger.Truncate(evidence, maxReasonText)
+	v.Code, v.Reason = gapCodes[gap.Verdict], ledger.Truncate("order "+excerpt(f.Order)+": "+evidence, maxReasonText)
 	if currency != "" {
 		v.Stake.add(gap.Size(), currency)
 	}

@@ -62,3 +62,20 @@ func (c cart) leastBenefits() (fixed, paidUpTo int64) {
 	}
 	return fixed, paidUpTo
 }
+
+// oldQuoteNote warns the sender of an edit that has raised the total and a quoted benefit, without a new quote. The old
+// lines would share what the benefit pays for the new ones.
+func oldQuoteNote(c call) string {
+	if c.command.Cart.Total == nil || !c.History.RaisesTotal() {
+		return ""
+	}
+
+	for _, b := range c.command.Cart.Benefits {
+		l, a := c.History.Current().Line(b.Key), revision.Active(c.benefit(b.Key))
+		raised := l != nil && a != nil && revision.IsPaid(a) && l.Amount > a.Leg.Committed
+		if raised && a.Quoted() && b.Quote == nil {
+			return "benefit " + ledger.Excerpt(b.Key) + " is raised without a new quote, so its earlier lines will share the increase"
+		}
+	}
+	return ""
+}

@@ -35,6 +35,12 @@ func (r *Revision) priced() bool { return r != nil && r.Price != nil }
 // HasTotal reports whether the paid revision states a total.
 func (h *History) HasTotal() bool { return h.judged().priced() }
 
+// RaisesTotal reports whether the current revision costs more than the paid one.
+func (h *History) RaisesTotal() bool {
+	current, paid := h.Current(), h.InForce()
+	return current.priced() && paid.priced() && current.Price.gross() > paid.Price.gross()
+}
+
 // completePrice records the circumstances under which a new revision states its total.
 func (h *History) completePrice(r *Revision, benefits Benefits) {
 	_, known := h.Received(r.Price.Currency, benefits)

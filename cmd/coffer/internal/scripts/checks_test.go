@@ -72,11 +72,6 @@ func toldRefund(x exchange, key ledger.OrderKey) (amount int64) {
 // asksForUntoldAmount reports whether a call may refund benefits of an order, now or later, without telling how much.
 func asksForUntoldAmount(x exchange, order string) bool {
 	switch r := x.response.(type) {
-	case interface{ GetOrder() *cofferv1.Order }:
-		refund := r.GetOrder().GetRefund()
-		waits := refund.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_WAITING
-		return x.order() == order && (waits || refund.GetNote() != "")
-
 	case *cofferv1.RefundPaymentResponse:
 		return r.GetPayment().GetOrderId() == order
 
@@ -86,6 +81,11 @@ func asksForUntoldAmount(x exchange, order string) bool {
 
 	case *cofferv1.ExecuteResponse, *cofferv1.ApproveResponse: // a repair, or a refund that needed approval
 		return true
+
+	case interface{ GetOrder() *cofferv1.Order }:
+		refund := r.GetOrder().GetRefund()
+		waits := refund.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_WAITING
+		return x.order() == order && (waits || refund.GetNote() != "")
 
 	default:
 		return false
