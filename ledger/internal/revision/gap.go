@@ -178,7 +178,7 @@ func (h *History) describeAmounts(r *Revision, benefits Benefits) (parts []strin
 		parts = append(parts, "a payment in another currency or of an unknown amount is not counted")
 	}
 	if r.Price.Unclear {
-		parts = append(parts, "an earlier payment or refund has not stated its amount")
+		parts = append(parts, "when it was held, a benefit was archived, or a payment or refund had not stated its amount")
 	}
 	return parts
 }

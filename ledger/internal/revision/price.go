@@ -54,7 +54,7 @@ func (h *History) completePrice(r *Revision, benefits Benefits) {
 // false if that is unknown.
 func (h *History) Received(currency string, benefits Benefits) (amount int64, known bool) {
 	amount, unknown := h.sumPayments(currency, h.arrived)
-	if unknown > 0 || amount > 0 && h.hasRefundWithoutAmount(benefits) {
+	if unknown > 0 || h.lacksArchived(benefits) || amount > 0 && h.hasRefundWithoutAmount(benefits) {
 		return 0, false
 	}
 	return amount + h.notToCharge(currency, benefits), true
@@ -142,12 +142,16 @@ func (h *History) due(r *Revision, benefits Benefits) (amount int64, known bool)
 			amount -= lacks
 		}
 	}
-	return max(0, amount), unknown == 0 && !r.Price.Unclear && !r.lacksArchived(benefits)
+	return max(0, amount), unknown == 0 && !r.Price.Unclear && !h.lacksArchived(benefits)
 }
 
-// lacksArchived reports whether a benefit of r is in the archive, so that its amounts are not at hand.
-func (r *Revision) lacksArchived(benefits Benefits) bool {
-	return slices.ContainsFunc(r.Lines, func(l Line) bool { return benefits.Attempt(&l) == nil })
+// lacksArchived reports whether a benefit that was bought is in the archive, so that its amounts are not at hand. A later
+// revision has no line for it, but its total still counts it.
+func (h *History) lacksArchived(benefits Benefits) bool {
+	return slices.ContainsFunc(benefits, func(res *ledger.Reservation) bool {
+		boughtIt := func(r Revision) bool { return r.Line(res.Key.Benefit) != nil && h.bought(r.Number) }
+		return len(res.Attempts) == 0 && slices.ContainsFunc(h.Revisions, boughtIt)
+	})
 }
 
 // CheckCurrency rejects a total in another currency than the order was paid in.

@@ -113,7 +113,7 @@ func (h *History) compareAmounts(r *Revision, benefits Benefits) Gap {
 	total := h.total(r, benefits)
 
 	gap := Gap{Amount: given - total, Doubts: unknown}
-	if r.lacksArchived(benefits) || r.Price.Unclear && given > 0 {
+	if h.lacksArchived(benefits) || r.Price.Unclear && given > 0 {
 		gap.Doubts++
 	}
 	refunded := h.refundedAsWhole(r) || total == 0 && r.Price.Total > 0

@@ -1,0 +1,29 @@
+package revision
+
+import (
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Scripts have no archive. A discount of 10 and a payment of 90 have bought the first revision.
+func TestEditBesideAnArchivedBenefit(t *testing.T) {
+	benefits := Benefits{{Key: ledger.OrderKey{Benefit: "coupon"}, Archive: 1}}
+	h := History{Accepted: 1, Decided: 1, Format5: true, Format6: true, Revisions: []Revision{{
+		Number: 1, Price: &Price{Total: 100, Currency: "USD", Due: 90},
+		Lines: []Line{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
+	}}}
+	h.Spent("p1", 1, "", benefits)
+
+	h.Accept(Revision{Number: 2, Price: &Price{Total: 120, Currency: "USD"}}, benefits)
+	if due := h.Bill(time.Time{}, benefits).Due; due != nil {
+		t.Errorf("%d is due, although the discount is unknown", *due)
+	}
+
+	h.Spent("p2", 2, "", benefits)
+	h.StateAmount("p2", AmountOf(new(int64(30)), "", 2))
+	if got := h.Bill(time.Time{}, benefits).Verdict; got != ledger.VerdictReview {
+		t.Errorf("verdict = %d, want %d", got, ledger.VerdictReview)
+	}
+}
