@@ -15,7 +15,12 @@ import (
 // runOrderStep runs or compensates a step on a whole order.
 func (r *Runner) runOrderStep(ctx context.Context, c *saga.Call, cmd ledger.Command, reply *saga.Reply) {
 	if c.Message == saga.Cancel && cmd.Op != ledger.OpReleaseOrder {
-		r.refundOrder(ctx, c, cmd.Key, reply)
+		switch reversed, err := r.reversePayment(ctx, c, cmd.Key); {
+		case err != nil:
+			setErrorReply(err, reply)
+		case !reversed:
+			r.refundOrder(ctx, c, cmd.Key, reply)
+		}
 		return
 	}
 	if c.Message == saga.Cancel {
@@ -83,7 +88,7 @@ func (r *Runner) holdsOrder(ctx context.Context, c *saga.Call) (bool, error) {
 		return false, rej
 	}
 	res, err := r.do(ctx, cmd)
-	if errors.As(err, &rej) && !rej.Code.Retryable() && rej.Code != ledger.Fenced && rej.Code.Info().Class != ledger.ClassInternal {
+	if isDefinite(err) {
 		return false, nil // the revision was rejected, released or superseded
 	}
 	if err != nil || len(res.Order.Benefits) == 0 || r.effects == nil {
@@ -92,6 +97,41 @@ func (r *Runner) holdsOrder(ctx context.Context, c *saga.Call) (bool, error) {
 	b := &res.Order.Benefits[0]
 	e, err := r.effects.StepEffect(ctx, ledger.OrderKey{Tenant: c.Tenant, Order: cmd.Key.Order, Benefit: b.Key}, b.Attempt)
 	return err == nil && !e.Foreign(c), err
+}
+
+// isDefinite reports whether err is the ledger's decision against a command.
+func isDefinite(err error) bool {
+	var r *ledger.Rejection
+	return errors.As(err, &r) && !r.Code.Retryable() && r.Code != ledger.Fenced && r.Code.Info().Class != ledger.ClassInternal
+}
+
+// reversePayment compensates a commit_order step if its order has a total, and reports whether it has. The step counts as
+// a payment there, so the order would still ship if only its benefits returned.
+func (r *Runner) reversePayment(ctx context.Context, c *saga.Call, order ledger.OrderKey) (bool, error) {
+	res, err := r.do(ctx, ledger.ResumeOrder(order.Tenant, order.Order))
+	if err != nil || res.Order.Bill.Total == nil {
+		return false, err
+	}
+
+	// Sending the commit again settles an unknown outcome.
+	try := *c
+	try.Message = saga.Try
+	commit, rej := try.Command()
+	if rej != nil {
+		return false, rej
+	}
+	switch _, err := r.do(ctx, commit); {
+	case isDefinite(err):
+		return false, nil
+	case err != nil:
+		return false, err
+	}
+
+	reversal := commit
+	reversal.Op = ledger.OpRefundOrder
+	reversal.Cart = &ledger.Cart{Refund: &ledger.RefundRequest{Reversal: true, Everything: true, Payment: commit.ID}}
+	_, err = r.do(ctx, reversal)
+	return true, err
 }
 
 // refundOrder compensates a commit_order step, one benefit at a time.

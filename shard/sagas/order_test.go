@@ -128,3 +128,45 @@ func TestResultOfACommitOmitsALaterEdit(t *testing.T) {
 		t.Errorf("the result is %s", got)
 	}
 }
+
+func TestCancelledCommitLeavesATotalUnpaid(t *testing.T) {
+	t.Parallel()
+	st, to := storetest.New(t), &services{}
+	budget(st)
+	to.Before = func(saga.Body) int { return http.StatusConflict }
+
+	hold := ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: "o"}, TTL: storetest.Reserve("", "", 0).TTL}
+	hold.Cart = &ledger.Cart{
+		Revision: 1, Total: new(int64(10000)), Currency: "BRL",
+		Benefits: []ledger.CartBenefit{{Key: "coupon", Budget: storetest.Budget("SPRING"), Amount: 700, Currency: "BRL"}},
+	}
+	var shop sagas.Executor
+	n := newNode(t, st, to, func(next sagas.Executor) sagas.Executor {
+		shop = orders.New(next, st.Store)
+		return shop
+	})
+	holdCart := func() ledger.Verdict {
+		reply := shop.DoAll(t.Context(), []ledger.Command{hold})[0]
+		if reply.Err != nil {
+			t.Fatal(reply.Err)
+		}
+		return reply.Result.Order.Bill.Verdict
+	}
+	holdCart()
+
+	steps := `{"name":"x","steps":[{"name":"pay","command":"commit_order"},{"name":"shipment","url":"https://ship.example"}]}`
+	if _, _, err := n.Start(t.Context(), request(t, "o", steps)); err != nil {
+		t.Fatal(err)
+	}
+	if s := n.finish(t, st, "o"); s.Status() != saga.Compensated {
+		t.Errorf("the saga is %s\n%s", s.Status(), story(s))
+	}
+
+	if got := st.Totals(storetest.Budget("SPRING")).Reversed; got != 700 {
+		t.Errorf("%d has returned, want 700", got)
+	}
+	if got := holdCart(); got != ledger.VerdictUnpaid {
+		t.Errorf("verdict = %d, want %d", got, ledger.VerdictUnpaid)
+	}
+	st.Audit()
+}
