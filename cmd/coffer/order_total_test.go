@@ -37,6 +37,12 @@ func TestReversalWaitsForApproval(t *testing.T) {
 	contains(t, run("order hold o --total 230 --benefit a,budget=B,amount=200"), "total 230.00 BRL, due 30.00 BRL")
 	contains(t, run("order commit o --paid --payment p --payment-amount 32"), "verdict: OVERPAID by 2.00 BRL, revision 1")
 
+	code, _, errs := s.as(t, operator, strings.Fields("order reverse-payment o --reversal yen --payment p --amount 32 --currency JPY --wallets keep")...)
+	if code == exitOK {
+		t.Error("a reversal in another currency is accepted")
+	}
+	contains(t, errs, "allowed: BRL")
+
 	out := run("order reverse-payment o --reversal back --payment p --amount 32 --wallets return")
 	contains(t, out, "WAITING", "verdict: REVIEW")
 

@@ -57,7 +57,7 @@ func (o *orderReversePayment) Check(given map[string]bool) error {
 // Run executes "coffer order reverse-payment".
 func (o *orderReversePayment) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		flag := amountOfOrder{order: o.Order, payment: o.Payment, flag: "--amount", major: o.Amount, currency: o.Currency}
+		flag := amountOfOrder{order: o.Order, payment: o.Payment, flag: "--amount", major: o.Amount, currency: o.Currency, givesBack: true}
 		amount, _, err := flag.parse(ctx, s)
 		if err != nil {
 			return err
@@ -86,24 +86,19 @@ func checkAmountFlag(given map[string]bool, flag, value string) error {
 type amountOfOrder struct {
 	// payment and currency may be empty. So may major, if the flag is not given.
 	order, payment, flag, major, currency string
+	// givesBack is set for a refund or a reversal, whose request has no currency for the server to check.
+	givesBack bool
 }
 
-// parse returns the amount in minor units, or nil. Unless the currency is given, it asks the order.
+// parse returns the amount in minor units, or nil.
 func (a amountOfOrder) parse(ctx context.Context, s *cli.Server) (minor *int64, currency string, _ error) {
 	if a.major == "" {
 		return nil, "", nil
 	}
 
-	currency = a.currency
-	if currency == "" {
-		res, err := s.GetOrder(ctx, &cofferv1.GetOrderRequest{OrderId: a.order})
-		if err != nil && client.ReasonOf(err) != ledger.ReservationNotFound {
-			return nil, "", s.ExplainUnsent("the currency of order "+a.order, err)
-		}
-		currency = a.currencyIn(res)
-	}
-	if currency == "" {
-		return nil, "", cli.Usagef("%s requires --currency, because the order does not imply one", a.flag)
+	currency, err := a.findCurrency(ctx, s)
+	if err != nil {
+		return nil, "", err
 	}
 
 	amount, err := terminal.ParseMajor(a.flag, a.major, currency)
@@ -111,6 +106,28 @@ func (a amountOfOrder) parse(ctx context.Context, s *cli.Server) (minor *int64, 
 		return nil, "", cli.Usage(err)
 	}
 	return &amount, currency, nil
+}
+
+// findCurrency returns the given currency, or else the one that the order implies.
+func (a amountOfOrder) findCurrency(ctx context.Context, s *cli.Server) (string, error) {
+	if a.currency != "" && !a.givesBack {
+		return a.currency, nil
+	}
+
+	res, err := s.GetOrder(ctx, &cofferv1.GetOrderRequest{OrderId: a.order})
+	if err != nil && client.ReasonOf(err) != ledger.ReservationNotFound {
+		return "", s.ExplainUnsent("the currency of order "+a.order, err)
+	}
+	implied := a.currencyIn(res)
+
+	switch currency := cmp.Or(a.currency, implied); {
+	case currency == "":
+		return "", cli.Usagef("%s requires --currency, because the order does not imply one", a.flag)
+	case implied != "" && currency != implied:
+		return "", cli.Usagef("--currency is %.20q (allowed: %s, the currency of the payment)", currency, implied)
+	default:
+		return currency, nil
+	}
 }
 
 // currencyIn returns the currency of the payment, or else that of the order's total, or "".

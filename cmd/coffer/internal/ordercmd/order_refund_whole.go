@@ -38,7 +38,7 @@ func (o *orderRefund) refundOrder(ctx context.Context, c *cli.Context, s *cli.Se
 		return err
 	}
 
-	flag := amountOfOrder{order: o.Order, payment: o.Payment, flag: "--payment-amount", major: o.PaymentAmount, currency: o.Currency}
+	flag := amountOfOrder{order: o.Order, payment: o.Payment, flag: "--payment-amount", major: o.PaymentAmount, currency: o.Currency, givesBack: true}
 	paymentAmount, _, err := flag.parse(ctx, s)
 	if err != nil {
 		return err
