@@ -41,13 +41,16 @@ func TestDryRunDoesNothing(t *testing.T) {
 	s.cli(t, "order", "commit", "refunded", "b")
 	s.cli(t, "order", "refund", "refunded", "b", "--refund", "r", "--amount", "4")
 	s.cli(t, "order", "release", "gone", "b")
+	s.cli(t, "order", "hold", "whole", "--total", "10", "--currency", "BRL", "--empty")
+	s.cli(t, "order", "commit", "whole", "--paid", "--payment", "p")
 	s.cli(t, "job", "charge", "charged", "--wallet", "acme", "--amount", "30")
 	s.cli(t, "job", "hold", "held", "--wallet", "acme", "--amount", "30")
 	s.cli(t, "wallet", "grant", "acme", "--amount", "40", "--key", "welcome", "--expires-in", "720h")
 	s.cli(t, "wallet", "plan", "set", "acme", "pro", "--amount", "10", "--every", "month")
 	s.cli(t, "code", "create", "SPRING", "HELLO")
 	state := func() string {
-		return s.cli(t, "ledger", "entries", "SPRING", "--json") + s.cli(t, "ledger", "entries", "acme", "--json") + s.cli(t, "budget", "get", "SPRING", "--json")
+		return s.cli(t, "ledger", "entries", "SPRING", "--json") + s.cli(t, "ledger", "entries", "acme", "--json") + s.cli(t, "budget", "get", "SPRING", "--json") +
+			s.cli(t, "order", "get", "whole", "--json")
 	}
 	s.cli(t, "card", "sell", "--wallet", "gift", "--amount", "9", "--currency", "CREDIT", "--expires-in", "1h", "--key", "sale")
 	until(t, "the note of the new code", func() bool { return strings.Contains(state(), "code.created") })
@@ -83,6 +86,8 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"card extend gift --forever":                          "after",
 		"wallet plan end acme pro":                            "after",
 		"wallet update acme --overdraft 20":                   "after",
+
+		"order reverse-payment whole --reversal v --payment p --wallets keep": "UNPAID",
 	} {
 		tried[strings.Join(strings.Fields(strings.Replace(args, "wallet plan", "plan", 1))[:2], " ")] = true
 		contains(t, s.cli(t, append(strings.Fields(args), "--dry-run")...), "dry run: nothing was done", words)
