@@ -53,6 +53,7 @@ ReservationService/HoldOrder {"order_id":"cart","revision":2,$ttl,"benefits":[{"
 ReservationService/CommitOrder {"order_id":"cart","revision":1,"paid":$bool}
 ReservationService/ReleaseOrder {"order_id":"cart","revision":1}
 ReservationService/RefundOrder {"order_id":"cart","refund_id":"r","everything":true}
+ReservationService/ReversePayment {"order_id":"cart","reversal_id":"v","payment_id":"p","wallets":"REVERSAL_WALLETS_RETURN"}
 ReservationService/Reserve {"order_id":"$id","benefit_key":"b","budget":"ending",$money,$ttl}
 ReservationService/Commit {$benefit}
 ReservationService/Extend {$benefit,"ttl":"500000s"}
