@@ -56,6 +56,7 @@ func sell(t *testing.T, nodes [2]farNode, id ledger.BudgetID, first, count int) 
 func TestScarceCampaignHasOneNode(t *testing.T) {
 	farTest(t, func(t *testing.T, a, b farNode) {
 		const funds, shoppers = 500, 4000
+		const refill, latecomers = 60, 500
 		id := a.limited("sale", 12, funds)
 		a.SetPeers(alternatePeers{0, b})
 		b.SetPeers(alternatePeers{1, a})
@@ -65,18 +66,27 @@ func TestScarceCampaignHasOneNode(t *testing.T) {
 		if got := a.totals(id).Committed; got != funds {
 			t.Errorf("%d are spent, want %d", got, funds)
 		}
-		if got := a.store.Retries() + b.store.Retries(); got > 8 {
-			t.Errorf("%d retries, want at most 8, for the change of nodes", got)
+
+		odd := ledger.BucketID{Budget: id, Index: 1}
+		if got := [2]string{a.router.nodeOf(odd), b.router.nodeOf(odd)}; got != [2]string{"", "other"} {
+			t.Errorf("the nodes send an odd bucket to %q, want it on the first", got)
+		}
+
+		// How often the change of nodes conflicts depends on the scheduler. After it, nothing may.
+		a.must(ledger.Command{Op: ledger.OpFund, Budget: id, Amount: refill, Currency: "BRL", ID: "refill"})
+		before := a.store.Retries() + b.store.Retries()
+		sell(t, nodes, id, shoppers, latecomers)
+		if got := a.store.Retries() + b.store.Retries() - before; got != 0 {
+			t.Errorf("the last funds took %d retries, want none", got)
 		}
 
 		// The marks must lapse under traffic.
 		a.must(ledger.Command{Op: ledger.OpFund, Budget: id, Amount: 1_000_000, Currency: "BRL", ID: "more"})
 		for i := range int(scarcePause / time.Second) {
-			sell(t, nodes, id, shoppers+10*i, 10)
+			sell(t, nodes, id, shoppers+latecomers+10*i, 10)
 			time.Sleep(time.Second)
 		}
 
-		odd := ledger.BucketID{Budget: id, Index: 1}
 		if got := [2]string{a.router.nodeOf(odd), b.router.nodeOf(odd)}; got != [2]string{"other", ""} {
 			t.Errorf("after funding, the nodes send an odd bucket to %q, want it on the second", got)
 		}
