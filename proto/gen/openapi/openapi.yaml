@@ -3827,6 +3827,9 @@ components:
       type: object
     GetWalletRequest:
       properties:
+        include_lifetime:
+          description: If true, the response has the wallet's lifetime totals, which take further reads.
+          type: boolean
         wallet:
           maxLength: 257
           type: string
@@ -3835,6 +3838,10 @@ components:
       type: object
     GetWalletResponse:
       properties:
+        lifetime:
+          allOf:
+            - $ref: '#/components/schemas/WalletLifetime'
+          description: Set if the request has include_lifetime, except for a long history that the report sums have not reached yet.
         wallet:
           $ref: '#/components/schemas/Wallet'
       type: object
@@ -8425,8 +8432,37 @@ components:
           description: True if the money was returned to the customer.
           type: boolean
       type: object
+    StatementDay:
+      description: StatementDay sums the entries of one calendar day, as far as it lies in the period. Its balance is that of the day before, plus funded_minor and refunded_minor, less spent_minor.
+      properties:
+        balance_minor:
+          description: The balance at the end of the day, including held credits.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        date:
+          description: Such as 2026-04-15.
+          type: string
+        funded_minor:
+          description: The credits that arrived, less those that expired or were voided, withdrawn or transferred.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        refunded_minor:
+          description: Refunds, less those that were undone. A refund counts on its own day, not on that of its charge.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        spent_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     StatementRequest:
       properties:
+        by_day:
+          description: If true, the response has up to 100 days instead of rows, and its balances are those of by_job. With total_by, it has a total for each day and value instead, and a job counts with its net cost on the day of its row.
+          type: boolean
         by_job:
           description: 'If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with its net cost in the period, or of type REFUND if more was refunded. Holds are left out, so the balances include held credits.'
           type: boolean
@@ -8436,15 +8472,25 @@ components:
           format: date-time
           type: string
         from_time:
-          description: The start of the period, inclusive. Defaults to the wallet's creation.
+          description: The start of the period, inclusive. Defaults to the wallet's creation; but see include_archive.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
+        include_archive:
+          description: If true, the statement also covers archived entries; newest_first and by_day imply it. Otherwise it starts after them and sets archive_omitted, and a from_time or cutoff_time among them is rejected with GONE.
+          type: boolean
+        newest_first:
+          description: If true, the rows or days run from the newest backwards. A page costs the same however long the history is.
+          type: boolean
         page_size:
           description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
+          type: string
+        time_zone:
+          description: The IANA time zone of the days, such as Asia/Seoul. Defaults to UTC. It requires by_day.
+          maxLength: 64
           type: string
         total_by:
           description: The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are those of by_job. One response covers up to 10 times page_size entries, by default 10,000. If it has a next_page_token, add the totals of the following pages.
@@ -8458,6 +8504,9 @@ components:
       type: object
     StatementResponse:
       properties:
+        archive_omitted:
+          description: True if the statement starts at from_time because earlier entries are archived. See include_archive.
+          type: boolean
         closing_balance_minor:
           example: "1250"
           pattern: ^-?[0-9]+$
@@ -8468,6 +8517,11 @@ components:
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
+        days:
+          description: Set if the request has by_day without total_by. Lists each day of the period from the wallet's creation on, also those without entries.
+          items:
+            $ref: '#/components/schemas/StatementDay'
+          type: array
         from_time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
@@ -8487,7 +8541,7 @@ components:
           description: True if the request had no cutoff. The statement shows the ledger as it was when read, and more entries with the same timestamp may follow.
           type: boolean
         totals:
-          description: Set if the request has total_by. Sorted by value.
+          description: Set if the request has total_by. Sorted by date and value.
           items:
             $ref: '#/components/schemas/StatementTotal'
           type: array
@@ -8527,6 +8581,28 @@ components:
           type: array
         job_id:
           description: Empty for grants.
+          type: string
+        kind:
+          description: What the row means. The type does not tell a transfer from a grant or a withdrawal.
+          enum:
+            - STATEMENT_ROW_KIND_UNSPECIFIED
+            - STATEMENT_ROW_KIND_GRANT
+            - STATEMENT_ROW_KIND_CHARGE
+            - STATEMENT_ROW_KIND_REFUND
+            - STATEMENT_ROW_KIND_HOLD
+            - STATEMENT_ROW_KIND_RELEASE
+            - STATEMENT_ROW_KIND_EXPIRY
+            - STATEMENT_ROW_KIND_RESTORED
+            - STATEMENT_ROW_KIND_ROLLOVER
+            - STATEMENT_ROW_KIND_TRANSFER
+            - STATEMENT_ROW_KIND_MERGE
+            - STATEMENT_ROW_KIND_VOID
+            - STATEMENT_ROW_KIND_VOID_UNDONE
+            - STATEMENT_ROW_KIND_WITHDRAWAL
+            - STATEMENT_ROW_KIND_IMPORT
+          type: string
+        other_wallet:
+          description: The wallet that the credits came from or went to, if any.
           type: string
         refers_to:
           description: The sequence number of the entry that this entry undoes, or 0.
@@ -8581,13 +8657,16 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        date:
+          description: Set if the request has by_day, such as 2026-04-15.
+          type: string
         spent_minor:
           description: What they cost in the period, less refunds.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         value:
-          description: Empty for those that lack the attribute or are archived.
+          description: Empty for those that lack the attribute.
           type: string
       type: object
     StopSagaRequest:
@@ -9256,6 +9335,19 @@ components:
           type: string
         priority:
           type: integer
+      type: object
+    WalletLifetime:
+      description: WalletLifetime sums all entries of a wallet. An idle wallet's renewal or expiry counts once it is booked, within 15 minutes.
+      properties:
+        expired_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        granted_minor:
+          description: The credits that the wallet has received, less those that were voided, withdrawn or transferred. Unlike Wallet.granted_minor, it includes those that have expired.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
       type: object
     WalletPlan:
       description: WalletPlan is a recurring grant. SetPlanRequest describes its terms.
@@ -10968,7 +11060,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Statement:
     post:
-      description: Statement returns a page of a wallet's account statement up to a cutoff.
+      description: 'Statement returns a page of a wallet''s account statement up to a cutoff: its rows in either order, or its totals by day or by attribute.'
       operationId: CreditStatement
       parameters:
         - $ref: '#/components/parameters/tenant'

@@ -79,6 +79,104 @@ func (PlanPeriod) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{0}
 }
 
+// StatementRowKind says what a row means to the wallet's owner. More kinds may be added.
+type StatementRowKind int32
+
+const (
+	StatementRowKind_STATEMENT_ROW_KIND_UNSPECIFIED StatementRowKind = 0
+	// A grant, a plan's period, a redeemed code or a card's sale.
+	StatementRowKind_STATEMENT_ROW_KIND_GRANT StatementRowKind = 1
+	// A charge, settlement, commit or reclaim. Its amount is what it changed beyond its hold.
+	StatementRowKind_STATEMENT_ROW_KIND_CHARGE StatementRowKind = 2
+	StatementRowKind_STATEMENT_ROW_KIND_REFUND StatementRowKind = 3
+	// A hold was made or changed.
+	StatementRowKind_STATEMENT_ROW_KIND_HOLD StatementRowKind = 4
+	// A hold was released or has expired.
+	StatementRowKind_STATEMENT_ROW_KIND_RELEASE StatementRowKind = 5
+	// Credits have expired.
+	StatementRowKind_STATEMENT_ROW_KIND_EXPIRY StatementRowKind = 6
+	// Expired credits have come back, for a late success, an extension or a void.
+	StatementRowKind_STATEMENT_ROW_KIND_RESTORED StatementRowKind = 7
+	// One of a pair that moves credits to a plan's next period.
+	StatementRowKind_STATEMENT_ROW_KIND_ROLLOVER StatementRowKind = 8
+	// Credits came from other_wallet, or went there.
+	StatementRowKind_STATEMENT_ROW_KIND_TRANSFER StatementRowKind = 9
+	// The same, because the wallets were merged.
+	StatementRowKind_STATEMENT_ROW_KIND_MERGE StatementRowKind = 10
+	// A grant was taken back, in whole or in part.
+	StatementRowKind_STATEMENT_ROW_KIND_VOID        StatementRowKind = 11
+	StatementRowKind_STATEMENT_ROW_KIND_VOID_UNDONE StatementRowKind = 12
+	// The wallet was defunded.
+	StatementRowKind_STATEMENT_ROW_KIND_WITHDRAWAL StatementRowKind = 13
+	// A balance was imported from another system, or was replaced by a later import.
+	StatementRowKind_STATEMENT_ROW_KIND_IMPORT StatementRowKind = 14
+)
+
+// Enum value maps for StatementRowKind.
+var (
+	StatementRowKind_name = map[int32]string{
+		0:  "STATEMENT_ROW_KIND_UNSPECIFIED",
+		1:  "STATEMENT_ROW_KIND_GRANT",
+		2:  "STATEMENT_ROW_KIND_CHARGE",
+		3:  "STATEMENT_ROW_KIND_REFUND",
+		4:  "STATEMENT_ROW_KIND_HOLD",
+		5:  "STATEMENT_ROW_KIND_RELEASE",
+		6:  "STATEMENT_ROW_KIND_EXPIRY",
+		7:  "STATEMENT_ROW_KIND_RESTORED",
+		8:  "STATEMENT_ROW_KIND_ROLLOVER",
+		9:  "STATEMENT_ROW_KIND_TRANSFER",
+		10: "STATEMENT_ROW_KIND_MERGE",
+		11: "STATEMENT_ROW_KIND_VOID",
+		12: "STATEMENT_ROW_KIND_VOID_UNDONE",
+		13: "STATEMENT_ROW_KIND_WITHDRAWAL",
+		14: "STATEMENT_ROW_KIND_IMPORT",
+	}
+	StatementRowKind_value = map[string]int32{
+		"STATEMENT_ROW_KIND_UNSPECIFIED": 0,
+		"STATEMENT_ROW_KIND_GRANT":       1,
+		"STATEMENT_ROW_KIND_CHARGE":      2,
+		"STATEMENT_ROW_KIND_REFUND":      3,
+		"STATEMENT_ROW_KIND_HOLD":        4,
+		"STATEMENT_ROW_KIND_RELEASE":     5,
+		"STATEMENT_ROW_KIND_EXPIRY":      6,
+		"STATEMENT_ROW_KIND_RESTORED":    7,
+		"STATEMENT_ROW_KIND_ROLLOVER":    8,
+		"STATEMENT_ROW_KIND_TRANSFER":    9,
+		"STATEMENT_ROW_KIND_MERGE":       10,
+		"STATEMENT_ROW_KIND_VOID":        11,
+		"STATEMENT_ROW_KIND_VOID_UNDONE": 12,
+		"STATEMENT_ROW_KIND_WITHDRAWAL":  13,
+		"STATEMENT_ROW_KIND_IMPORT":      14,
+	}
+)
+
+func (x StatementRowKind) Enum() *StatementRowKind {
+	p := new(StatementRowKind)
+	*p = x
+	return p
+}
+
+func (x StatementRowKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (StatementRowKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_credit_proto_enumTypes[1].Descriptor()
+}
+
+func (StatementRowKind) Type() protoreflect.EnumType {
+	return &file_coffer_v1_credit_proto_enumTypes[1]
+}
+
+func (x StatementRowKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use StatementRowKind.Descriptor instead.
+func (StatementRowKind) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{1}
+}
+
 // JobState is the state of a job's charge.
 type JobState int32
 
@@ -145,11 +243,11 @@ func (x JobState) String() string {
 }
 
 func (JobState) Descriptor() protoreflect.EnumDescriptor {
-	return file_coffer_v1_credit_proto_enumTypes[1].Descriptor()
+	return file_coffer_v1_credit_proto_enumTypes[2].Descriptor()
 }
 
 func (JobState) Type() protoreflect.EnumType {
-	return &file_coffer_v1_credit_proto_enumTypes[1]
+	return &file_coffer_v1_credit_proto_enumTypes[2]
 }
 
 func (x JobState) Number() protoreflect.EnumNumber {
@@ -158,7 +256,7 @@ func (x JobState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use JobState.Descriptor instead.
 func (JobState) EnumDescriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{1}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{2}
 }
 
 type WalletPolicy struct {
@@ -2827,10 +2925,12 @@ func (x *ReplaceGiftCardResponse) GetCodeId() string {
 }
 
 type GetWalletRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// If true, the response has the wallet's lifetime totals, which take further reads.
+	IncludeLifetime bool `protobuf:"varint,2,opt,name=include_lifetime,json=includeLifetime,proto3" json:"include_lifetime,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetWalletRequest) Reset() {
@@ -2870,9 +2970,18 @@ func (x *GetWalletRequest) GetWallet() string {
 	return ""
 }
 
+func (x *GetWalletRequest) GetIncludeLifetime() bool {
+	if x != nil {
+		return x.IncludeLifetime
+	}
+	return false
+}
+
 type GetWalletResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Set if the request has include_lifetime, except for a long history that the report sums have not reached yet.
+	Lifetime      *WalletLifetime `protobuf:"bytes,2,opt,name=lifetime,proto3" json:"lifetime,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2914,6 +3023,69 @@ func (x *GetWalletResponse) GetWallet() *Wallet {
 	return nil
 }
 
+func (x *GetWalletResponse) GetLifetime() *WalletLifetime {
+	if x != nil {
+		return x.Lifetime
+	}
+	return nil
+}
+
+// WalletLifetime sums all entries of a wallet. An idle wallet's renewal or expiry counts once it is booked, within 15
+// minutes.
+type WalletLifetime struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The credits that the wallet has received, less those that were voided, withdrawn or transferred. Unlike
+	// Wallet.granted_minor, it includes those that have expired.
+	GrantedMinor  int64 `protobuf:"varint,1,opt,name=granted_minor,json=grantedMinor,proto3" json:"granted_minor,omitempty"`
+	ExpiredMinor  int64 `protobuf:"varint,2,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WalletLifetime) Reset() {
+	*x = WalletLifetime{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WalletLifetime) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WalletLifetime) ProtoMessage() {}
+
+func (x *WalletLifetime) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WalletLifetime.ProtoReflect.Descriptor instead.
+func (*WalletLifetime) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *WalletLifetime) GetGrantedMinor() int64 {
+	if x != nil {
+		return x.GrantedMinor
+	}
+	return 0
+}
+
+func (x *WalletLifetime) GetExpiredMinor() int64 {
+	if x != nil {
+		return x.ExpiredMinor
+	}
+	return 0
+}
+
 type ListWalletsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Maximum number of results, up to 1000. Defaults to 100. A page may be shorter even if more pages follow.
@@ -2925,7 +3097,7 @@ type ListWalletsRequest struct {
 
 func (x *ListWalletsRequest) Reset() {
 	*x = ListWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2937,7 +3109,7 @@ func (x *ListWalletsRequest) String() string {
 func (*ListWalletsRequest) ProtoMessage() {}
 
 func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2950,7 +3122,7 @@ func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsRequest.ProtoReflect.Descriptor instead.
 func (*ListWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListWalletsRequest) GetPageSize() uint32 {
@@ -2977,7 +3149,7 @@ type ListWalletsResponse struct {
 
 func (x *ListWalletsResponse) Reset() {
 	*x = ListWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2989,7 +3161,7 @@ func (x *ListWalletsResponse) String() string {
 func (*ListWalletsResponse) ProtoMessage() {}
 
 func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3002,7 +3174,7 @@ func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsResponse.ProtoReflect.Descriptor instead.
 func (*ListWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListWalletsResponse) GetWallets() []*Wallet {
@@ -3022,7 +3194,7 @@ func (x *ListWalletsResponse) GetNextPageToken() string {
 type StatementRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// The start of the period, inclusive. Defaults to the wallet's creation.
+	// The start of the period, inclusive. Defaults to the wallet's creation; but see include_archive.
 	FromTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=from_time,json=fromTime,proto3" json:"from_time,omitempty"`
 	// The end of the period, inclusive. A statement with a cutoff is final: repeating the request returns the same
 	// result. If the cutoff is in the current second, the call waits for up to two seconds. If unset, the first page
@@ -3037,14 +3209,24 @@ type StatementRequest struct {
 	// The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are
 	// those of by_job. One response covers up to 10 times page_size entries, by default 10,000. If it has a
 	// next_page_token, add the totals of the following pages.
-	TotalBy       string `protobuf:"bytes,7,opt,name=total_by,json=totalBy,proto3" json:"total_by,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	TotalBy string `protobuf:"bytes,7,opt,name=total_by,json=totalBy,proto3" json:"total_by,omitempty"`
+	// If true, the rows or days run from the newest backwards. A page costs the same however long the history is.
+	NewestFirst bool `protobuf:"varint,8,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
+	// If true, the response has up to 100 days instead of rows, and its balances are those of by_job. With total_by, it
+	// has a total for each day and value instead, and a job counts with its net cost on the day of its row.
+	ByDay bool `protobuf:"varint,9,opt,name=by_day,json=byDay,proto3" json:"by_day,omitempty"`
+	// The IANA time zone of the days, such as Asia/Seoul. Defaults to UTC. It requires by_day.
+	TimeZone string `protobuf:"bytes,10,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// If true, the statement also covers archived entries; newest_first and by_day imply it. Otherwise it starts after
+	// them and sets archive_omitted, and a from_time or cutoff_time among them is rejected with GONE.
+	IncludeArchive bool `protobuf:"varint,11,opt,name=include_archive,json=includeArchive,proto3" json:"include_archive,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StatementRequest) Reset() {
 	*x = StatementRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3056,7 +3238,7 @@ func (x *StatementRequest) String() string {
 func (*StatementRequest) ProtoMessage() {}
 
 func (x *StatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3069,7 +3251,7 @@ func (x *StatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRequest.ProtoReflect.Descriptor instead.
 func (*StatementRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *StatementRequest) GetWallet() string {
@@ -3121,6 +3303,34 @@ func (x *StatementRequest) GetTotalBy() string {
 	return ""
 }
 
+func (x *StatementRequest) GetNewestFirst() bool {
+	if x != nil {
+		return x.NewestFirst
+	}
+	return false
+}
+
+func (x *StatementRequest) GetByDay() bool {
+	if x != nil {
+		return x.ByDay
+	}
+	return false
+}
+
+func (x *StatementRequest) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *StatementRequest) GetIncludeArchive() bool {
+	if x != nil {
+		return x.IncludeArchive
+	}
+	return false
+}
+
 type StatementResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Wallet     string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -3135,15 +3345,20 @@ type StatementResponse struct {
 	// True if the request had no cutoff. The statement shows the ledger as it was when read, and more entries with the
 	// same timestamp may follow.
 	Snapshot bool `protobuf:"varint,9,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	// Set if the request has total_by. Sorted by value.
-	Totals        []*StatementTotal `protobuf:"bytes,10,rep,name=totals,proto3" json:"totals,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Set if the request has total_by. Sorted by date and value.
+	Totals []*StatementTotal `protobuf:"bytes,10,rep,name=totals,proto3" json:"totals,omitempty"`
+	// Set if the request has by_day without total_by. Lists each day of the period from the wallet's creation on, also
+	// those without entries.
+	Days []*StatementDay `protobuf:"bytes,11,rep,name=days,proto3" json:"days,omitempty"`
+	// True if the statement starts at from_time because earlier entries are archived. See include_archive.
+	ArchiveOmitted bool `protobuf:"varint,12,opt,name=archive_omitted,json=archiveOmitted,proto3" json:"archive_omitted,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StatementResponse) Reset() {
 	*x = StatementResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3155,7 +3370,7 @@ func (x *StatementResponse) String() string {
 func (*StatementResponse) ProtoMessage() {}
 
 func (x *StatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3168,7 +3383,7 @@ func (x *StatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementResponse.ProtoReflect.Descriptor instead.
 func (*StatementResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *StatementResponse) GetWallet() string {
@@ -3241,22 +3456,120 @@ func (x *StatementResponse) GetTotals() []*StatementTotal {
 	return nil
 }
 
+func (x *StatementResponse) GetDays() []*StatementDay {
+	if x != nil {
+		return x.Days
+	}
+	return nil
+}
+
+func (x *StatementResponse) GetArchiveOmitted() bool {
+	if x != nil {
+		return x.ArchiveOmitted
+	}
+	return false
+}
+
+// StatementDay sums the entries of one calendar day, as far as it lies in the period. Its balance is that of the day
+// before, plus funded_minor and refunded_minor, less spent_minor.
+type StatementDay struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as 2026-04-15.
+	Date       string `protobuf:"bytes,1,opt,name=date,proto3" json:"date,omitempty"`
+	SpentMinor int64  `protobuf:"varint,2,opt,name=spent_minor,json=spentMinor,proto3" json:"spent_minor,omitempty"`
+	// Refunds, less those that were undone. A refund counts on its own day, not on that of its charge.
+	RefundedMinor int64 `protobuf:"varint,3,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
+	// The credits that arrived, less those that expired or were voided, withdrawn or transferred.
+	FundedMinor int64 `protobuf:"varint,4,opt,name=funded_minor,json=fundedMinor,proto3" json:"funded_minor,omitempty"`
+	// The balance at the end of the day, including held credits.
+	BalanceMinor  int64 `protobuf:"varint,5,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StatementDay) Reset() {
+	*x = StatementDay{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StatementDay) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StatementDay) ProtoMessage() {}
+
+func (x *StatementDay) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StatementDay.ProtoReflect.Descriptor instead.
+func (*StatementDay) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *StatementDay) GetDate() string {
+	if x != nil {
+		return x.Date
+	}
+	return ""
+}
+
+func (x *StatementDay) GetSpentMinor() int64 {
+	if x != nil {
+		return x.SpentMinor
+	}
+	return 0
+}
+
+func (x *StatementDay) GetRefundedMinor() int64 {
+	if x != nil {
+		return x.RefundedMinor
+	}
+	return 0
+}
+
+func (x *StatementDay) GetFundedMinor() int64 {
+	if x != nil {
+		return x.FundedMinor
+	}
+	return 0
+}
+
+func (x *StatementDay) GetBalanceMinor() int64 {
+	if x != nil {
+		return x.BalanceMinor
+	}
+	return 0
+}
+
 // StatementTotal sums the jobs and orders that have the same value of an attribute.
 type StatementTotal struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty for those that lack the attribute or are archived.
+	// Empty for those that lack the attribute.
 	Value string `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"`
 	// The number of rows that they have with by_job.
 	Count int64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	// What they cost in the period, less refunds.
-	SpentMinor    int64 `protobuf:"varint,3,opt,name=spent_minor,json=spentMinor,proto3" json:"spent_minor,omitempty"`
+	SpentMinor int64 `protobuf:"varint,3,opt,name=spent_minor,json=spentMinor,proto3" json:"spent_minor,omitempty"`
+	// Set if the request has by_day, such as 2026-04-15.
+	Date          string `protobuf:"bytes,4,opt,name=date,proto3" json:"date,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatementTotal) Reset() {
 	*x = StatementTotal{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3268,7 +3581,7 @@ func (x *StatementTotal) String() string {
 func (*StatementTotal) ProtoMessage() {}
 
 func (x *StatementTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3281,7 +3594,7 @@ func (x *StatementTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementTotal.ProtoReflect.Descriptor instead.
 func (*StatementTotal) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *StatementTotal) GetValue() string {
@@ -3305,6 +3618,13 @@ func (x *StatementTotal) GetSpentMinor() int64 {
 	return 0
 }
 
+func (x *StatementTotal) GetDate() string {
+	if x != nil {
+		return x.Date
+	}
+	return ""
+}
+
 type StatementRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
@@ -3324,14 +3644,18 @@ type StatementRow struct {
 	// The amounts that individual grants paid for the job or order, or were refunded.
 	Grants []*GrantShare `protobuf:"bytes,10,rep,name=grants,proto3" json:"grants,omitempty"`
 	// The current attributes of the job or order.
-	Attributes    map[string]string `protobuf:"bytes,11,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Attributes map[string]string `protobuf:"bytes,11,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// What the row means. The type does not tell a transfer from a grant or a withdrawal.
+	Kind StatementRowKind `protobuf:"varint,12,opt,name=kind,proto3,enum=coffer.v1.StatementRowKind" json:"kind,omitempty"`
+	// The wallet that the credits came from or went to, if any.
+	OtherWallet   string `protobuf:"bytes,13,opt,name=other_wallet,json=otherWallet,proto3" json:"other_wallet,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatementRow) Reset() {
 	*x = StatementRow{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3343,7 +3667,7 @@ func (x *StatementRow) String() string {
 func (*StatementRow) ProtoMessage() {}
 
 func (x *StatementRow) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3356,7 +3680,7 @@ func (x *StatementRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
 func (*StatementRow) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *StatementRow) GetTime() *timestamppb.Timestamp {
@@ -3436,6 +3760,20 @@ func (x *StatementRow) GetAttributes() map[string]string {
 	return nil
 }
 
+func (x *StatementRow) GetKind() StatementRowKind {
+	if x != nil {
+		return x.Kind
+	}
+	return StatementRowKind_STATEMENT_ROW_KIND_UNSPECIFIED
+}
+
+func (x *StatementRow) GetOtherWallet() string {
+	if x != nil {
+		return x.OtherWallet
+	}
+	return ""
+}
+
 type ChargeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	JobId string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
@@ -3457,7 +3795,7 @@ type ChargeRequest struct {
 
 func (x *ChargeRequest) Reset() {
 	*x = ChargeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3469,7 +3807,7 @@ func (x *ChargeRequest) String() string {
 func (*ChargeRequest) ProtoMessage() {}
 
 func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3482,7 +3820,7 @@ func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeRequest.ProtoReflect.Descriptor instead.
 func (*ChargeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ChargeRequest) GetJobId() string {
@@ -3543,7 +3881,7 @@ type ChargeResponse struct {
 
 func (x *ChargeResponse) Reset() {
 	*x = ChargeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3555,7 +3893,7 @@ func (x *ChargeResponse) String() string {
 func (*ChargeResponse) ProtoMessage() {}
 
 func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3568,7 +3906,7 @@ func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeResponse.ProtoReflect.Descriptor instead.
 func (*ChargeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ChargeResponse) GetOutcome() *Outcome {
@@ -3596,7 +3934,7 @@ type RefundRequest struct {
 
 func (x *RefundRequest) Reset() {
 	*x = RefundRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3608,7 +3946,7 @@ func (x *RefundRequest) String() string {
 func (*RefundRequest) ProtoMessage() {}
 
 func (x *RefundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3621,7 +3959,7 @@ func (x *RefundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundRequest.ProtoReflect.Descriptor instead.
 func (*RefundRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RefundRequest) GetJobId() string {
@@ -3675,7 +4013,7 @@ type RefundResponse struct {
 
 func (x *RefundResponse) Reset() {
 	*x = RefundResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3687,7 +4025,7 @@ func (x *RefundResponse) String() string {
 func (*RefundResponse) ProtoMessage() {}
 
 func (x *RefundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3700,7 +4038,7 @@ func (x *RefundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundResponse.ProtoReflect.Descriptor instead.
 func (*RefundResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RefundResponse) GetOutcome() *Outcome {
@@ -3724,7 +4062,7 @@ type CreditServiceReclaimRequest struct {
 
 func (x *CreditServiceReclaimRequest) Reset() {
 	*x = CreditServiceReclaimRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3736,7 +4074,7 @@ func (x *CreditServiceReclaimRequest) String() string {
 func (*CreditServiceReclaimRequest) ProtoMessage() {}
 
 func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3749,7 +4087,7 @@ func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimRequest.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CreditServiceReclaimRequest) GetJobId() string {
@@ -3790,7 +4128,7 @@ type CreditServiceReclaimResponse struct {
 
 func (x *CreditServiceReclaimResponse) Reset() {
 	*x = CreditServiceReclaimResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3802,7 +4140,7 @@ func (x *CreditServiceReclaimResponse) String() string {
 func (*CreditServiceReclaimResponse) ProtoMessage() {}
 
 func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3815,7 +4153,7 @@ func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimResponse.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CreditServiceReclaimResponse) GetOutcome() *Outcome {
@@ -3845,7 +4183,7 @@ type HoldRequest struct {
 
 func (x *HoldRequest) Reset() {
 	*x = HoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3857,7 +4195,7 @@ func (x *HoldRequest) String() string {
 func (*HoldRequest) ProtoMessage() {}
 
 func (x *HoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3870,7 +4208,7 @@ func (x *HoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
 func (*HoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *HoldRequest) GetJobId() string {
@@ -3938,7 +4276,7 @@ type HoldResponse struct {
 
 func (x *HoldResponse) Reset() {
 	*x = HoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3950,7 +4288,7 @@ func (x *HoldResponse) String() string {
 func (*HoldResponse) ProtoMessage() {}
 
 func (x *HoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3963,7 +4301,7 @@ func (x *HoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldResponse.ProtoReflect.Descriptor instead.
 func (*HoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *HoldResponse) GetOutcome() *Outcome {
@@ -3994,7 +4332,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4006,7 +4344,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4019,7 +4357,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SettleRequest) GetJobId() string {
@@ -4080,7 +4418,7 @@ type SettleResponse struct {
 
 func (x *SettleResponse) Reset() {
 	*x = SettleResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4092,7 +4430,7 @@ func (x *SettleResponse) String() string {
 func (*SettleResponse) ProtoMessage() {}
 
 func (x *SettleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4105,7 +4443,7 @@ func (x *SettleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
 func (*SettleResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SettleResponse) GetOutcome() *Outcome {
@@ -4130,7 +4468,7 @@ type ReleaseHoldRequest struct {
 
 func (x *ReleaseHoldRequest) Reset() {
 	*x = ReleaseHoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4142,7 +4480,7 @@ func (x *ReleaseHoldRequest) String() string {
 func (*ReleaseHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4155,7 +4493,7 @@ func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ReleaseHoldRequest) GetJobId() string {
@@ -4202,7 +4540,7 @@ type ReleaseHoldResponse struct {
 
 func (x *ReleaseHoldResponse) Reset() {
 	*x = ReleaseHoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4214,7 +4552,7 @@ func (x *ReleaseHoldResponse) String() string {
 func (*ReleaseHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4227,7 +4565,7 @@ func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReleaseHoldResponse) GetOutcome() *Outcome {
@@ -4263,7 +4601,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4275,7 +4613,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4288,7 +4626,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Job) GetJobId() string {
@@ -4391,7 +4729,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4403,7 +4741,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4416,7 +4754,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GetJobRequest) GetJobId() string {
@@ -4438,7 +4776,7 @@ type GetJobResponse struct {
 
 func (x *GetJobResponse) Reset() {
 	*x = GetJobResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4450,7 +4788,7 @@ func (x *GetJobResponse) String() string {
 func (*GetJobResponse) ProtoMessage() {}
 
 func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4463,7 +4801,7 @@ func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobResponse.ProtoReflect.Descriptor instead.
 func (*GetJobResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *GetJobResponse) GetAttempts() []*Job {
@@ -4770,19 +5108,24 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x12\n" +
 	"\x04code\x18\x03 \x01(\tR\x04code\x12\x17\n" +
-	"\acode_id\x18\x04 \x01(\tR\x06codeId\"6\n" +
+	"\acode_id\x18\x04 \x01(\tR\x06codeId\"a\n" +
 	"\x10GetWalletRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\">\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12)\n" +
+	"\x10include_lifetime\x18\x02 \x01(\bR\x0fincludeLifetime\"u\n" +
 	"\x11GetWalletResponse\x12)\n" +
-	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\"d\n" +
+	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x125\n" +
+	"\blifetime\x18\x02 \x01(\v2\x19.coffer.v1.WalletLifetimeR\blifetime\"Z\n" +
+	"\x0eWalletLifetime\x12#\n" +
+	"\rgranted_minor\x18\x01 \x01(\x03R\fgrantedMinor\x12#\n" +
+	"\rexpired_minor\x18\x02 \x01(\x03R\fexpiredMinor\"d\n" +
 	"\x12ListWalletsRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"j\n" +
 	"\x13ListWalletsResponse\x12+\n" +
 	"\awallets\x18\x01 \x03(\v2\x11.coffer.v1.WalletR\awallets\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xb8\x02\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xc1\x03\n" +
 	"\x10StatementRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x127\n" +
@@ -4793,7 +5136,12 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\n" +
 	"page_token\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12\x15\n" +
 	"\x06by_job\x18\x06 \x01(\bR\x05byJob\x12#\n" +
-	"\btotal_by\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\atotalBy\"\xc9\x03\n" +
+	"\btotal_by\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\atotalBy\x12!\n" +
+	"\fnewest_first\x18\b \x01(\bR\vnewestFirst\x12\x15\n" +
+	"\x06by_day\x18\t \x01(\bR\x05byDay\x12$\n" +
+	"\ttime_zone\x18\n" +
+	" \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12'\n" +
+	"\x0finclude_archive\x18\v \x01(\bR\x0eincludeArchive\"\x9f\x04\n" +
 	"\x11StatementResponse\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x127\n" +
@@ -4806,12 +5154,22 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\b \x01(\tR\rnextPageToken\x12\x1a\n" +
 	"\bsnapshot\x18\t \x01(\bR\bsnapshot\x121\n" +
 	"\x06totals\x18\n" +
-	" \x03(\v2\x19.coffer.v1.StatementTotalR\x06totals\"]\n" +
+	" \x03(\v2\x19.coffer.v1.StatementTotalR\x06totals\x12+\n" +
+	"\x04days\x18\v \x03(\v2\x17.coffer.v1.StatementDayR\x04days\x12'\n" +
+	"\x0farchive_omitted\x18\f \x01(\bR\x0earchiveOmitted\"\xb2\x01\n" +
+	"\fStatementDay\x12\x12\n" +
+	"\x04date\x18\x01 \x01(\tR\x04date\x12\x1f\n" +
+	"\vspent_minor\x18\x02 \x01(\x03R\n" +
+	"spentMinor\x12%\n" +
+	"\x0erefunded_minor\x18\x03 \x01(\x03R\rrefundedMinor\x12!\n" +
+	"\ffunded_minor\x18\x04 \x01(\x03R\vfundedMinor\x12#\n" +
+	"\rbalance_minor\x18\x05 \x01(\x03R\fbalanceMinor\"q\n" +
 	"\x0eStatementTotal\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x1f\n" +
 	"\vspent_minor\x18\x03 \x01(\x03R\n" +
-	"spentMinor\"\xe8\x03\n" +
+	"spentMinor\x12\x12\n" +
+	"\x04date\x18\x04 \x01(\tR\x04date\"\xbc\x04\n" +
 	"\fStatementRow\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12(\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x14.coffer.v1.EntryTypeR\x04type\x12\x15\n" +
@@ -4826,7 +5184,9 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	" \x03(\v2\x15.coffer.v1.GrantShareR\x06grants\x12G\n" +
 	"\n" +
 	"attributes\x18\v \x03(\v2'.coffer.v1.StatementRow.AttributesEntryR\n" +
-	"attributes\x1a=\n" +
+	"attributes\x12/\n" +
+	"\x04kind\x18\f \x01(\x0e2\x1b.coffer.v1.StatementRowKindR\x04kind\x12!\n" +
+	"\fother_wallet\x18\r \x01(\tR\votherWallet\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x03\n" +
@@ -4933,7 +5293,24 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x0fPLAN_PERIOD_DAY\x10\x01\x12\x14\n" +
 	"\x10PLAN_PERIOD_WEEK\x10\x02\x12\x15\n" +
 	"\x11PLAN_PERIOD_MONTH\x10\x03\x12\x14\n" +
-	"\x10PLAN_PERIOD_YEAR\x10\x04*\x89\x02\n" +
+	"\x10PLAN_PERIOD_YEAR\x10\x04*\xf2\x03\n" +
+	"\x10StatementRowKind\x12\"\n" +
+	"\x1eSTATEMENT_ROW_KIND_UNSPECIFIED\x10\x00\x12\x1c\n" +
+	"\x18STATEMENT_ROW_KIND_GRANT\x10\x01\x12\x1d\n" +
+	"\x19STATEMENT_ROW_KIND_CHARGE\x10\x02\x12\x1d\n" +
+	"\x19STATEMENT_ROW_KIND_REFUND\x10\x03\x12\x1b\n" +
+	"\x17STATEMENT_ROW_KIND_HOLD\x10\x04\x12\x1e\n" +
+	"\x1aSTATEMENT_ROW_KIND_RELEASE\x10\x05\x12\x1d\n" +
+	"\x19STATEMENT_ROW_KIND_EXPIRY\x10\x06\x12\x1f\n" +
+	"\x1bSTATEMENT_ROW_KIND_RESTORED\x10\a\x12\x1f\n" +
+	"\x1bSTATEMENT_ROW_KIND_ROLLOVER\x10\b\x12\x1f\n" +
+	"\x1bSTATEMENT_ROW_KIND_TRANSFER\x10\t\x12\x1c\n" +
+	"\x18STATEMENT_ROW_KIND_MERGE\x10\n" +
+	"\x12\x1b\n" +
+	"\x17STATEMENT_ROW_KIND_VOID\x10\v\x12\"\n" +
+	"\x1eSTATEMENT_ROW_KIND_VOID_UNDONE\x10\f\x12!\n" +
+	"\x1dSTATEMENT_ROW_KIND_WITHDRAWAL\x10\r\x12\x1d\n" +
+	"\x19STATEMENT_ROW_KIND_IMPORT\x10\x0e*\x89\x02\n" +
 	"\bJobState\x12\x19\n" +
 	"\x15JOB_STATE_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eJOB_STATE_NONE\x10\x01\x12\x12\n" +
@@ -4985,213 +5362,219 @@ func file_coffer_v1_credit_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_credit_proto_rawDescData
 }
 
-var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_coffer_v1_credit_proto_goTypes = []any{
 	(PlanPeriod)(0),                      // 0: coffer.v1.PlanPeriod
-	(JobState)(0),                        // 1: coffer.v1.JobState
-	(*WalletPolicy)(nil),                 // 2: coffer.v1.WalletPolicy
-	(*Wallet)(nil),                       // 3: coffer.v1.Wallet
-	(*WalletPlan)(nil),                   // 4: coffer.v1.WalletPlan
-	(*ScheduledGrant)(nil),               // 5: coffer.v1.ScheduledGrant
-	(*WalletGrant)(nil),                  // 6: coffer.v1.WalletGrant
-	(*CreateWalletRequest)(nil),          // 7: coffer.v1.CreateWalletRequest
-	(*CreateWalletResponse)(nil),         // 8: coffer.v1.CreateWalletResponse
-	(*GrantRequest)(nil),                 // 9: coffer.v1.GrantRequest
-	(*GrantResponse)(nil),                // 10: coffer.v1.GrantResponse
-	(*VoidGrantRequest)(nil),             // 11: coffer.v1.VoidGrantRequest
-	(*VoidGrantResponse)(nil),            // 12: coffer.v1.VoidGrantResponse
-	(*UpdateGrantRequest)(nil),           // 13: coffer.v1.UpdateGrantRequest
-	(*UpdateGrantResponse)(nil),          // 14: coffer.v1.UpdateGrantResponse
-	(*SetPlanRequest)(nil),               // 15: coffer.v1.SetPlanRequest
-	(*SetPlanResponse)(nil),              // 16: coffer.v1.SetPlanResponse
-	(*EndPlanRequest)(nil),               // 17: coffer.v1.EndPlanRequest
-	(*EndPlanResponse)(nil),              // 18: coffer.v1.EndPlanResponse
-	(*UpdateWalletRequest)(nil),          // 19: coffer.v1.UpdateWalletRequest
-	(*UpdateWalletResponse)(nil),         // 20: coffer.v1.UpdateWalletResponse
-	(*MergeWalletsRequest)(nil),          // 21: coffer.v1.MergeWalletsRequest
-	(*MergeWalletsResponse)(nil),         // 22: coffer.v1.MergeWalletsResponse
-	(*TransferCreditsRequest)(nil),       // 23: coffer.v1.TransferCreditsRequest
-	(*TransferCreditsResponse)(nil),      // 24: coffer.v1.TransferCreditsResponse
-	(*RedeemCodeRequest)(nil),            // 25: coffer.v1.RedeemCodeRequest
-	(*RedeemCodeResponse)(nil),           // 26: coffer.v1.RedeemCodeResponse
-	(*SellGiftCardRequest)(nil),          // 27: coffer.v1.SellGiftCardRequest
-	(*SellGiftCardResponse)(nil),         // 28: coffer.v1.SellGiftCardResponse
-	(*ExtendGiftCardRequest)(nil),        // 29: coffer.v1.ExtendGiftCardRequest
-	(*ExtendGiftCardResponse)(nil),       // 30: coffer.v1.ExtendGiftCardResponse
-	(*ReplaceGiftCardRequest)(nil),       // 31: coffer.v1.ReplaceGiftCardRequest
-	(*ReplaceGiftCardResponse)(nil),      // 32: coffer.v1.ReplaceGiftCardResponse
-	(*GetWalletRequest)(nil),             // 33: coffer.v1.GetWalletRequest
-	(*GetWalletResponse)(nil),            // 34: coffer.v1.GetWalletResponse
-	(*ListWalletsRequest)(nil),           // 35: coffer.v1.ListWalletsRequest
-	(*ListWalletsResponse)(nil),          // 36: coffer.v1.ListWalletsResponse
-	(*StatementRequest)(nil),             // 37: coffer.v1.StatementRequest
-	(*StatementResponse)(nil),            // 38: coffer.v1.StatementResponse
-	(*StatementTotal)(nil),               // 39: coffer.v1.StatementTotal
-	(*StatementRow)(nil),                 // 40: coffer.v1.StatementRow
-	(*ChargeRequest)(nil),                // 41: coffer.v1.ChargeRequest
-	(*ChargeResponse)(nil),               // 42: coffer.v1.ChargeResponse
-	(*RefundRequest)(nil),                // 43: coffer.v1.RefundRequest
-	(*RefundResponse)(nil),               // 44: coffer.v1.RefundResponse
-	(*CreditServiceReclaimRequest)(nil),  // 45: coffer.v1.CreditServiceReclaimRequest
-	(*CreditServiceReclaimResponse)(nil), // 46: coffer.v1.CreditServiceReclaimResponse
-	(*HoldRequest)(nil),                  // 47: coffer.v1.HoldRequest
-	(*HoldResponse)(nil),                 // 48: coffer.v1.HoldResponse
-	(*SettleRequest)(nil),                // 49: coffer.v1.SettleRequest
-	(*SettleResponse)(nil),               // 50: coffer.v1.SettleResponse
-	(*ReleaseHoldRequest)(nil),           // 51: coffer.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),          // 52: coffer.v1.ReleaseHoldResponse
-	(*Job)(nil),                          // 53: coffer.v1.Job
-	(*GetJobRequest)(nil),                // 54: coffer.v1.GetJobRequest
-	(*GetJobResponse)(nil),               // 55: coffer.v1.GetJobResponse
-	nil,                                  // 56: coffer.v1.RedeemCodeRequest.AttributesEntry
-	nil,                                  // 57: coffer.v1.StatementRow.AttributesEntry
-	nil,                                  // 58: coffer.v1.ChargeRequest.AttributesEntry
-	nil,                                  // 59: coffer.v1.HoldRequest.AttributesEntry
-	(*OverCommit)(nil),                   // 60: coffer.v1.OverCommit
-	(LateCommit)(0),                      // 61: coffer.v1.LateCommit
-	(*durationpb.Duration)(nil),          // 62: google.protobuf.Duration
-	(BudgetState)(0),                     // 63: coffer.v1.BudgetState
-	(*timestamppb.Timestamp)(nil),        // 64: google.protobuf.Timestamp
-	(*BudgetLimits)(nil),                 // 65: coffer.v1.BudgetLimits
-	(EntryType)(0),                       // 66: coffer.v1.EntryType
-	(*GrantShare)(nil),                   // 67: coffer.v1.GrantShare
-	(*Outcome)(nil),                      // 68: coffer.v1.Outcome
-	(*Receipt)(nil),                      // 69: coffer.v1.Receipt
-	(*TimelineEvent)(nil),                // 70: coffer.v1.TimelineEvent
+	(StatementRowKind)(0),                // 1: coffer.v1.StatementRowKind
+	(JobState)(0),                        // 2: coffer.v1.JobState
+	(*WalletPolicy)(nil),                 // 3: coffer.v1.WalletPolicy
+	(*Wallet)(nil),                       // 4: coffer.v1.Wallet
+	(*WalletPlan)(nil),                   // 5: coffer.v1.WalletPlan
+	(*ScheduledGrant)(nil),               // 6: coffer.v1.ScheduledGrant
+	(*WalletGrant)(nil),                  // 7: coffer.v1.WalletGrant
+	(*CreateWalletRequest)(nil),          // 8: coffer.v1.CreateWalletRequest
+	(*CreateWalletResponse)(nil),         // 9: coffer.v1.CreateWalletResponse
+	(*GrantRequest)(nil),                 // 10: coffer.v1.GrantRequest
+	(*GrantResponse)(nil),                // 11: coffer.v1.GrantResponse
+	(*VoidGrantRequest)(nil),             // 12: coffer.v1.VoidGrantRequest
+	(*VoidGrantResponse)(nil),            // 13: coffer.v1.VoidGrantResponse
+	(*UpdateGrantRequest)(nil),           // 14: coffer.v1.UpdateGrantRequest
+	(*UpdateGrantResponse)(nil),          // 15: coffer.v1.UpdateGrantResponse
+	(*SetPlanRequest)(nil),               // 16: coffer.v1.SetPlanRequest
+	(*SetPlanResponse)(nil),              // 17: coffer.v1.SetPlanResponse
+	(*EndPlanRequest)(nil),               // 18: coffer.v1.EndPlanRequest
+	(*EndPlanResponse)(nil),              // 19: coffer.v1.EndPlanResponse
+	(*UpdateWalletRequest)(nil),          // 20: coffer.v1.UpdateWalletRequest
+	(*UpdateWalletResponse)(nil),         // 21: coffer.v1.UpdateWalletResponse
+	(*MergeWalletsRequest)(nil),          // 22: coffer.v1.MergeWalletsRequest
+	(*MergeWalletsResponse)(nil),         // 23: coffer.v1.MergeWalletsResponse
+	(*TransferCreditsRequest)(nil),       // 24: coffer.v1.TransferCreditsRequest
+	(*TransferCreditsResponse)(nil),      // 25: coffer.v1.TransferCreditsResponse
+	(*RedeemCodeRequest)(nil),            // 26: coffer.v1.RedeemCodeRequest
+	(*RedeemCodeResponse)(nil),           // 27: coffer.v1.RedeemCodeResponse
+	(*SellGiftCardRequest)(nil),          // 28: coffer.v1.SellGiftCardRequest
+	(*SellGiftCardResponse)(nil),         // 29: coffer.v1.SellGiftCardResponse
+	(*ExtendGiftCardRequest)(nil),        // 30: coffer.v1.ExtendGiftCardRequest
+	(*ExtendGiftCardResponse)(nil),       // 31: coffer.v1.ExtendGiftCardResponse
+	(*ReplaceGiftCardRequest)(nil),       // 32: coffer.v1.ReplaceGiftCardRequest
+	(*ReplaceGiftCardResponse)(nil),      // 33: coffer.v1.ReplaceGiftCardResponse
+	(*GetWalletRequest)(nil),             // 34: coffer.v1.GetWalletRequest
+	(*GetWalletResponse)(nil),            // 35: coffer.v1.GetWalletResponse
+	(*WalletLifetime)(nil),               // 36: coffer.v1.WalletLifetime
+	(*ListWalletsRequest)(nil),           // 37: coffer.v1.ListWalletsRequest
+	(*ListWalletsResponse)(nil),          // 38: coffer.v1.ListWalletsResponse
+	(*StatementRequest)(nil),             // 39: coffer.v1.StatementRequest
+	(*StatementResponse)(nil),            // 40: coffer.v1.StatementResponse
+	(*StatementDay)(nil),                 // 41: coffer.v1.StatementDay
+	(*StatementTotal)(nil),               // 42: coffer.v1.StatementTotal
+	(*StatementRow)(nil),                 // 43: coffer.v1.StatementRow
+	(*ChargeRequest)(nil),                // 44: coffer.v1.ChargeRequest
+	(*ChargeResponse)(nil),               // 45: coffer.v1.ChargeResponse
+	(*RefundRequest)(nil),                // 46: coffer.v1.RefundRequest
+	(*RefundResponse)(nil),               // 47: coffer.v1.RefundResponse
+	(*CreditServiceReclaimRequest)(nil),  // 48: coffer.v1.CreditServiceReclaimRequest
+	(*CreditServiceReclaimResponse)(nil), // 49: coffer.v1.CreditServiceReclaimResponse
+	(*HoldRequest)(nil),                  // 50: coffer.v1.HoldRequest
+	(*HoldResponse)(nil),                 // 51: coffer.v1.HoldResponse
+	(*SettleRequest)(nil),                // 52: coffer.v1.SettleRequest
+	(*SettleResponse)(nil),               // 53: coffer.v1.SettleResponse
+	(*ReleaseHoldRequest)(nil),           // 54: coffer.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),          // 55: coffer.v1.ReleaseHoldResponse
+	(*Job)(nil),                          // 56: coffer.v1.Job
+	(*GetJobRequest)(nil),                // 57: coffer.v1.GetJobRequest
+	(*GetJobResponse)(nil),               // 58: coffer.v1.GetJobResponse
+	nil,                                  // 59: coffer.v1.RedeemCodeRequest.AttributesEntry
+	nil,                                  // 60: coffer.v1.StatementRow.AttributesEntry
+	nil,                                  // 61: coffer.v1.ChargeRequest.AttributesEntry
+	nil,                                  // 62: coffer.v1.HoldRequest.AttributesEntry
+	(*OverCommit)(nil),                   // 63: coffer.v1.OverCommit
+	(LateCommit)(0),                      // 64: coffer.v1.LateCommit
+	(*durationpb.Duration)(nil),          // 65: google.protobuf.Duration
+	(BudgetState)(0),                     // 66: coffer.v1.BudgetState
+	(*timestamppb.Timestamp)(nil),        // 67: google.protobuf.Timestamp
+	(*BudgetLimits)(nil),                 // 68: coffer.v1.BudgetLimits
+	(EntryType)(0),                       // 69: coffer.v1.EntryType
+	(*GrantShare)(nil),                   // 70: coffer.v1.GrantShare
+	(*Outcome)(nil),                      // 71: coffer.v1.Outcome
+	(*Receipt)(nil),                      // 72: coffer.v1.Receipt
+	(*TimelineEvent)(nil),                // 73: coffer.v1.TimelineEvent
 }
 var file_coffer_v1_credit_proto_depIdxs = []int32{
-	60,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	61,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
-	62,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
-	62,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
-	63,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
-	2,   // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
-	64,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
-	6,   // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
-	4,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
-	5,   // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
-	64,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
+	63,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
+	64,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
+	65,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	65,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
+	66,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
+	3,   // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
+	67,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
+	7,   // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
+	5,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
+	6,   // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
+	67,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
 	0,   // 11: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
-	64,  // 12: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
-	64,  // 13: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
-	64,  // 14: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
-	64,  // 15: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
-	64,  // 16: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
-	64,  // 17: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
-	2,   // 18: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
-	3,   // 19: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	62,  // 20: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
-	64,  // 21: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
-	64,  // 22: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	62,  // 23: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
-	3,   // 24: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
-	3,   // 25: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	64,  // 26: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	3,   // 27: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	67,  // 12: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
+	67,  // 13: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
+	67,  // 14: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
+	67,  // 15: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
+	67,  // 16: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
+	67,  // 17: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
+	3,   // 18: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
+	4,   // 19: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	65,  // 20: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
+	67,  // 21: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
+	67,  // 22: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	65,  // 23: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
+	4,   // 24: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 25: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	67,  // 26: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	4,   // 27: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
 	0,   // 28: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
-	64,  // 29: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
-	64,  // 30: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
-	3,   // 31: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	3,   // 32: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	60,  // 33: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
-	61,  // 34: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
-	62,  // 35: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
-	62,  // 36: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
-	65,  // 37: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
-	3,   // 38: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	3,   // 39: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
-	3,   // 40: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
-	56,  // 41: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
-	64,  // 42: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
-	62,  // 43: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
-	62,  // 44: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
-	3,   // 45: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
-	64,  // 46: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	62,  // 47: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
-	62,  // 48: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
-	3,   // 49: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	64,  // 50: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	3,   // 51: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	3,   // 52: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	3,   // 53: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	3,   // 54: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
-	64,  // 55: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
-	64,  // 56: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	64,  // 57: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
-	64,  // 58: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	40,  // 59: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
-	39,  // 60: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
-	64,  // 61: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
-	66,  // 62: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
-	67,  // 63: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
-	57,  // 64: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
-	58,  // 65: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
-	68,  // 66: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
-	68,  // 67: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
-	68,  // 68: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	62,  // 69: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
-	59,  // 70: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
-	68,  // 71: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
-	68,  // 72: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
-	68,  // 73: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
-	1,   // 74: coffer.v1.Job.state:type_name -> coffer.v1.JobState
-	64,  // 75: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
-	64,  // 76: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
-	69,  // 77: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
-	53,  // 78: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
-	70,  // 79: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	7,   // 80: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
-	9,   // 81: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
-	11,  // 82: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
-	13,  // 83: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
-	15,  // 84: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
-	17,  // 85: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
-	19,  // 86: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
-	21,  // 87: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
-	23,  // 88: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
-	25,  // 89: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
-	27,  // 90: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
-	29,  // 91: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
-	31,  // 92: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
-	33,  // 93: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
-	35,  // 94: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
-	37,  // 95: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
-	41,  // 96: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
-	43,  // 97: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
-	45,  // 98: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
-	47,  // 99: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
-	49,  // 100: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
-	51,  // 101: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
-	54,  // 102: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
-	8,   // 103: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
-	10,  // 104: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
-	12,  // 105: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
-	14,  // 106: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
-	16,  // 107: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
-	18,  // 108: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
-	20,  // 109: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
-	22,  // 110: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
-	24,  // 111: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
-	26,  // 112: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
-	28,  // 113: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
-	30,  // 114: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
-	32,  // 115: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
-	34,  // 116: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
-	36,  // 117: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
-	38,  // 118: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
-	42,  // 119: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
-	44,  // 120: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
-	46,  // 121: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
-	48,  // 122: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
-	50,  // 123: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
-	52,  // 124: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
-	55,  // 125: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
-	103, // [103:126] is the sub-list for method output_type
-	80,  // [80:103] is the sub-list for method input_type
-	80,  // [80:80] is the sub-list for extension type_name
-	80,  // [80:80] is the sub-list for extension extendee
-	0,   // [0:80] is the sub-list for field type_name
+	67,  // 29: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
+	67,  // 30: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
+	4,   // 31: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 32: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	63,  // 33: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
+	64,  // 34: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
+	65,  // 35: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
+	65,  // 36: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
+	68,  // 37: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
+	4,   // 38: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 39: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 40: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
+	59,  // 41: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
+	67,  // 42: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
+	65,  // 43: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
+	65,  // 44: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
+	4,   // 45: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
+	67,  // 46: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	65,  // 47: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
+	65,  // 48: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
+	4,   // 49: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	67,  // 50: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	4,   // 51: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 52: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 53: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	36,  // 54: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
+	4,   // 55: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
+	67,  // 56: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
+	67,  // 57: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	67,  // 58: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
+	67,  // 59: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	43,  // 60: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
+	42,  // 61: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
+	41,  // 62: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
+	67,  // 63: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
+	69,  // 64: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
+	70,  // 65: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
+	60,  // 66: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
+	1,   // 67: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
+	61,  // 68: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
+	71,  // 69: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
+	71,  // 70: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
+	71,  // 71: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	65,  // 72: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
+	62,  // 73: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
+	71,  // 74: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
+	71,  // 75: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
+	71,  // 76: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
+	2,   // 77: coffer.v1.Job.state:type_name -> coffer.v1.JobState
+	67,  // 78: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
+	67,  // 79: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
+	72,  // 80: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
+	56,  // 81: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
+	73,  // 82: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	8,   // 83: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
+	10,  // 84: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
+	12,  // 85: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
+	14,  // 86: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
+	16,  // 87: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
+	18,  // 88: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
+	20,  // 89: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
+	22,  // 90: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
+	24,  // 91: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
+	26,  // 92: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
+	28,  // 93: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
+	30,  // 94: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
+	32,  // 95: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
+	34,  // 96: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
+	37,  // 97: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
+	39,  // 98: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
+	44,  // 99: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
+	46,  // 100: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
+	48,  // 101: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
+	50,  // 102: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
+	52,  // 103: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
+	54,  // 104: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
+	57,  // 105: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
+	9,   // 106: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
+	11,  // 107: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
+	13,  // 108: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
+	15,  // 109: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
+	17,  // 110: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
+	19,  // 111: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
+	21,  // 112: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
+	23,  // 113: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
+	25,  // 114: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
+	27,  // 115: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
+	29,  // 116: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
+	31,  // 117: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
+	33,  // 118: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
+	35,  // 119: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
+	38,  // 120: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
+	40,  // 121: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
+	45,  // 122: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
+	47,  // 123: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
+	49,  // 124: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
+	51,  // 125: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
+	53,  // 126: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
+	55,  // 127: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
+	58,  // 128: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
+	106, // [106:129] is the sub-list for method output_type
+	83,  // [83:106] is the sub-list for method input_type
+	83,  // [83:83] is the sub-list for extension type_name
+	83,  // [83:83] is the sub-list for extension extendee
+	0,   // [0:83] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_credit_proto_init() }
@@ -5207,8 +5590,8 @@ func file_coffer_v1_credit_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_credit_proto_rawDesc), len(file_coffer_v1_credit_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   58,
+			NumEnums:      3,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

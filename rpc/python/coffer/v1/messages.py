@@ -645,8 +645,20 @@ class ReplaceGiftCardResponse(TypedDict):
     code_id: str
 
 
+class WalletLifetime(TypedDict):
+    """WalletLifetime sums all entries of a wallet. An idle wallet's renewal or expiry counts once it is booked,
+    within 15 minutes.
+    """
+    #: The credits that the wallet has received, less those that were voided, withdrawn or transferred. Unlike
+    #: Wallet.granted_minor, it includes those that have expired.
+    granted_minor: int
+    expired_minor: int
+
+
 class GetWalletResponse(TypedDict):
     wallet: NotRequired[Wallet]
+    #: Set if the request has include_lifetime, except for a long history that the report sums have not reached yet.
+    lifetime: NotRequired[WalletLifetime]
 
 
 class ListWalletsResponse(TypedDict):
@@ -661,6 +673,38 @@ class GrantShare(TypedDict):
     grant: str
     #: Negative if the grant paid the amount, positive if it was refunded.
     amount_minor: int
+
+
+#: StatementRowKind says what a row means to the wallet's owner. More kinds may be added.
+StatementRowKind = Literal[
+    "STATEMENT_ROW_KIND_UNSPECIFIED",
+    # A grant, a plan's period, a redeemed code or a card's sale.
+    "STATEMENT_ROW_KIND_GRANT",
+    # A charge, settlement, commit or reclaim. Its amount is what it changed beyond its hold.
+    "STATEMENT_ROW_KIND_CHARGE",
+    "STATEMENT_ROW_KIND_REFUND",
+    # A hold was made or changed.
+    "STATEMENT_ROW_KIND_HOLD",
+    # A hold was released or has expired.
+    "STATEMENT_ROW_KIND_RELEASE",
+    # Credits have expired.
+    "STATEMENT_ROW_KIND_EXPIRY",
+    # Expired credits have come back, for a late success, an extension or a void.
+    "STATEMENT_ROW_KIND_RESTORED",
+    # One of a pair that moves credits to a plan's next period.
+    "STATEMENT_ROW_KIND_ROLLOVER",
+    # Credits came from other_wallet, or went there.
+    "STATEMENT_ROW_KIND_TRANSFER",
+    # The same, because the wallets were merged.
+    "STATEMENT_ROW_KIND_MERGE",
+    # A grant was taken back, in whole or in part.
+    "STATEMENT_ROW_KIND_VOID",
+    "STATEMENT_ROW_KIND_VOID_UNDONE",
+    # The wallet was defunded.
+    "STATEMENT_ROW_KIND_WITHDRAWAL",
+    # A balance was imported from another system, or was replaced by a later import.
+    "STATEMENT_ROW_KIND_IMPORT",
+]
 
 
 class StatementRow(TypedDict):
@@ -682,17 +726,38 @@ class StatementRow(TypedDict):
     grants: List[GrantShare]
     #: The current attributes of the job or order.
     attributes: Dict[str, str]
+    #: What the row means. The type does not tell a transfer from a grant or a withdrawal.
+    kind: StatementRowKind
+    #: The wallet that the credits came from or went to, if any.
+    other_wallet: str
 
 
 class StatementTotal(TypedDict):
     """StatementTotal sums the jobs and orders that have the same value of an attribute.
     """
-    #: Empty for those that lack the attribute or are archived.
+    #: Empty for those that lack the attribute.
     value: str
     #: The number of rows that they have with by_job.
     count: int
     #: What they cost in the period, less refunds.
     spent_minor: int
+    #: Set if the request has by_day, such as 2026-04-15.
+    date: str
+
+
+class StatementDay(TypedDict):
+    """StatementDay sums the entries of one calendar day, as far as it lies in the period. Its balance is that of
+    the day before, plus funded_minor and refunded_minor, less spent_minor.
+    """
+    #: Such as 2026-04-15.
+    date: str
+    spent_minor: int
+    #: Refunds, less those that were undone. A refund counts on its own day, not on that of its charge.
+    refunded_minor: int
+    #: The credits that arrived, less those that expired or were voided, withdrawn or transferred.
+    funded_minor: int
+    #: The balance at the end of the day, including held credits.
+    balance_minor: int
 
 
 class StatementResponse(TypedDict):
@@ -708,8 +773,13 @@ class StatementResponse(TypedDict):
     #: True if the request had no cutoff. The statement shows the ledger as it was when read, and more entries with
     #: the same timestamp may follow.
     snapshot: bool
-    #: Set if the request has total_by. Sorted by value.
+    #: Set if the request has total_by. Sorted by date and value.
     totals: List[StatementTotal]
+    #: Set if the request has by_day without total_by. Lists each day of the period from the wallet's creation on,
+    #: also those without entries.
+    days: List[StatementDay]
+    #: True if the statement starts at from_time because earlier entries are archived. See include_archive.
+    archive_omitted: bool
 
 
 #: ReservationState is the state of one attempt of a reservation.

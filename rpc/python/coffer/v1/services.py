@@ -959,9 +959,13 @@ class CreditService(Service):
         self,
         *,
         wallet: str,
+        include_lifetime: bool | None = None,
     ) -> messages.GetWalletResponse:
+        """include_lifetime: If true, the response has the wallet's lifetime totals, which take further reads.
+        """
         return self._unary("CreditService/GetWallet", messages.GetWalletResponse, {
             "wallet": wallet,
+            "include_lifetime": include_lifetime,
         })
 
     def list_wallets(
@@ -988,10 +992,15 @@ class CreditService(Service):
         page_token: str | None = None,
         by_job: bool | None = None,
         total_by: str | None = None,
+        newest_first: bool | None = None,
+        by_day: bool | None = None,
+        time_zone: str | None = None,
+        include_archive: bool | None = None,
     ) -> messages.StatementResponse:
-        """Statement returns a page of a wallet's account statement up to a cutoff.
+        """Statement returns a page of a wallet's account statement up to a cutoff: its rows in either order, or its
+        totals by day or by attribute.
 
-        from_time: The start of the period, inclusive. Defaults to the wallet's creation.
+        from_time: The start of the period, inclusive. Defaults to the wallet's creation; but see include_archive.
 
         cutoff_time: The end of the period, inclusive. A statement with a cutoff is final: repeating the request
         returns the same result. If the cutoff is in the current second, the call waits for up to two seconds. If
@@ -1006,6 +1015,19 @@ class CreditService(Service):
         total_by: The name of an attribute, such as "model". If set, the response has totals instead of rows, and
         its balances are those of by_job. One response covers up to 10 times page_size entries, by default 10,000.
         If it has a next_page_token, add the totals of the following pages.
+
+        newest_first: If true, the rows or days run from the newest backwards. A page costs the same however long
+        the history is.
+
+        by_day: If true, the response has up to 100 days instead of rows, and its balances are those of by_job. With
+        total_by, it has a total for each day and value instead, and a job counts with its net cost on the day of
+        its row.
+
+        time_zone: The IANA time zone of the days, such as Asia/Seoul. Defaults to UTC. It requires by_day.
+
+        include_archive: If true, the statement also covers archived entries; newest_first and by_day imply it.
+        Otherwise it starts after them and sets archive_omitted, and a from_time or cutoff_time among them is
+        rejected with GONE.
         """
         return self._unary("CreditService/Statement", messages.StatementResponse, {
             "wallet": wallet,
@@ -1015,6 +1037,10 @@ class CreditService(Service):
             "page_token": page_token,
             "by_job": by_job,
             "total_by": total_by,
+            "newest_first": newest_first,
+            "by_day": by_day,
+            "time_zone": time_zone,
+            "include_archive": include_archive,
         })
 
     def charge(

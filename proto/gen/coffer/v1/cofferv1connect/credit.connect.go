@@ -283,7 +283,8 @@ type CreditServiceClient interface {
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
 	ListWallets(context.Context, *v1.ListWalletsRequest) (*v1.ListWalletsResponse, error)
-	// Statement returns a page of a wallet's account statement up to a cutoff.
+	// Statement returns a page of a wallet's account statement up to a cutoff: its rows in either order, or its totals
+	// by day or by attribute.
 	Statement(context.Context, *v1.StatementRequest) (*v1.StatementResponse, error)
 	// Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next
 	// attempt number to try again.
@@ -350,7 +351,8 @@ type CreditServiceHandler interface {
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
 	ListWallets(context.Context, *v1.ListWalletsRequest) (*v1.ListWalletsResponse, error)
-	// Statement returns a page of a wallet's account statement up to a cutoff.
+	// Statement returns a page of a wallet's account statement up to a cutoff: its rows in either order, or its totals
+	// by day or by attribute.
 	Statement(context.Context, *v1.StatementRequest) (*v1.StatementResponse, error)
 	// Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next
 	// attempt number to try again.
