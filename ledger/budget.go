@@ -148,8 +148,20 @@ type Budget struct {
 	// Final is the latest cutoff time at which balances were read. New entries get a later timestamp, so the balances
 	// at that cutoff never change.
 	Final time.Time
+	// BecameCard is set for a wallet that had a history of its own when it got its first code, from store format 6 on.
+	// Any other wallet with a code counts as a gift card from its creation.
+	BecameCard *CardStart
 	// Definition is the canonical form of the Create command, kept to make Create idempotent.
 	Definition []byte
+}
+
+// CardStart is the point in a wallet's ledger from which reports count it as a gift card.
+type CardStart struct {
+	// Time is after every cutoff that was final then. No earlier entry has a later time, and no later entry an earlier one.
+	Time time.Time
+	// Seq is the last entry of the wallet as such, and Balances are those after it.
+	Seq      uint64
+	Balances Balances
 }
 
 // Route returns the bucket for a new reservation. It depends only on the budget, routing epoch, order and benefit, so

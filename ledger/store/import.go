@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/cell"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/tally"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -107,7 +108,7 @@ func (s *Store) Import(ctx context.Context, req Import) (results []Imported, err
 
 	var m *importer
 	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
-		m = &importer{batch: s.newBatch(tx, s.db.Now()), req: &req, seen: map[string]bool{}}
+		m = &importer{batch: s.newBatch(tx, s.db.Now()), req: &req, seen: map[string]bool{}, newCards: map[ledger.BudgetID]int{}}
 		if results, err = m.importAll(); err != nil {
 			return err
 		}
@@ -119,6 +120,9 @@ func (s *Store) Import(ctx context.Context, req Import) (results []Imported, err
 		}
 		m.flush()
 		if err := m.usage.FlushPast(); err != nil {
+			return err
+		}
+		if err := sums.StartCards(tx, s.db, m.now, m.newCards); err != nil {
 			return err
 		}
 		return tally.Update(tx, tx, s.keys, m.counted)
@@ -144,6 +148,8 @@ type importer struct {
 	commands    []*ledger.Command
 	codeBatches cell.Map[string, cell.Cell[*coupon.Batch]]
 	newCodes    int64
+	// newCards counts the new codes of each wallet that existed before its record.
+	newCards map[ledger.BudgetID]int
 	// counted lists the codes whose uses may change.
 	counted []tally.Code
 }

@@ -274,6 +274,9 @@ func (m *importer) putCard(w *balanceImport, out *Imported) {
 		c.Ends = time.Time{} // the card ends with its grant
 	}
 	m.putCode(w.code, out)
+	if w.create == nil {
+		m.countNewCard(w.code)
+	}
 
 	if w.code.stated.Paused && w.code.next.State == coupon.Revoked && !out.Ended {
 		out.warn("the card's code is revoked, and a code that replaces it is not paused; freeze wallet " + w.Wallet.String())

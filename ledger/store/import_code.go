@@ -42,6 +42,7 @@ func (m *importer) planCode(r kv.Reader, record coupon.Record) (importStep, erro
 			return err
 		}
 		m.putCode(c, out)
+		m.countNewCard(c)
 
 		out.RecordID = c.id
 		if c.old == nil {
@@ -50,6 +51,13 @@ func (m *importer) planCode(r kv.Reader, record coupon.Record) (importStep, erro
 		out.noteKept(m.keptOfCode(c)...)
 		return nil
 	}, err
+}
+
+// countNewCard notes a code that may make an existing wallet a gift card.
+func (m *importer) countNewCard(c *codeImport) {
+	if c.old == nil && c.next.Kind == coupon.GiftCard {
+		m.newCards[c.next.Budget]++
+	}
 }
 
 // readCode returns the ID of a code's text, and the stored code or nil.

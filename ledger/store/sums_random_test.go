@@ -83,7 +83,7 @@ func (r *randomTenant) act() {
 	switch n := r.IntN(100); {
 	case n < 64:
 		r.Do(r.walletCommand())
-	case n < 82:
+	case n < 80:
 		r.Do(r.orderCommand())
 	case n < 83:
 		r.addCode(oneOf(r.Rand, randomWallets...))

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -50,14 +51,25 @@ func (b *books) wantLiabilities(q reports.Query, want ...string) {
 
 func (b *books) addCode(wallet string) {
 	b.t.Helper()
-	_, _, err := b.Coupons.Create(b.t.Context(), coupon.Request{Budget: budgetID(wallet), Kind: coupon.GiftCard, Key: "code of " + wallet})
+	b.addCodeWithKey(wallet, "code of "+wallet)
+}
+
+func (b *books) addCodeWithKey(wallet, key string) {
+	b.t.Helper()
+	_, _, err := b.Coupons.Create(b.t.Context(), coupon.Request{Budget: budgetID(wallet), Kind: coupon.GiftCard, Key: key})
 	b.check(err)
 }
 
 // newSummedBooks has a campaign with three sales and a wallet with 70 of 100 left, all in March.
 func newSummedBooks(t *testing.T) *books {
 	t.Helper()
-	b := newBooks(t)
+	return newSummedBooksAt(t, schema.MaxFormat)
+}
+
+func newSummedBooksAt(t *testing.T, format uint64) *books {
+	t.Helper()
+	s, files := storetest.NewAtFormat(t, format), &storetest.Files{}
+	b := &books{s.OpenPeer(s.Engine, store.Options{Archive: files}), t, files}
 	indexAll(b.Store)
 	b.open("B", 2, 1000)
 	b.sell("B", "o", 3)
@@ -96,9 +108,10 @@ func TestSumsCountEachWalletOnce(t *testing.T) {
 	b.wantLiabilities(b.query("2026-03-04", "2026-03-04"))
 }
 
+// In store format 5, a wallet with a code is a gift card from its creation. The raise leaves its months as they were.
 func TestFirstCodeMovesAWalletsSums(t *testing.T) {
 	t.Parallel()
-	b := newSummedBooks(t)
+	b := newSummedBooksAt(t, schema.Format5)
 	b.Clock.Advance(40 * day)
 	b.ArchiveBudget("acme", day)
 	b.Must(job(ledger.OpCharge, "april", 20))
@@ -112,6 +125,12 @@ func TestFirstCodeMovesAWalletsSums(t *testing.T) {
 		b.check(err)
 		b.Audit()
 	}
+	b.wantLiabilities(b.query("2026-03", ""), "2026-03 GIFT_CARD 1 70", "2026-04 GIFT_CARD 1 50")
+	b.Audit()
+
+	b.RaiseFormat()
+	b.addCodeWithKey("acme", "second code")
+	b.Clock.Advance(time.Minute)
 	b.wantLiabilities(b.query("2026-03", ""), "2026-03 GIFT_CARD 1 70", "2026-04 GIFT_CARD 1 50")
 	b.Audit()
 }

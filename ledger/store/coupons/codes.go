@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/work"
@@ -107,7 +108,10 @@ func (s *Store) Create(ctx context.Context, req coupon.Request) (v *View, replay
 		v, wrote = &View{Code: *c}, true
 		schema.Codes.Put(s.keys, tx, nil, c)
 		s.publish(tx, c.Note(now, coupon.NoteCreated))
-		return nil
+		if c.Kind != coupon.GiftCard {
+			return nil
+		}
+		return sums.StartCards(tx, s.db, now, map[ledger.BudgetID]int{c.Budget: 1})
 	})
 	if err == nil && !replayed {
 		s.Totals.Created.Add(1)

@@ -3,10 +3,7 @@ package reports
 import (
 	"context"
 
-	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -32,23 +29,6 @@ func (s *Reports) Codes(ctx context.Context, q Query, visit func(*coupons.View) 
 		}
 		return err
 	})
-}
-
-// kinds classifies budgets. A wallet is a gift card if a code points to it.
-func (s *Reports) kinds(ctx context.Context, budgets []views.Budget) ([]report.Kind, error) {
-	hasGiftCard, err := s.haveRows(ctx, budgets, func(b views.Budget) kv.Range { return s.db.Keys.CodesOf(b.ID, coupon.GiftCard).All() })
-	kinds := make([]report.Kind, len(budgets))
-	for i := range kinds {
-		switch {
-		case budgets[i].Kind != ledger.KindWallet:
-			kinds[i] = report.Promotion
-		case hasGiftCard[i]:
-			kinds[i] = report.GiftCard
-		default:
-			kinds[i] = report.Wallet
-		}
-	}
-	return kinds, err
 }
 
 // haveRows reports for each budget whether its range has a row.

@@ -26,7 +26,11 @@ func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.R
 		if err != nil {
 			return err
 		}
-		credits, err := s.sumCredits(ctx, budgets, positions)
+		kinds, err := s.kinds(ctx, budgets)
+		if err != nil {
+			return err
+		}
+		credits, err := s.sumCredits(ctx, budgets, kinds, positions)
 		if err != nil {
 			return err
 		}
@@ -34,35 +38,43 @@ func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.R
 		if err != nil {
 			return err
 		}
-		kinds, err := s.kinds(ctx, budgets)
-		if err != nil {
-			return err
-		}
+
 		for i := range budgets {
 			b := &budgets[i].Budget
-			totals, err := views.Totals(b.ID, positions[i], len(boundaries))
-			for m := 0; err == nil && m < len(months); m++ {
-				sums := credits[budgetMonth{i, m}]
-				row := report.Row{
-					Group: report.Group{
-						Month: months[m].Month(), Funder: b.ID.Funder, Budget: b.ID.String(), Kind: kinds[i], Currency: b.Currency,
-					},
-					Period: months[m], Count: 1,
-					Figures: report.RollForward(totals[m], totals[m+1], sums.expired).WithImported(sums.imported),
-				}
-				if debt, known := debts[budgetMonth{i, m}]; known {
-					row.Debt, row.Outstanding = debt, row.Closing+debt
-				}
-				if row.Figures != (report.Figures{}) {
-					err = visit(&row)
-				}
-			}
+			stages, err := stagesOf(b, kinds[i], positions[i], boundaries)
 			if err != nil {
 				return err
+			}
+
+			for m, month := range months {
+				for _, st := range stages {
+					sums := credits[stageMonth{budgetMonth{i, m}, st.kind}]
+					row := report.Row{
+						Group:  report.Group{Month: month.Month(), Funder: b.ID.Funder, Budget: b.ID.String(), Kind: st.kind, Currency: b.Currency},
+						Period: month, Count: 1,
+						Figures: report.RollForward(st.balances[m], st.balances[m+1], sums.expired).WithImported(sums.imported),
+					}
+					if debt, known := debts[budgetMonth{i, m}]; known && st.current[m+1] {
+						row.Debt, row.Outstanding = debt, row.Closing+debt
+					}
+
+					if row.Figures == (report.Figures{}) {
+						continue
+					}
+					if err := visit(&row); err != nil {
+						return err
+					}
+				}
 			}
 		}
 		return nil
 	})
+}
+
+// Lifetime returns the roll-forward of a wallet over all of its entries. It reads the wallet's sums and the entries that
+// they lack, and returns nil if those are too many.
+func (s *Reports) Lifetime(ctx context.Context, wallet ledger.BudgetID) (*report.Figures, error) {
+	return s.sums.Lifetime(ctx, wallet)
 }
 
 // boundariesOf returns the last millisecond before consecutive periods, and the cutoff of each.
@@ -78,10 +90,18 @@ func boundariesOf(periods []report.Period) []time.Time {
 // report.
 type budgetMonth struct{ budget, month int }
 
+// stageMonth is the part of a budgetMonth in which the budget has one kind.
+type stageMonth struct {
+	budgetMonth
+	kind report.Kind
+}
+
 type creditSums struct{ expired, imported int64 }
 
 // sumCredits sums the credits that expired or were imported in each budget and month.
-func (s *Reports) sumCredits(ctx context.Context, budgets []views.Budget, positions [][][]views.Position) (map[budgetMonth]creditSums, error) {
+func (s *Reports) sumCredits(
+	ctx context.Context, budgets []views.Budget, kinds []report.Kind, positions [][][]views.Position,
+) (map[stageMonth]creditSums, error) {
 	var spans []views.Span
 	var spanMonths []budgetMonth
 	for i := range budgets {
@@ -94,15 +114,18 @@ func (s *Reports) sumCredits(ctx context.Context, budgets []views.Budget, positi
 			}
 		}
 	}
-	sums := map[budgetMonth]creditSums{}
+	sums := map[stageMonth]creditSums{}
 	return sums, s.views.ScanSpans(ctx, spans, func(i int, scan views.BlockScanner) error {
 		return scan(func(b *ledger.Block) error {
-			sum := sums[spanMonths[i]]
+			owner := spanMonths[i].budget
+			key := stageMonth{spanMonths[i], kindOfEntry(&budgets[owner].Budget, kinds[owner], b.First)}
+
+			sum := sums[key]
 			for j := range b.Entries {
 				sum.expired += report.Expired(&b.Entries[j])
 				sum.imported += report.Imported(&b.Entries[j])
 			}
-			sums[spanMonths[i]] = sum
+			sums[key] = sum
 			return nil
 		})
 	})

@@ -30,6 +30,9 @@ const (
 	budgetByOrder // Epoch.ByOrder (format 6)
 )
 
+// budgetBecameCard is the tag of Budget.BecameCard (format 6).
+const budgetBecameCard tag = 10
+
 func (e *enc) alert(t tag, p *ledger.Policy) {
 	e.tagged(t, p.AlertBelow != 0, func() { e.svarint(p.AlertBelow) })
 }
@@ -212,6 +215,11 @@ func EncodeBudget(b *ledger.Budget) []byte {
 	e.alert(budgetAlert, p)
 	e.mark(budgetSettleIntoDebt, p.SettleIntoDebt)
 	e.mark(budgetByOrder, b.Epoch.ByOrder)
+	e.tagged(budgetBecameCard, b.BecameCard != nil, func() {
+		e.time(b.BecameCard.Time)
+		e.uvarint(b.BecameCard.Seq)
+		e.balances(&b.BecameCard.Balances)
+	})
 	return e
 }
 
@@ -269,6 +277,9 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 	d.alert(budgetAlert, p)
 	p.SettleIntoDebt = d.mark(budgetSettleIntoDebt)
 	b.Epoch.ByOrder = d.mark(budgetByOrder)
+	d.tagged(budgetBecameCard, func() {
+		b.BecameCard = &ledger.CardStart{Time: d.time(), Seq: d.uvarint(), Balances: d.balances()}
+	})
 	return b, d.end()
 }
 

@@ -44,6 +44,7 @@
 //
 //	credits WALLET        prints the unspent grants in spending order, the plain credits and the debt
 //	origins [YYYY-MM]     prints the report of all wallets by origin, in minor units, so far or for a month
+//	journal YYYY-MM       prints each movement of a month's journal, from the debited account to the credited one
 //	entries WALLET FIRST  prints the entries from the number FIRST on, in minor units
 //	notices WALLET        prints the grants that have announced their expiry
 //	holdings WALLET...    is like credits, in the terms of the wallet explorer's model

@@ -2,7 +2,9 @@ package scripts
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,6 +50,7 @@ func (n *node) readBooks(period report.Period) (books, error) {
 	b := books{spent: map[string]int64{}, outstanding: map[string]int64{}, funded: map[string]int64{}, expired: map[string]int64{}}
 	rows, err := n.readReport(period)
 
+	added := map[string]bool{} // a wallet has two rows in the month of its first code
 	for _, row := range rows {
 		b.spent[row.Origin] += row.Spent - row.Refunded
 		if !row.Period.Contains(period.Cutoff) {
@@ -56,8 +59,13 @@ func (n *node) readBooks(period report.Period) (books, error) {
 		b.outstanding[row.Origin] += row.Outstanding
 
 		isWallet := row.Origin == "" && row.Kind != report.Promotion
-		if isWallet {
-			b.debt += row.Debt
+		if !isWallet {
+			continue
+		}
+
+		b.debt += row.Debt
+		if !added[row.Budget] {
+			added[row.Budget] = true
 			err = cmp.Or(err, b.addEntries(n, row.Budget, period))
 		}
 	}
@@ -105,6 +113,24 @@ func showOrigins(n *node, args []string) error {
 		}
 	}
 	return err
+}
+
+// showJournal prints each movement of a month, from the debited account to the credited one.
+func showJournal(n *node, args []string) error {
+	if len(args) != 1 {
+		return errors.New("usage: journal YYYY-MM")
+	}
+	period, rejection := report.ParsePeriod(args[0], args[0], "", n.now)
+	if rejection != nil {
+		return rejection
+	}
+
+	return n.store.Reports().Journal(n.ctx, reports.Query{Tenant: tenant, Period: period}, func(d *reports.JournalDay) error {
+		for pair := range slices.Chunk(d.Lines(d.Kind, nil), 2) {
+			n.printf("%s %s: %d from %s to %s", d.Date, d.Budget.ID, pair[0].Debit, pair[0].Account, pair[1].Account)
+		}
+		return nil
+	})
 }
 
 // showFunds is showOrigins for the wallet explorer, whose model knows only the sum of spent and outstanding credits.

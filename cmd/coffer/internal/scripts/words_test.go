@@ -38,6 +38,7 @@ var words = map[string]func(n *node, args []string) error{
 	"entries":  showEntries,
 	"funds":    showFunds,
 	"holdings": showHoldings,
+	"journal":  showJournal,
 	"notices":  showNotices,
 	"origins":  showOrigins,
 	"scan":     scanWallet,

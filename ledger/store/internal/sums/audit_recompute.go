@@ -3,6 +3,7 @@ package sums
 import (
 	"bytes"
 	"context"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -32,6 +33,10 @@ func (a *audit) recompute(ctx context.Context, page []kv.KeyValue) error {
 		ids[i], buckets[id] = id, &retraced{stored: stored, computed: &cursor{class: stored.class, currency: stored.currency}}
 	}
 
+	if err := a.awaitCardStarts(ctx, ids, buckets); err != nil {
+		return err
+	}
+
 	last := ids[len(ids)-1]
 	blocks := kv.Range{Begin: a.s.keys.Block(ids[0], 0), End: a.s.keys.Block(last, uint64(buckets[last].stored.end())+1)}
 	pending := pipeline{s: a.s}
@@ -43,16 +48,47 @@ func (a *audit) recompute(ctx context.Context, page []kv.KeyValue) error {
 		return err
 	}
 
+	for id, r := range buckets { // all blocks up to a card's start may be archived
+		r.computed.startCardAfter(r.stored.seq, id.Budget, a.emit)
+	}
+
 	a.progress(len(page))
 	return a.checkCursors(ctx, ids, buckets)
 }
 
-func (a *audit) addBlocks(ctx context.Context, pending *pipeline, buckets map[ledger.BucketID]*retraced, rows []kv.KeyValue) error {
-	emit := func(c *change) {
-		p := a.fingerprintOf(&c.group, &c.figures)
-		c.eachRow(a.tenant, a.state.pruned, func(id rowID) { a.add(a.computed, &id, p) })
+// awaitCardStarts begins the recomputation of a gift card as a wallet, if its row says so.
+func (a *audit) awaitCardStarts(ctx context.Context, ids []ledger.BucketID, buckets map[ledger.BucketID]*retraced) error {
+	cards := slices.DeleteFunc(slices.Clone(ids), func(id ledger.BucketID) bool {
+		stored := buckets[id].stored
+		return stored.class != giftCards && stored.card == nil
+	})
+
+	rows, err := db.ReadEach(ctx, a.s.db, cards, stepBuckets, func(r kv.Reader, id ledger.BucketID) (*ledger.Budget, error) {
+		raw, _, err := r.Get(a.s.keys.Budget(id.Budget)).Wait()
+		if err != nil {
+			return nil, err
+		}
+		b, err := schema.DecodeBudget(id.Budget, raw)
+		return b, schema.CorruptIf("budget "+id.Budget.String(), err)
+	})
+	if err != nil {
+		return err
 	}
 
+	for i, b := range rows {
+		if b.BecameCard != nil {
+			buckets[cards[i]].computed.await(b.BecameCard)
+		}
+	}
+	return nil
+}
+
+func (a *audit) emit(c *change) {
+	p := a.fingerprintOf(&c.group, &c.figures)
+	c.eachRow(a.tenant, a.state.pruned, func(id rowID) { a.add(a.computed, &id, p) })
+}
+
+func (a *audit) addBlocks(ctx context.Context, pending *pipeline, buckets map[ledger.BucketID]*retraced, rows []kv.KeyValue) error {
 	for _, row := range rows {
 		b, err := a.s.keys.ReadBlock(row.Key, row.Value)
 		if err != nil {
@@ -68,7 +104,7 @@ func (a *audit) addBlocks(ctx context.Context, pending *pipeline, buckets map[le
 			if notMovedYet := int64(b.First) > r.stored.seq; notMovedYet {
 				r.computed.class = wallets
 			}
-			r.computed.advance(b, known, emit)
+			r.computed.advance(b, known, a.emit)
 		})
 		if err != nil {
 			return err

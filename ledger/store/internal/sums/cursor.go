@@ -18,7 +18,9 @@ type cursor struct {
 	// moveUntil is set while a wallet's history moves to the gift cards. The entries after seq and up to moveUntil are
 	// still in the sums of wallets.
 	moveUntil int64
-	totals    figures
+	// card is set until a wallet with a later start as a gift card reaches it.
+	card   *cardStart
+	totals figures
 
 	// recorded counts the blocks with [ledger.WalletTotals]. Until the first, freeEstimate stands in for the free credits.
 	recorded, freeEstimate int64
@@ -28,39 +30,64 @@ type cursor struct {
 // end returns the last entry that is in the sums.
 func (c *cursor) end() int64 { return max(c.seq, c.moveUntil) }
 
+// mustMove reports whether a code makes the wallet's whole history that of a gift card.
+func (c *cursor) mustMove() bool { return c.class == wallets && c.card == nil }
+
 // interval is the times from its first element up to, but not including, its second.
 type interval [2]int64
 
 // advance adds a block, which must continue the cursor, and passes its changes to emit. It returns the times, if any, for
 // which the changes do not add up to what a replay finds.
 func (c *cursor) advance(b *ledger.Block, effects effects, emit func(*change)) (doubts []interval) {
-	at, before := b.Time.UnixMilli(), c.totals
-	if steppedBack := at < c.at; steppedBack {
-		doubts = append(doubts, interval{at, c.at})
-	}
-	c.seq, c.at = int64(b.First)+int64(len(b.Entries))-1, at
+	id := b.Bucket.Budget
+	doubts = c.startCardAfter(int64(b.First)-1, id, emit) // for the audit, which skips archived blocks
+	doubts = append(doubts, c.stepTo(b.Time.UnixMilli())...)
+	c.seq = int64(b.First) + int64(len(b.Entries)) - 1
 
-	own := group{class: c.class, funder: b.Bucket.Budget.Funder, currency: c.currency}
-	if c.class == campaigns {
-		own.key = b.Bucket.Budget.Key
-	}
 	if c.seq <= c.moveUntil {
 		emit = moving(emit)
 	} else {
-		emitShares(own, b, effects, emit)
+		emitShares(c.group(id), b, effects, emit)
 	}
 
+	before := c.totals
 	c.addEntries(b)
 	if c.class != campaigns {
 		c.addOrigins(b, effects, &before)
-		forgotten := c.presence.advance(at, &before, &c.totals, func(since, n int64) {
-			emit(&change{group: own, at: at, since: since, figures: figures{emptied: n}})
+	}
+	doubts = append(doubts, c.emitChange(id, &before, emit)...)
+
+	return append(doubts, c.startCardAfter(c.seq, id, emit)...)
+}
+
+// stepTo sets the cursor's time. It returns the times that a backward step repeats.
+func (c *cursor) stepTo(at int64) (doubts []interval) {
+	if steppedBack := at < c.at; steppedBack {
+		doubts = []interval{{at, c.at}}
+	}
+	c.at = at
+	return doubts
+}
+
+func (c *cursor) group(id ledger.BudgetID) group {
+	own := group{class: c.class, funder: id.Funder, currency: c.currency}
+	if c.class == campaigns {
+		own.key = id.Key
+	}
+	return own
+}
+
+// emitChange updates a wallet's presence, and emits by how much the totals have changed.
+func (c *cursor) emitChange(id ledger.BudgetID, before *figures, emit func(*change)) (doubts []interval) {
+	own := c.group(id)
+	if c.class != campaigns {
+		doubts = c.presence.advance(c.at, before, &c.totals, func(since, n int64) {
+			emit(&change{group: own, at: c.at, since: since, figures: figures{emptied: n}})
 		})
-		doubts = append(doubts, forgotten...)
 	}
 
-	difference := change{group: own, at: at, figures: c.totals}
-	difference.add(&before, -1)
+	difference := change{group: own, at: c.at, figures: c.totals}
+	difference.add(before, -1)
 	emit(&difference)
 	return doubts
 }
@@ -164,12 +191,21 @@ func (c *cursor) numbers() []*int64 {
 			numbers = append(numbers, &r.flows[j])
 		}
 	}
+	if c.card != nil {
+		numbers = append(numbers, &c.card.seq, &c.card.at, &c.card.balance, &c.card.reserved)
+	}
 	return numbers
 }
+
+// awaitsCard is set in the stored class of a cursor that has a cardStart. It requires store format 6.
+const awaitsCard = 0x80
 
 // encode returns the class, the number of rests, the numbers and the currency.
 func (c *cursor) encode() []byte {
 	value := append(make([]byte, 0, 96), byte(c.class), byte(len(c.presence.rests)))
+	if c.card != nil {
+		value[0] |= awaitsCard
+	}
 	for _, n := range c.numbers() {
 		value = binary.AppendVarint(value, *n)
 	}
@@ -180,11 +216,14 @@ func decodeCursor(id ledger.BucketID, value []byte) (*cursor, error) {
 	corrupt := func() error {
 		return schema.Corrupt("report sums of "+id.String(), errors.New("the cursor cannot be read"))
 	}
-	if len(value) < 2 || class(value[0]) > giftCards {
+	if len(value) < 2 || class(value[0]&^awaitsCard) > giftCards {
 		return nil, corrupt()
 	}
 
-	c := &cursor{class: class(value[0]), presence: presence{rests: make([]rest, value[1])}}
+	c := &cursor{class: class(value[0] &^ awaitsCard), presence: presence{rests: make([]rest, value[1])}}
+	if value[0]&awaitsCard != 0 {
+		c.card = &cardStart{}
+	}
 	value = value[2:]
 	for _, n := range c.numbers() {
 		var size int

@@ -18,7 +18,10 @@
 //
 // A bucket's cursor records how far it has been added, and changes in the same transaction as the rows. So each block
 // counts once, whoever brings it. A block that does not continue its cursor queues the bucket for [Store.Work], which reads
-// the ledger itself, including the archive. A wallet's first code queues it too: its history then moves to the gift cards.
+// the ledger itself, including the archive.
+//
+// A wallet's first code tells its cursor where it becomes a gift card; see [StartCards]. If it is one from its creation,
+// the code queues it instead, and its history moves to the gift cards.
 //
 // # When sums cannot answer
 //

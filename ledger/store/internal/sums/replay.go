@@ -31,6 +31,7 @@ func (s *Store) ReplayOrigins(
 	pending := pipeline{s: s}
 	err := s.views.ScanSpans(ctx, spans, func(i int, scan views.BlockScanner) error {
 		c, onlyBought := newCursor(&page[i].Budget, kinds[i] == report.GiftCard), true
+		c.card = totals.placeCardStart(c.card, page[i].BecameCard, positions[i][0])
 
 		return scan(func(b *ledger.Block) error {
 			// After a backward step of the clock, a block's position decides its period, not its time.
@@ -49,6 +50,21 @@ func (s *Store) ReplayOrigins(
 		return err
 	}
 	return pending.flush(ctx)
+}
+
+// placeCardStart gives a wallet's start as a gift card a time in its period. It returns nil if the start is in none.
+func (t *Totals) placeCardStart(card *cardStart, start *ledger.CardStart, positions []views.Position) *cardStart {
+	if card == nil {
+		return nil
+	}
+
+	for period, p := range positions {
+		if last := t.ends[period] - 1; IsCardAt(start, p.Seq, time.UnixMilli(last)) {
+			card.at = last
+			return card
+		}
+	}
+	return nil
 }
 
 // hasOtherOrigins reports whether a block may involve anything but bought credits. A merged wallet overdraws through its peer.

@@ -72,7 +72,7 @@ func (s *Store) readTask(r kv.Reader, entry kv.KeyValue) (task, error) {
 		return t, nil
 	}
 
-	t.move = len(codes) > 0 && c.class == wallets
+	t.move = len(codes) > 0 && c.mustMove()
 	t.span.To.Seq = head.Seq
 	if !t.move {
 		t.span.From.Seq = uint64(c.seq)
@@ -170,7 +170,7 @@ func (u *update) runTasks(tasks []task, blocks []*ledger.Block, known effects) (
 	}
 
 	for _, t := range tasks {
-		if c := u.cursors[t.span.Bucket]; t.move && c != nil && c.class == wallets {
+		if c := u.cursors[t.span.Bucket]; t.move && c != nil && c.mustMove() {
 			u.beginMove(t.span.Bucket)
 		}
 	}

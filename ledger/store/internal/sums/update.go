@@ -156,13 +156,15 @@ func newCursor(b *ledger.Budget, hasCode bool) *cursor {
 	switch {
 	case b.Kind != ledger.KindWallet:
 		c.class = campaigns
+	case b.BecameCard != nil:
+		c.await(b.BecameCard)
 	case hasCode:
 		c.class = giftCards
 	}
 	return c
 }
 
-// beginMove makes a wallet a gift card. Its blocks must then be added again.
+// beginMove makes a wallet a gift card from its creation. Its blocks must then be added again.
 func (u *update) beginMove(id ledger.BucketID) {
 	old := u.cursors[id]
 	u.cursors[id] = &cursor{class: giftCards, currency: old.currency, moveUntil: old.seq}
@@ -185,12 +187,7 @@ func (u *update) add(b *ledger.Block, known effects) bool {
 	}
 
 	u.modified[b.Bucket] = true
-	doubts := c.advance(b, known, func(ch *change) {
-		addTo(u.changes, rowID{tenant: tenant, start: ch.at, since: ch.since, group: ch.group}, &ch.figures)
-	})
-	for _, d := range doubts {
-		u.tx.Set(u.s.key(subDoubts).Str(tenant).Uint(uint64(d[1])).Uint(uint64(d[0])), nil)
-	}
+	u.doubt(tenant, c.advance(b, known, u.emitter(tenant)))
 
 	switch {
 	case c.seq < c.moveUntil:
@@ -200,6 +197,19 @@ func (u *update) add(b *ledger.Block, known effects) bool {
 		c.moveUntil = 0
 	}
 	return true
+}
+
+// emitter returns a function that collects a tenant's changes.
+func (u *update) emitter(tenant string) func(*change) {
+	return func(ch *change) {
+		addTo(u.changes, rowID{tenant: tenant, start: ch.at, since: ch.since, group: ch.group}, &ch.figures)
+	}
+}
+
+func (u *update) doubt(tenant string, doubts []interval) {
+	for _, d := range doubts {
+		u.tx.Set(u.s.key(subDoubts).Str(tenant).Uint(uint64(d[1])).Uint(uint64(d[0])), nil)
+	}
 }
 
 func (u *update) flush() error {
