@@ -3,7 +3,6 @@ package rpc
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
@@ -21,11 +20,6 @@ type creditService struct {
 	charges reservationService // runs the commands on charges
 	cards   *store.Store       // nil if the server sells no gift cards
 	privacy *privacy.Store     // may be nil
-}
-
-// jobStatements is implemented by a [Reader] that can group a statement's rows by charge.
-type jobStatements interface {
-	StatementByJob(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (v *views.Statement, next string, err error)
 }
 
 // runWalletCommand runs a wallet command. It returns the updated wallet and the command's result.
@@ -75,7 +69,15 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetWalletResponse{Wallet: walletOf(v)}, nil
+
+	res := &cofferv1.GetWalletResponse{Wallet: walletOf(v)}
+	if m.GetIncludeLifetime() {
+		res.Lifetime, err = s.lifetime(ctx, v.ID)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return res, nil
 }
 
 func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWalletsRequest) (*cofferv1.ListWalletsResponse, error) {
@@ -88,39 +90,6 @@ func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWallets
 		res.Wallets[i] = walletOf(&wallets[i])
 	}
 	return res, nil
-}
-
-// statementPage returns a page of a statement's rows.
-func (s *creditService) statementPage(ctx context.Context, m *cofferv1.StatementRequest) (*cofferv1.StatementResponse, error) {
-	id := ledger.ParseBudget(tenantOf(ctx), m.GetWallet())
-	if r := checkBudget(id); r != nil {
-		return nil, r
-	}
-	from, r := convert.TimeOf("from_time", m.GetFromTime())
-	if r != nil {
-		return nil, r
-	}
-	cutoff, r := convert.TimeOf("cutoff_time", m.GetCutoffTime())
-	if r != nil {
-		return nil, r
-	}
-	page := db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()}
-	read := s.reads.Statement
-	if m.GetByJob() {
-		reader, ok := s.reads.(jobStatements)
-		if !ok {
-			return nil, ledger.Invalid("by_job", "true", "false", "is not supported by this server")
-		}
-		read = reader.StatementByJob
-	}
-	v, next, err := read(ctx, id, from, cutoff, page)
-	if awaitCutoff(ctx, err) {
-		v, next, err = read(ctx, id, from, cutoff, page)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return convert.StatementOf(v, next), nil
 }
 
 func (s *creditService) Charge(ctx context.Context, m *cofferv1.ChargeRequest) (*cofferv1.ChargeResponse, error) {

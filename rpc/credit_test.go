@@ -137,6 +137,7 @@ func TestWalletViews(t *testing.T) {
 		Wallet: "acme", Currency: "CREDIT", CutoffTime: timestamppb.New(epoch), OpeningBalanceMinor: -20, ClosingBalanceMinor: 10, NextPageToken: "next",
 		Rows: []*cofferv1.StatementRow{{
 			Time: timestamppb.New(epoch), Type: cofferv1.EntryType_ENTRY_TYPE_REFUND, JobId: "j", Attempt: 1, AmountMinor: 30, BalanceMinor: 10, EntrySeq: 4, RefersTo: 3,
+			Kind: cofferv1.StatementRowKind_STATEMENT_ROW_KIND_REFUND,
 		}},
 	}
 	if !proto.Equal(st, want) {

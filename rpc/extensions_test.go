@@ -17,10 +17,11 @@ import (
 
 // These interfaces are asserted at run time, so a changed signature would otherwise go unnoticed.
 var (
-	_ subsetReader  = (*audit.Auditor)(nil)
-	_ orderReader   = (*audit.Auditor)(nil)
-	_ jobStatements = (*audit.Auditor)(nil)
-	_ codeSharing   = (*scan.Shares)(nil)
+	_ subsetReader     = (*audit.Auditor)(nil)
+	_ orderReader      = (*audit.Auditor)(nil)
+	_ jobStatements    = (*audit.Auditor)(nil)
+	_ statementQueries = (*audit.Auditor)(nil)
+	_ codeSharing      = (*scan.Shares)(nil)
 )
 
 // A wrapper hides the methods that its interface lacks.

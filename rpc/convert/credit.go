@@ -147,24 +147,6 @@ func grantSharesOf(grants []ledger.Grant) []*cofferv1.GrantShare {
 	return out
 }
 
-// StatementOf converts a page of a wallet's statement. next is the next page's token.
-func StatementOf(v *views.Statement, next string) *cofferv1.StatementResponse {
-	m := &cofferv1.StatementResponse{
-		Wallet: v.Wallet.ID.String(), Currency: v.Wallet.Currency, FromTime: Timestamp(v.From), CutoffTime: Timestamp(v.Cutoff),
-		OpeningBalanceMinor: v.Opening.Available, ClosingBalanceMinor: v.Closing.Available,
-		Rows: make([]*cofferv1.StatementRow, len(v.Rows)), NextPageToken: next, Snapshot: v.Snapshot,
-	}
-	for i := range v.Rows {
-		e := &v.Rows[i]
-		m.Rows[i] = &cofferv1.StatementRow{
-			Time: Timestamp(e.Time), Type: entryTypes.To(e.Type), JobId: e.Order, Attempt: e.Attempt, AmountMinor: e.Delta.Available,
-			BalanceMinor: e.After.Available, EntrySeq: e.Seq, RefersTo: e.RefersTo, Cause: e.Cause, Grants: grantSharesOf(v.Grants[e.Seq]),
-			Attributes: attributesMessage(v.Attributes[e.Seq]),
-		}
-	}
-	return m
-}
-
 // JobsOf converts all attempts of a wallet charge to messages.
 func JobsOf(now time.Time, r *ledger.Reservation) []*cofferv1.Job {
 	return jobsOf(r, AttemptsOf(now, r))

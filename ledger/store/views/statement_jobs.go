@@ -13,13 +13,13 @@ import (
 // StatementByJob is like [Views.Statement], but has one row for each charge or order, with its net cost in the
 // period. Holds are not costs, so the Available amount of every balance includes held credits.
 func (s *Views) StatementByJob(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (*Statement, string, error) {
-	return s.statement(ctx, id, from, cutoff, p, true)
+	return s.QueryStatement(ctx, StatementQuery{Wallet: id, From: from, Cutoff: cutoff, ByJob: true}, p)
 }
 
 // startsRow reports whether an entry can start a row of the statement.
-func (st *statementReader) startsRow(en *ledger.Entry) bool {
+func (q *StatementQuery) startsRow(en *ledger.Entry) bool {
 	switch {
-	case !st.byJob:
+	case !q.ByJob:
 		return en.Delta != (ledger.Balances{})
 	case en.Order == "":
 		return en.Delta.Available != 0 && en.Type != ledger.EntryRollover
@@ -28,13 +28,12 @@ func (st *statementReader) startsRow(en *ledger.Entry) bool {
 }
 
 // groupByJob reduces the page to one row per charge and sets the running balances. A charge's row is at its first entry
-// in the statement, so a charge that began on an earlier page gets no row on this one. The net cost comes from the
+// in the statement, so its other entries give no row, on any page. The net cost comes from the
 // charge's receipts, which also cover its entries on other pages.
 func (st *statementReader) groupByJob(attempts map[uint64]*ledger.Attempt) {
 	v := st.view
-	for _, b := range []*ledger.Balances{&v.Opening, &v.Closing} {
-		b.Available, b.Reserved = b.Available+b.Reserved, 0
-	}
+	v.Opening, v.Closing = withoutHolds(v.Opening), withoutHolds(v.Closing)
+
 	rows := v.Rows[:0]
 	for _, en := range v.Rows {
 		amount := en.Delta.Available
@@ -51,11 +50,22 @@ func (st *statementReader) groupByJob(attempts map[uint64]*ledger.Attempt) {
 			}
 			en.Cause, en.RefersTo = "", 0
 		}
+
+		balance := v.Opening.Available + st.net + amount
+		if st.q.NewestFirst {
+			balance = v.Closing.Available - st.net
+		}
 		st.net += amount
-		en.Delta, en.After = ledger.Balances{Available: amount}, ledger.Balances{Available: v.Opening.Available + st.net}
+		en.Delta, en.After = ledger.Balances{Available: amount}, ledger.Balances{Available: balance}
 		rows = append(rows, en)
 	}
 	v.Rows = rows
+}
+
+// withoutHolds counts held credits as available.
+func withoutHolds(b ledger.Balances) ledger.Balances {
+	b.Available, b.Reserved = b.Available+b.Reserved, 0
+	return b
 }
 
 // netCost returns the amount that an attempt spent, less refunds, in the entries with sequence numbers fromSeq through

@@ -94,6 +94,10 @@ type Statement struct {
 	Grants map[uint64][]ledger.Grant
 	// Attributes maps the sequence number of an entry to the current attributes of its charge or order.
 	Attributes map[uint64][]ledger.Attribute
+	// Days replaces Rows in a statement by day.
+	Days []StatementDay
+	// ArchiveOmitted reports that the statement starts at From because earlier entries are archived.
+	ArchiveOmitted bool
 }
 
 // Allocation holds the amounts paid and refunded per funder for one quoted attempt.

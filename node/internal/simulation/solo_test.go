@@ -65,6 +65,7 @@ var solos = map[string]func(*solo){
 	"overfull carts":         overfillCart,
 	"shared batches":         payBesideTopUps,
 	"wide carts":             payWithManyCards,
+	"younger gift cards":     becomeCardLater,
 	"withdrawn keys":         checkOutWithKey,
 }
 
