@@ -16,6 +16,7 @@ type Card struct {
 	cli.ServerFlags `embed:""`
 
 	Sell    cardSell    `cmd:"" help:"Create a gift card: its wallet, its balance and its code."`
+	Get     cardGet     `cmd:"" help:"Show a gift card by its code or its wallet."`
 	Extend  cardExtend  `cmd:"" help:"Change a gift card's end, also after it has passed."`
 	Replace cardReplace `cmd:"" help:"Give a lost gift card a new code."`
 }

@@ -1,9 +1,8 @@
 package budgetcmd
 
 import (
-	"cmp"
 	"context"
-	"maps"
+	"errors"
 	"slices"
 	"time"
 
@@ -17,8 +16,12 @@ type walletStatement struct {
 	Wallet        string    `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
 	From          time.Time `help:"Start of the period, RFC 3339 (default: the beginning)." placeholder:"TIME"`
 	Cutoff        time.Time `help:"End of the period, RFC 3339 (default: now)." placeholder:"TIME"`
+	Newest        bool      `help:"List the newest entries or days first instead of the oldest." aliases:"newest-first"`
 	ByJob         bool      `help:"Show one line per job with its net cost, and no holds, as for a customer."`
+	ByDay         bool      `help:"Show one line per day with what was spent, refunded and funded."`
+	TimeZone      string    `help:"Time zone of the days (default: UTC)." placeholder:"Asia/Seoul"`
 	TotalBy       string    `help:"Show what was spent in the period for each value of this attribute." placeholder:"ATTRIBUTE"`
+	Archive       bool      `help:"Also list archived entries. --newest, --by-day and --total-by always cover them."`
 	cli.PageFlags `embed:""`
 }
 
@@ -33,14 +36,27 @@ booking.
 
 Examples:
   coffer wallet statement acme
-  coffer wallet statement acme --by-job
+  coffer wallet statement acme --by-job --newest
+  coffer wallet statement acme --by-day --time-zone Asia/Seoul
   coffer wallet statement acme --total-by model
+  coffer wallet statement acme --total-by member --by-day
   coffer wallet statement acme --from 2026-05-01T00:00:00Z --cutoff 2026-05-31T23:59:59.999Z`
+}
+
+// Check rejects a time zone that would have no effect.
+func (w *walletStatement) Check(map[string]bool) error {
+	if w.TimeZone != "" && !w.ByDay {
+		return errors.New("--time-zone requires --by-day")
+	}
+	return nil
 }
 
 // Run executes "coffer wallet statement".
 func (w *walletStatement) Run(c *cli.Context) error {
-	req := &cofferv1.StatementRequest{Wallet: w.Wallet, FromTime: cli.OptionalTime(w.From), CutoffTime: cli.OptionalTime(w.Cutoff), PageSize: w.Rows, PageToken: w.Page, ByJob: w.ByJob}
+	req := &cofferv1.StatementRequest{
+		Wallet: w.Wallet, FromTime: cli.OptionalTime(w.From), CutoffTime: cli.OptionalTime(w.Cutoff), PageSize: w.Rows, PageToken: w.Page,
+		NewestFirst: w.Newest, ByJob: w.ByJob, ByDay: w.ByDay, TimeZone: w.TimeZone, TotalBy: w.TotalBy, IncludeArchive: w.Archive,
+	}
 	if w.TotalBy != "" {
 		return w.showTotals(c, req)
 	}
@@ -50,65 +66,82 @@ func (w *walletStatement) Run(c *cli.Context) error {
 		return err
 	}
 	return c.Show(res, func() {
-		cur := res.GetCurrency()
-		columns := []string{"time", "what", "job", "amount", "balance", "entry", "cause", "grants", "attributes"}
-		hideFrom, hideTo := 0, 0
-		if w.ByJob { // a row stands for several entries
-			hideFrom, hideTo = slices.Index(columns, "entry"), slices.Index(columns, "grants")
+		c.Printf("wallet %s, %s\n\n", res.GetWallet(), res.GetCurrency())
+		if w.ByDay {
+			printDays(c, res)
+		} else {
+			w.printRows(c, res)
 		}
-		t := c.Table(slices.Delete(columns, hideFrom, hideTo), "amount", "balance", "entry")
-		row := func(cells ...any) { t.Row(slices.Delete(cells, hideFrom, hideTo)...) }
-		row(terminal.Timestamp(res.GetFromTime()), "opening balance", "", "", terminal.Major(res.GetOpeningBalanceMinor(), cur), "", "", "", "")
-		for _, r := range res.GetRows() {
-			sign := ""
-			if r.GetAmountMinor() > 0 {
-				sign = "+"
-			}
-			row(terminal.Timestamp(r.GetTime()), terminal.Enum(r.GetType(), "ENTRY_TYPE_"), r.GetJobId(), sign+terminal.Major(r.GetAmountMinor(), cur),
-				terminal.Major(r.GetBalanceMinor(), cur), r.GetEntrySeq(), r.GetCause(), sharesText(r.GetGrants(), cur), display.AttributesText(r.GetAttributes()))
+
+		if res.GetArchiveOmitted() {
+			c.Printf("earlier entries are archived; --archive lists them too\n")
 		}
-		if res.GetNextPageToken() == "" {
-			closing := "closing balance"
-			if res.GetSnapshot() {
-				closing += " (snapshot)"
-			}
-			row(terminal.Timestamp(res.GetCutoffTime()), closing, "", "", terminal.Major(res.GetClosingBalanceMinor(), cur), "", "", "", "")
-		}
-		c.Printf("wallet %s, %s\n\n", res.GetWallet(), cur)
-		t.Print()
 		c.PrintNextPage(res.GetNextPageToken())
 	})
 }
 
-// showTotals prints the totals of the whole period. Each page has its own timeout.
-func (w *walletStatement) showTotals(c *cli.Context, req *cofferv1.StatementRequest) (err error) {
-	req.TotalBy = w.TotalBy
+func (w *walletStatement) printRows(c *cli.Context, res *cofferv1.StatementResponse) {
+	cur := res.GetCurrency()
+	columns := []string{"time", "what", "job", "amount", "balance", "entry", "cause", "grants", "attributes"}
+	hideFrom, hideTo := 0, 0
+	if w.ByJob { // a row stands for several entries
+		hideFrom, hideTo = slices.Index(columns, "entry"), slices.Index(columns, "grants")
+	}
+	t := c.Table(slices.Delete(columns, hideFrom, hideTo), "amount", "balance", "entry")
+	row := func(cells ...any) { t.Row(slices.Delete(cells, hideFrom, hideTo)...) }
 
-	var res *cofferv1.StatementResponse
-	totals := map[string]*cofferv1.StatementTotal{}
-	for res == nil || req.GetPageToken() != "" {
-		if res, err = readStatement(c, req); err != nil {
-			return err
-		}
-		for _, total := range res.GetTotals() {
-			earlier := totals[total.GetValue()]
-			total.Count += earlier.GetCount()
-			total.SpentMinor += earlier.GetSpentMinor()
-			totals[total.GetValue()] = total
-		}
-		req.PageToken = res.GetNextPageToken()
+	closing := "closing balance"
+	if res.GetSnapshot() {
+		closing += " (snapshot)"
+	}
+	top := []any{terminal.Timestamp(res.GetFromTime()), "opening balance", "", "", terminal.Major(res.GetOpeningBalanceMinor(), cur), "", "", "", ""}
+	bottom := []any{terminal.Timestamp(res.GetCutoffTime()), closing, "", "", terminal.Major(res.GetClosingBalanceMinor(), cur), "", "", "", ""}
+	if w.Newest {
+		top, bottom = bottom, top
 	}
 
-	byValue := func(a, b *cofferv1.StatementTotal) int { return cmp.Compare(a.GetValue(), b.GetValue()) }
-	res.Totals = slices.SortedFunc(maps.Values(totals), byValue)
-	return c.Show(res, func() {
-		c.Printf("wallet %s, %s\n\n", res.GetWallet(), res.GetCurrency())
-		t := c.Table([]string{w.TotalBy, "charges", "spent"}, "charges", "spent")
-		for _, total := range res.GetTotals() {
-			t.Row(cmp.Or(total.GetValue(), "(none)"), total.GetCount(), terminal.Major(total.GetSpentMinor(), res.GetCurrency()))
+	row(top...)
+	for _, r := range res.GetRows() {
+		row(terminal.Timestamp(r.GetTime()), rowName(r), r.GetJobId(), signed(r.GetAmountMinor(), cur), terminal.Major(r.GetBalanceMinor(), cur),
+			r.GetEntrySeq(), r.GetCause(), sharesText(r.GetGrants(), cur), display.AttributesText(r.GetAttributes()))
+	}
+	if res.GetNextPageToken() == "" {
+		row(bottom...)
+	}
+	t.Print()
+}
+
+// rowName returns the type of a row's entry, or its kind where the type would mislead.
+func rowName(r *cofferv1.StatementRow) string {
+	kind := terminal.Enum(r.GetKind(), "STATEMENT_ROW_KIND_")
+	switch r.GetKind() {
+	case cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID, cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID_UNDONE:
+		return kind
+	case cofferv1.StatementRowKind_STATEMENT_ROW_KIND_TRANSFER, cofferv1.StatementRowKind_STATEMENT_ROW_KIND_MERGE:
+		if r.GetAmountMinor() > 0 {
+			return kind + " from " + r.GetOtherWallet()
 		}
-		t.Print()
-	})
+		return kind + " to " + r.GetOtherWallet()
+	default:
+		return terminal.Enum(r.GetType(), "ENTRY_TYPE_")
+	}
+}
+
+func signed(amount int64, currency string) string {
+	if amount > 0 {
+		return "+" + terminal.Major(amount, currency)
+	}
+	return terminal.Major(amount, currency)
+}
+
+func printDays(c *cli.Context, res *cofferv1.StatementResponse) {
+	cur := res.GetCurrency()
+	t := c.Table([]string{"day", "spent", "refunded", "funded", "balance"}, "spent", "refunded", "funded", "balance")
+	for _, d := range res.GetDays() {
+		t.Row(d.GetDate(), terminal.Major(d.GetSpentMinor(), cur), terminal.Major(d.GetRefundedMinor(), cur),
+			signed(d.GetFundedMinor(), cur), terminal.Major(d.GetBalanceMinor(), cur))
+	}
+	t.Print()
 }
 
 func readStatement(c *cli.Context, req *cofferv1.StatementRequest) (*cofferv1.StatementResponse, error) {

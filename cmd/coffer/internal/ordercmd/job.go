@@ -22,10 +22,12 @@ type Job struct {
 	Refund  jobRefund  `cmd:"" help:"Refund the charge of a failed job, or part of any job."`
 	Reclaim jobReclaim `cmd:"" help:"Report that a job succeeded, reversing any earlier refund."`
 	Hold    jobHold    `cmd:"" help:"Hold an estimate of a job's cost."`
+	Extend  jobExtend  `cmd:"" help:"Give a job's hold more time."`
 	Settle  jobSettle  `cmd:"" help:"Charge a job's actual cost."`
 	Release jobRelease `cmd:"" help:"Release a job's hold."`
 	Resolve jobResolve `cmd:"" help:"Determine the outcome of a command whose response was lost."`
 	Get     jobGet     `cmd:"" help:"Show a job's charge."`
+	List    jobList    `cmd:"" help:"List the jobs of a wallet, or those with an attribute."`
 	Explain jobExplain `cmd:"" help:"Show a job's charge and everything that happened to it."`
 }
 
