@@ -92,6 +92,14 @@ func (a axis) y(v int64) float64 {
 	return chartBottom - (chartBottom-chartTop)*float64(max(0, v))/float64(a.top)
 }
 
+// drawGrid draws a labelled line at each multiple of step.
+func (a axis) drawGrid(b *strings.Builder, step int64, currency string) {
+	for v := int64(0); v <= a.top; v += step {
+		fmt.Fprintf(b, `<path class="grid" d="M%g %.1fH%g"/><text x="%g" y="%.1f" text-anchor="end">%s</text>`,
+			chartLeft, a.y(v), chartWidth, chartLeft-8, a.y(v)+4, compactAmount(v, currency))
+	}
+}
+
 // burnDown draws a budget's available funds over time. If forecast is true, it adds a line that reaches zero after the
 // duration runsOutIn.
 func burnDown(title, currency string, points []*cofferv1.SpendingPoint, runsOutIn time.Duration, forecast bool, zone *time.Location) template.HTML {
@@ -111,10 +119,7 @@ func burnDown(title, currency string, points []*cofferv1.SpendingPoint, runsOutI
 	a.top = (peak + step - 1) / step * step
 	var b, line strings.Builder
 	fmt.Fprintf(&b, `<svg class="chart" viewBox="0 0 %g %g" role="img" aria-label="%s">`, chartWidth, chartHeight, template.HTMLEscapeString(title))
-	for v := int64(0); v <= a.top; v += step {
-		fmt.Fprintf(&b, `<path class="grid" d="M%g %.1fH%g"/><text x="%g" y="%.1f" text-anchor="end">%s</text>`,
-			chartLeft, a.y(v), chartWidth, chartLeft-8, a.y(v)+4, compactAmount(v, currency))
-	}
+	a.drawGrid(&b, step, currency)
 	interval, layout := ticks(a.end.Sub(from))
 	_, offsetSeconds := from.In(zone).Zone()
 	// Round in local time rather than in UTC, so that ticks fall on round local times.
@@ -166,13 +171,16 @@ func ticks(length time.Duration) (interval time.Duration, layout string) {
 
 // compactAmount formats an axis label in major units, such as 50k.
 func compactAmount(v int64, currency string) string {
-	whole, _, _ := strings.Cut(money.Major(v, currency), ".")
+	whole, fraction, _ := strings.Cut(money.Major(v, currency), ".")
 	if groups := strings.Split(whole, ","); len(groups) > 1 && len(groups) <= 5 {
 		head, next := groups[0], groups[1]
 		if len(head) < 3 && next[0] != '0' {
 			head += "." + next[:1]
 		}
 		return head + []string{"k", "M", "bn", "tn"}[len(groups)-2]
+	}
+	if fraction = strings.TrimRight(fraction, "0"); fraction != "" { // a step of less than one unit
+		return whole + "." + fraction
 	}
 	return whole
 }

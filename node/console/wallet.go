@@ -16,20 +16,30 @@ func (v *visit) walletList() (*page, error) {
 	return &page{Title: "Wallets", Area: "Wallets", Name: "wallets", Data: newListPage(v, res.GetWallets(), res.GetNextPageToken()), CLI: "coffer wallet list"}, nil
 }
 
-// walletData is a wallet with its statement.
+// shownGrants is the number of grants that a wallet's page lists unless the user asks for all.
+const shownGrants = 8
+
+// walletData is a wallet with its usage and its statement.
 type walletData struct {
 	*cofferv1.Wallet
-	From, To  string // dates as entered in the form
-	Statement *cofferv1.StatementResponse
-	TotalBy   string // the attribute by which the statement is totalled, if any
-	Next      string // URL of the statement's next page; empty on the last
-	Limits    []limitRow
-	Codes     []*cofferv1.Coupon // the wallet's gift card codes, up to topCodes
+	Lifetime *cofferv1.WalletLifetime // nil if it is not known yet
+	Limits   []limitRow
+	Codes    []*cofferv1.Coupon // the wallet's gift card codes, up to topCodes
+	// NextGrants are the grants that the page lists. AllGrants is the URL that lists the others too, if there are any.
+	NextGrants []*cofferv1.WalletGrant
+	AllGrants  string
+
+	From, To string // dates as entered in the form
+	Usage    *walletUsage
+	walletStatement
 }
 
 func (v *visit) wallet() (*page, error) {
 	id := v.arg("id")
-	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id})
+	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id, IncludeLifetime: true})
+	if isArchiveUnreadable(err) {
+		res, err = v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id})
+	}
 	if detailOf(err).GetReason() == "BUDGET_KIND" {
 		seeOther(v.w, v.To("budget", "id", id))
 		return nil, nil //nolint:nilnil // already redirected
@@ -43,12 +53,34 @@ func (v *visit) wallet() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &walletData{Wallet: res.GetWallet(), Codes: codes.GetCoupons(), From: v.arg("from"), To: v.arg("to")}
-	req := &cofferv1.StatementRequest{Wallet: id, PageSize: pageSize, PageToken: v.arg("page")}
-	d.TotalBy = v.arg("total_by")
-	if d.TotalBy != "" {
-		req = &cofferv1.StatementRequest{Wallet: id, TotalBy: d.TotalBy}
+
+	d := &walletData{Wallet: res.GetWallet(), Lifetime: res.GetLifetime(), Codes: codes.GetCoupons(), From: v.arg("from"), To: v.arg("to")}
+	d.NextGrants = d.GetGrants()
+	if len(d.NextGrants) > shownGrants && v.arg("grants") == "" {
+		d.NextGrants, d.AllGrants = d.NextGrants[:shownGrants], v.WithParam("grants", "all")
 	}
+	if d.Limits, err = v.limitRows(d.GetLimits()); err != nil {
+		return nil, err
+	}
+
+	period, err := v.statementPeriod(d)
+	if err != nil {
+		return nil, err
+	}
+	if d.Usage, err = v.walletUsage(period); err != nil {
+		return nil, err
+	}
+	if d.walletStatement, err = v.walletStatement(period); err != nil {
+		return nil, err
+	}
+	return &page{Title: id, Area: "Wallets", Name: "wallet", Data: d, CLI: "coffer wallet statement " + shellQuote(id) + " --by-job --newest"}, nil
+}
+
+func isArchiveUnreadable(err error) bool { return detailOf(err).GetReason() == "GONE" }
+
+// statementPeriod returns a request with the wallet and the days that the user has entered.
+func (v *visit) statementPeriod(d *walletData) (*cofferv1.StatementRequest, error) {
+	req := &cofferv1.StatementRequest{Wallet: d.GetWallet()}
 	if d.From != "" {
 		from, err := v.parseDay(d.From)
 		if err != nil {
@@ -56,26 +88,19 @@ func (v *visit) wallet() (*page, error) {
 		}
 		req.FromTime = timestamppb.New(from)
 	}
-	if d.To != "" {
-		to, err := v.parseDay(d.To)
-		if err != nil {
-			return nil, err
-		}
-		// Set a cutoff only for a day that is over. Without a cutoff, the statement runs up to the present.
-		if end := to.AddDate(0, 0, 1).Add(-time.Millisecond); end.Before(v.now.Add(-time.Minute)) {
-			req.CutoffTime = timestamppb.New(end)
-		}
+	if d.To == "" {
+		return req, nil
 	}
-	if d.Limits, err = v.limitRows(d.GetLimits()); err != nil {
+
+	to, err := v.parseDay(d.To)
+	if err != nil {
 		return nil, err
 	}
-	if d.Statement, err = v.credits.Statement(v.ctx, req); err != nil {
-		return nil, err
+	// Set a cutoff only for a day that is over. Without a cutoff, the statement runs up to the present.
+	if end := to.AddDate(0, 0, 1).Add(-time.Millisecond); end.Before(v.now.Add(-time.Minute)) {
+		req.CutoffTime = timestamppb.New(end)
 	}
-	if next := d.Statement.GetNextPageToken(); next != "" {
-		d.Next = v.WithParam("page", next)
-	}
-	return &page{Title: id, Area: "Wallets", Name: "wallet", Data: d, CLI: "coffer wallet statement " + shellQuote(id)}, nil
+	return req, nil
 }
 
 // parseDay parses a date in the user's time zone.

@@ -1,0 +1,124 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+
+	"google.golang.org/protobuf/proto"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// statementRows is the number of rows on a page of a wallet's statement.
+const statementRows = 15
+
+// The values of the parameter "rows". Without it, each charge has one row.
+const (
+	allEntries    = "entries"
+	storedEntries = "stored" // oldest first, and without the archive
+)
+
+// walletStatement is a page of a wallet's statement.
+type walletStatement struct {
+	// Statement is nil if it needs the archive, and that cannot be read. Stored is then the URL of what the store has.
+	Statement *cofferv1.StatementResponse
+	Stored    string
+	Rows      []statementRow
+	// View is the value of the parameter "rows", and Views are its tabs.
+	View  string
+	Views []link
+	// TotalBy is the attribute by which the statement is totalled, if any.
+	TotalBy string
+	// Next is the URL of the next page, or empty on the last.
+	Next string
+}
+
+// statementRow is a row in the words of support.
+type statementRow struct {
+	*cofferv1.StatementRow
+	What string
+}
+
+func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStatement, err error) {
+	s.View, s.TotalBy = v.arg("rows"), v.arg("total_by")
+	s.Views = []link{
+		{v.statementView(""), "charges and grants", s.View == ""},
+		{v.statementView(allEntries), "every entry", s.View == allEntries},
+	}
+
+	req := proto.CloneOf(period)
+	req.TotalBy, req.IncludeArchive = s.TotalBy, s.View != storedEntries
+	if s.TotalBy == "" {
+		req.PageSize, req.PageToken = statementRows, v.arg("page")
+		req.ByJob, req.NewestFirst = s.View == "", s.View != storedEntries
+	}
+
+	s.Statement, err = v.credits.Statement(v.ctx, req)
+	if isArchiveUnreadable(err) && s.View != storedEntries {
+		s.Statement, s.Stored = nil, v.statementView(storedEntries)
+		return s, nil
+	}
+	if err != nil {
+		return s, err
+	}
+
+	for _, row := range s.Statement.GetRows() {
+		s.addRow(row)
+	}
+	if next := s.Statement.GetNextPageToken(); next != "" {
+		s.Next = v.WithParam("page", next) + "#statement"
+	}
+	return s, nil
+}
+
+// statementView returns the URL of the first page of another view of the same period.
+func (v *visit) statementView(view string) string {
+	q := url.Values{}
+	for _, name := range []string{"id", "from", "to"} {
+		if value := v.r.URL.Query().Get(name); value != "" {
+			q.Set(name, value)
+		}
+	}
+	if view != "" {
+		q.Set("rows", view)
+	}
+	return v.pageURL(v.Path(), q) + "#statement"
+}
+
+// addRow appends a row. A grant that repays a debt has two entries, as has a void of spent credits, and the default view
+// joins them.
+func (s *walletStatement) addRow(row *cofferv1.StatementRow) {
+	if last := len(s.Rows) - 1; s.View == "" && last >= 0 && isSameChange(s.Rows[last].StatementRow, row) {
+		s.Rows[last].AmountMinor += row.GetAmountMinor()
+		return
+	}
+	s.Rows = append(s.Rows, statementRow{row, rowLabel(row)})
+}
+
+func isSameChange(a, b *cofferv1.StatementRow) bool {
+	sameCommand := a.GetJobId() == "" && b.GetJobId() == "" && a.GetCause() == b.GetCause() && proto.Equal(a.GetTime(), b.GetTime())
+	return sameCommand && rowLabel(a) == rowLabel(b) && a.GetOtherWallet() == b.GetOtherWallet()
+}
+
+var rowLabels = map[cofferv1.StatementRowKind]string{
+	cofferv1.StatementRowKind_STATEMENT_ROW_KIND_GRANT:       "grant",
+	cofferv1.StatementRowKind_STATEMENT_ROW_KIND_RESTORED:    "restored",
+	cofferv1.StatementRowKind_STATEMENT_ROW_KIND_TRANSFER:    "transfer",
+	cofferv1.StatementRowKind_STATEMENT_ROW_KIND_MERGE:       "merge",
+	cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID:        "grant voided",
+	cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID_UNDONE: "void undone",
+	cofferv1.StatementRowKind_STATEMENT_ROW_KIND_IMPORT:      "imported",
+}
+
+// rowLabel names a row by its kind, or by its type where that is more exact.
+func rowLabel(row *cofferv1.StatementRow) string {
+	label := cmp.Or(rowLabels[row.GetKind()], enumLabel(row.GetType()))
+	switch {
+	case row.GetOtherWallet() == "":
+		return label
+	case row.GetAmountMinor() > 0:
+		return label + " from"
+	default:
+		return label + " to"
+	}
+}
