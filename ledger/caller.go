@@ -32,7 +32,7 @@ func (o Op) Administrative() bool { return o >= OpLimit && o <= OpSettlePayment 
 func (o Op) Approvable() bool {
 	switch o {
 	case OpReverse, OpReinstate, OpReclaim, OpRefund, OpFund, OpDefund, OpReshard, OpUpdate, OpClose, OpUnfreeze, OpNote, OpVoidGrant, OpUpdateGrant, OpSetPlan,
-		OpTransferCredits:
+		OpTransferCredits, OpUndoVoid:
 		return true
 	default:
 		return o.Administrative()

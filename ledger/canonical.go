@@ -45,6 +45,7 @@ var canonicalFields = map[Op][]string{
 
 	OpRefundOrder:     {"lines", "amounts_minor", "everything", "keep_wallets"},
 	OpVoidGrant:       {"operation", "budget", "grant", "keep_spent"},
+	OpUndoVoid:        {"operation", "budget", "grant", "amount_minor"},
 	OpUpdateGrant:     {"operation", "budget", "grant", "expire_time"},
 	OpTransferCredits: {"operation", "budget", "grant", "into", "amount_minor", "currency"},
 	OpEndPlan:         {"operation", "budget", "plan"},
@@ -120,7 +121,7 @@ var canonicalAdded = map[Op][]addedField{
 	},
 	OpRefundOrder: {{name: "payment_id"}, {name: "payment_amount_minor"}, {name: "reversal"}},
 	OpSetPlan:     {{name: "free"}},
-	OpVoidGrant:   {{name: "amount_minor", def: "0"}, {name: "replaced", omitTrailing: true}},
+	OpVoidGrant:   {{name: "amount_minor", def: "0"}, {name: "replaced", omitTrailing: true}, {name: "into_debt", omitTrailing: true}},
 	OpClose:       {{name: "merge_into"}},
 }
 
@@ -172,7 +173,7 @@ func (c *Command) addedValues(buf *[8]string) []string {
 	case OpSetPlan:
 		values = []string{flagValue(c.terms().Free)}
 	case OpVoidGrant:
-		values = []string{itoa(c.Amount), flagValue(c.terms().Replaced)}
+		values = []string{itoa(c.Amount), flagValue(c.terms().Replaced), flagValue(c.terms().IntoDebt)}
 	case OpClose:
 		values = []string{c.terms().Name}
 	}
@@ -260,7 +261,7 @@ func (c *Command) Canonical() []byte {
 		b = appendInt(b, c.Amount)
 		b = appendInt(b, int64(c.From))
 		b = appendInt(b, int64(c.To))
-	case OpVoidGrant, OpUpdateGrant, OpSetPlan, OpEndPlan, OpTransferCredits:
+	case OpVoidGrant, OpUndoVoid, OpUpdateGrant, OpSetPlan, OpEndPlan, OpTransferCredits:
 		for _, v := range c.termValues() {
 			b = appendField(b, v)
 		}

@@ -7,7 +7,7 @@ import (
 
 // A gift card is a wallet with a code. Its end is stored once, as the expiry of its credits.
 
-// WholeCard is the grant name with which UPDATE_GRANT changes all grants of a wallet, including expired ones.
+// WholeCard is the grant name with which UPDATE_GRANT extends the grants of a wallet, including expired ones.
 const WholeCard = "$card"
 
 func (c *Command) extendsCard() bool { return c.Op == OpUpdateGrant && c.terms().Name == WholeCard }
@@ -55,16 +55,21 @@ func (b *Bucket) Ended(now time.Time) bool {
 	return !end.IsZero() && !now.Before(end)
 }
 
-// extendCard gives all of a wallet's grants a new expiry, and restores those that have expired.
+// extendCard gives a wallet's grants a new expiry, and restores those that have expired.
 func extendCard(v *BudgetView, c *Command) BudgetDecision {
-	b := v.Buckets[0]
-	switch {
-	case b.Wallet != nil && len(b.Wallet.Plans)+len(b.Wallet.Periods) > 0:
+	if b := v.Buckets[0]; b.Wallet != nil && len(b.Wallet.Plans)+len(b.Wallet.Periods) > 0 {
 		return refuseExtension(v, "has plans or scheduled grants", extendSingly)
-	case b.unrestricted() > 0 && !c.Terms.Ends.IsZero():
-		return refuseExtension(v, "has credits that belong to no grant, and so cannot expire", extendSingly)
 	}
 	return v.credits().extendCard(v, c)
+}
+
+// hasPermanentBalance reports whether a card has credits that cannot get the end that a command names.
+func (v *BudgetView) hasPermanentBalance(c *Command) bool {
+	return v.Buckets[0].unrestricted() > 0 && !c.Terms.Ends.IsZero()
+}
+
+func generalCannotExpire(v *BudgetView) BudgetDecision {
+	return refuseExtension(v, "has credits that belong to no grant, and so cannot expire", extendSingly)
 }
 
 const extendSingly = "change single grants (coffer wallet extend)"
@@ -76,5 +81,5 @@ func refuseExtension(v *BudgetView, message, advice string) BudgetDecision {
 }
 
 func nothingToExtend(v *BudgetView) BudgetDecision {
-	return refuseExtension(v, "has no grant that can be extended", "grant the amount again (coffer wallet grant)")
+	return refuseExtension(v, "has no grant that can be extended", grantAgainAdvice)
 }

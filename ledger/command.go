@@ -50,6 +50,7 @@ const (
 	OpEndPlan
 
 	OpTransferCredits Op = 56
+	OpUndoVoid        Op = 57
 )
 
 var opNames = [...]string{
@@ -59,8 +60,8 @@ var opNames = [...]string{
 	OpUpdate: "UPDATE", OpThreshold: "THRESHOLD", OpNote: "NOTE", OpCheckpoint: "CHECKPOINT", OpBreakage: "BREAKAGE",
 	OpCharge: "CHARGE", OpRefund: "REFUND", OpReclaimCharge: "RECLAIM_CHARGE", OpHold: "HOLD", OpSettle: "SETTLE",
 	OpVoidGrant: "VOID_GRANT", OpUpdateGrant: "UPDATE_GRANT", OpSetPlan: "SET_PLAN", OpEndPlan: "END_PLAN",
-	OpTransferCredits: "TRANSFER_CREDITS",
-	OpHoldOrder:       "HOLD_ORDER", OpCommitOrder: "COMMIT_ORDER", OpReleaseOrder: "RELEASE_ORDER", OpAdjust: "ADJUST",
+	OpTransferCredits: "TRANSFER_CREDITS", OpUndoVoid: "UNDO_VOID",
+	OpHoldOrder: "HOLD_ORDER", OpCommitOrder: "COMMIT_ORDER", OpReleaseOrder: "RELEASE_ORDER", OpAdjust: "ADJUST",
 	OpRefundOrder: "REFUND_ORDER", OpUndoRefund: "UNDO_REFUND",
 	OpLimit: "LIMIT", OpChannel: "CHANNEL", OpSettlePayment: "SETTLE_PAYMENT",
 }

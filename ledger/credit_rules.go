@@ -42,10 +42,15 @@ func tooOldToVoid(name string) *Rejection {
 }
 
 func exceedsGrant(c *Command, available int64) *Rejection {
+	advice := "take less, let spent credits become a debt (coffer wallet void --into-debt), or void the whole grant"
+	if c.Terms.IntoDebt {
+		advice = "take less, or void the whole grant"
+	}
+
 	return &Rejection{
 		Code: InsufficientBudget, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(available),
 		Requested: c.Amount, Available: available, Message: "exceeds what grant " + Excerpt(c.Terms.Name) + " has available",
-		Instead: "take less, or void the whole grant",
+		Instead: advice,
 	}
 }
 

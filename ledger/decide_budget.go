@@ -45,7 +45,7 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 		return appendMarker(v, c, EntryNote, b)
 	case OpCheckpoint:
 		return appendMarker(v, c, EntryCheckpoint, b)
-	case OpVoidGrant, OpUpdateGrant, OpSetPlan, OpEndPlan:
+	case OpVoidGrant, OpUndoVoid, OpUpdateGrant, OpSetPlan, OpEndPlan:
 		return decideOnGrants(v, c)
 	case OpTransferCredits:
 		return transferCredits(v, c)
@@ -96,7 +96,7 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 		original.Policy, original.Limits, original.Version = rc.Policy, rc.Limits, rc.Version
 	}
 
-	res := Result{Budget: rc.Budget, Definition: &original, Totals: rc.Totals, Grants: rc.Grants, Outcome: Outcome{Amount: rc.Removed}, Replayed: true}
+	res := Result{Budget: rc.Budget, Definition: &original, Totals: rc.Totals, Grants: rc.Grants, Outcome: rc.outcome(), Replayed: true}
 	if len(rc.Plans) > 0 {
 		res.Wallet = &WalletState{Plans: rc.Plans}
 	}

@@ -53,10 +53,15 @@ type BudgetReceipt struct {
 	Previous string
 	// Plans holds the wallet's plans after the command.
 	Plans []Plan
-	// Removed is the amount that a VOID_GRANT or a merge removed or, for a FUND, the parts that were taken back.
+	// Removed is the amount that a VOID_GRANT or a merge removed, that an UNDO_VOID gave back or, for a FUND, the parts
+	// that were taken back.
 	// Voided is set on the receipt of a FUND once its grant is voided.
 	Removed int64
 	Voided  bool
+	// Expired is the part of Removed that has changed the breakage and no balance (store format 6). It is negative if an
+	// undo has restored expired credits.
+	Expired int64
+	Voids   GrantVoids
 	// Actor is the sender of the command; see [Entry.Actor].
 	Actor string
 }
@@ -88,6 +93,6 @@ type BudgetDecision struct {
 	// Lots, if not nil, is applied instead of Entries, Grants, Lapsed and Wallet.
 	Lots *WalletChanges
 
-	// prolonged is the amount of the unspent and allocated credits whose expiry changes.
+	// prolonged is the amount of the unspent and allocated credits whose expiry changes, or that an undo gives back.
 	prolonged int64
 }

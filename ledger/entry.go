@@ -47,6 +47,7 @@ const (
 	EntryRollover // one of a pair that moves unspent credits to a plan's next grant
 	EntryVoid     // a grant was voided
 	EntrySchedule // a plan, a scheduled grant or a grant's expiry changed
+	EntryUndoVoid // the void of a grant was undone
 )
 
 var entryNames = [...]string{
@@ -56,7 +57,7 @@ var entryNames = [...]string{
 	EntryMoveOut: "MOVE_OUT", EntryMoveIn: "MOVE_IN", EntryReshard: "RESHARD", EntryUpdate: "UPDATE", EntryThreshold: "THRESHOLD", EntryNote: "NOTE", EntryCheckpoint: "CHECKPOINT",
 	EntryAdjust: "ADJUST",
 	EntryCharge: "CHARGE", EntryRefund: "REFUND", EntryHold: "HOLD", EntrySettle: "SETTLE", EntryBreakage: "BREAKAGE",
-	EntryIssue: "ISSUE", EntryRollover: "ROLLOVER", EntryVoid: "VOID", EntrySchedule: "SCHEDULE",
+	EntryIssue: "ISSUE", EntryRollover: "ROLLOVER", EntryVoid: "VOID", EntrySchedule: "SCHEDULE", EntryUndoVoid: "UNDO_VOID",
 }
 
 func (t EntryType) String() string {
@@ -77,7 +78,7 @@ func (t EntryType) Opens() bool { return t == EntryReserve || t == EntryCharge |
 
 // OfBudget reports whether the entry records a budget command rather than a command on an order or charge.
 func (t EntryType) OfBudget() bool {
-	return (t >= EntryCreate && t <= EntryClose) || (t >= EntryReshard && t <= EntryCheckpoint) || (t >= EntryBreakage && t <= EntrySchedule)
+	return (t >= EntryCreate && t <= EntryClose) || (t >= EntryReshard && t <= EntryCheckpoint) || (t >= EntryBreakage && t <= EntryUndoVoid)
 }
 
 // Entry is one immutable ledger row.

@@ -168,34 +168,85 @@ func (w *walletTx) voidPooled(named *namedGrant, c *Command) *Rejection {
 			return plainCannotEnd(named.name)
 		}
 
-		// The rest was defunded, not spent.
-		used := main.Moved + max(main.Allocated, o.returnable())
-		if holder := w.holder(o); holder != o {
-			used += holder.returnable()
+		taken := w.lots.VoidPart([]lots.Stake{w.poolShare(o, main, g)}, MaxSum, named.kind(lots.Partial))
+		if named.undoable {
+			named.receipt.Voids.Pooled = taken
 		}
-		w.lots.VoidShare(main, min(g.Amount, main.Unspent+used), false)
 		return nil
 	}
 
 	family, given := w.prepareReplacement(w.pooledFamily(o, main), c)
-	share := g.Amount + given - o.defunded(g.Seq) - main.Expired - main.Removed - main.Moved
+	g.Amount += given
+	share := o.convertedShare(g, main, family)
+	if keepSpent {
+		share.Spent = 0
+	}
+	if share.Spent > 0 && w.mayHaveLapsed(named, g) {
+		return tooOldToVoid(named.name)
+	}
+
+	kind := named.kind(lots.Whole)
+	if main.OfPlan { // it also holds what had rolled over into its period, so it is never void itself
+		family, kind = family[1:], lots.Final
+	}
+	w.lots.VoidPart([]lots.Stake{share}, MaxSum, kind)
+	w.lots.Void(family, keepSpent, kind)
+	return nil
+}
+
+// pooledStakes returns what a partial void may take of a grant that has no lot of its own.
+func (w *walletTx) pooledStakes(named *namedGrant) ([]lots.Stake, *Rejection) {
+	o := named.wallet
+	if named.receipt == nil {
+		if len(w.lots.Named(o.name, named.name)) > 0 {
+			return nil, grantStateRejection(named.name, "came from another wallet, or from a plan before store format 5", takePartAdvice)
+		}
+		return nil, grantMissing(w.home.budget, named.name)
+	}
+
+	g := o.fundedGrant(named.receipt, named.name)
+	main := w.inheritedLot(o, g)
+	if g.Seq == 0 {
+		return []lots.Stake{w.poolShare(o, main, g)}, nil
+	}
+
+	family := w.pooledFamily(o, main)
+	stakes := []lots.Stake{o.convertedShare(g, main, family)}
+	stakes[0].Expired = main.Expired
+	if w.mayHaveLapsed(named, g) {
+		stakes[0].Spent = 0
+	}
+
+	for _, l := range family[1:] {
+		stakes = append(stakes, l.Stake())
+	}
+	return stakes, nil
+}
+
+// poolShare returns the stake of a plain grant in its pool.
+func (w *walletTx) poolShare(o *openWallet, pool *lots.Lot, g Grant) lots.Stake {
+	// The rest was defunded, not spent.
+	used := pool.Moved + max(pool.Allocated, o.returnable())
+	if holder := w.holder(o); holder != o {
+		used += holder.returnable()
+	}
+	return pool.Share(min(g.Amount, pool.Unspent+used))
+}
+
+// convertedShare returns the unspent and spent credits of a grant's main lot. family begins with that lot.
+func (o *openWallet) convertedShare(g Grant, main *lots.Lot, family []*lots.Lot) lots.Stake {
+	share := g.Amount - o.defunded(g.Seq) - main.Expired - main.Removed - main.Moved - lots.Sum(main.Voided)
 	for _, l := range family[1:] {
 		if l.Pooled {
 			share -= l.Amount
 		}
 	}
+	return main.Share(share)
+}
 
-	uncertain := named.receipt != nil && o.lapseMayBeEvicted(g.Seq, named.receipt, w.now)
-	if uncertain && share > main.Unspent && !keepSpent {
-		return tooOldToVoid(named.name)
-	}
-
-	w.lots.VoidShare(main, share, keepSpent)
-	if main.OfPlan { // it also holds what had rolled over into its period
-		family = family[1:]
-	}
-	w.lots.Void(family, keepSpent)
-	return nil
+// mayHaveLapsed reports whether the wallet may have forgotten that some credits of a grant have expired.
+func (w *walletTx) mayHaveLapsed(named *namedGrant, g Grant) bool {
+	return named.receipt != nil && named.wallet.lapseMayBeEvicted(g.Seq, named.receipt, w.now)
 }
 
 // pooledGrant returns the Seq, terms and amount of a grant without a lot of its own. It marks a period as void.

@@ -118,7 +118,7 @@ func (format4Rules) setPlan(v *BudgetView, c *Command) BudgetDecision {
 	}
 
 	period := d.recordPeriod(p)
-	if r := p.setTerms(c, v.Now); r != nil {
+	if r := p.setTerms(c, v.Now, v.Format); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 

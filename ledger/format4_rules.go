@@ -152,6 +152,10 @@ func (format4Rules) expire(v *BudgetView, c *Command) BudgetDecision {
 }
 
 func (format4Rules) extendCard(v *BudgetView, c *Command) BudgetDecision {
+	if v.hasPermanentBalance(c) {
+		return generalCannotExpire(v)
+	}
+
 	d, b := editWallet(v)
 	end := c.Terms.Ends
 	extended := false

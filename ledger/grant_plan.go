@@ -26,6 +26,8 @@ type Plan struct {
 	Ends time.Time
 	// Next is when the next period starts, or the first period if none has started yet.
 	Next time.Time
+	// NextEnd is the end of the period that starts at Next, if a change of the time zone has set it (store format 6).
+	NextEnd time.Time
 	// Current is the grant of the current period. Only its Seq, Key and initial Amount are set. It is zero before the
 	// first period, except that a single grant already has its Seq and Key.
 	Current Grant
@@ -38,10 +40,7 @@ type Plan struct {
 // Recurring reports whether the plan repeats.
 func (p *Plan) Recurring() bool { return p.Cycle.Per != PerLifetime }
 
-// Renews reports whether the plan grants credits at Next.
-func (p *Plan) Renews() bool { return !p.Recurring() || p.Ends.IsZero() || p.Next.Before(p.Ends) }
-
-// SameTerms reports whether two plans are equal apart from Key, Next and Current.
+// SameTerms reports whether two plans are equal apart from Key, Next, NextEnd and Current.
 func (p *Plan) SameTerms(o *Plan) bool {
 	return p.Free == o.Free &&
 		p.Name == o.Name && p.Cycle.Per == o.Cycle.Per && p.Cycle.Zone == o.Cycle.Zone && p.Cycle.Anchor.Equal(o.Cycle.Anchor) &&
@@ -60,6 +59,8 @@ func decideOnGrants(v *BudgetView, c *Command) BudgetDecision {
 		return BudgetDecision{Rejection: notAWallet(v.Budget)}
 	case c.Op == OpVoidGrant:
 		return v.credits().void(v, c)
+	case c.Op == OpUndoVoid:
+		return undoVoid(v, c)
 	case v.Budget.State == BudgetClosed:
 		return illegalBudgetState(v.Budget, c, "OPEN or FROZEN")
 	case c.Op == OpUpdateGrant:
@@ -137,8 +138,8 @@ func (b *Bucket) planNamed(name string, now time.Time) (*Plan, *Rejection) {
 
 // setTerms replaces a plan's terms. A new plan grants the full amount for the current period, and nothing for earlier
 // periods. New terms apply from the next period. With Terms.Immediate, that period starts now.
-func (p *Plan) setTerms(c *Command, now time.Time) *Rejection {
-	t := c.Terms
+func (p *Plan) setTerms(c *Command, now time.Time, format uint64) *Rejection {
+	t, before := c.Terms, *p
 	p.Key, p.Amount, p.Rollover, p.Priority, p.Kinds, p.Ends = c.ID, c.Amount, t.Rollover, c.Priority, c.Kinds, t.Ends
 	p.Free = t.Free
 	p.Cycle = Cycle{Per: t.Per, Anchor: cmp.Or(t.Starts, p.Cycle.Anchor), Zone: t.Zone}
@@ -152,6 +153,8 @@ func (p *Plan) setTerms(c *Command, now time.Time) *Rejection {
 	case t.Immediate:
 		p.Next = now
 	}
+
+	p.keepPeriods(&before, format)
 	return nil
 }
 

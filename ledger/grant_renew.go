@@ -73,14 +73,3 @@ func (b *Bucket) imminentRenewal(now time.Time) time.Time {
 	}
 	return time.Time{}
 }
-
-// advance starts the plan's next period, and returns the name of its grant. renewals counts those of the transaction.
-func (p *Plan) advance(now time.Time, renewals int) string {
-	start := p.Next
-	if renewals > maxCatchUp {
-		start = now
-	}
-
-	_, p.Next = p.Cycle.Window(start)
-	return p.Name + "/" + start.In(location(p.Cycle.Zone)).Format(time.DateOnly)
-}

@@ -28,6 +28,8 @@ type Terms struct {
 	Immediate bool
 	// KeepSpent voids only the unspent part of a grant.
 	KeepSpent bool
+	// IntoDebt lets the void of an amount reach expired and spent credits, and those in other wallets.
+	IntoDebt bool
 	// Free marks the credits of a grant or plan as not paid for.
 	Free bool
 	// Replaced makes a void take back the grant's expired credits too, because a new grant stands for all of it.
@@ -51,13 +53,16 @@ func (c *Command) terms() Terms {
 }
 
 // onGrants reports whether o acts on one of a wallet's grants or plans.
-func (o Op) onGrants() bool { return o >= OpVoidGrant && o <= OpEndPlan }
+func (o Op) onGrants() bool { return o >= OpVoidGrant && o <= OpEndPlan || o == OpUndoVoid }
+
+// onOneGrant reports whether o acts on a grant that it names.
+func (o Op) onOneGrant() bool { return o == OpVoidGrant || o == OpUndoVoid || o == OpUpdateGrant }
 
 // ApprovedAs returns the operation whose approval rules also apply to o: FUND for commands that add or prolong credits,
 // DEFUND for a void or a transfer, and those of single benefits for the refund of an order. For other commands it returns o.
 func (o Op) ApprovedAs() Op {
 	switch o {
-	case OpSetPlan, OpUpdateGrant:
+	case OpSetPlan, OpUpdateGrant, OpUndoVoid:
 		return OpFund
 	case OpVoidGrant, OpTransferCredits:
 		return OpDefund
@@ -71,7 +76,7 @@ func (o Op) ApprovedAs() Op {
 
 // NamedGrant returns the key of the grant that the command changes, or "". The store must load its receipt.
 func (c *Command) NamedGrant() string {
-	if c.Op == OpVoidGrant || c.Op == OpUpdateGrant {
+	if c.Op.onOneGrant() {
 		return c.terms().Name
 	}
 	return ""
@@ -132,6 +137,17 @@ func (c *Command) Format5Feature() string {
 	return ""
 }
 
+// Format6Feature names an option of a budget command that requires store format 6, or returns "".
+func (c *Command) Format6Feature() string {
+	switch {
+	case c.Op == OpUndoVoid:
+		return "the undo of a void"
+	case c.terms().IntoDebt:
+		return "a partial void into debt"
+	}
+	return ""
+}
+
 // termValues returns the canonical values of a command on a grant or plan, in the order of canonicalFields.
 func (c *Command) termValues() []string {
 	t := c.terms()
@@ -139,6 +155,8 @@ func (c *Command) termValues() []string {
 	switch c.Op {
 	case OpVoidGrant:
 		return append(values, strconv.FormatBool(t.KeepSpent))
+	case OpUndoVoid:
+		return append(values, itoa(c.Amount))
 	case OpUpdateGrant:
 		return append(values, cmp.Or(formatTime(t.Ends), "never"))
 	case OpTransferCredits:
@@ -153,11 +171,8 @@ func (c *Command) termValues() []string {
 // checkGrantCommand validates a command on a grant or plan.
 func (c *Command) checkGrantCommand() *Rejection {
 	t := c.terms()
-	if c.Op == OpVoidGrant && c.Amount < 0 {
-		return checkAmount("amount_minor", c.Amount)
-	}
-	if c.Op == OpVoidGrant || c.Op == OpUpdateGrant {
-		return cmp.Or(checkID("grant", t.Name), checkGrantTime("expire_time", t.Ends))
+	if c.Op.onOneGrant() {
+		return cmp.Or(c.checkVoidedAmount(), checkID("grant", t.Name), checkGrantTime("expire_time", t.Ends))
 	}
 	if r := checkID("plan", t.Name); r != nil || c.Op == OpEndPlan {
 		return r
@@ -182,6 +197,19 @@ func (c *Command) checkGrantCommand() *Rejection {
 		checkAmount("amount_minor", c.Amount), CheckUnit("currency", c.Currency), cycle.Check(), CheckPortableZone(t.Zone),
 		checkGrantTime("end_time", t.Ends), c.checkTerms(),
 	)
+}
+
+// checkVoidedAmount validates the amount of a void or its undo, where 0 stands for the whole grant.
+func (c *Command) checkVoidedAmount() *Rejection {
+	switch t := c.terms(); {
+	case c.Amount < 0:
+		return checkAmount("amount_minor", c.Amount)
+	case t.IntoDebt && c.Amount == 0:
+		return Invalid("into_debt", "true", "with amount_minor", "needs an amount")
+	case t.IntoDebt && t.KeepSpent:
+		return Invalid("into_debt", "true", "either into_debt or keep_spent", "cannot be combined with keep_spent")
+	}
+	return nil
 }
 
 // checkGrantTimes validates the start and expiry times of a Fund command.
@@ -243,5 +271,6 @@ func (r *BudgetReceipt) GrantExpiry() time.Time {
 
 // Scheduled reports whether the receipt's command wrote a SCHEDULE entry and moved no money.
 func (r *BudgetReceipt) Scheduled() bool {
-	return r.Op.onGrants() && r.Op != OpVoidGrant || r.Op == OpFund && r.requestTime("start_time").After(r.At)
+	movesCredits := r.Op == OpVoidGrant || r.Op == OpUndoVoid
+	return r.Op.onGrants() && !movesCredits || r.Op == OpFund && r.requestTime("start_time").After(r.At)
 }

@@ -176,8 +176,9 @@ func (w *walletTx) book(t EntryType, cause string) {
 		}
 	}
 
-	// The general balance is repaid and defunded first, but a void turns to it last.
-	if general != 0 && t != EntryVoid {
+	// The general balance is repaid and defunded first, but a void and its undo turn to it last.
+	generalLast := t == EntryVoid || t == EntryUndoVoid
+	if general != 0 && !generalLast {
 		w.bookGeneral(Entry{Type: t, Cause: cause}, general, grants)
 	}
 	for _, s := range grants {
@@ -191,7 +192,7 @@ func (w *walletTx) book(t EntryType, cause string) {
 		}
 		w.appendFunds(w.home, en, s.amount, s.free)
 	}
-	if general != 0 && t == EntryVoid {
+	if general != 0 && generalLast {
 		w.appendFunds(w.home, Entry{Type: t, Cause: cause}, general, false)
 	}
 	b.end()

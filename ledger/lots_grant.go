@@ -103,7 +103,18 @@ func (lotRules) extendCard(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
 	fixed := func(l *lots.Lot) bool { return l.Plain || l.Void || l.OfPlan || l.Grant == "" }
 	extended := slices.DeleteFunc(w.lots.All(w.home.name), fixed)
-	if len(extended) == 0 {
+
+	// An extension takes nothing away. Only a date before the end of every lot is meant to shorten the card.
+	outlasts := func(l *lots.Lot) bool {
+		return !c.Terms.Ends.IsZero() && (l.Expires.IsZero() || l.Expires.After(c.Terms.Ends))
+	}
+	shorter := slices.DeleteFunc(slices.Clone(extended), outlasts)
+	switch {
+	case len(shorter) > 0:
+		extended = shorter
+	case v.hasPermanentBalance(c):
+		return generalCannotExpire(v)
+	case len(extended) == 0:
 		return nothingToExtend(v)
 	}
 

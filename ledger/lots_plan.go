@@ -16,7 +16,7 @@ func (lotRules) setPlan(v *BudgetView, c *Command) BudgetDecision {
 	}
 
 	before := p.Cycle
-	if r := p.setTerms(c, v.Now); r != nil {
+	if r := p.setTerms(c, v.Now, v.Format); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 	p.startLongerPeriods(before)
@@ -79,7 +79,7 @@ func (w *walletTx) nextPeriod(p *Plan, renewals int) {
 		previous = nil
 	}
 
-	name := p.advance(w.now, renewals)
+	name := p.ownName(p.advance(w.now, renewals), append(w.lots.Names(w.home.name), p.Current.Key))
 	current := w.lots.BeginPeriod(w.home.name, w.arrivalOf(p, name, p.Next), previous)
 	w.bookIssue(current)
 

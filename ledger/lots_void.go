@@ -11,41 +11,69 @@ func (lotRules) void(v *BudgetView, c *Command) BudgetDecision {
 	w.mayExceedDebt = true
 	target := w.findGrant(v, c.Terms.Name)
 
+	// An import keeps its own record of the balances that it has voided, which an undo would contradict.
+	target.undoable = v.atLeast(6) && !c.Terms.Replaced && !IsOpeningKey(c.ID)
+
 	take := w.voidWhole
-	if c.Amount != 0 {
-		take = w.voidAmount
+	switch {
+	case c.Terms.IntoDebt:
+		take = w.voidPart
+	case c.Amount != 0:
+		take = w.voidUnspent
 	}
 	if r := take(&target, c); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
+
 	w.book(EntryVoid, c.ID)
-	if c.Amount == 0 {
-		w.markVoided(&target)
+	if c.Amount == 0 || c.Terms.IntoDebt {
+		w.markOrigin(&target)
 	}
 
-	removed := int64(0)
-	for i := range w.entries {
-		if en := &w.entries[i].Entry; en.Type == EntryVoid {
-			removed -= en.Delta.Funded
-		}
+	moved, expired := -w.sumEntries(EntryVoid), int64(0)
+	if target.undoable {
+		expired = w.sumEntries(EntryBreakage)
 	}
-	if removed == 0 {
+	if moved == 0 {
 		w.appendFunds(w.home, Entry{Type: EntryVoid, RefersTo: target.seq, Cause: c.ID}, 0, false)
 	}
+	return w.voidDecision(v, c, &target, moved, expired)
+}
 
+// voidDecision completes a void or its undo, whose own entries add up to moved. expired is the part of that which changes
+// the breakage and no balance.
+func (w *walletTx) voidDecision(v *BudgetView, c *Command, g *namedGrant, moved, expired int64) BudgetDecision {
 	d := w.decision(v, c)
 	if d.Rejection == nil {
-		d.Grant, d.Receipt.Removed, d.Result.Outcome.Amount = target.receipt, removed, removed
+		d.Grant, d.Receipt.Removed, d.Receipt.Expired = g.receipt, moved, expired
+		d.Result.Outcome = d.Receipt.outcome()
 	}
 	return d
 }
 
-// markVoided gives a void's entries the origin of its grant, whichever credits pay for the spent part instead. The journal
-// then reverses the account that the grant was booked to.
-func (w *walletTx) markVoided(g *namedGrant) {
+// outcome returns by how much a void, its undo or a merge has changed balances, and how much more was expired.
+func (r *BudgetReceipt) outcome() Outcome {
+	return Outcome{Amount: r.Removed - r.Expired, Expired: max(0, r.Expired)}
+}
+
+// sumEntries returns by how much the entries of one type have changed the funds of all wallets so far.
+func (w *walletTx) sumEntries(t EntryType) (sum int64) {
+	for i := range w.entries {
+		if en := &w.entries[i].Entry; en.Type == t {
+			sum += en.Delta.Funded
+		}
+	}
+	return sum
+}
+
+// markOrigin gives the entries of a void or its undo the origin of the grant, whichever credits pay for the spent part
+// instead. The journal then changes the account that the grant was booked to. Credits that expire keep their own origin.
+func (w *walletTx) markOrigin(g *namedGrant) {
 	correlation := fundsCorrelation(w.correlation, w.isFree(g))
 	for i := range w.entries {
-		w.entries[i].Entry.Correlation = correlation
+		if en := &w.entries[i].Entry; en.Type != EntryBreakage {
+			en.Correlation = correlation
+		}
 	}
 }
 
@@ -70,6 +98,16 @@ type namedGrant struct {
 	root   *lots.Lot
 	family []*lots.Lot
 	seq    uint64
+	// undoable is set for a void that records what it takes.
+	undoable bool
+}
+
+// kind returns the given kind of void, or lots.Final if the void cannot be undone.
+func (g *namedGrant) kind(recorded lots.VoidKind) lots.VoidKind {
+	if !g.undoable {
+		return lots.Final
+	}
+	return recorded
 }
 
 func (w *walletTx) findGrant(v *BudgetView, name string) namedGrant {
@@ -113,32 +151,42 @@ func (g *namedGrant) isVoid() bool {
 
 // voidWhole takes back a grant, at any age and wherever its credits are. The debt may exceed the debt cap.
 func (w *walletTx) voidWhole(g *namedGrant, c *Command) (r *Rejection) {
-	scheduled := findPlan(w.home.Plans(), g.name, false)
+	scheduled, kind := findPlan(w.home.Plans(), g.name, false), g.kind(lots.Whole)
 	switch {
 	case g.isVoid():
 		return alreadyVoid(g.name)
 	case scheduled >= 0:
-		state := w.home.state()
-		g.seq = state.Plans[scheduled].Current.Seq
-		state.Plans = slices.Delete(state.Plans, scheduled, scheduled+1)
+		w.unschedule(g, scheduled)
 	case g.root == nil:
 		r = w.voidPooled(g, c)
 	case c.Terms.KeepSpent && g.root.Plain: // what returns would have to expire, which the general balance cannot
 		return plainCannotEnd(g.name)
 	case c.Terms.KeepSpent:
-		w.lots.Void(g.family, true)
+		w.lots.Void(g.family, true, kind)
 	default:
 		family, given := w.prepareReplacement(g.family, c)
-		w.lots.Remove(family, MaxSum)
+		w.lots.VoidUnspent(family, kind)
 		w.book(EntryVoid, c.ID) // the unspent part has its own entry
-		w.lots.Void(family, false)
-		w.lots.VoidShare(g.root, given, false)
+		w.lots.Void(family, false, kind)
+		w.lots.VoidPart([]lots.Stake{g.root.Share(given)}, given, kind)
 	}
 
 	if g.receipt != nil {
 		g.receipt.Voided = true
 	}
 	return r
+}
+
+// unschedule cancels a grant that has not started.
+func (w *walletTx) unschedule(g *namedGrant, index int) {
+	state := w.home.state()
+	cancelled := state.Plans[index]
+	state.Plans = slices.Delete(state.Plans, index, index+1)
+
+	g.seq = cancelled.Current.Seq
+	if g.undoable && g.receipt != nil {
+		g.receipt.Voids.Scheduled = &cancelled
+	}
 }
 
 // prepareReplacement returns the lots that a void takes back. If a new grant is to stand for all of this one, their
@@ -160,33 +208,4 @@ func (w *walletTx) prepareReplacement(family []*lots.Lot, c *Command) (voided []
 		voided = append(voided, l)
 	}
 	return voided, given
-}
-
-// voidAmount takes back some of the unspent credits that the wallet has of a grant. A later void does not take them again.
-func (w *walletTx) voidAmount(g *namedGrant, c *Command) *Rejection {
-	owner := w.lots.Owner(w.home.name)
-	from := w.lots.ListedAs(g.wallet.name, g.name)
-	if len(from) == 0 { // they may have rolled over
-		from = slices.DeleteFunc(g.family, func(l *lots.Lot) bool { return l.Listing.Wallet != owner || l.Ended })
-	}
-
-	limit := c.Amount
-	switch {
-	case len(from) > 0:
-	case g.isVoid():
-		return alreadyVoid(g.name)
-	case g.root == nil && g.receipt == nil:
-		return grantMissing(w.home.budget, g.name)
-	case g.root == nil:
-		// The pool does not know its grants, so the receipt records what was taken.
-		if funded := g.wallet.fundedGrant(g.receipt, g.name); funded.Seq == 0 {
-			from, limit = []*lots.Lot{w.inheritedLot(g.wallet, funded)}, min(limit, funded.Amount)
-			g.receipt.Removed += c.Amount
-		}
-	}
-
-	if removed := w.lots.Remove(from, limit); removed < c.Amount {
-		return exceedsGrant(c, removed)
-	}
-	return nil
 }

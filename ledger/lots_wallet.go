@@ -157,13 +157,13 @@ func (b *Bucket) currentLots(now time.Time) Bucket {
 	}
 
 	inRow, stored := *b, *b.Lots
-	stored.Queue, inRow.Lots = nil, &stored
+	stored.Queue, stored.HasRows, inRow.Lots = nil, false, &stored
 	w := beginWallet(nil, &Budget{}, &inRow, now)
 	w.mayExceedDebt = true // the policy is not known here
 	w.refresh()
 
 	current, refreshed := w.home.Bucket, w.lots.Wallet(w.home.name)
-	refreshed.Queue = b.Lots.Queue
+	refreshed.Queue, refreshed.HasRows = b.Lots.Queue, b.Lots.HasRows
 	current.SetLots(refreshed)
 	current.Seq = b.Seq // the entries are not written yet
 	return current

@@ -39,7 +39,7 @@ type Policy struct {
 	// Region is set if the budget is one region's share of a multi-region budget. Each region then has a budget with
 	// the same name and separate funds.
 	Region string
-	// AlertBelow makes a wallet write a THRESHOLD entry each time that its available balance falls below this amount.
+	// AlertBelow makes a wallet write a THRESHOLD entry when its balance falls below this amount; see [Budget.Alert].
 	// Zero disables the alert.
 	AlertBelow int64
 	// SettleIntoDebt treats a settlement above its hold as delivered work, which DebtCap limits instead of Overdraft. A

@@ -42,15 +42,3 @@ func ThresholdOf(cause string) string {
 	value, _, _ := strings.Cut(rest, ":")
 	return kind + ":" + value
 }
-
-// CauseLowBalance starts the cause of a wallet's alert, which no command writes and which so has no receipt.
-const CauseLowBalance = KeyThreshold + "balance:"
-
-// LowBalanceAlert returns the entry to append to a wallet whose available balance has changed from before, or nil.
-func (b *Budget) LowBalanceAlert(wallet *Bucket, before int64) *Entry {
-	limit := b.Policy.AlertBelow
-	if limit == 0 || before < limit || wallet.Available >= limit || b.State == BudgetClosed {
-		return nil
-	}
-	return &Entry{Seq: wallet.Seq + 1, Type: EntryThreshold, After: wallet.Balances, Cause: CauseLowBalance + itoa(limit)}
-}

@@ -179,7 +179,7 @@ func (c *Command) validateBudget() *Rejection {
 			return r
 		}
 		return c.checkTerms()
-	case OpVoidGrant, OpUpdateGrant, OpSetPlan, OpEndPlan:
+	case OpVoidGrant, OpUndoVoid, OpUpdateGrant, OpSetPlan, OpEndPlan:
 		return c.checkGrantCommand()
 	case OpTransferCredits:
 		return c.checkTransferCredits()

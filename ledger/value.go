@@ -19,6 +19,8 @@ func CreatedValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 		return policyValue(v, &v.Budget.Policy, &d.Budget.Policy)
 	case OpUpdateGrant:
 		return max(extensionValue(v, c, d), d.prolonged)
+	case OpUndoVoid:
+		return d.prolonged
 	case OpSetPlan:
 		return planValue(v, c, d)
 	case OpTransferCredits: // as in a merge
@@ -124,7 +126,8 @@ func planValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 func (p *Plan) periodsLeft(now time.Time) (n int64) {
 	horizon := Later(now, p.Next).Add(MaxGrantLife)
 	for rest := *p; rest.Renews() && rest.Next.Before(horizon); n++ {
-		_, rest.Next = rest.Cycle.Window(rest.Next)
+		_, rest.Next = rest.nextWindow()
+		rest.NextEnd = time.Time{}
 	}
 	return n
 }

@@ -20,6 +20,7 @@ type WalletState struct {
 	// Conversion is set once the wallet has lots. Amendments, Periods and Repayments then describe only earlier events.
 	Conversion Conversion
 	Held       HeldCredits
+	Alerted    Alerted
 }
 
 // clone returns a copy that may be modified. w may be nil.

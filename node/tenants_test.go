@@ -249,7 +249,7 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 		out["code"] = "OURS-777123"
 	case "MergeWallets", "TransferCredits":
 		out["into"] = "other"
-	case "UpdateGrant", "VoidGrant", "ExtendGiftCard":
+	case "UpdateGrant", "VoidGrant", "UndoVoid", "ExtendGiftCard":
 		out["grant"], out["never_expires"] = "Grant", true
 	case "GetSpending":
 		out["period"], out["points"] = "60s", 2

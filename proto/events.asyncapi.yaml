@@ -163,6 +163,7 @@ components:
         - {const: coffer.budget.frozen.v1, description: "The budget was frozen and accepts no reservations until it is unfrozen."}
         - {const: coffer.budget.funded.v1, description: "Funds were added. There is one event per bucket."}
         - {const: coffer.budget.grant_issued.v1, description: "A plan or a scheduled grant added credits to a wallet. data.cause is the grant's name."}
+        - {const: coffer.budget.grant_restored.v1, description: "The void of a grant was undone. There is one event for each grant, and for the general balance, to which credits returned."}
         - {const: coffer.budget.grant_rolled_over.v1, description: "Unspent credits passed to a plan's next period. One event debits the old grant, and the next credits the new one."}
         - {const: coffer.budget.grant_scheduled.v1, description: "A plan was set or ended, a grant was scheduled, or a grant's expiry changed. No credits moved."}
         - {const: coffer.budget.grant_voided.v1, description: "A grant was voided. There is one event for each grant, and for the general balance, from which credits were taken."}
@@ -353,6 +354,9 @@ components:
           $ref: '#/components/schemas/Peer'
         threshold:
           description: The threshold that was reached, such as "spent:80" (percent of the funds), "balance:2000" (a wallet fell below that many minor units) or "dry:2h0m0s" (the time until the budget is exhausted at its current rate).
+          type: string
+        reached_by:
+          description: For a wallet's low balance, "holds" if releasing its holds would end it, and otherwise "spending". Each is sent at most once between two grants.
           type: string
         note:
           description: The kind of note, such as "case.opened". correlation_id identifies its subject.

@@ -41,6 +41,7 @@ var commandProcedures = []string{
 	cofferv1connect.CreditServiceCreateWalletProcedure,
 	cofferv1connect.CreditServiceGrantProcedure,
 	cofferv1connect.CreditServiceVoidGrantProcedure,
+	cofferv1connect.CreditServiceUndoVoidProcedure,
 	cofferv1connect.CreditServiceUpdateGrantProcedure,
 	cofferv1connect.CreditServiceSetPlanProcedure,
 	cofferv1connect.CreditServiceEndPlanProcedure,

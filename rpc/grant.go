@@ -50,7 +50,15 @@ func (s *creditService) VoidGrant(ctx context.Context, m *cofferv1.VoidGrantRequ
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.VoidGrantResponse{Wallet: w, Replayed: res.Replayed, RemovedMinor: res.Outcome.Amount}, nil
+	return &cofferv1.VoidGrantResponse{Wallet: w, Replayed: res.Replayed, RemovedMinor: res.Outcome.Amount, ExpiredMinor: res.Outcome.Expired}, nil
+}
+
+func (s *creditService) UndoVoid(ctx context.Context, m *cofferv1.UndoVoidRequest) (*cofferv1.UndoVoidResponse, error) {
+	w, res, err := changeWallet(ctx, s, m, convert.UndoVoidOf)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.UndoVoidResponse{Wallet: w, Replayed: res.Replayed, RestoredMinor: res.Outcome.Amount, ExpiredMinor: res.Outcome.Expired}, nil
 }
 
 func (s *creditService) UpdateGrant(ctx context.Context, m *cofferv1.UpdateGrantRequest) (*cofferv1.UpdateGrantResponse, error) {

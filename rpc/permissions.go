@@ -125,6 +125,7 @@ var permissions = map[string]permission{
 	cofferv1connect.CreditServiceCreateWalletProcedure: {serviceRole | supportRole, false},
 	cofferv1connect.CreditServiceGrantProcedure:        {serviceRole | proposerRole | supportRole, false},
 	cofferv1connect.CreditServiceVoidGrantProcedure:    {serviceRole | proposerRole, false},
+	cofferv1connect.CreditServiceUndoVoidProcedure:     {serviceRole | proposerRole, false},
 	cofferv1connect.CreditServiceUpdateGrantProcedure:  {serviceRole | proposerRole, false},
 	cofferv1connect.CreditServiceSetPlanProcedure:      {serviceRole | proposerRole, false},
 	cofferv1connect.CreditServiceEndPlanProcedure:      {serviceRole, false},

@@ -66,6 +66,7 @@ var budgetProcedures = map[string]bool{
 	cofferv1connect.CreditServiceListWalletsProcedure:  true,
 	cofferv1connect.CreditServiceGrantProcedure:        true,
 	cofferv1connect.CreditServiceVoidGrantProcedure:    true,
+	cofferv1connect.CreditServiceUndoVoidProcedure:     true,
 	cofferv1connect.CreditServiceUpdateGrantProcedure:  true,
 	cofferv1connect.CreditServiceSetPlanProcedure:      true,
 	cofferv1connect.CreditServiceEndPlanProcedure:      true,

@@ -52,6 +52,7 @@ ReservationService ExecuteBulk service proposer
 CreditService CreateWallet service
 CreditService Grant service proposer
 CreditService VoidGrant service proposer
+CreditService UndoVoid service proposer
 CreditService UpdateGrant service proposer
 CreditService SetPlan service proposer
 CreditService EndPlan service

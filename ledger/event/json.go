@@ -70,6 +70,8 @@ type Data struct {
 	// Threshold is the alert threshold reached, derived from Cause. "spent:80" means 80% of the funds are spent, and
 	// "dry:2h0m0s" that the budget will be exhausted within two hours at the current rate.
 	Threshold string `json:"threshold,omitempty"`
+	// ReachedBy says whether "holds" or "spending" have taken a wallet below its Threshold.
+	ReachedBy string `json:"reached_by,omitempty"`
 	// Note is set for a budget.noted event. It says what happened, such as "case.opened", and is derived from Cause.
 	// CorrelationID then identifies the case, code or other object that the note is about.
 	Note string `json:"note,omitempty"`
@@ -111,7 +113,7 @@ func (e *Event) Data() *Data {
 	}
 	switch en.Type {
 	case ledger.EntryThreshold:
-		d.Threshold = ledger.ThresholdOf(en.Cause)
+		d.Threshold, d.ReachedBy = ledger.ThresholdOf(en.Cause), en.ReachedBy()
 	case ledger.EntryNote:
 		d.Note = ledger.NoteOf(en.Cause)
 	}

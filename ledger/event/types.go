@@ -31,6 +31,7 @@ var (
 		ledger.EntryIssue:      prefix + "budget.grant_issued.v1",
 		ledger.EntryRollover:   prefix + "budget.grant_rolled_over.v1",
 		ledger.EntryVoid:       prefix + "budget.grant_voided.v1",
+		ledger.EntryUndoVoid:   prefix + "budget.grant_restored.v1",
 		ledger.EntrySchedule:   prefix + "budget.grant_scheduled.v1",
 		ledger.EntryCreate:     prefix + "budget.created.v1",
 		ledger.EntryFund:       prefix + "budget.funded.v1",

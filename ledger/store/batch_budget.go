@@ -20,6 +20,11 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 			return err
 		}
 	}
+	if feature := c.Format6Feature(); feature != "" {
+		if err := b.require(schema.Format6, feature); err != nil {
+			return err
+		}
+	}
 	v := ledger.BudgetView{Now: b.now, Format: b.format}
 	if err := b.loadBudgetView(c, &v); err != nil {
 		return err

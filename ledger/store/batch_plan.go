@@ -141,6 +141,7 @@ func (b *batch) loadIncarnation(v kv.Value, start time.Time) error {
 		return schema.Corrupt("incarnation", err)
 	}
 	b.s.db.ObserveFormat(b.format)
+	b.books.Format = b.format
 	return nil
 }
 

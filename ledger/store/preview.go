@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/books"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -18,6 +19,8 @@ type Preview struct {
 	// Before and After are the command's budget, without buckets, before and after the command. Both are nil for an
 	// order that has no budget yet, and Before is nil if the command creates the budget.
 	Before, After *views.Budget
+	// Wallets lists every wallet that would change, sorted by name.
+	Wallets []WalletChange
 	// Limits lists the limits whose usage would change.
 	Limits []LimitChange
 	// Events lists the command's non-internal events. They have no position.
@@ -25,6 +28,9 @@ type Preview struct {
 	// Approvals is the number of approvals that the command would wait for.
 	Approvals int
 }
+
+// WalletChange is a wallet before and after a command. Before is nil if the command creates it.
+type WalletChange struct{ Before, After *views.Budget }
 
 // LimitChange is a limit's usage before and after a command, in the period of the command's attempt.
 type LimitChange struct {
@@ -41,8 +47,12 @@ func (s *Store) Preview(ctx context.Context, c ledger.Command) (p Preview, err e
 		return Preview{Reply: ledger.Reply{Err: r}}, nil //nolint:nilerr // a rejection is the preview's result
 	}
 	reply, err := s.dryRun(ctx, &c, func(b *batch) (_ ledger.Reply, err error) {
+		b.books.Before = map[ledger.BucketID]ledger.Bucket{}
 		p, err = b.preview(&c)
 		p.Approvals = b.review.Missing
+		if err == nil && p.Err == nil {
+			p.Wallets = b.walletChanges()
+		}
 		return p.Reply, err
 	})
 	if r := rejectionOf(&reply); err != nil || r != nil && (r.CodeReason != "" || r.Code == ledger.TooManyGuesses) {
@@ -113,6 +123,21 @@ func (b *batch) previewWholeOrder(c *ledger.Command) (p Preview, err error) {
 	}
 	p.Events, err = b.books.Events()
 	return p, err
+}
+
+// walletChanges returns the wallets that the batch has changed.
+func (b *batch) walletChanges() (changes []WalletChange) {
+	viewOf := func(w books.WalletState) *views.Budget {
+		if w.Budget == nil {
+			return nil
+		}
+		return &views.Budget{Budget: *w.Budget, Total: w.Bucket.Balances, Grants: w.Bucket.Grants, Buckets: []ledger.Bucket{w.Bucket}}
+	}
+
+	for _, c := range b.books.WalletChanges() {
+		changes = append(changes, WalletChange{Before: viewOf(c.Before), After: viewOf(c.After)})
+	}
+	return changes
 }
 
 // prefetchBudgetsOf issues the reads of the budgets and buckets that reservations use.

@@ -19,6 +19,9 @@ CreditService/CreateWallet {"wallet":"$new","currency":"BRL","policy":{"overdraf
 CreditService/Grant {"wallet":"$wallet",$key,$money}
 CreditService/Grant {"wallet":"$wallet",$key,$money,"start_time":"$time"}
 CreditService/VoidGrant {"wallet":"expiring",$key,"grant":"a","keep_spent":$bool}
+CreditService/VoidGrant {"wallet":"expiring",$key,"grant":"a","amount_minor":$amount,"into_debt":true}
+CreditService/UndoVoid {"wallet":"expiring",$key,"grant":"a"}
+CreditService/UndoVoid {"wallet":"expiring",$key,"grant":"a","amount_minor":$amount}
 CreditService/UpdateGrant {"wallet":"expiring",$key,"grant":"a","expire_time":"$time"}
 CreditService/UpdateGrant {"wallet":"small",$key,"grant":"small","never_expires":true}
 CreditService/SetPlan {"wallet":"$wallet",$key,$money,"plan":"p","period":"PLAN_PERIOD_DAY","end_time":"$time"}

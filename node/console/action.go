@@ -68,6 +68,7 @@ var actions = map[string]action{
 	"extend-card":  {cofferv1connect.CreditServiceExtendGiftCardProcedure, (*visit).confirmExtendCard, (*visit).extendCard, "The card has its new end."},
 	"goodwill":     {cofferv1connect.CreditServiceCreateWalletProcedure, (*visit).confirmGoodwill, (*visit).goodwill, "The goodwill credit was given."},
 	"take-back":    {cofferv1connect.CreditServiceVoidGrantProcedure, (*visit).confirmTakeBack, (*visit).takeBack, "The credits were taken back."},
+	"undo-void":    {cofferv1connect.CreditServiceUndoVoidProcedure, (*visit).confirmUndoVoid, (*visit).undoVoid, "The credits were given back."},
 	"merge-wallet": {cofferv1connect.CreditServiceMergeWalletsProcedure, (*visit).confirmMerge, (*visit).merge, "The wallets were merged."},
 	"move-credits": {cofferv1connect.CreditServiceTransferCreditsProcedure, (*visit).confirmTransferCredits, (*visit).transferCredits, "The credits were transferred."},
 	"redeem-code":  {cofferv1connect.CreditServiceRedeemCodeProcedure, (*visit).confirmRedeemCode, (*visit).redeemCode, "The code was redeemed."},

@@ -50,6 +50,12 @@ func (v *visit) chosenGrant(w *cofferv1.Wallet) (string, error) {
 	return name, nil
 }
 
+// What taking back more than a grant's unspent credits does to the spent ones.
+const (
+	spentStay       = "are not taken"
+	spentBecomeDebt = "may become a debt"
+)
+
 func (v *visit) confirmTakeBack() (*confirmation, error) {
 	w, form, err := v.walletForm("Take back credits", "Take back", "coffer wallet void %s GRANT --amount AMOUNT")
 	if err != nil {
@@ -61,10 +67,11 @@ func (v *visit) confirmTakeBack() (*confirmation, error) {
 		return nil, err
 	}
 
-	form.Text = "The amount is taken from the unspent credits of the grant " + displayReason(grant) + "."
+	form.Text = "The amount is taken from the grant " + displayReason(grant) + ", its unspent credits first."
 	form.Danger = true
 	form.Fields = []field{
 		v.amountField(w.GetCurrency()),
+		{Name: "spent", Label: "Spent credits", Value: cmp.Or(v.arg("spent"), spentStay), Options: []string{spentStay, spentBecomeDebt}},
 		reasonField(v, "Shown in the wallet's statement"),
 		{Name: postedGrant, Value: grant, Hidden: true},
 	}
@@ -78,6 +85,7 @@ func (v *visit) takeBackRequest(grant string) (*cofferv1.VoidGrantRequest, error
 	m, err := v.fundRequest()
 	return &cofferv1.VoidGrantRequest{
 		Wallet: m.GetBudget(), Grant: grant, AmountMinor: m.GetAmountMinor(), IdempotencyKey: m.GetIdempotencyKey(),
+		IntoDebt: v.arg("spent") == spentBecomeDebt,
 	}, err
 }
 
@@ -131,7 +139,7 @@ func (v *visit) confirmAlert() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	form.Text = "An event is sent each time that the balance falls below this amount. Enter 0 for no alert."
+	form.Text = "An event is sent when the balance falls below this amount, and again only after a grant. Enter 0 for no alert."
 	form.Fields = []field{v.amountField(w.GetCurrency()), reasonField(v, "Recorded in the ledger")}
 	return form, nil
 }

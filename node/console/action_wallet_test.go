@@ -104,3 +104,23 @@ func TestTakeBackAcceptsAGrantName(t *testing.T) {
 	d.expectLeft(anasStreet, 600)
 	d.expectLeft("welcome", 1000)
 }
+
+func TestTakeBackSpentCreditsAndUndo(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t, schema.Format6)
+	d.grantTwice()
+	d.must(d.api.Charge(context.Background(), &cofferv1.ChargeRequest{JobId: "j", Wallet: "w", AmountMinor: 1800, Currency: "BRL"}))
+
+	form := d.b.open("take-back?id=w&grant=welcome")
+	preview := d.b.preview(form, "amount", "5", "spent", "may become a debt", "reason", "a dispute")
+	preview.has(t, "Debt of w")
+	d.b.fill(preview).has(t, "The credits were taken back.")
+	if debt := d.wallet("w").GetDebtMinor(); debt != 300 {
+		t.Errorf("the wallet owes %d, want 300", debt)
+	}
+
+	undo := d.b.open("undo-void?id=w")
+	d.b.preview(undo, "grant_name", "welcome", "reason", "won").has(t, "is not void")
+	d.b.fill(undo, "grant_name", "welcome", "amount", "5", "reason", "won").has(t, "The credits were given back.")
+	d.expectLeft(anasStreet, 200)
+}

@@ -136,7 +136,7 @@ func lowerWords(name string) string { return strings.ToLower(strings.ReplaceAll(
 var displayNames = map[string]string{
 	"BREAKAGE": "expired", "DEFUND": "withdrawal", "RESERVED": "held", "COMMITTED": "spent", "PARTLY_REVERSED": "partly refunded", "REVERSED": "refunded",
 	"ENTRY_TYPE_RESERVE": "hold", "ENTRY_TYPE_ADJUST": "hold changed", "ENTRY_TYPE_EXTEND": "hold extended", "ENTRY_TYPE_EXPIRE": "hold expired", "ENTRY_TYPE_COMMIT": "spend",
-	"ENTRY_TYPE_REVERSE": "refund", "ENTRY_TYPE_REINSTATE": "refund undone", "ENTRY_TYPE_VOID": "grant voided", "APPROVAL_ACT_ASKED": "requested",
+	"ENTRY_TYPE_REVERSE": "refund", "ENTRY_TYPE_REINSTATE": "refund undone", "ENTRY_TYPE_VOID": "grant voided", "ENTRY_TYPE_UNDO_VOID": "void undone", "APPROVAL_ACT_ASKED": "requested",
 	"RESERVATION_STATE_REJECTED": "refused", "CODE_KIND_UNIQUE": "private", "CODE_STATE_USED": "used up",
 }
 

@@ -106,6 +106,7 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 			form.Changes = append(form.Changes, change{t.Name, before[i].Text, t.Text})
 		}
 	}
+	form.Changes = append(form.Changes, walletChanges(res)...)
 	if err := previewRefund(form, result.GetOrder()); err != nil {
 		return err
 	}
@@ -114,6 +115,24 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 	}
 	form.Events = eventsText(res.GetEvents())
 	return nil
+}
+
+// walletChanges returns a preview row for each debt that changes, and for each balance beside the command's own.
+func walletChanges(res *cofferv1.PreviewResponse) (changes []change) {
+	for _, w := range res.GetWallets() {
+		before, after := w.GetBefore(), w.GetAfter()
+		add := func(name string, from, to int64) {
+			if from != to {
+				changes = append(changes, change{name + after.GetWallet(), money.Text(from, after.GetCurrency()), money.Text(to, after.GetCurrency())})
+			}
+		}
+
+		if after.GetWallet() != res.GetAfter().GetBudget() {
+			add("Balance of ", before.GetBalanceMinor(), after.GetBalanceMinor())
+		}
+		add("Debt of ", before.GetDebtMinor(), after.GetDebtMinor())
+	}
+	return changes
 }
 
 // previewRefund adds the refund of an order to form. Both the order and its refund may be nil.

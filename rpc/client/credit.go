@@ -25,6 +25,11 @@ func (c *Client) VoidGrant(ctx context.Context, req *cofferv1.VoidGrantRequest) 
 	return call(ctx, c, kindCommand, c.credits.VoidGrant, req)
 }
 
+// UndoVoid gives back what the void of a grant took, or an amount of what its partial voids took.
+func (c *Client) UndoVoid(ctx context.Context, req *cofferv1.UndoVoidRequest) (*cofferv1.UndoVoidResponse, error) {
+	return call(ctx, c, kindCommand, c.credits.UndoVoid, req)
+}
+
 // UpdateGrant changes a grant's expiry.
 func (c *Client) UpdateGrant(ctx context.Context, req *cofferv1.UpdateGrantRequest) (*cofferv1.UpdateGrantResponse, error) {
 	return call(ctx, c, kindCommand, c.credits.UpdateGrant, req)

@@ -60,6 +60,7 @@ var approvalOperations = enumMap[cofferv1.ApprovalOperation, ledger.Op]{
 	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_UPDATE_GRANT, ledger.OpUpdateGrant},
 	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_SET_PLAN, ledger.OpSetPlan},
 	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_TRANSFER_CREDITS, ledger.OpTransferCredits},
+	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_UNDO_VOID, ledger.OpUndoVoid},
 	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_CREATE_WALLET, ledger.OpCreate},
 }
 

@@ -144,6 +144,9 @@ func PreviewResponseOf(op ledger.Op, p *store.Preview) *cofferv1.PreviewResponse
 	if p.Err != nil || !op.OnBudget() {
 		m.Result = ReplyOf(op, &p.Reply)
 	}
+	for _, w := range p.Wallets {
+		m.Wallets = append(m.Wallets, &cofferv1.WalletChange{Before: previewedWallet(w.Before), After: previewedWallet(w.After)})
+	}
 	for i := range p.Limits {
 		l := &p.Limits[i]
 		m.Limits = append(m.Limits, &cofferv1.LimitChange{Before: UsageOf(&l.Before, l.Attributes), After: UsageOf(&l.After, l.Attributes)})

@@ -166,6 +166,7 @@ var entryTypes = enumMap[cofferv1.EntryType, ledger.EntryType]{
 	{cofferv1.EntryType_ENTRY_TYPE_ROLLOVER, ledger.EntryRollover},
 	{cofferv1.EntryType_ENTRY_TYPE_VOID, ledger.EntryVoid},
 	{cofferv1.EntryType_ENTRY_TYPE_SCHEDULE, ledger.EntrySchedule},
+	{cofferv1.EntryType_ENTRY_TYPE_UNDO_VOID, ledger.EntryUndoVoid},
 }
 
 // SinkStates maps the states of sinks.

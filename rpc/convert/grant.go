@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -35,7 +36,14 @@ func grantKey(key string) string {
 
 // VoidGrantOf converts a VoidGrant request to a command.
 func VoidGrantOf(tenant string, m *cofferv1.VoidGrantRequest) (ledger.Command, *ledger.Rejection) {
-	c := walletCommand(ledger.OpVoidGrant, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant()), KeepSpent: m.GetKeepSpent()})
+	c := walletCommand(ledger.OpVoidGrant, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant()), KeepSpent: m.GetKeepSpent(), IntoDebt: m.GetIntoDebt()})
+	c.Amount = m.GetAmountMinor()
+	return c, nil
+}
+
+// UndoVoidOf converts an UndoVoid request to a command.
+func UndoVoidOf(tenant string, m *cofferv1.UndoVoidRequest) (ledger.Command, *ledger.Rejection) {
+	c := walletCommand(ledger.OpUndoVoid, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant())})
 	c.Amount = m.GetAmountMinor()
 	return c, nil
 }
@@ -114,6 +122,8 @@ func nonBudgetPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Comma
 		return GrantOf(tenant, of.Grant)
 	case *cofferv1.PreviewRequest_VoidGrant:
 		return VoidGrantOf(tenant, of.VoidGrant)
+	case *cofferv1.PreviewRequest_UndoVoid:
+		return UndoVoidOf(tenant, of.UndoVoid)
 	case *cofferv1.PreviewRequest_UpdateGrant:
 		return UpdateGrantOf(tenant, of.UpdateGrant)
 	case *cofferv1.PreviewRequest_SetPlan:
@@ -144,6 +154,14 @@ func RefundOf(tenant string, m *cofferv1.RefundRequest) (ledger.Command, *ledger
 	return c, nil
 }
 
+// previewedWallet converts one side of a preview's change of a wallet, which may be nil.
+func previewedWallet(v *views.Budget) *cofferv1.Wallet {
+	if v == nil {
+		return nil
+	}
+	return WithPlans(WalletOf(&v.Budget, v.Total, v.Grants), &v.Buckets[0])
+}
+
 // WithPlans adds the recurring and scheduled grants of a wallet's bucket to m, with its end and its successor.
 func WithPlans(m *cofferv1.Wallet, b *ledger.Bucket) *cofferv1.Wallet {
 	m.MergedInto, m.ExpireTime = b.MergedInto().String(), Timestamp(b.End())
@@ -162,7 +180,7 @@ func WithPlans(m *cofferv1.Wallet, b *ledger.Bucket) *cofferv1.Wallet {
 		m.Plans = append(m.Plans, &cofferv1.WalletPlan{
 			Plan: p.Name, AmountMinor: p.Amount, Period: planPeriods.To(p.Cycle.Per), AnchorTime: Timestamp(p.Cycle.Anchor), TimeZone: p.Cycle.Zone,
 			RolloverCapMinor: p.Rollover, Priority: uint32(p.Priority), Kinds: p.Kinds, EndTime: Timestamp(p.Ends), NextGrantTime: Timestamp(next), Grant: p.Current.Key,
-			Free: p.Free,
+			Free: p.Free, ShortPeriodEndTime: Timestamp(p.ShortPeriodEnd()),
 		})
 	}
 	return m

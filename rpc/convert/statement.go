@@ -57,6 +57,7 @@ var rowKinds = map[ledger.EntryType]cofferv1.StatementRowKind{
 	ledger.EntryBreakage:  cofferv1.StatementRowKind_STATEMENT_ROW_KIND_EXPIRY,
 	ledger.EntryRollover:  cofferv1.StatementRowKind_STATEMENT_ROW_KIND_ROLLOVER,
 	ledger.EntryVoid:      cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID,
+	ledger.EntryUndoVoid:  cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID_UNDONE,
 	ledger.EntryDefund:    cofferv1.StatementRowKind_STATEMENT_ROW_KIND_WITHDRAWAL,
 	ledger.EntryMoveIn:    cofferv1.StatementRowKind_STATEMENT_ROW_KIND_TRANSFER,
 	ledger.EntryMoveOut:   cofferv1.StatementRowKind_STATEMENT_ROW_KIND_TRANSFER,

@@ -13,8 +13,8 @@ import (
 // futureEvents is the length of the random future in which a detour must make no difference.
 const futureEvents = 5
 
-// A hold and its release, a charge and its refund, a refund and its undo, and a merge into an empty wallet change
-// nothing, now or later. This compares the store with itself, so it also finds a fault that the model shares.
+// A hold and its release, a charge and its refund, a refund or a void and its undo, and a merge into an empty wallet
+// change nothing, now or later. This compares the store with itself, so it also finds a fault that the model shares.
 func TestDetoursChangeNothing(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -57,6 +57,12 @@ func (x *search) detours(from *position) (all []*position) {
 		if c := &s.Charges[e.Charge]; c.Order {
 			add(e, model.Event{Kind: model.Undo, Charge: e.Charge, Return: len(c.Returns)})
 		}
+	}
+	for _, e := range slices.Concat(s.Targets(void), s.Targets(voidUnspent)) {
+		add(e, model.Event{Kind: model.UndoVoid, Lot: e.Lot})
+	}
+	for _, e := range s.Targets(voidIntoDebt) {
+		add(e, model.Event{Kind: model.UndoPart, Lot: e.Lot, Amount: e.Amount})
 	}
 	if !slices.ContainsFunc(from.path, involvesSecond) {
 		add(merge)

@@ -3,6 +3,7 @@ package explorer
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,13 +37,25 @@ type product struct {
 	charges []ledger.OrderKey
 	// observe, if set, sees each command before it runs.
 	observe func(ledger.Command)
+	// told, if set, sees each command with its answer.
+	told func(ledger.Command, error)
+	// trace, if set, returns the tracing ID of the next command.
+	trace func() string
 }
 
 func (p *product) do(c ledger.Command) error {
+	if p.trace != nil {
+		c.Correlation = p.trace()
+	}
 	if p.observe != nil {
 		p.observe(c)
 	}
-	return p.Do(c).Err
+
+	err := p.Do(c).Err
+	if p.told != nil {
+		p.told(c, err)
+	}
+	return err
 }
 
 func newProduct(t *testing.T, st *storetest.Store, s *model.State) *product {
@@ -169,6 +182,9 @@ func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
 	case model.SetPlan:
 		c.Op, c.Currency, terms.Starts = ledger.OpSetPlan, currency, firstDay
 		terms.Name, terms.Per, terms.Rollover = planName, ledger.PerDay, int64(e.Rollover)
+		changePlan(terms, e)
+	case model.UndoVoid, model.UndoPart:
+		c.Op = ledger.OpUndoVoid
 	case model.EndPlan:
 		c.Op, terms.Name = ledger.OpEndPlan, planName
 	case model.Defund:
@@ -182,9 +198,20 @@ func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
 	case model.Extend:
 		c.Op, c.Budget, terms.Ends = ledger.OpUpdateGrant, wallets[s.Lots[e.Lot-1].Owner], timeOf(e.Ends)
 	default:
-		c.Op, terms.KeepSpent = ledger.OpVoidGrant, e.Kind == model.VoidUnspent
+		c.Op, terms.KeepSpent, terms.IntoDebt = ledger.OpVoidGrant, e.Kind == model.VoidUnspent, e.Kind == model.VoidIntoDebt
 	}
 	return c
+}
+
+// changePlan moves a plan's boundaries so little that they stay before the first command of each day.
+func changePlan(terms *ledger.Terms, e model.Event) {
+	terms.Immediate = e.Immediate
+	if e.Late {
+		terms.Starts = terms.Starts.Add(time.Millisecond)
+	}
+	if e.Abroad {
+		terms.Zone = "Asia/Tokyo"
+	}
 }
 
 // grant completes c as the command that creates the lot with the given number.
@@ -201,8 +228,9 @@ func grant(c ledger.Command, lot int, e model.Event) ledger.Command {
 }
 
 func grantName(lot *model.Lot) string {
-	if days, err := strconv.Atoi(lot.Name); err == nil {
-		return planName + "/" + timeOf(days).Format(time.DateOnly)
+	number, _, _ := strings.Cut(lot.Name, ".")
+	if days, err := strconv.Atoi(number); err == nil {
+		return planName + "/" + timeOf(days).Format(time.DateOnly) + strings.TrimPrefix(lot.Name, number)
 	}
 	return lot.Name
 }

@@ -39,22 +39,27 @@ var (
 	restricted = granting(1, model.Terms{Restricted: true})
 	freePlan   = model.Event{Kind: model.SetPlan, Amount: 2, Rollover: 1, Terms: model.Terms{Free: true}}
 	paidPlan   = model.Event{Kind: model.SetPlan, Amount: 1, Rollover: 2}
+	latePlan   = model.Event{Kind: model.SetPlan, Amount: 2, Rollover: 2, Late: true}
+	planAbroad = model.Event{Kind: model.SetPlan, Amount: 2, Rollover: 1, Abroad: true}
+	upgrade    = model.Event{Kind: model.SetPlan, Amount: 3, Rollover: 1, Immediate: true}
 	extend     = model.Event{Kind: model.Extend, Terms: model.Terms{Ends: 3}}
 	extendCard = model.Event{Kind: model.ExtendCard, Terms: model.Terms{Ends: 2}}
 	special    = model.Event{Kind: model.Spend, Amount: 2, Terms: model.Terms{Restricted: true}}
 
-	charge1, charge2 = event(model.Spend, 1), event(model.Spend, 2)
-	hold1, hold2     = event(model.Hold, 1), event(model.Hold, 2)
-	settle1, settle2 = event(model.Settle, 1), event(model.Settle, 2)
-	pay2, reserve2   = event(model.Pay, 2), event(model.Reserve, 2)
-	refund1, undo    = event(model.Refund, 1), event(model.Undo, 0)
-	fail, reclaim    = event(model.Fail, 0), event(model.Reclaim, 0)
-	release, expire  = event(model.Release, 0), event(model.Expire, 0)
-	void, voidPart   = event(model.Void, 0), event(model.VoidPart, 1)
-	voidUnspent      = event(model.VoidUnspent, 0)
-	transfer         = event(model.Transfer, 1)
-	defund, merge    = event(model.Defund, 1), event(model.Merge, 0)
-	endPlan, nextDay = event(model.EndPlan, 0), event(model.PassDay, 0)
+	charge1, charge2   = event(model.Spend, 1), event(model.Spend, 2)
+	hold1, hold2       = event(model.Hold, 1), event(model.Hold, 2)
+	settle1, settle2   = event(model.Settle, 1), event(model.Settle, 2)
+	pay2, reserve2     = event(model.Pay, 2), event(model.Reserve, 2)
+	refund1, undo      = event(model.Refund, 1), event(model.Undo, 0)
+	fail, reclaim      = event(model.Fail, 0), event(model.Reclaim, 0)
+	release, expire    = event(model.Release, 0), event(model.Expire, 0)
+	void, voidPart     = event(model.Void, 0), event(model.VoidPart, 1)
+	voidUnspent        = event(model.VoidUnspent, 0)
+	voidIntoDebt       = event(model.VoidIntoDebt, 1)
+	undoVoid, undoPart = event(model.UndoVoid, 0), event(model.UndoPart, 1)
+	transfer           = event(model.Transfer, 1)
+	defund, merge      = event(model.Defund, 1), event(model.Merge, 0)
+	endPlan, nextDay   = event(model.EndPlan, 0), event(model.PassDay, 0)
 
 	lenient = model.Policy{Overdraft: 3, DebtCap: 4}
 	strict  = model.Policy{DebtCap: 1, SettleIntoDebt: true}
@@ -63,6 +68,7 @@ var (
 	everything = events{
 		plain, trial, pack, lastResort, restricted, freePlan, paidPlan, endPlan, extend, extendCard, void, voidPart, voidUnspent, defund, merge,
 		charge1, special, hold2, pay2, reserve2, settle1, settle2, refund1, undo, fail, reclaim, release, expire, nextDay, transfer,
+		latePlan, planAbroad, upgrade, voidIntoDebt, undoVoid, undoPart,
 	}
 )
 
@@ -75,6 +81,9 @@ var scenarios = []scenario{
 	{"holds", strict, events{pack, plain}, events{trial, hold1, hold2, reserve2, settle1, settle2, release, expire, reclaim, nextDay}, 4},
 	{"graces", graced, events{trial, pay2, nextDay}, events{charge1, fail, reclaim, refund1, undo, void, voidUnspent, extend, nextDay}, 4},
 	{"voids", lenient, events{plain, pay2}, events{trial, charge1, fail, reclaim, refund1, undo, void, voidUnspent, voidPart, nextDay}, 4},
+	{"undone voids", graced, events{trial, pay2, void}, events{plain, pack, refund1, undo, void, voidUnspent, undoVoid, nextDay}, 5},
+	{"partial voids", lenient, events{trial, transfer, charge1}, events{pack, fail, reclaim, voidIntoDebt, undoPart, void, undoVoid, nextDay}, 4},
+	{"plan changes", lenient, events{freePlan, charge1}, events{latePlan, planAbroad, upgrade, fail, void, undoVoid, nextDay}, 4},
 	{"plans", lenient, events{freePlan, charge2}, events{paidPlan, endPlan, charge1, refund1, fail, reclaim, void, nextDay}, 4},
 	{"merges", graced, events{trial, pay2}, events{inSecond(pack), inSecond(charge1), merge, refund1, undo, void, extend, nextDay}, 4},
 	{"transfers", graced, events{trial, plain, transfer}, events{transfer, inSecond(transfer), inSecond(charge2), fail, void, merge, nextDay}, 4},

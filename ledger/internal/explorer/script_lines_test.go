@@ -25,7 +25,7 @@ func (l line) flag(name string, value any) line {
 	case bool:
 		return words(string(l), "--"+name)
 	case time.Time:
-		value = v.Format(time.RFC3339)
+		value = v.Format(time.RFC3339Nano)
 	}
 	return words(string(l), "--"+name, fmt.Sprint(value))
 }
@@ -77,7 +77,7 @@ func walletLine(c ledger.Command) line {
 			flag("priority", c.Priority).flag("for", strings.Join(c.Kinds, ","))
 	case ledger.OpSetPlan:
 		return words("wallet plan set", wallet, terms.Name).flag("every", "day").flag("anchor", terms.Starts).
-			flag("rollover", terms.Rollover).flag("free", terms.Free)
+			flag("rollover", terms.Rollover).flag("free", terms.Free).flag("time-zone", terms.Zone).flag("immediate", terms.Immediate)
 	case ledger.OpEndPlan:
 		return words("wallet plan end", wallet, terms.Name)
 	case ledger.OpDefund:
@@ -87,7 +87,9 @@ func walletLine(c ledger.Command) line {
 	case ledger.OpClose:
 		return words("wallet merge", wallet, terms.Name)
 	case ledger.OpVoidGrant:
-		return words("wallet void", wallet, terms.Name).flag("keep-spent", terms.KeepSpent)
+		return words("wallet void", wallet, terms.Name).flag("keep-spent", terms.KeepSpent).flag("into-debt", terms.IntoDebt)
+	case ledger.OpUndoVoid:
+		return words("wallet undo-void", wallet, terms.Name)
 	case ledger.OpBreakage:
 		return words("scan", wallet)
 	case ledger.OpUpdateGrant:

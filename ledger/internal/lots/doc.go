@@ -14,9 +14,10 @@
 //  3. return: [Tx.Return] cancels the charge's debt, and then returns its allocations, the last one first.
 //  4. late-return: What returns to an ended lot expires, unless it rolls over or gets a grace period (giveBack).
 //  5. take-back: [Tx.TakeBack] takes back what one return gave, expired or not.
-//  6. void: [Tx.Void] takes back a lot. What the lot has paid becomes a debt.
+//  6. void: [Tx.Void] takes back a lot, and [Tx.VoidPart] some of it. What those credits have paid becomes a debt.
 //  7. origin: Credits keep their origin through [Tx.Carry], a grace period, [Tx.Transfer] and [Tx.Merge].
 //  8. extend: [Tx.Extend] changes the lot, spent or not.
+//  9. undo-void: [Tx.UndoVoid] and [Tx.UndoPart] give back what voids took, and the credits that repaid their debt.
 //
 // Whether a command may run, and how much debt it may cause, is for the caller to decide.
 //

@@ -124,6 +124,14 @@ func (t *Tx) Named(wallet, name string) (found []*Lot) {
 	return found
 }
 
+// Names returns the names of the grants whose lots are in a wallet's row. It reads nothing.
+func (t *Tx) Names(wallet string) (names []string) {
+	for _, l := range t.account(wallet).lots {
+		names = append(names, l.Grant)
+	}
+	return names
+}
+
 // ListedAs returns the lots that a wallet has under a name and that have not ended, in spending order.
 func (t *Tx) ListedAs(wallet, name string) []*Lot {
 	w := t.owner(wallet)

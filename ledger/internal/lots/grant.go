@@ -97,13 +97,27 @@ func (t *Tx) Expire(wallet string) (empty []*Lot) {
 	return empty
 }
 
-// GiveNotices returns the lots whose notice is due, once for each expiry. It must follow [Tx.Expire].
-func (t *Tx) GiveNotices(wallet string) []*Lot {
-	expiring := t.account(wallet).sorted(func(l *Lot) bool { return passed(l.NoticeDue(), t.now) })
-	for _, l := range expiring {
+// GiveNotices returns the lots whose notice is due, one for each grant and expiry. It must follow [Tx.Expire].
+func (t *Tx) GiveNotices(wallet string) (announced []*Lot) {
+	for _, l := range t.account(wallet).sorted(func(l *Lot) bool { return passed(l.NoticeDue(), t.now) }) {
+		if !t.siblingNoticed(wallet, l) {
+			announced = append(announced, l)
+		}
 		l.Noticed = true
 	}
-	return expiring
+	return announced
+}
+
+// siblingNoticed reports whether another lot of the same grant has told a wallet of the same expiry.
+func (t *Tx) siblingNoticed(wallet string, l *Lot) bool {
+	alone := l.ID == l.Root && l.Moved == 0
+	if alone {
+		return false
+	}
+
+	return slices.ContainsFunc(t.Named(wallet, l.Grant), func(other *Lot) bool {
+		return other.Noticed && other.Root == l.Root && other.Listing.Wallet == wallet && other.Expires.Equal(l.Expires)
+	})
 }
 
 func (t *Tx) end(w *account, l *Lot) {
@@ -113,59 +127,21 @@ func (t *Tx) end(w *account, l *Lot) {
 	}
 }
 
-// Remove takes up to amount of the unspent credits of some lots, the last lot first, and returns how much that was.
-func (t *Tx) Remove(from []*Lot, amount int64) (removed int64) {
-	for _, l := range slices.Backward(from) {
-		part := min(amount-removed, l.Unspent)
-		t.credit(l, -part)
-		l.Removed += part
-		removed += part
-	}
-	return removed
+// remove takes unspent credits out of a lot.
+func (t *Tx) remove(l *Lot, amount int64) {
+	t.credit(l, -amount)
+	l.Removed += amount
 }
 
-// Defund is [Tx.Remove] for all lots of a wallet, so it takes the credits that would be spent last.
+// Defund takes up to amount of a wallet's unspent credits, those that would be spent last.
 func (t *Tx) Defund(wallet string, amount int64) {
 	w := t.owner(wallet)
 	t.readQueue(w)
-	t.Remove(w.sorted(func(l *Lot) bool { return l.Unspent > 0 }), amount)
-}
 
-// Void is rule 6: it takes back the lots of a grant, in whichever wallets they are. Unless keepSpent is set, what they
-// have paid becomes a debt there. What has expired or was removed is not taken again.
-func (t *Tx) Void(family []*Lot, keepSpent bool) {
-	for _, l := range family {
-		t.takeAway(l, l.Unspent+l.Allocated-Sum(l.Voided), keepSpent)
-		l.Void, l.Ended, l.Collected = true, true, !keepSpent
-		if l.Current {
-			t.endSpentOf(l)
-		}
-	}
-
-	// Only now, or one lot of the grant would repay the debt of another.
-	for _, l := range family {
-		t.repay(t.owner(l.ID.Wallet))
-	}
-}
-
-// VoidShare is like [Tx.Void] for one grant's share of a pooled lot, which counts as spent last. The lot stays valid.
-func (t *Tx) VoidShare(l *Lot, share int64, keepSpent bool) {
-	t.takeAway(l, share, keepSpent)
-	t.repay(t.owner(l.ID.Wallet))
-}
-
-func (t *Tx) takeAway(l *Lot, amount int64, keepSpent bool) {
-	w, unspent := t.owner(l.ID.Wallet), t.Remove([]*Lot{l}, max(0, amount))
-
-	switch {
-	case keepSpent:
-		// Such a void is an early expiry, so rule 5 still finds these credits. Work that the grant has paid for thus stays
-		// paid, even if a failure was reported before the void and its success only after.
-		l.Removed -= unspent
-		l.Expired += unspent
-		w.Expired += unspent
-	case amount > unspent:
-		l.Voided = append(l.Voided, t.borrow(w, amount-unspent))
+	for _, l := range slices.Backward(w.sorted(func(l *Lot) bool { return l.Unspent > 0 })) {
+		part := min(amount, l.Unspent)
+		t.remove(l, part)
+		amount -= part
 	}
 }
 
@@ -176,8 +152,8 @@ func (t *Tx) Restore(l *Lot) { t.writeOff(l, -l.Expired) }
 // that return later have the new expiry too.
 func (t *Tx) Extend(wallet string, extended []*Lot, expires time.Time) {
 	for _, l := range extended {
-		l.Expires, l.Extended = expires, true
-		l.Ended, l.Noticed = false, false
+		l.Noticed = l.Noticed && l.Expires.Equal(expires)
+		l.Expires, l.Extended, l.Ended = expires, true, false
 	}
 	t.repay(t.owner(wallet))
 }

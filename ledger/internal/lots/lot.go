@@ -57,6 +57,8 @@ type Lot struct {
 	Amount, Unspent, Allocated, Expired, Removed, Moved int64
 	// Voided lists the debts that stand in for allocated units that a void has taken back.
 	Voided []Allocation
+	// Voids is nil until a void that can be undone reaches the lot.
+	Voids *Voids
 	// LastRepaid is the Order of the latest allocation with which the lot has repaid a debt.
 	LastRepaid uint64
 

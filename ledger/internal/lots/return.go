@@ -12,13 +12,7 @@ func (t *Tx) Return(wallet string, c *Charge, amount int64) (r Return, expired i
 	r.DebtBefore = w.Debt()
 	u := unwinding{Tx: t, wallet: w, order: w.tick()}
 
-	if r.DebtBefore > 0 {
-		u.debtsOnly = true
-		amount -= u.unwind(&c.Allocations, nil, 0, amount)
-	}
-
-	u.debtsOnly = false
-	amount -= u.unwind(&c.Allocations, nil, 0, amount)
+	amount -= u.release(&c.Allocations, amount)
 	if amount > 0 {
 		t.damaged("nothing pays for %d of a charge of wallet %s", amount, wallet)
 	}
@@ -38,6 +32,17 @@ type unwinding struct {
 
 	parts   []Part
 	expired int64
+}
+
+// release returns up to amount from a list of allocations, those that lead to open debts first.
+func (u *unwinding) release(list *[]Allocation, amount int64) (done int64) {
+	if u.wallet.Debt() > 0 {
+		u.debtsOnly = true
+		done = u.unwind(list, nil, 0, amount)
+	}
+
+	u.debtsOnly = false
+	return done + u.unwind(list, nil, 0, amount-done)
 }
 
 // unwind returns up to amount from the allocations in a list that were made from the Order since on, the last one first.

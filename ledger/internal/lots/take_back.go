@@ -10,6 +10,7 @@ func (t *Tx) TakeBack(wallet string, c *Charge, cause Cause, amount int64, kind 
 	expiredBefore := w.Expired
 
 	for _, p := range c.Forget(cause, amount) {
+		p = t.skipUndone(p)
 		taken := t.takePart(wallet, p)
 		if taken > 0 {
 			t.rewind(c, p.Path, taken)
@@ -50,7 +51,8 @@ func (t *Tx) takePart(wallet string, p Part) int64 {
 // takeFrom takes a part's units from the lot that they returned to, wherever they are now: in debts that they have
 // repaid, expired or unspent. It returns how many it found.
 func (t *Tx) takeFrom(wallet string, l *Lot, period uint32, p Part) int64 {
-	if l.Collected { // or else its expired credits would pay for work after all
+	// A void has removed what returned before it. The lot's expired credits are those of later returns.
+	if l.Collected || l.Claims().VoidedAt > p.Order {
 		return 0
 	}
 

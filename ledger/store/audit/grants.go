@@ -104,7 +104,7 @@ func validGrantEntry(e *schema.RawEntry) bool {
 	switch {
 	case e.Delta != (ledger.Balances{Funded: n, Available: n}):
 		return false
-	case e.Kind == ledger.EntryIssue:
+	case e.Kind == ledger.EntryIssue, e.Kind == ledger.EntryUndoVoid:
 		return n >= 0
 	case e.Kind == ledger.EntryVoid:
 		return n <= 0

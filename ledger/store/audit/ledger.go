@@ -162,7 +162,7 @@ func (a *audit) visitBudgetCommand(k *bucketAudit, e *schema.RawEntry) {
 	if e.Kind != ledger.EntryCreate {
 		b.commandEntries.addTimes(a.commandFingerprint(e.Kind, string(e.Cause)), commandWeight(e))
 	}
-	if e.Kind == ledger.EntryVoid || e.Kind == ledger.EntrySchedule {
+	if e.Kind == ledger.EntryVoid || e.Kind == ledger.EntryUndoVoid || e.Kind == ledger.EntrySchedule {
 		a.visitGrantEntry(k, e)
 		return
 	}
@@ -255,7 +255,7 @@ func (a *audit) commandFingerprint(kind ledger.EntryType, id string) fingerprint
 // one, the new bucket count for a RESHARD, and otherwise 1.
 func commandWeight(e *schema.RawEntry) int64 {
 	switch e.Kind {
-	case ledger.EntryFund:
+	case ledger.EntryFund, ledger.EntryUndoVoid:
 		return e.Delta.Funded
 	case ledger.EntryDefund, ledger.EntryMoveOut, ledger.EntryVoid:
 		return -e.Delta.Funded

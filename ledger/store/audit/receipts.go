@@ -71,6 +71,8 @@ func commandOfReceipt(rc *ledger.BudgetReceipt) (kind ledger.EntryType, weight i
 	switch rc.Op {
 	case ledger.OpVoidGrant:
 		return ledger.EntryVoid, rc.Removed, nil
+	case ledger.OpUndoVoid:
+		return ledger.EntryUndoVoid, rc.Removed, nil
 	case ledger.OpFund, ledger.OpDefund, ledger.OpMove, ledger.OpTransferCredits:
 		kind = map[ledger.Op]ledger.EntryType{
 			ledger.OpFund: ledger.EntryFund, ledger.OpDefund: ledger.EntryDefund, ledger.OpMove: ledger.EntryMoveOut,

@@ -173,16 +173,17 @@ const (
 
 // Tags of an approval request.
 const (
-	approvalQuote   tag = iota + 1 // the quote of a proposed commit (format 4)
-	approvalRefund                 // the request of a RefundOrder (format 4)
-	approvalCaps                   // the caps of a proposed policy (format 4)
-	approvalAlert                  // a wallet's alert (format 4)
-	approvalTerms                  // Terms.Free and Terms.Replaced (format 4)
-	approvalSettle                 // Policy.SettleIntoDebt (format 5)
-	approvalInto                   // Terms.Into (format 5)
-	approvalNotice                 // Terms.Notice (format 5)
-	approvalPaidBy                 // Terms.PaidBy (format 5)
-	approvalPayment                // what a refund or a reversal says about its payment (format 6)
+	approvalQuote    tag = iota + 1 // the quote of a proposed commit (format 4)
+	approvalRefund                  // the request of a RefundOrder (format 4)
+	approvalCaps                    // the caps of a proposed policy (format 4)
+	approvalAlert                   // a wallet's alert (format 4)
+	approvalTerms                   // Terms.Free and Terms.Replaced (format 4)
+	approvalSettle                  // Policy.SettleIntoDebt (format 5)
+	approvalInto                    // Terms.Into (format 5)
+	approvalNotice                  // Terms.Notice (format 5)
+	approvalPaidBy                  // Terms.PaidBy (format 5)
+	approvalPayment                 // what a refund or a reversal says about its payment (format 6)
+	approvalIntoDebt                // Terms.IntoDebt (format 6)
 )
 
 // EncodeApproval encodes an approval request.
@@ -255,6 +256,7 @@ func EncodeApproval(r *approval.Request) []byte {
 	if cart != nil && cart.Refund != nil {
 		e.refundedPayment(approvalPayment, cart.Refund)
 	}
+	e.mark(approvalIntoDebt, terms != nil && terms.IntoDebt)
 	return e
 }
 
@@ -308,6 +310,9 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	}
 	if cart := r.Command.Cart; cart != nil && cart.Refund != nil {
 		d.refundedPayment(approvalPayment, cart.Refund)
+	}
+	if terms := r.Command.Terms; terms != nil {
+		terms.IntoDebt = d.mark(approvalIntoDebt)
 	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)

@@ -21,6 +21,8 @@ const (
 	bucketLots
 	bucketNotices
 	bucketHeld
+	bucketNextEnds // Plan.NextEnd (format 6)
+	bucketAlerted
 )
 
 // Tags of both a budget and a budget receipt.
@@ -32,6 +34,12 @@ const (
 
 // budgetBecameCard is the tag of Budget.BecameCard (format 6).
 const budgetBecameCard tag = 10
+
+// Tags of a budget receipt alone (format 6).
+const (
+	receiptNextEnds tag = iota + 20
+	receiptVoids
+)
 
 func (e *enc) alert(t tag, p *ledger.Policy) {
 	e.tagged(t, p.AlertBelow != 0, func() { e.svarint(p.AlertBelow) })
@@ -76,6 +84,8 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 		e.tagged(bucketLots, b.Lots != nil, func() { e.walletLots(b) })
 		e.notices(b.Wallet.Plans)
 		e.held(bucketHeld, b.Wallet.Held)
+		e.nextEnds(bucketNextEnds, b.Wallet.Plans)
+		e.alerted(b.Wallet.Alerted)
 	}
 	return e
 }
@@ -98,6 +108,8 @@ func DecodeBucket(id ledger.BucketID, v []byte) (ledger.Bucket, error) {
 		d.tagged(bucketLots, func() { d.walletLots(&b) })
 		d.notices(b.Wallet.Plans)
 		b.Wallet.Held = d.held(bucketHeld)
+		d.nextEnds(bucketNextEnds, b.Wallet.Plans)
+		b.Wallet.Alerted = d.alerted()
 	}
 	return b, d.end()
 }
@@ -350,6 +362,8 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 	e.alert(budgetAlert, &r.Policy)
 	e.mark(budgetSettleIntoDebt, r.Policy.SettleIntoDebt)
 	e.mark(budgetByOrder, r.Epoch.ByOrder)
+	e.nextEnds(receiptNextEnds, r.Plans)
+	e.voids(r)
 	return e
 }
 
@@ -393,6 +407,8 @@ func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error)
 	d.alert(budgetAlert, &r.Policy)
 	r.Policy.SettleIntoDebt = d.mark(budgetSettleIntoDebt)
 	r.Epoch.ByOrder = d.mark(budgetByOrder)
+	d.nextEnds(receiptNextEnds, r.Plans)
+	d.voids(r)
 	return r, d.end()
 }
 

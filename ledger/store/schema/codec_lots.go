@@ -50,9 +50,12 @@ func (d *lotDec) id() lots.ID {
 
 func (d *lotDec) period() uint32 { return uint32(d.bounded(math.MaxUint32)) }
 
-// lotFlags lists a lot's flags in the order of their stored bits. New ones go last.
-func lotFlags(l *lots.Lot) []*bool {
-	return []*bool{&l.Plain, &l.Free, &l.Ended, &l.OfPlan, &l.Current, &l.Pooled, &l.Void, &l.Graced, &l.Extended, &l.Noticed, &l.Collected}
+// lotFlags lists a lot's flags in the order of their stored bits. New ones go last. hasVoids says that the lot's Voids
+// follow its other fields (format 6).
+func lotFlags(l *lots.Lot, hasVoids *bool) []*bool {
+	return []*bool{
+		&l.Plain, &l.Free, &l.Ended, &l.OfPlan, &l.Current, &l.Pooled, &l.Void, &l.Graced, &l.Extended, &l.Noticed, &l.Collected, hasVoids,
+	}
 }
 
 func lotAmounts(l *lots.Lot) []*int64 {
@@ -73,8 +76,8 @@ func (e *lotEnc) lot(l *lots.Lot) {
 	e.uvarint(uint64(l.Priority))
 	e.strs(l.Kinds)
 
-	bits := uint64(0)
-	for i, set := range lotFlags(l) {
+	bits, hasVoids := uint64(0), l.Voids != nil
+	for i, set := range lotFlags(l, &hasVoids) {
 		if *set {
 			bits |= 1 << i
 		}
@@ -87,6 +90,23 @@ func (e *lotEnc) lot(l *lots.Lot) {
 	e.allocations(l.Voided)
 	e.uvarint(l.LastRepaid)
 	e.uvarint(uint64(l.Period))
+
+	if hasVoids {
+		e.claim(l.Voids.Partial)
+		e.claim(l.Voids.Whole)
+		e.uvarint(l.Voids.VoidedAt)
+		e.uvarint(l.Voids.UndoneAt)
+	}
+}
+
+func (e *lotEnc) claim(c lots.Claim) {
+	e.svarint(c.Amount)
+	e.svarint(c.Expired)
+	e.uvarint(uint64(c.Period))
+}
+
+func (d *lotDec) claim() lots.Claim {
+	return lots.Claim{Amount: d.svarint(), Expired: d.svarint(), Period: d.period()}
 }
 
 func (d *lotDec) lot() lots.Lot {
@@ -95,7 +115,8 @@ func (d *lotDec) lot() lots.Lot {
 	l.Created, l.Expires, l.Notice = d.time(), d.time(), d.duration()
 	l.Priority, l.Kinds = uint16(d.bounded(ledger.MaxPriority)), d.strs(ledger.MaxKinds)
 
-	flags := lotFlags(&l)
+	var hasVoids bool
+	flags := lotFlags(&l, &hasVoids)
 	bits := d.bounded(1<<len(flags) - 1)
 	for i, set := range flags {
 		*set = bits&(1<<i) != 0
@@ -105,6 +126,10 @@ func (d *lotDec) lot() lots.Lot {
 		*amount = d.svarint()
 	}
 	l.Voided, l.LastRepaid, l.Period = d.allocations(), d.uvarint(), d.period()
+
+	if hasVoids {
+		l.Voids = &lots.Voids{Partial: d.claim(), Whole: d.claim(), VoidedAt: d.uvarint(), UndoneAt: d.uvarint()}
+	}
 	return l
 }
 

@@ -84,6 +84,65 @@ func (d *dec) notices(plans []ledger.Plan) {
 	})
 }
 
+// nextEnds writes the ends that changes of the time zone have set for the next periods of plans (format 6).
+func (e *enc) nextEnds(t tag, plans []ledger.Plan) {
+	present := slices.ContainsFunc(plans, func(p ledger.Plan) bool { return !p.NextEnd.IsZero() })
+	e.tagged(t, present, func() {
+		for i := range plans {
+			e.time(plans[i].NextEnd)
+		}
+	})
+}
+
+func (d *dec) nextEnds(t tag, plans []ledger.Plan) {
+	d.tagged(t, func() {
+		for i := range plans {
+			plans[i].NextEnd = d.time()
+		}
+	})
+}
+
+// alerted writes the alerts that a wallet has given since its last grant (format 6).
+func (e *enc) alerted(a ledger.Alerted) {
+	e.tagged(bucketAlerted, a != ledger.Alerted{}, func() {
+		e.flag(a.Holds)
+		e.flag(a.Spending)
+	})
+}
+
+func (d *dec) alerted() (a ledger.Alerted) {
+	d.tagged(bucketAlerted, func() { a = ledger.Alerted{Holds: d.flag(), Spending: d.flag()} })
+	return a
+}
+
+// voids writes what a receipt records of voids (format 6).
+func (e *enc) voids(r *ledger.BudgetReceipt) {
+	e.tagged(receiptVoids, r.Expired != 0 || r.Voids != ledger.GrantVoids{}, func() {
+		e.svarint(r.Expired)
+		e.svarint(r.Voids.Reduced)
+		e.svarint(r.Voids.Pooled)
+
+		var scheduled []ledger.Plan
+		if p := r.Voids.Scheduled; p != nil {
+			scheduled = append(scheduled, *p)
+		}
+		e.plans(scheduled)
+		for i := range scheduled {
+			e.duration(scheduled[i].Notice)
+		}
+	})
+}
+
+func (d *dec) voids(r *ledger.BudgetReceipt) {
+	d.tagged(receiptVoids, func() {
+		r.Expired, r.Voids.Reduced, r.Voids.Pooled = d.svarint(), d.svarint(), d.svarint()
+		if scheduled := d.plans(); len(scheduled) > 0 {
+			r.Voids.Scheduled = &scheduled[0]
+			r.Voids.Scheduled.Notice = d.duration()
+		}
+	})
+}
+
 func (e *enc) planPeriods(periods []ledger.PlanPeriod) {
 	e.uvarint(uint64(len(periods)))
 	for i := range periods {

@@ -55,7 +55,7 @@ var usedBy = map[string][]ledger.Op{
 	"Key.Benefit": ops("BENEFITS"),
 	"Attempt":     ops("BENEFITS CHARGES"),
 	"ID":          ops("COMMIT EXTEND RELEASE EXPIRE RECLAIM REVERSE REINSTATE RESOLVE SETTLE REFUND COMMIT_ORDER REFUND_ORDER UNDO_REFUND BUDGETS"),
-	"Amount":      ops("RESERVE ADJUST COMMIT RECLAIM REVERSE CHARGE HOLD SETTLE REFUND FUND DEFUND MOVE SET_PLAN VOID_GRANT TRANSFER_CREDITS"),
+	"Amount":      ops("RESERVE ADJUST COMMIT RECLAIM REVERSE CHARGE HOLD SETTLE REFUND FUND DEFUND MOVE SET_PLAN VOID_GRANT UNDO_VOID TRANSFER_CREDITS"),
 	"Currency":    ops("RESERVE CHARGE HOLD CREATE FUND DEFUND SET_PLAN TRANSFER_CREDITS"),
 	"TTL":         ops("RESERVE ADJUST EXTEND HOLD HOLD_ORDER FUND"),
 	"Priority":    ops("FUND SET_PLAN"),
@@ -84,8 +84,8 @@ var usedBy = map[string][]ledger.Op{
 
 	"BudgetGuessed": ops("RESERVE"),
 
-	"Terms":           ops("FUND VOID_GRANT UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
-	"Terms.Name":      ops("FUND VOID_GRANT UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
+	"Terms":           ops("FUND VOID_GRANT UNDO_VOID UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
+	"Terms.Name":      ops("FUND VOID_GRANT UNDO_VOID UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
 	"Terms.Starts":    ops("FUND SET_PLAN"),
 	"Terms.Ends":      ops("FUND UPDATE_GRANT SET_PLAN"),
 	"Terms.Per":       ops("SET_PLAN"),
@@ -93,6 +93,7 @@ var usedBy = map[string][]ledger.Op{
 	"Terms.Rollover":  ops("SET_PLAN"),
 	"Terms.Immediate": ops("SET_PLAN"),
 	"Terms.KeepSpent": ops("VOID_GRANT"),
+	"Terms.IntoDebt":  ops("VOID_GRANT"),
 	"Terms.Replaced":  ops("VOID_GRANT"),
 	"Terms.Successor": ops("VOID_GRANT"),
 	"Terms.Into":      ops("TRANSFER_CREDITS"),

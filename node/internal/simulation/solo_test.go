@@ -67,6 +67,7 @@ var solos = map[string]func(*solo){
 	"wide carts":             payWithManyCards,
 	"younger gift cards":     becomeCardLater,
 	"withdrawn keys":         checkOutWithKey,
+	"won disputes":           winDisputes,
 }
 
 // startSolos deals the stories out to the seeds in turn, so that any defaultSeeds consecutive seeds play them all. The

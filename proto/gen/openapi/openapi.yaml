@@ -239,6 +239,7 @@ components:
             - APPROVAL_OPERATION_SET_PLAN
             - APPROVAL_OPERATION_CREATE_WALLET
             - APPROVAL_OPERATION_TRANSFER_CREDITS
+            - APPROVAL_OPERATION_UNDO_VOID
           type: string
         order_id:
           type: string
@@ -365,6 +366,7 @@ components:
             - APPROVAL_OPERATION_SET_PLAN
             - APPROVAL_OPERATION_CREATE_WALLET
             - APPROVAL_OPERATION_TRANSFER_CREDITS
+            - APPROVAL_OPERATION_UNDO_VOID
           type: string
         people:
           description: The number of approvers required. Defaults to 1.
@@ -879,6 +881,7 @@ components:
             - ENTRY_TYPE_ROLLOVER
             - ENTRY_TYPE_VOID
             - ENTRY_TYPE_SCHEDULE
+            - ENTRY_TYPE_UNDO_VOID
           type: string
         version:
           description: The budget's version after the change.
@@ -2390,6 +2393,7 @@ components:
             - ENTRY_TYPE_ROLLOVER
             - ENTRY_TYPE_VOID
             - ENTRY_TYPE_SCHEDULE
+            - ENTRY_TYPE_UNDO_VOID
           type: string
       type: object
     EraseCustomerRequest:
@@ -5974,7 +5978,7 @@ components:
         grant:
           allOf:
             - $ref: '#/components/schemas/GrantRequest'
-          description: The fields from grant to extend_gift_card are commands on a wallet.
+          description: The fields from grant to undo_void are commands on a wallet.
         merge_wallets:
           $ref: '#/components/schemas/MergeWalletsRequest'
         reshard:
@@ -5983,6 +5987,8 @@ components:
           $ref: '#/components/schemas/SetPlanRequest'
         transfer_credits:
           $ref: '#/components/schemas/TransferCreditsRequest'
+        undo_void:
+          $ref: '#/components/schemas/UndoVoidRequest'
         unfreeze:
           $ref: '#/components/schemas/UnfreezeBudgetRequest'
         update:
@@ -6019,6 +6025,11 @@ components:
           allOf:
             - $ref: '#/components/schemas/CommandResult'
           description: The result that the command would have. Unset for a budget command that would succeed.
+        wallets:
+          description: Every wallet that the command would change, sorted by name.
+          items:
+            $ref: '#/components/schemas/WalletChange'
+          type: array
       type: object
     QueueJob:
       properties:
@@ -7838,7 +7849,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         anchor_time:
-          description: The start of one period. All periods start at its local time of day, and on its day, or the last day of a shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or to now. If the period becomes longer and the anchor stays, the first longer period becomes the anchor.
+          description: The start of one period. All periods start at its local time of day, and on its day, or the last day of a shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or to now. If the period becomes longer and the anchor stays, the first longer period becomes the anchor. If a change leaves less than a tenth of a period before the next boundary, that time joins the next period.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -8647,6 +8658,7 @@ components:
             - ENTRY_TYPE_ROLLOVER
             - ENTRY_TYPE_VOID
             - ENTRY_TYPE_SCHEDULE
+            - ENTRY_TYPE_UNDO_VOID
           type: string
       type: object
     StatementTotal:
@@ -8821,6 +8833,46 @@ components:
           allOf:
             - $ref: '#/components/schemas/Wallet'
           description: The wallet that gave the credits.
+      type: object
+    UndoVoidRequest:
+      properties:
+        amount_minor:
+          description: If set, gives back this much of what partial voids have taken. Otherwise the grant must be void as a whole, and its partial voids stand.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        grant:
+          description: The grant that was voided; see VoidGrantRequest.grant.
+          maxLength: 128
+          type: string
+        idempotency_key:
+          description: 'Makes retries safe: requests with the same key take effect only once.'
+          maxLength: 128
+          type: string
+        wallet:
+          maxLength: 257
+          type: string
+      required:
+        - wallet
+        - idempotency_key
+        - grant
+      type: object
+    UndoVoidResponse:
+      properties:
+        expired_minor:
+          description: The credits that returned expired. They are not part of restored_minor.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        replayed:
+          type: boolean
+        restored_minor:
+          description: The amount by which the balances of all affected wallets increased, apart from a scheduled grant that starts late.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        wallet:
+          $ref: '#/components/schemas/Wallet'
       type: object
     UnfreezeBudgetRequest:
       properties:
@@ -9185,6 +9237,9 @@ components:
           description: 'Makes retries safe: requests with the same key take effect only once.'
           maxLength: 128
           type: string
+        into_debt:
+          description: 'Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired ones, and then spent ones, which become debt. It excludes keep_spent.'
+          type: boolean
         keep_spent:
           description: If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
           type: boolean
@@ -9198,6 +9253,11 @@ components:
       type: object
     VoidGrantResponse:
       properties:
+        expired_minor:
+          description: The credits that had expired, and no longer count as breakage. They are not part of removed_minor.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         removed_minor:
           description: The amount by which the wallet's balance decreased.
           example: "1250"
@@ -9306,6 +9366,16 @@ components:
         wallet:
           type: string
       type: object
+    WalletChange:
+      description: WalletChange is a wallet before and after a command.
+      properties:
+        after:
+          $ref: '#/components/schemas/Wallet'
+        before:
+          allOf:
+            - $ref: '#/components/schemas/Wallet'
+          description: Unset if the command creates the wallet.
+      type: object
     WalletGrant:
       properties:
         entry_seq:
@@ -9368,7 +9438,7 @@ components:
           description: See GrantRequest.free.
           type: boolean
         grant:
-          description: 'The grant of the current period: the plan''s name and the local date on which it was granted, such as "pro/2026-03-03". Empty before the first period.'
+          description: 'The grant of the current period: the plan''s name and the local date on which it was granted, such as "pro/2026-03-03". Further grants of one date end in ".2", ".3" and so on. Empty before the first period.'
           type: string
         kinds:
           items:
@@ -9395,13 +9465,18 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        short_period_end_time:
+          description: Set if a change of the anchor or period has left a short period. The plan then grants its full amount at next_grant_time, and again at this time.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
         time_zone:
           type: string
       type: object
     WalletPolicy:
       properties:
         alert_below_minor:
-          description: Emits budget.threshold_reached each time that the balance falls below this amount. 0 disables the alert.
+          description: Emits budget.threshold_reached when the balance falls below this amount, or is below a new one. Between two grants, holds and spending each cause at most one event. 0 disables the alert.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10703,7 +10778,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/ExtendGiftCard:
     post:
-      description: ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return.
+      description: ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last longer keep their end, unless all of them do.
       operationId: CreditExtendGiftCard
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11106,6 +11181,30 @@ paths:
       summary: TransferCredits
       tags:
         - CreditService
+  /coffer.v1.CreditService/UndoVoid:
+    post:
+      description: UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the void's debt is cancelled, and credits that have repaid it return too. What would have expired in the meantime expires at once.
+      operationId: CreditUndoVoid
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/UndoVoidRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/UndoVoidResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: UndoVoid
+      tags:
+        - CreditService
   /coffer.v1.CreditService/UpdateGrant:
     post:
       description: UpdateGrant changes the expiry of a grant that has not expired.
@@ -11156,7 +11255,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/VoidGrant:
     post:
-      description: VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to. What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
+      description: VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to. What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired ones no longer count as breakage.
       operationId: CreditVoidGrant
       parameters:
         - $ref: '#/components/parameters/tenant'

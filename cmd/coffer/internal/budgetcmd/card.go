@@ -117,9 +117,11 @@ func (cardExtend) Check(given map[string]bool) error { return walletExtend{}.Che
 
 // Help returns the extended help text.
 func (cardExtend) Help() string {
-	return `All of the card's grants get the new end. Expired credits return, and reduce what this
-month's report shows as expired. That excludes a card that was imported after its end, or
-ended below store format 4; grant its amount again.
+	return `The card's grants get the new end, except those that last longer. If all of them last longer,
+the card is shortened to that end.
+
+Expired credits return, and reduce what this month's report shows as expired. That excludes a
+card that was imported after its end, or ended below store format 4; grant its amount again.
 
 Example:
   coffer card extend card-1 --expires 2030-01-01T00:00:00Z`

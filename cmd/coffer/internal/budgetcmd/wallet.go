@@ -21,6 +21,7 @@ type Wallet struct {
 	Grant     walletGrant     `cmd:"" help:"Add credits to a wallet."`
 	Import    walletImport    `cmd:"" help:"Import gift cards and store credit from a CSV file."`
 	Void      walletVoid      `cmd:"" help:"Revoke one grant, or part of it."`
+	UndoVoid  walletUndoVoid  `cmd:"" help:"Give back what a void took."`
 	Transfer  walletTransfer  `cmd:"" help:"Move some credits to another wallet."`
 	Merge     walletMerge     `cmd:"" help:"Close a wallet and move its credits to another."`
 	Extend    walletExtend    `cmd:"" help:"Change a grant's expiry."`
@@ -43,7 +44,7 @@ type walletCreate struct {
 	Limit       []string      `help:"Limit that applies to the wallet's spending; repeatable (see: coffer limit)." placeholder:"NAME"`
 	MaxLifetime time.Duration `help:"Maximum lifetime of a hold, including extensions (default 7 days)." placeholder:"168h" range:"1s to 9600h"`
 	RefundGrace time.Duration `help:"How long credits refunded to an expired grant remain spendable, once for each credit (default: they expire immediately)." placeholder:"72h" range:"0s to 9600h"`
-	AlertBelow  string        `help:"Emit an event each time the balance falls below this amount, in major units; 0 for none." type:"decimal" placeholder:"20" range:"0 or more"`
+	AlertBelow  string        `help:"Emit an event when the balance falls below this amount, in major units; 0 for none." type:"decimal" placeholder:"20" range:"0 or more"`
 
 	SettleIntoDebt bool `help:"Let a settlement above its hold go down to the debt cap, while new work stays within the overdraft."`
 }

@@ -67,53 +67,6 @@ func optionalAmount(flag, text, currency string) (*int64, error) {
 	return &v, nil
 }
 
-type walletVoid struct {
-	Wallet      string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
-	Grant       string `arg:"" help:"The grant's --key, or its name in: coffer wallet grants."`
-	KeepSpent   bool   `help:"Remove only the unspent credits."`
-	Amount      string `help:"Take back only this much of the unspent credits, in major units." type:"decimal" placeholder:"30" range:"more than 0"`
-	changeFlags `embed:""`
-}
-
-// Help returns the extended help text.
-func (walletVoid) Help() string {
-	return `The spent part of the grant is taken from the wallet's other credits; any shortfall becomes
-debt, even beyond the debt cap. A grant can be voided in full only once.
-
-A void reaches a plan's earlier periods, and credits that have rolled over or moved to another
-wallet. Grants from before store format 5 are less well known, so try those with --dry-run.
---keep-spent requires a grant that is free or has an expiry, a start, a priority or kinds.
-
-Examples:
-  coffer wallet void acme invoice-2026-05
-  coffer wallet void acme invoice-2026-05 --amount 30 --key refund-7
-  coffer wallet void acme welcome --keep-spent`
-}
-
-// Run executes "coffer wallet void".
-func (w *walletVoid) Run(c *cli.Context) error {
-	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		req := &cofferv1.VoidGrantRequest{Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, KeepSpent: w.KeepSpent}
-		done := " voided, "
-		if w.Amount != "" {
-			current, err := currentWallet(ctx, s, w.Wallet)
-			if err != nil {
-				return err
-			}
-			if req.AmountMinor, err = terminal.ParseMajor("--amount", w.Amount, current.GetCurrency()); err != nil {
-				return cli.Usage(err)
-			}
-			if req.AmountMinor == 0 { // the API would void the whole grant
-				return cli.Usagef("--amount is 0 (allowed: more than 0)")
-			}
-			done = " reduced, "
-		}
-		return sendChange(ctx, c, s, &w.changeFlags, s.VoidGrant, req, func(res *cofferv1.VoidGrantResponse) string {
-			return "grant " + w.Grant + done + terminal.Money(res.GetRemovedMinor(), res.GetWallet().GetCurrency()) + " removed"
-		})
-	})
-}
-
 type walletMerge struct {
 	Wallet      string `arg:"" help:"Name of the wallet to close."`
 	Into        string `arg:"" help:"Name of the wallet that receives its credits."`
@@ -187,7 +140,7 @@ type walletUpdate struct {
 	NoLimits    bool           `help:"Remove all limits from the wallet." xor:"limits"`
 	MaxLifetime time.Duration  `help:"Maximum lifetime of a hold, including extensions." placeholder:"168h" range:"1s to 9600h"`
 	RefundGrace *time.Duration `help:"How long credits refunded to an expired grant remain spendable." placeholder:"72h" range:"0s to 9600h"`
-	AlertBelow  string         `help:"Emit an event each time the balance falls below this amount, in major units; 0 for none." type:"decimal" placeholder:"20" range:"0 or more"`
+	AlertBelow  string         `help:"Emit an event when the balance falls below this amount, in major units; 0 for none." type:"decimal" placeholder:"20" range:"0 or more"`
 
 	SettleIntoDebt *bool `help:"Let a settlement above its hold go down to the debt cap, while new work stays within the overdraft. Turn it off with --settle-into-debt=false." placeholder:"false"`
 

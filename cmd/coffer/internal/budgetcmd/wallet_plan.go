@@ -37,7 +37,9 @@ func (planSet) Help() string {
 	return `A new plan grants the current period in full, or starts at its anchor if that is in the
 future. For an existing plan, the flags replace all of its terms from the next period on.
 
-A monthly plan anchored on 31 January renews on 28 February and 31 March.
+A monthly plan anchored on 31 January renews on 28 February and 31 March. If a new anchor
+leaves less than a tenth of a period before it, that time joins the next period. A longer
+gap is a period of its own, with the full amount. A new time zone alone adds no period.
 
 The time zone is an IANA name; Local is rejected, because nodes could disagree about it.
 Plans do not prorate.
@@ -73,8 +75,20 @@ func (p *planSet) Run(c *cli.Context) error {
 			return cli.Usage(err)
 		}
 		p.warnOfZoneChange(c, w)
-		return sendChange(ctx, c, s, &p.changeFlags, s.SetPlan, req, func(*cofferv1.SetPlanResponse) string { return "plan " + p.Plan + " set" })
+		return sendChange(ctx, c, s, &p.changeFlags, s.SetPlan, req, p.heading)
 	})
+}
+
+// heading says that the plan is set, and whether it then grants twice within one period.
+func (p *planSet) heading(res *cofferv1.SetPlanResponse) string {
+	heading := "plan " + p.Plan + " set"
+	for _, plan := range res.GetWallet().GetPlans() {
+		if end := plan.GetShortPeriodEndTime(); end != nil && plan.GetPlan() == p.Plan {
+			heading += "; its next period is short, so it grants the full amount at " + plan.GetNextGrantTime().AsTime().Format(time.RFC3339) +
+				" and again at " + end.AsTime().Format(time.RFC3339)
+		}
+	}
+	return heading
 }
 
 // warnOfZoneChange warns if the command moves a plan to another time zone, as it does if --time-zone is forgotten.

@@ -49,6 +49,7 @@ func Preview(ctx context.Context, c *cli.Context, s *cli.Server, command proto.M
 	c.Printf("dry run: nothing was done; the command would %sdo this\n\n", wait)
 	if order := res.GetResult().GetOrder(); order != nil {
 		err = Order(c, order)
+		previewWallets(c, res.GetWallets())
 		previewLimits(c, res.GetLimits())
 		previewEvents(c, res.GetEvents())
 		return err
@@ -79,6 +80,7 @@ func Preview(ctx context.Context, c *cli.Context, s *cli.Server, command proto.M
 	if after := res.GetAfter(); after.GetVersion() != res.GetBefore().GetVersion() {
 		c.Printf("\n%s\n%s\n", PolicyText(after.GetPolicy(), after.GetCurrency()), SettingsText(after))
 	}
+	previewWallets(c, res.GetWallets())
 	previewLimits(c, res.GetLimits())
 	previewEvents(c, res.GetEvents())
 	return nil

@@ -75,7 +75,7 @@ func operationName(op cofferv1.ApprovalOperation) string {
 
 // operationArgs holds the operations that a rule applies to.
 type operationArgs struct {
-	Operation []string `arg:"" help:"One or more of: refund, undo-refund, reclaim, job-refund, fund, defund, void-grant, update-grant, set-plan, update, reshard, unfreeze, close, acknowledge (a corrupt ledger), limit, channel (payment channel settings), settle-payment." enum:"refund,undo-refund,reclaim,job-refund,fund,defund,void-grant,update-grant,set-plan,update,reshard,unfreeze,close,acknowledge,limit,channel,settle-payment"`
+	Operation []string `arg:"" help:"One or more of: refund, undo-refund, reclaim, job-refund, fund, defund, void-grant, undo-void, update-grant, set-plan, update, reshard, unfreeze, close, acknowledge (a corrupt ledger), limit, channel (payment channel settings), settle-payment." enum:"refund,undo-refund,reclaim,job-refund,fund,defund,void-grant,undo-void,update-grant,set-plan,update,reshard,unfreeze,close,acknowledge,limit,channel,settle-payment"`
 }
 
 type policySet struct {

@@ -74,11 +74,22 @@ func describe(response proto.Message) []string {
 		return marked(describeExpired(r.GetOutcome()), r, r.GetOutcome())
 
 	case *cofferv1.VoidGrantResponse:
-		return marked(fmt.Sprint(r.GetRemovedMinor(), " removed"), r)
+		return marked(fmt.Sprint(r.GetRemovedMinor(), " removed")+andExpired(r.GetExpiredMinor()), r)
+
+	case *cofferv1.UndoVoidResponse:
+		return marked(fmt.Sprint(r.GetRestoredMinor(), " restored")+andExpired(r.GetExpiredMinor()), r)
 
 	default:
 		return marked("", r)
 	}
+}
+
+// andExpired describes the expired credits that a void has taken, or that its undo has given back.
+func andExpired(amount int64) string {
+	if amount == 0 {
+		return ""
+	}
+	return fmt.Sprint(", and ", amount, " expired")
 }
 
 // marked returns a summary, if it is not empty, and a line for each mark that the messages have.

@@ -189,6 +189,22 @@ func showNotices(n *node, args []string) error {
 	return err
 }
 
+func showAlerts(n *node, args []string) error {
+	if len(args) != 1 {
+		return errors.New("usage: alerts WALLET")
+	}
+	entries, err := n.readEntries(args[0])
+
+	var alerts []string
+	for _, e := range entries {
+		if cause := e.ReachedBy(); cause != "" {
+			alerts = append(alerts, fmt.Sprint(cause, " at ", e.After.Available))
+		}
+	}
+	n.printf("alerts: %s", cmp.Or(strings.Join(alerts, ", "), "none"))
+	return err
+}
+
 // scanWallet does to one wallet's grants and plans what the expiry scanner would.
 func scanWallet(n *node, args []string) error {
 	if len(args) != 1 {

@@ -40,6 +40,7 @@ var words = map[string]func(n *node, args []string) error{
 	"holdings": showHoldings,
 	"journal":  showJournal,
 	"notices":  showNotices,
+	"alerts":   showAlerts,
 	"origins":  showOrigins,
 	"scan":     scanWallet,
 }

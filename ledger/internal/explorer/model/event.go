@@ -22,10 +22,13 @@ const (
 
 // Events on a lot.
 const (
-	Void        Kind = "void"
-	VoidUnspent Kind = "void unspent"
-	VoidPart    Kind = "void part"
-	Extend      Kind = "extend"
+	Void         Kind = "void"
+	VoidUnspent  Kind = "void unspent"
+	VoidPart     Kind = "void part"
+	VoidIntoDebt Kind = "void part into debt"
+	UndoVoid     Kind = "undo void"
+	UndoPart     Kind = "undo partial void"
+	Extend       Kind = "extend"
 )
 
 // Events on a charge.
@@ -51,6 +54,8 @@ type Event struct {
 	// Wallet, Charge and Return are indexes, and Lot is a number.
 	Wallet, Lot, Charge, Return int
 	Amount, Rollover            int
+	// A running plan can change at once, with a slightly later anchor, and in another time zone.
+	Immediate, Late, Abroad bool
 	// Terms are those of a grant, a plan or an extension. Restricted also marks a charge that such credits may pay for.
 	Terms
 }
@@ -60,6 +65,7 @@ var rules = map[Kind]func(*State, Event) bool{
 	Grant: (*State).grant, SetPlan: (*State).setPlan, EndPlan: (*State).endPlan, PassDay: (*State).passDay,
 	Defund: (*State).defund, Merge: (*State).merge, ExtendCard: (*State).extendCard, Extend: (*State).extend,
 	Void: (*State).void, VoidUnspent: (*State).void, VoidPart: (*State).voidPart, Transfer: (*State).transfer,
+	VoidIntoDebt: (*State).voidIntoDebt, UndoVoid: (*State).undoVoid, UndoPart: (*State).undoPart,
 	Spend: (*State).open, Hold: (*State).open, Pay: (*State).open, Reserve: (*State).open,
 	Release: (*State).returnAll, Expire: (*State).returnAll, Fail: (*State).returnAll,
 	Settle: (*State).settle, Reclaim: (*State).reclaim, Refund: (*State).refund, Undo: (*State).undoRefund,
@@ -87,11 +93,9 @@ func (s *State) Targets(e Event) (events []Event) {
 
 	w := &s.Wallets[e.Wallet]
 	switch e.Kind {
-	case Void, VoidUnspent, VoidPart, Extend:
+	case Void, VoidUnspent, VoidPart, VoidIntoDebt, UndoVoid, UndoPart, Extend:
 		for e.Lot = 1; e.Lot <= len(s.Lots); e.Lot++ {
-			// In the other two, the name of a period also stands for what has rolled over into it.
-			whole := e.Kind == Void || e.Kind == VoidUnspent
-			add(s.lot(e.Lot).Parent == 0 && (whole || !s.lot(e.Lot).OfPlan))
+			add(s.lot(e.Lot).Parent == 0 && s.concerns(e))
 		}
 	case Settle, Release, Expire, Fail, Reclaim, Refund:
 		for e.Charge = range s.Charges {
@@ -105,13 +109,28 @@ func (s *State) Targets(e Event) (events []Event) {
 		}
 	case SetPlan: // a wallet has one plan in its life
 		started := slices.ContainsFunc(s.Lots, func(l Lot) bool { return l.OfPlan && l.Granted == e.Wallet })
-		add(!w.Merged && (w.Plan.Running || !started))
+		add(!w.Merged && (w.Plan.Running || !started && !e.Late))
 	case EndPlan:
 		add(w.Plan.Running)
 	default:
 		add(e.Kind == PassDay || !w.Merged)
 	}
 	return events
+}
+
+// concerns reports whether an event is worth trying on its grant.
+func (s *State) concerns(e Event) bool {
+	reduced := func(n int) bool { return s.lot(n).Part.Amount > 0 }
+	switch e.Kind {
+	case VoidPart, Extend: // the name of a period also stands for what has rolled over into it
+		return !s.lot(e.Lot).OfPlan
+	case UndoVoid:
+		return s.lot(e.Lot).Voided || s.lot(e.Lot).UndoneAt > 0
+	case UndoPart:
+		return slices.ContainsFunc(s.family(e.Lot), reduced)
+	default:
+		return true
+	}
 }
 
 // takes reports whether a charge is in a phase for the event.

@@ -15,10 +15,8 @@ func (s *State) grant(e Event) bool {
 
 // childOf returns an empty lot with the terms and the origin of another.
 func (s *State) childOf(n int) Lot {
-	child := *s.lot(n)
-	child.Parent, child.OfPlan = n, false
-	child.Unspent, child.Spent, child.Expired, child.InGrace = 0, 0, 0, 0
-	return child
+	l := s.lot(n)
+	return Lot{Terms: l.Terms, Name: l.Name, Granted: l.Granted, Owner: l.Owner, Parent: n, Plain: l.Plain, Graced: l.Graced, Moment: l.Moment}
 }
 
 // family returns a lot and its descendants.
@@ -30,33 +28,6 @@ func (s *State) family(n int) []int {
 		}
 	}
 	return family
-}
-
-// void is rule 6: a lot and its descendants lose what is unspent, and what they have paid becomes a debt.
-func (s *State) void(e Event) bool {
-	if l := s.lot(e.Lot); l.Voided || l.Plain && e.Kind == VoidUnspent {
-		return false
-	}
-
-	for _, n := range s.family(e.Lot) {
-		l := s.lot(n)
-		if e.Kind == Void {
-			l.Debt = s.addDebt(l.Owner, l.Spent)
-		} else {
-			l.Expired += l.Unspent
-			l.EndedEarly = l.Unspent
-		}
-		l.Voided, l.Unspent = true, 0
-	}
-	return true
-}
-
-// voidPart removes those of a grant's credits that its wallet would spend last.
-func (s *State) voidPart(e Event) bool {
-	family := s.family(e.Lot)
-	order := slices.DeleteFunc(s.spendingOrder(s.lot(e.Lot).Owner), func(n int) bool { return !slices.Contains(family, n) })
-	slices.Reverse(order)
-	return s.remove(order, e.Amount)
 }
 
 // defund removes the credits that would be spent last, but no more than the wallet's balance.
@@ -124,21 +95,37 @@ func (s *State) extend(e Event) (extended bool) {
 	return extended
 }
 
-// extendCard is rule 8 for all of a wallet's lots, whose expired credits return.
-func (s *State) extendCard(e Event) (extended bool) {
+// extendCard is rule 8 for a wallet's lots, whose expired credits return. Those that last longer keep their end, unless
+// all do.
+func (s *State) extendCard(e Event) bool {
+	var all, shorter []*Lot
+	hasTopUp := false
 	for i := range s.Lots {
-		l := &s.Lots[i]
-		ofRunningPlan := l.OfPlan && l.Ends > s.Today && l.Granted == e.Wallet
-		wouldEndTopUp := l.Plain && l.Unspent > 0 && e.Ends != Never
-		switch {
+		switch l := &s.Lots[i]; {
 		case l.Owner != e.Wallet:
-		case ofRunningPlan, wouldEndTopUp:
+		case l.OfPlan && l.Ends > s.Today && l.Granted == e.Wallet:
 			return false
-		case !l.Plain && !l.Voided && !l.OfPlan:
-			l.Ends, l.Moment, extended = e.Ends, 0, true
-			l.Unspent += l.Expired
-			l.Expired = 0
+		case l.Plain:
+			hasTopUp = hasTopUp || l.Unspent > 0
+		case l.Voided || l.OfPlan:
+		case l.Ends < e.Ends || l.Ends == e.Ends && l.Moment == 0:
+			all, shorter = append(all, l), append(shorter, l)
+		default:
+			all = append(all, l)
 		}
 	}
-	return extended
+
+	if len(shorter) == 0 && hasTopUp && e.Ends != Never {
+		return false
+	}
+	if len(shorter) == 0 {
+		shorter = all
+	}
+
+	for _, l := range shorter {
+		l.Ends, l.Moment = e.Ends, 0
+		l.Unspent += l.Expired
+		l.Expired = 0
+	}
+	return len(shorter) > 0
 }

@@ -6,9 +6,9 @@ import "slices"
 type Return struct {
 	// Refund is the number of an order's refund.
 	Refund int
-	// Owed and Repayments are the wallet's debt and State.Repayments just before.
-	Owed, Repayments int
-	Parts            []Part
+	// Owed, Repayments and Voids are the wallet's debt and the counts of State just before.
+	Owed, Repayments, Voids int
+	Parts                   []Part
 }
 
 // Part is one returned unit.
@@ -19,26 +19,28 @@ type Part struct {
 	Into int
 }
 
-// debtOf returns the debt that a unit is part of, or 0 if a lot pays for it.
-func (s *State) debtOf(u Unit) int {
-	if u.Lot != 0 {
-		return s.lot(u.Lot).Debt
+// behind returns the list that a unit leads to: what has repaid its debt, or what voids have taken of its lot.
+func (s *State) behind(u Unit) *[]Unit {
+	if u.Debt != 0 {
+		return &s.debt(u.Debt).Repaid
 	}
-	return u.Debt
+	return &s.lot(u.Lot).Owing
+}
+
+// payersOf returns the units that may stand in for one.
+func (s *State) payersOf(u Unit) []Unit {
+	earlierVoid := func(owing Unit) bool { return u.Lot != 0 && owing.Voids <= u.Voids }
+	return slices.DeleteFunc(slices.Clone(*s.behind(u)), earlierVoid)
 }
 
 // pathToDebt returns the way from the last possible unit to open debt, or nil.
 func (s *State) pathToDebt(units []Unit) []Unit {
 	for _, u := range slices.Backward(units) {
-		debt, first := s.debtOf(u), []Unit{u}
-		if debt == 0 {
-			continue
+		if u.Debt != 0 && s.debt(u.Debt).Open > 0 {
+			return []Unit{u}
 		}
-		if s.debt(debt).Open > 0 {
-			return first
-		}
-		if rest := s.pathToDebt(s.debt(debt).Repaid); rest != nil {
-			return append(first, rest...)
+		if rest := s.pathToDebt(s.payersOf(u)); rest != nil {
+			return append([]Unit{u}, rest...)
 		}
 	}
 	return nil
@@ -46,48 +48,50 @@ func (s *State) pathToDebt(units []Unit) []Unit {
 
 // pathToLot returns the way from the last unit to the lot that has paid for it.
 func (s *State) pathToLot(units []Unit) []Unit {
-	last := len(units) - 1
-	path := []Unit{units[last]}
-	if debt := s.debtOf(units[last]); debt != 0 {
-		return append(path, s.pathToLot(s.debt(debt).Repaid)...)
+	if len(units) == 0 {
+		return nil
 	}
-	return path
+
+	last := units[len(units)-1]
+	return append([]Unit{last}, s.pathToLot(s.payersOf(last))...)
 }
 
 // giveBack is rule 3: the charge's debt is cancelled first, and then its credits return, the last one first.
 func (s *State) giveBack(c *Charge, amount int) Return {
-	r := Return{Owed: s.Owed(s.owner(c.Wallet)), Repayments: s.Repayments}
+	r := Return{Owed: s.Owed(s.owner(c.Wallet)), Repayments: s.Repayments, Voids: s.Voids}
 	graces := map[int]int{}
 	for range amount {
-		p := Part{Path: s.pathToDebt(c.Units)}
-		if p.Path == nil {
-			p.Path = s.pathToLot(c.Units)
-		}
-		s.detach(c, p.Path)
-
-		if debt := s.debtOf(p.last()); debt != 0 {
-			s.debt(debt).Open--
-		} else {
-			s.receive(&p, graces)
-		}
-		r.Parts = append(r.Parts, p)
+		r.Parts = append(r.Parts, s.returnUnit(&c.Units, graces))
 	}
 	return r
+}
+
+// returnUnit returns one unit of a list.
+func (s *State) returnUnit(units *[]Unit, graces map[int]int) Part {
+	p := Part{Path: s.pathToDebt(*units)}
+	if p.Path == nil {
+		p.Path = s.pathToLot(*units)
+	}
+	s.detach(units, p.Path)
+
+	if debt := p.last().Debt; debt != 0 {
+		s.debt(debt).Open--
+	} else {
+		s.receive(&p, graces)
+	}
+	return p
 }
 
 func (p *Part) last() Unit { return p.Path[len(p.Path)-1] }
 
 // detach removes each unit of a path from its list.
-func (s *State) detach(c *Charge, path []Unit) {
-	list := &c.Units
+func (s *State) detach(list *[]Unit, path []Unit) {
 	for _, step := range path {
 		*list = removed(*list, slices.Index(*list, step))
 		if step.Lot != 0 {
 			s.lot(step.Lot).Spent--
 		}
-		if debt := s.debtOf(step); debt != 0 {
-			list = &s.debt(debt).Repaid
-		}
+		list = s.behind(step)
 	}
 }
 
@@ -134,6 +138,7 @@ func (s *State) survives(u Unit) bool {
 func (s *State) putBack(u Unit) {
 	if s.survives(u) {
 		s.lot(u.Lot).Unspent++
+		s.join(s.lot(u.Lot))
 	} else {
 		s.lot(u.Lot).Expired++
 	}

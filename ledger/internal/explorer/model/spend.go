@@ -6,7 +6,7 @@ func (s *State) use(n int) Unit {
 	l.Unspent--
 	l.Spent++
 
-	u := Unit{Lot: n}
+	u := Unit{Lot: n, Voids: s.Voids}
 	if l.OfPlan {
 		u.Period = len(s.Wallets[l.Granted].Plan.Room)
 	}

@@ -3,7 +3,6 @@
 package model
 
 import (
-	"cmp"
 	"math"
 	"slices"
 )
@@ -20,6 +19,8 @@ type State struct {
 	Charges []Charge
 	// Repayments counts the units of debt that were ever repaid, which orders them.
 	Repayments int
+	// Voids counts the voids and their undos, which places other events among them.
+	Voids int
 }
 
 // Policy is the settings of a wallet.
@@ -43,6 +44,8 @@ type Plan struct {
 	Running          bool
 	Amount, Rollover int
 	Free             bool
+	// Moment is the time of day at which the next period ends.
+	Moment int
 	// Room has, for each period that has ended, the rollover cap less what was unspent.
 	Room []int
 }
@@ -61,15 +64,21 @@ type Lot struct {
 	Granted, Owner, Parent  int
 	Plain, OfPlan, Graced   bool
 	Unspent, Spent, Expired int
-	// Moment is the time of day at which a grace period began and ends, counted in lots. Other lots end at 0.
+	// Moment is the time of day at which a grace period began and ends, counted in lots. Most other lots end at 0.
 	Moment int
 	// InGrace is how many units the lot has got for a grace period. It ends when undos have taken them all.
 	InGrace int
-	// Voided is set by a void. Debt is then what the lot's charges owe, or 0 if they keep what they have spent.
-	Voided bool
-	Debt   int
-	// EndedEarly is what a void of the latter kind has removed. The rules treat it as expired, and the journal as voided.
-	EndedEarly int
+	// Period is the last period in which a plan's lot had credits, and Listed says when that ended.
+	Period int
+	Listed [2]int
+	// Voided is set by a whole void, and Collected if that has taken the spent units too.
+	Voided, Collected bool
+	// VoidedAt and UndoneAt are State.Voids at that void, and at the latest undo.
+	VoidedAt, UndoneAt int
+	// Owing has a unit of debt for each spent unit that a void has taken back.
+	Owing []Unit
+	// Part and Whole are what partial voids and the whole void have taken.
+	Part, Whole Claim
 }
 
 // Debt is one overdraft, or the spent part of a voided lot.
@@ -85,6 +94,8 @@ type Unit struct {
 	Period int
 	// Order is the unit's place among all that its charge has taken, or among all repayments.
 	Order int
+	// Voids is State.Voids when the unit arose. Only later voids can take it back.
+	Voids int
 }
 
 // Phase is the state of a charge.
@@ -164,18 +175,24 @@ func (s *State) spendingOrder(wallet int) (order []int) {
 			order = append(order, i+1)
 		}
 	}
+	return s.sorted(order)
+}
 
-	rank := func(l *Lot) int {
-		if l.Plain {
-			return math.MaxInt
+// sorted puts some lots into the spending order.
+func (s *State) sorted(lots []int) []int {
+	rank := func(n int) []int {
+		switch l := s.lot(n); {
+		case l.Plain:
+			return []int{math.MaxInt, Never, 0, n}
+		case l.OfPlan:
+			return []int{l.Priority, l.Listed[0], l.Listed[1], n}
+		default:
+			return []int{l.Priority, l.Ends, l.Moment, n}
 		}
-		return l.Priority
 	}
-	slices.SortStableFunc(order, func(a, b int) int {
-		x, y := s.lot(a), s.lot(b)
-		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(x.Ends, y.Ends), cmp.Compare(x.Moment, y.Moment))
-	})
-	return order
+
+	slices.SortFunc(lots, func(a, b int) int { return slices.Compare(rank(a), rank(b)) })
+	return lots
 }
 
 // Owed returns a wallet's debt.
@@ -201,7 +218,7 @@ func (s *State) Credits(wallet int) map[Terms]int {
 func (s *State) Expired(free bool) (sum int) {
 	for i := range s.Lots {
 		if s.Lots[i].Free == free {
-			sum += s.Lots[i].Expired - s.Lots[i].EndedEarly
+			sum += s.Lots[i].Expired
 		}
 	}
 	return sum
@@ -210,8 +227,8 @@ func (s *State) Expired(free bool) (sum int) {
 // Funded returns the credits of one origin that are unspent or pay for something, in both wallets.
 func (s *State) Funded(free bool) (sum int) {
 	for i := range s.Lots {
-		if l := &s.Lots[i]; l.Free == free && l.Debt == 0 {
-			sum += l.Unspent + l.Spent
+		if l := &s.Lots[i]; l.Free == free {
+			sum += l.Unspent + l.paying()
 		}
 	}
 	return sum

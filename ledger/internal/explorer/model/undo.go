@@ -10,10 +10,11 @@ func (s *State) takeBack(c *Charge, r Return, amount, limit int) bool {
 
 	parts := r.Parts[max(0, len(r.Parts)-amount):]
 	for _, p := range slices.Backward(parts) {
+		p = s.skipUndone(p, r.Voids)
 		if p.Into != 0 && !s.lot(p.Into).Voided {
 			s.reopen(p.Into, r.Repayments)
 		}
-		if s.recall(&p) {
+		if s.recall(&p, r.Voids) {
 			s.attach(c, p.Path)
 			amount--
 		}
@@ -24,15 +25,25 @@ func (s *State) takeBack(c *Charge, r Return, amount, limit int) bool {
 	return s.Owed(wallet) <= limit
 }
 
+// skipUndone ends a path at the first lot whose void was undone since the return, because that lot has the unit now.
+func (s *State) skipUndone(p Part, voids int) Part {
+	for i, step := range p.Path[:len(p.Path)-1] {
+		if step.Lot != 0 && s.lot(step.Lot).UndoneAt > voids {
+			return Part{Path: p.Path[:i+1], Into: step.Lot}
+		}
+	}
+	return p
+}
+
 // recall takes a returned unit from where it is now, and reports whether it was still there.
-func (s *State) recall(p *Part) bool {
+func (s *State) recall(p *Part, voids int) bool {
 	if p.Into == 0 {
-		s.owe(s.debtOf(p.last()))
+		s.owe(p.last().Debt)
 		return true
 	}
 
 	l := s.lot(p.Into)
-	if l.Debt != 0 { // a grant that was taken back pays for nothing
+	if l.Collected || l.VoidedAt > voids { // what a void has removed pays for nothing
 		return false
 	}
 
@@ -102,8 +113,6 @@ func (s *State) attach(c *Charge, path []Unit) {
 		if step.Lot != 0 {
 			s.lot(step.Lot).Spent++
 		}
-		if debt := s.debtOf(step); debt != 0 {
-			list = &s.debt(debt).Repaid
-		}
+		list = s.behind(step)
 	}
 }

@@ -18,6 +18,10 @@ type Books struct {
 	Expected int
 	// Applying is set while a change of several entries is incomplete. A panic during that time must abort the attempt.
 	Applying bool
+	// Format is the store's format, once it has been read.
+	Format uint64
+	// Before, if not nil, collects the buckets as they were before their first change, for a preview.
+	Before map[ledger.BucketID]ledger.Bucket
 
 	tx     kv.Tx
 	keys   *schema.Keys
@@ -63,8 +67,8 @@ type Bucket struct {
 	cell.Cell[ledger.Bucket]
 	// owned is set if the batch's order commands may use the bucket.
 	owned bool
-	// checked is the available balance that was last compared with the wallet's alert.
-	checked int64
+	// unchecked is what has happened since the balance was last compared with the wallet's alert.
+	unchecked ledger.AlertCheck
 	// drawn is the amount that orders have taken from the available balance. Returns do not lower it.
 	drawn int64
 	// last is the stored timestamp of the bucket's last block.

@@ -87,6 +87,10 @@ func (b *Books) define(op ledger.Op, budget *ledger.Budget) (err error) {
 		row.allLoaded = true
 	case ledger.OpReshard:
 		err = b.addBuckets(budget, row.Value.TotalBuckets())
+	case ledger.OpUpdate:
+		if budget.Policy.AlertBelow != row.Value.Policy.AlertBelow {
+			b.bucketRow(ledger.BucketID{Budget: budget.ID}).unchecked.Changed = true
+		}
 	}
 	row.Set(budget)
 	return err

@@ -14,12 +14,14 @@ const entrySize = 64
 // appendEntry marks a bucket as modified, sets its balances from the entry and appends the entry to its next block.
 func (b *Books) appendEntry(k *Bucket, en *ledger.Entry, actor string) {
 	if !k.Dirty {
-		k.Dirty, k.checked = true, k.Value.Available
+		b.remember(k)
+		k.Dirty, k.unchecked.Before = true, k.Value.Balances
 		k.storedSeq = k.Value.Seq
 		k.Value.Time = ledger.Later(b.now, k.Value.Time)
 		b.modified = append(b.modified, k)
 	}
 	k.Exists = true
+	k.unchecked.Observe(en)
 	k.Value.Balances = en.After
 	k.Value.Seq = en.Seq
 	if k.writer.Count == 0 {
@@ -175,9 +177,9 @@ func (b *Books) sinkOf(v *ledger.View, d *ledger.Decision) (_ ledger.BucketID, e
 
 // alert appends a wallet's alert if the decision that was just applied calls for one.
 func (b *Books) alert(k *Bucket) {
-	before := k.checked
-	k.checked = k.Value.Available
-	if en := b.budgetRow(k.Value.ID.Budget).Value.LowBalanceAlert(&k.Value, before); en != nil {
+	check := k.unchecked
+	k.unchecked = ledger.AlertCheck{Before: k.Value.Balances}
+	if en := b.budgetRow(k.Value.ID.Budget).Value.Alert(&k.Value, check, b.Format); en != nil {
 		b.appendEntry(k, en, "")
 	}
 }

@@ -127,6 +127,7 @@ func (b *Books) applyLots(c *ledger.WalletChanges, actor string) {
 
 	for _, changed := range c.Buckets {
 		k := b.buckets[changed.ID]
+		b.remember(k)
 		alreadyIndexed := k.Value.DueTimes()
 		k.Value.Grants, k.Value.Lapsed = changed.Grants, changed.Lapsed
 		k.Value.Wallet, k.Value.Lots = changed.Wallet, changed.Lots

@@ -37,7 +37,8 @@ func (s *Desk) createdRow(c *ledger.Command) *cell.Cell[approval.Recent] {
 // prefetchSums issues the reads of the sums that a command names. The daily sum depends on the budget's currency.
 func (s *Desk) prefetchSums(c *ledger.Command) {
 	switch c.Op {
-	case ledger.OpCreate, ledger.OpFund, ledger.OpUpdate, ledger.OpUpdateGrant, ledger.OpSetPlan, ledger.OpClose, ledger.OpTransferCredits:
+	case ledger.OpCreate, ledger.OpFund, ledger.OpUpdate, ledger.OpUpdateGrant, ledger.OpSetPlan, ledger.OpClose, ledger.OpTransferCredits,
+		ledger.OpUndoVoid:
 		s.createdRow(c).Prefetch(s.tx, cell.Serializable)
 	}
 	if c.Op.ApprovedAs() == ledger.OpDefund {

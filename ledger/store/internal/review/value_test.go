@@ -71,11 +71,51 @@ func newShop(t *testing.T, format, seed uint64) *shop {
 		grant.ID = name
 		s.Must(grant)
 	}
+	if format >= schema.Format6 {
+		s.voidFortunes()
+	}
+
 	rule := approval.Rule{Op: ledger.OpFund, Currency: "BRL", Above: threshold, DailyCap: dailyCap}
 	if _, err := s.Approvals.SetPolicy(t.Context(), approval.Policy{Tenant: "t1", Rules: []approval.Rule{rule}}, insider); err != nil {
 		t.Fatal(err)
 	}
 	return s
+}
+
+// voidedGrants are the grants of voidFortunes.
+var voidedGrants = []string{"whole", "unspent", "part", "spent", "scheduled", "kept"}
+
+// voidFortunes adds a wallet whose fortunes never expire, but have been voided in every way.
+func (s *shop) voidFortunes() {
+	grant := func(name string, terms ledger.Terms) {
+		terms.Free = true
+		c := s.command(ledger.OpFund, "voided", fortune, &terms)
+		c.ID = name
+		s.Must(c)
+	}
+	void := func(amount int64, terms ledger.Terms) {
+		s.Must(s.command(ledger.OpVoidGrant, "voided", amount, &terms))
+	}
+
+	s.Must(s.create("voided", ledger.Policy{}))
+	grant("whole", ledger.Terms{})
+	void(0, ledger.Terms{Name: "whole"})
+	grant("unspent", ledger.Terms{})
+	void(0, ledger.Terms{Name: "unspent", KeepSpent: true})
+	grant("part", ledger.Terms{})
+	void(fortune, ledger.Terms{Name: "part"})
+	grant("scheduled", ledger.Terms{Starts: storetest.Start.Add(day)})
+	void(0, ledger.Terms{Name: "scheduled"})
+
+	// These two pay for work that is refunded later. An undo moves nothing at once, but lets those refunds count.
+	for _, name := range []string{"kept", "spent"} {
+		grant(name, ledger.Terms{})
+		charge := s.spend(ledger.OpCharge, "voided", fortune)
+		s.Must(charge)
+		s.holds = append(s.holds, charge.Key)
+	}
+	void(0, ledger.Terms{Name: "kept", KeepSpent: true})
+	void(fortune, ledger.Terms{Name: "spent", IntoDebt: true})
 }
 
 func pick[T any](s *shop, from ...T) T { return from[s.rng.IntN(len(from))] }
@@ -111,7 +151,7 @@ func (s *shop) try() {
 	amount, wallet := pick[int64](s, 1, 10, threshold, threshold, fortune), pick(s, s.wallets...)
 	target := func(name string) string { return pick(s, name, name, wallet) }
 	end := pick(s, time.Time{}, storetest.Start.Add(3*day))
-	switch s.rng.IntN(14) {
+	switch s.rng.IntN(18) {
 	case 0:
 		s.send(s.command(ledger.OpFund, wallet, amount, pick(s, nil, &ledger.Terms{Starts: storetest.Start.Add(day)})))
 	case 1:
@@ -148,6 +188,16 @@ func (s *shop) try() {
 	case 13:
 		balance := store.OpeningBalance{Wallet: storetest.Budget(wallet), Grant: s.key(), Amount: amount, Currency: "BRL"}
 		s.Import(s.t.Context(), store.Import{Tenant: "t1", By: insider, Update: true, Records: []store.ImportRecord{{Balance: &balance}}})
+	case 14, 15:
+		s.send(s.command(ledger.OpUndoVoid, "voided", pick(s, 0, amount), &ledger.Terms{Name: pick(s, voidedGrants...)}))
+	case 16:
+		part := pick(s, 0, amount)
+		s.send(s.command(ledger.OpVoidGrant, "expiring", part, &ledger.Terms{Name: "b", IntoDebt: part != 0}))
+		s.send(s.command(ledger.OpUndoVoid, "expiring", part, &ledger.Terms{Name: "b"}))
+	case 17:
+		moved := &ledger.Terms{Name: "p", Per: ledger.PerDay, Starts: storetest.Start.Add(pick(s, time.Second, 3*time.Hour)), Ends: end}
+		moved.Zone, moved.Immediate = pick(s, "", "Asia/Seoul"), pick(s, true, false)
+		s.send(s.command(ledger.OpSetPlan, "plan", amount, moved))
 	}
 }
 
@@ -173,7 +223,7 @@ func (s *shop) drain() (total int64) {
 // The bound is checked by spending, so the test shares no arithmetic with the rule.
 func TestNobodyCreatesValueAlone(t *testing.T) {
 	most := int64(0)
-	for seed := range uint64(48) {
+	for seed := range uint64(72) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			s := newShop(t, schema.Format4+seed/24, seed%24)
 			for range 40 {

@@ -129,6 +129,8 @@ const (
 	ApprovalOperation_APPROVAL_OPERATION_CREATE_WALLET ApprovalOperation = 21
 	// Move credits to another wallet. The rules for DEFUND and for FUND also apply.
 	ApprovalOperation_APPROVAL_OPERATION_TRANSFER_CREDITS ApprovalOperation = 22
+	// Undo the void of a grant. The rules for FUND also apply, to what it gives back.
+	ApprovalOperation_APPROVAL_OPERATION_UNDO_VOID ApprovalOperation = 23
 )
 
 // Enum value maps for ApprovalOperation.
@@ -157,6 +159,7 @@ var (
 		20: "APPROVAL_OPERATION_SET_PLAN",
 		21: "APPROVAL_OPERATION_CREATE_WALLET",
 		22: "APPROVAL_OPERATION_TRANSFER_CREDITS",
+		23: "APPROVAL_OPERATION_UNDO_VOID",
 	}
 	ApprovalOperation_value = map[string]int32{
 		"APPROVAL_OPERATION_UNSPECIFIED":      0,
@@ -182,6 +185,7 @@ var (
 		"APPROVAL_OPERATION_SET_PLAN":         20,
 		"APPROVAL_OPERATION_CREATE_WALLET":    21,
 		"APPROVAL_OPERATION_TRANSFER_CREDITS": 22,
+		"APPROVAL_OPERATION_UNDO_VOID":        23,
 	}
 )
 
@@ -1489,7 +1493,7 @@ const file_coffer_v1_approval_proto_rawDesc = "" +
 	"\x17APPROVAL_STATE_APPROVED\x10\x02\x12\x17\n" +
 	"\x13APPROVAL_STATE_DONE\x10\x03\x12\x1b\n" +
 	"\x17APPROVAL_STATE_REJECTED\x10\x04\x12\x1a\n" +
-	"\x16APPROVAL_STATE_EXPIRED\x10\x05*\x9b\x06\n" +
+	"\x16APPROVAL_STATE_EXPIRED\x10\x05*\xbd\x06\n" +
 	"\x11ApprovalOperation\x12\"\n" +
 	"\x1eAPPROVAL_OPERATION_UNSPECIFIED\x10\x00\x12\x1d\n" +
 	"\x19APPROVAL_OPERATION_REFUND\x10\x01\x12\x1e\n" +
@@ -1514,7 +1518,8 @@ const file_coffer_v1_approval_proto_rawDesc = "" +
 	"\x1fAPPROVAL_OPERATION_UPDATE_GRANT\x10\x13\x12\x1f\n" +
 	"\x1bAPPROVAL_OPERATION_SET_PLAN\x10\x14\x12$\n" +
 	" APPROVAL_OPERATION_CREATE_WALLET\x10\x15\x12'\n" +
-	"#APPROVAL_OPERATION_TRANSFER_CREDITS\x10\x16*\xaa\x01\n" +
+	"#APPROVAL_OPERATION_TRANSFER_CREDITS\x10\x16\x12 \n" +
+	"\x1cAPPROVAL_OPERATION_UNDO_VOID\x10\x17*\xaa\x01\n" +
 	"\vApprovalAct\x12\x1c\n" +
 	"\x18APPROVAL_ACT_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12APPROVAL_ACT_ASKED\x10\x01\x12\x18\n" +

@@ -274,7 +274,8 @@ type WalletPolicy struct {
 	MaxLifetime *durationpb.Duration `protobuf:"bytes,5,opt,name=max_lifetime,json=maxLifetime,proto3" json:"max_lifetime,omitempty"`
 	// How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
 	RefundGrace *durationpb.Duration `protobuf:"bytes,6,opt,name=refund_grace,json=refundGrace,proto3" json:"refund_grace,omitempty"`
-	// Emits budget.threshold_reached each time that the balance falls below this amount. 0 disables the alert.
+	// Emits budget.threshold_reached when the balance falls below this amount, or is below a new one. Between two grants,
+	// holds and spending each cause at most one event. 0 disables the alert.
 	AlertBelowMinor int64 `protobuf:"varint,7,opt,name=alert_below_minor,json=alertBelowMinor,proto3" json:"alert_below_minor,omitempty"`
 	// If true, a settlement above its hold may take the balance down to debt_cap_minor, while new work stays within
 	// overdraft_minor. A late settlement may then exceed its hold too. over_commit limits both.
@@ -611,12 +612,15 @@ type WalletPlan struct {
 	// Unset if the plan grants nothing more.
 	NextGrantTime *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=next_grant_time,json=nextGrantTime,proto3" json:"next_grant_time,omitempty"`
 	// The grant of the current period: the plan's name and the local date on which it was granted, such as
-	// "pro/2026-03-03". Empty before the first period.
+	// "pro/2026-03-03". Further grants of one date end in ".2", ".3" and so on. Empty before the first period.
 	Grant string `protobuf:"bytes,11,opt,name=grant,proto3" json:"grant,omitempty"`
 	// See GrantRequest.free.
-	Free          bool `protobuf:"varint,12,opt,name=free,proto3" json:"free,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Free bool `protobuf:"varint,12,opt,name=free,proto3" json:"free,omitempty"`
+	// Set if a change of the anchor or period has left a short period. The plan then grants its full amount at
+	// next_grant_time, and again at this time.
+	ShortPeriodEndTime *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=short_period_end_time,json=shortPeriodEndTime,proto3" json:"short_period_end_time,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *WalletPlan) Reset() {
@@ -731,6 +735,13 @@ func (x *WalletPlan) GetFree() bool {
 		return x.Free
 	}
 	return false
+}
+
+func (x *WalletPlan) GetShortPeriodEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ShortPeriodEndTime
+	}
+	return nil
 }
 
 type ScheduledGrant struct {
@@ -1243,7 +1254,10 @@ type VoidGrantRequest struct {
 	// If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
 	KeepSpent bool `protobuf:"varint,4,opt,name=keep_spent,json=keepSpent,proto3" json:"keep_spent,omitempty"`
 	// If set, takes back only this much of the unspent credits, and the grant stays valid.
-	AmountMinor   int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	AmountMinor int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired ones, and
+	// then spent ones, which become debt. It excludes keep_spent.
+	IntoDebt      bool `protobuf:"varint,6,opt,name=into_debt,json=intoDebt,proto3" json:"into_debt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1313,12 +1327,21 @@ func (x *VoidGrantRequest) GetAmountMinor() int64 {
 	return 0
 }
 
+func (x *VoidGrantRequest) GetIntoDebt() bool {
+	if x != nil {
+		return x.IntoDebt
+	}
+	return false
+}
+
 type VoidGrantResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// The amount by which the wallet's balance decreased.
-	RemovedMinor  int64 `protobuf:"varint,3,opt,name=removed_minor,json=removedMinor,proto3" json:"removed_minor,omitempty"`
+	RemovedMinor int64 `protobuf:"varint,3,opt,name=removed_minor,json=removedMinor,proto3" json:"removed_minor,omitempty"`
+	// The credits that had expired, and no longer count as breakage. They are not part of removed_minor.
+	ExpiredMinor  int64 `protobuf:"varint,4,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1374,6 +1397,155 @@ func (x *VoidGrantResponse) GetRemovedMinor() int64 {
 	return 0
 }
 
+func (x *VoidGrantResponse) GetExpiredMinor() int64 {
+	if x != nil {
+		return x.ExpiredMinor
+	}
+	return 0
+}
+
+type UndoVoidRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Makes retries safe: requests with the same key take effect only once.
+	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
+	// The grant that was voided; see VoidGrantRequest.grant.
+	Grant string `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
+	// If set, gives back this much of what partial voids have taken. Otherwise the grant must be void as a whole, and its
+	// partial voids stand.
+	AmountMinor   int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UndoVoidRequest) Reset() {
+	*x = UndoVoidRequest{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UndoVoidRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UndoVoidRequest) ProtoMessage() {}
+
+func (x *UndoVoidRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UndoVoidRequest.ProtoReflect.Descriptor instead.
+func (*UndoVoidRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *UndoVoidRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *UndoVoidRequest) GetIdempotencyKey() string {
+	if x != nil {
+		return x.IdempotencyKey
+	}
+	return ""
+}
+
+func (x *UndoVoidRequest) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
+func (x *UndoVoidRequest) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+type UndoVoidResponse struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// The amount by which the balances of all affected wallets increased, apart from a scheduled grant that starts late.
+	RestoredMinor int64 `protobuf:"varint,3,opt,name=restored_minor,json=restoredMinor,proto3" json:"restored_minor,omitempty"`
+	// The credits that returned expired. They are not part of restored_minor.
+	ExpiredMinor  int64 `protobuf:"varint,4,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UndoVoidResponse) Reset() {
+	*x = UndoVoidResponse{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UndoVoidResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UndoVoidResponse) ProtoMessage() {}
+
+func (x *UndoVoidResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UndoVoidResponse.ProtoReflect.Descriptor instead.
+func (*UndoVoidResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *UndoVoidResponse) GetWallet() *Wallet {
+	if x != nil {
+		return x.Wallet
+	}
+	return nil
+}
+
+func (x *UndoVoidResponse) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+func (x *UndoVoidResponse) GetRestoredMinor() int64 {
+	if x != nil {
+		return x.RestoredMinor
+	}
+	return 0
+}
+
+func (x *UndoVoidResponse) GetExpiredMinor() int64 {
+	if x != nil {
+		return x.ExpiredMinor
+	}
+	return 0
+}
+
 type UpdateGrantRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -1390,7 +1562,7 @@ type UpdateGrantRequest struct {
 
 func (x *UpdateGrantRequest) Reset() {
 	*x = UpdateGrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1402,7 +1574,7 @@ func (x *UpdateGrantRequest) String() string {
 func (*UpdateGrantRequest) ProtoMessage() {}
 
 func (x *UpdateGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1415,7 +1587,7 @@ func (x *UpdateGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGrantRequest.ProtoReflect.Descriptor instead.
 func (*UpdateGrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UpdateGrantRequest) GetWallet() string {
@@ -1463,7 +1635,7 @@ type UpdateGrantResponse struct {
 
 func (x *UpdateGrantResponse) Reset() {
 	*x = UpdateGrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1475,7 +1647,7 @@ func (x *UpdateGrantResponse) String() string {
 func (*UpdateGrantResponse) ProtoMessage() {}
 
 func (x *UpdateGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1488,7 +1660,7 @@ func (x *UpdateGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGrantResponse.ProtoReflect.Descriptor instead.
 func (*UpdateGrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UpdateGrantResponse) GetWallet() *Wallet {
@@ -1518,7 +1690,8 @@ type SetPlanRequest struct {
 	Period      PlanPeriod `protobuf:"varint,6,opt,name=period,proto3,enum=coffer.v1.PlanPeriod" json:"period,omitempty"`
 	// The start of one period. All periods start at its local time of day, and on its day, or the last day of a shorter
 	// month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or to now.
-	// If the period becomes longer and the anchor stays, the first longer period becomes the anchor.
+	// If the period becomes longer and the anchor stays, the first longer period becomes the anchor. If a change leaves
+	// less than a tenth of a period before the next boundary, that time joins the next period.
 	AnchorTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=anchor_time,json=anchorTime,proto3" json:"anchor_time,omitempty"`
 	// The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
 	TimeZone string `protobuf:"bytes,8,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
@@ -1540,7 +1713,7 @@ type SetPlanRequest struct {
 
 func (x *SetPlanRequest) Reset() {
 	*x = SetPlanRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1552,7 +1725,7 @@ func (x *SetPlanRequest) String() string {
 func (*SetPlanRequest) ProtoMessage() {}
 
 func (x *SetPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1565,7 +1738,7 @@ func (x *SetPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlanRequest.ProtoReflect.Descriptor instead.
 func (*SetPlanRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetPlanRequest) GetWallet() string {
@@ -1676,7 +1849,7 @@ type SetPlanResponse struct {
 
 func (x *SetPlanResponse) Reset() {
 	*x = SetPlanResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1688,7 +1861,7 @@ func (x *SetPlanResponse) String() string {
 func (*SetPlanResponse) ProtoMessage() {}
 
 func (x *SetPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1701,7 +1874,7 @@ func (x *SetPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlanResponse.ProtoReflect.Descriptor instead.
 func (*SetPlanResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetPlanResponse) GetWallet() *Wallet {
@@ -1730,7 +1903,7 @@ type EndPlanRequest struct {
 
 func (x *EndPlanRequest) Reset() {
 	*x = EndPlanRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1742,7 +1915,7 @@ func (x *EndPlanRequest) String() string {
 func (*EndPlanRequest) ProtoMessage() {}
 
 func (x *EndPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1755,7 +1928,7 @@ func (x *EndPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndPlanRequest.ProtoReflect.Descriptor instead.
 func (*EndPlanRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *EndPlanRequest) GetWallet() string {
@@ -1789,7 +1962,7 @@ type EndPlanResponse struct {
 
 func (x *EndPlanResponse) Reset() {
 	*x = EndPlanResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1801,7 +1974,7 @@ func (x *EndPlanResponse) String() string {
 func (*EndPlanResponse) ProtoMessage() {}
 
 func (x *EndPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1814,7 +1987,7 @@ func (x *EndPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndPlanResponse.ProtoReflect.Descriptor instead.
 func (*EndPlanResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *EndPlanResponse) GetWallet() *Wallet {
@@ -1854,7 +2027,7 @@ type UpdateWalletRequest struct {
 
 func (x *UpdateWalletRequest) Reset() {
 	*x = UpdateWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1866,7 +2039,7 @@ func (x *UpdateWalletRequest) String() string {
 func (*UpdateWalletRequest) ProtoMessage() {}
 
 func (x *UpdateWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1879,7 +2052,7 @@ func (x *UpdateWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWalletRequest.ProtoReflect.Descriptor instead.
 func (*UpdateWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UpdateWalletRequest) GetWallet() string {
@@ -1969,7 +2142,7 @@ type UpdateWalletResponse struct {
 
 func (x *UpdateWalletResponse) Reset() {
 	*x = UpdateWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1981,7 +2154,7 @@ func (x *UpdateWalletResponse) String() string {
 func (*UpdateWalletResponse) ProtoMessage() {}
 
 func (x *UpdateWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1994,7 +2167,7 @@ func (x *UpdateWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWalletResponse.ProtoReflect.Descriptor instead.
 func (*UpdateWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UpdateWalletResponse) GetWallet() *Wallet {
@@ -2025,7 +2198,7 @@ type MergeWalletsRequest struct {
 
 func (x *MergeWalletsRequest) Reset() {
 	*x = MergeWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2037,7 +2210,7 @@ func (x *MergeWalletsRequest) String() string {
 func (*MergeWalletsRequest) ProtoMessage() {}
 
 func (x *MergeWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2050,7 +2223,7 @@ func (x *MergeWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeWalletsRequest.ProtoReflect.Descriptor instead.
 func (*MergeWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *MergeWalletsRequest) GetWallet() string {
@@ -2086,7 +2259,7 @@ type MergeWalletsResponse struct {
 
 func (x *MergeWalletsResponse) Reset() {
 	*x = MergeWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2098,7 +2271,7 @@ func (x *MergeWalletsResponse) String() string {
 func (*MergeWalletsResponse) ProtoMessage() {}
 
 func (x *MergeWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2111,7 +2284,7 @@ func (x *MergeWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeWalletsResponse.ProtoReflect.Descriptor instead.
 func (*MergeWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MergeWalletsResponse) GetWallet() *Wallet {
@@ -2153,7 +2326,7 @@ type TransferCreditsRequest struct {
 
 func (x *TransferCreditsRequest) Reset() {
 	*x = TransferCreditsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2165,7 +2338,7 @@ func (x *TransferCreditsRequest) String() string {
 func (*TransferCreditsRequest) ProtoMessage() {}
 
 func (x *TransferCreditsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2178,7 +2351,7 @@ func (x *TransferCreditsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCreditsRequest.ProtoReflect.Descriptor instead.
 func (*TransferCreditsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TransferCreditsRequest) GetWallet() string {
@@ -2234,7 +2407,7 @@ type TransferCreditsResponse struct {
 
 func (x *TransferCreditsResponse) Reset() {
 	*x = TransferCreditsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2246,7 +2419,7 @@ func (x *TransferCreditsResponse) String() string {
 func (*TransferCreditsResponse) ProtoMessage() {}
 
 func (x *TransferCreditsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2259,7 +2432,7 @@ func (x *TransferCreditsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCreditsResponse.ProtoReflect.Descriptor instead.
 func (*TransferCreditsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TransferCreditsResponse) GetWallet() *Wallet {
@@ -2300,7 +2473,7 @@ type RedeemCodeRequest struct {
 
 func (x *RedeemCodeRequest) Reset() {
 	*x = RedeemCodeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2312,7 +2485,7 @@ func (x *RedeemCodeRequest) String() string {
 func (*RedeemCodeRequest) ProtoMessage() {}
 
 func (x *RedeemCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2325,7 +2498,7 @@ func (x *RedeemCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemCodeRequest.ProtoReflect.Descriptor instead.
 func (*RedeemCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RedeemCodeRequest) GetWallet() string {
@@ -2412,7 +2585,7 @@ type RedeemCodeResponse struct {
 
 func (x *RedeemCodeResponse) Reset() {
 	*x = RedeemCodeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2424,7 +2597,7 @@ func (x *RedeemCodeResponse) String() string {
 func (*RedeemCodeResponse) ProtoMessage() {}
 
 func (x *RedeemCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2437,7 +2610,7 @@ func (x *RedeemCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemCodeResponse.ProtoReflect.Descriptor instead.
 func (*RedeemCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RedeemCodeResponse) GetWallet() *Wallet {
@@ -2493,7 +2666,7 @@ type SellGiftCardRequest struct {
 
 func (x *SellGiftCardRequest) Reset() {
 	*x = SellGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2505,7 +2678,7 @@ func (x *SellGiftCardRequest) String() string {
 func (*SellGiftCardRequest) ProtoMessage() {}
 
 func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2518,7 +2691,7 @@ func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*SellGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SellGiftCardRequest) GetWallet() string {
@@ -2604,7 +2777,7 @@ type SellGiftCardResponse struct {
 
 func (x *SellGiftCardResponse) Reset() {
 	*x = SellGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2616,7 +2789,7 @@ func (x *SellGiftCardResponse) String() string {
 func (*SellGiftCardResponse) ProtoMessage() {}
 
 func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2629,7 +2802,7 @@ func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*SellGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SellGiftCardResponse) GetWallet() *Wallet {
@@ -2675,7 +2848,7 @@ type ExtendGiftCardRequest struct {
 
 func (x *ExtendGiftCardRequest) Reset() {
 	*x = ExtendGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2687,7 +2860,7 @@ func (x *ExtendGiftCardRequest) String() string {
 func (*ExtendGiftCardRequest) ProtoMessage() {}
 
 func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2700,7 +2873,7 @@ func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ExtendGiftCardRequest) GetWallet() string {
@@ -2741,7 +2914,7 @@ type ExtendGiftCardResponse struct {
 
 func (x *ExtendGiftCardResponse) Reset() {
 	*x = ExtendGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2753,7 +2926,7 @@ func (x *ExtendGiftCardResponse) String() string {
 func (*ExtendGiftCardResponse) ProtoMessage() {}
 
 func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2766,7 +2939,7 @@ func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ExtendGiftCardResponse) GetWallet() *Wallet {
@@ -2799,7 +2972,7 @@ type ReplaceGiftCardRequest struct {
 
 func (x *ReplaceGiftCardRequest) Reset() {
 	*x = ReplaceGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2811,7 +2984,7 @@ func (x *ReplaceGiftCardRequest) String() string {
 func (*ReplaceGiftCardRequest) ProtoMessage() {}
 
 func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2824,7 +2997,7 @@ func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReplaceGiftCardRequest) GetWallet() string {
@@ -2868,7 +3041,7 @@ type ReplaceGiftCardResponse struct {
 
 func (x *ReplaceGiftCardResponse) Reset() {
 	*x = ReplaceGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2880,7 +3053,7 @@ func (x *ReplaceGiftCardResponse) String() string {
 func (*ReplaceGiftCardResponse) ProtoMessage() {}
 
 func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2893,7 +3066,7 @@ func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReplaceGiftCardResponse) GetWallet() *Wallet {
@@ -2935,7 +3108,7 @@ type GetWalletRequest struct {
 
 func (x *GetWalletRequest) Reset() {
 	*x = GetWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2947,7 +3120,7 @@ func (x *GetWalletRequest) String() string {
 func (*GetWalletRequest) ProtoMessage() {}
 
 func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2960,7 +3133,7 @@ func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletRequest.ProtoReflect.Descriptor instead.
 func (*GetWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetWalletRequest) GetWallet() string {
@@ -2988,7 +3161,7 @@ type GetWalletResponse struct {
 
 func (x *GetWalletResponse) Reset() {
 	*x = GetWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3000,7 +3173,7 @@ func (x *GetWalletResponse) String() string {
 func (*GetWalletResponse) ProtoMessage() {}
 
 func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3013,7 +3186,7 @@ func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletResponse.ProtoReflect.Descriptor instead.
 func (*GetWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetWalletResponse) GetWallet() *Wallet {
@@ -3044,7 +3217,7 @@ type WalletLifetime struct {
 
 func (x *WalletLifetime) Reset() {
 	*x = WalletLifetime{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3056,7 +3229,7 @@ func (x *WalletLifetime) String() string {
 func (*WalletLifetime) ProtoMessage() {}
 
 func (x *WalletLifetime) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3069,7 +3242,7 @@ func (x *WalletLifetime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletLifetime.ProtoReflect.Descriptor instead.
 func (*WalletLifetime) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *WalletLifetime) GetGrantedMinor() int64 {
@@ -3097,7 +3270,7 @@ type ListWalletsRequest struct {
 
 func (x *ListWalletsRequest) Reset() {
 	*x = ListWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3109,7 +3282,7 @@ func (x *ListWalletsRequest) String() string {
 func (*ListWalletsRequest) ProtoMessage() {}
 
 func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3122,7 +3295,7 @@ func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsRequest.ProtoReflect.Descriptor instead.
 func (*ListWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListWalletsRequest) GetPageSize() uint32 {
@@ -3149,7 +3322,7 @@ type ListWalletsResponse struct {
 
 func (x *ListWalletsResponse) Reset() {
 	*x = ListWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3161,7 +3334,7 @@ func (x *ListWalletsResponse) String() string {
 func (*ListWalletsResponse) ProtoMessage() {}
 
 func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3174,7 +3347,7 @@ func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsResponse.ProtoReflect.Descriptor instead.
 func (*ListWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListWalletsResponse) GetWallets() []*Wallet {
@@ -3226,7 +3399,7 @@ type StatementRequest struct {
 
 func (x *StatementRequest) Reset() {
 	*x = StatementRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3238,7 +3411,7 @@ func (x *StatementRequest) String() string {
 func (*StatementRequest) ProtoMessage() {}
 
 func (x *StatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3251,7 +3424,7 @@ func (x *StatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRequest.ProtoReflect.Descriptor instead.
 func (*StatementRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *StatementRequest) GetWallet() string {
@@ -3358,7 +3531,7 @@ type StatementResponse struct {
 
 func (x *StatementResponse) Reset() {
 	*x = StatementResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3543,7 @@ func (x *StatementResponse) String() string {
 func (*StatementResponse) ProtoMessage() {}
 
 func (x *StatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3556,7 @@ func (x *StatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementResponse.ProtoReflect.Descriptor instead.
 func (*StatementResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *StatementResponse) GetWallet() string {
@@ -3489,7 +3662,7 @@ type StatementDay struct {
 
 func (x *StatementDay) Reset() {
 	*x = StatementDay{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3501,7 +3674,7 @@ func (x *StatementDay) String() string {
 func (*StatementDay) ProtoMessage() {}
 
 func (x *StatementDay) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3514,7 +3687,7 @@ func (x *StatementDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementDay.ProtoReflect.Descriptor instead.
 func (*StatementDay) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *StatementDay) GetDate() string {
@@ -3569,7 +3742,7 @@ type StatementTotal struct {
 
 func (x *StatementTotal) Reset() {
 	*x = StatementTotal{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3581,7 +3754,7 @@ func (x *StatementTotal) String() string {
 func (*StatementTotal) ProtoMessage() {}
 
 func (x *StatementTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3594,7 +3767,7 @@ func (x *StatementTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementTotal.ProtoReflect.Descriptor instead.
 func (*StatementTotal) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *StatementTotal) GetValue() string {
@@ -3655,7 +3828,7 @@ type StatementRow struct {
 
 func (x *StatementRow) Reset() {
 	*x = StatementRow{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3667,7 +3840,7 @@ func (x *StatementRow) String() string {
 func (*StatementRow) ProtoMessage() {}
 
 func (x *StatementRow) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3680,7 +3853,7 @@ func (x *StatementRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
 func (*StatementRow) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StatementRow) GetTime() *timestamppb.Timestamp {
@@ -3795,7 +3968,7 @@ type ChargeRequest struct {
 
 func (x *ChargeRequest) Reset() {
 	*x = ChargeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3807,7 +3980,7 @@ func (x *ChargeRequest) String() string {
 func (*ChargeRequest) ProtoMessage() {}
 
 func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3820,7 +3993,7 @@ func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeRequest.ProtoReflect.Descriptor instead.
 func (*ChargeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ChargeRequest) GetJobId() string {
@@ -3881,7 +4054,7 @@ type ChargeResponse struct {
 
 func (x *ChargeResponse) Reset() {
 	*x = ChargeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3893,7 +4066,7 @@ func (x *ChargeResponse) String() string {
 func (*ChargeResponse) ProtoMessage() {}
 
 func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3906,7 +4079,7 @@ func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeResponse.ProtoReflect.Descriptor instead.
 func (*ChargeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ChargeResponse) GetOutcome() *Outcome {
@@ -3934,7 +4107,7 @@ type RefundRequest struct {
 
 func (x *RefundRequest) Reset() {
 	*x = RefundRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3946,7 +4119,7 @@ func (x *RefundRequest) String() string {
 func (*RefundRequest) ProtoMessage() {}
 
 func (x *RefundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3959,7 +4132,7 @@ func (x *RefundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundRequest.ProtoReflect.Descriptor instead.
 func (*RefundRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RefundRequest) GetJobId() string {
@@ -4013,7 +4186,7 @@ type RefundResponse struct {
 
 func (x *RefundResponse) Reset() {
 	*x = RefundResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4025,7 +4198,7 @@ func (x *RefundResponse) String() string {
 func (*RefundResponse) ProtoMessage() {}
 
 func (x *RefundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4038,7 +4211,7 @@ func (x *RefundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundResponse.ProtoReflect.Descriptor instead.
 func (*RefundResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RefundResponse) GetOutcome() *Outcome {
@@ -4062,7 +4235,7 @@ type CreditServiceReclaimRequest struct {
 
 func (x *CreditServiceReclaimRequest) Reset() {
 	*x = CreditServiceReclaimRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4074,7 +4247,7 @@ func (x *CreditServiceReclaimRequest) String() string {
 func (*CreditServiceReclaimRequest) ProtoMessage() {}
 
 func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4087,7 +4260,7 @@ func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimRequest.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CreditServiceReclaimRequest) GetJobId() string {
@@ -4128,7 +4301,7 @@ type CreditServiceReclaimResponse struct {
 
 func (x *CreditServiceReclaimResponse) Reset() {
 	*x = CreditServiceReclaimResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4140,7 +4313,7 @@ func (x *CreditServiceReclaimResponse) String() string {
 func (*CreditServiceReclaimResponse) ProtoMessage() {}
 
 func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4153,7 +4326,7 @@ func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimResponse.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CreditServiceReclaimResponse) GetOutcome() *Outcome {
@@ -4183,7 +4356,7 @@ type HoldRequest struct {
 
 func (x *HoldRequest) Reset() {
 	*x = HoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4195,7 +4368,7 @@ func (x *HoldRequest) String() string {
 func (*HoldRequest) ProtoMessage() {}
 
 func (x *HoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4208,7 +4381,7 @@ func (x *HoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
 func (*HoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *HoldRequest) GetJobId() string {
@@ -4276,7 +4449,7 @@ type HoldResponse struct {
 
 func (x *HoldResponse) Reset() {
 	*x = HoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4288,7 +4461,7 @@ func (x *HoldResponse) String() string {
 func (*HoldResponse) ProtoMessage() {}
 
 func (x *HoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4301,7 +4474,7 @@ func (x *HoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldResponse.ProtoReflect.Descriptor instead.
 func (*HoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *HoldResponse) GetOutcome() *Outcome {
@@ -4332,7 +4505,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4344,7 +4517,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4357,7 +4530,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SettleRequest) GetJobId() string {
@@ -4418,7 +4591,7 @@ type SettleResponse struct {
 
 func (x *SettleResponse) Reset() {
 	*x = SettleResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4430,7 +4603,7 @@ func (x *SettleResponse) String() string {
 func (*SettleResponse) ProtoMessage() {}
 
 func (x *SettleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4443,7 +4616,7 @@ func (x *SettleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
 func (*SettleResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SettleResponse) GetOutcome() *Outcome {
@@ -4468,7 +4641,7 @@ type ReleaseHoldRequest struct {
 
 func (x *ReleaseHoldRequest) Reset() {
 	*x = ReleaseHoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4480,7 +4653,7 @@ func (x *ReleaseHoldRequest) String() string {
 func (*ReleaseHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4493,7 +4666,7 @@ func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ReleaseHoldRequest) GetJobId() string {
@@ -4540,7 +4713,7 @@ type ReleaseHoldResponse struct {
 
 func (x *ReleaseHoldResponse) Reset() {
 	*x = ReleaseHoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4552,7 +4725,7 @@ func (x *ReleaseHoldResponse) String() string {
 func (*ReleaseHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4565,7 +4738,7 @@ func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ReleaseHoldResponse) GetOutcome() *Outcome {
@@ -4601,7 +4774,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4613,7 +4786,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4626,7 +4799,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Job) GetJobId() string {
@@ -4729,7 +4902,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[54]
+	mi := &file_coffer_v1_credit_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4741,7 +4914,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[54]
+	mi := &file_coffer_v1_credit_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4754,7 +4927,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{54}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *GetJobRequest) GetJobId() string {
@@ -4776,7 +4949,7 @@ type GetJobResponse struct {
 
 func (x *GetJobResponse) Reset() {
 	*x = GetJobResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[55]
+	mi := &file_coffer_v1_credit_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4788,7 +4961,7 @@ func (x *GetJobResponse) String() string {
 func (*GetJobResponse) ProtoMessage() {}
 
 func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[55]
+	mi := &file_coffer_v1_credit_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4801,7 +4974,7 @@ func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobResponse.ProtoReflect.Descriptor instead.
 func (*GetJobResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{55}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GetJobResponse) GetAttempts() []*Job {
@@ -4865,7 +5038,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\vexpire_time\x18\x15 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12\x1f\n" +
 	"\vmore_grants\x18\x16 \x01(\bR\n" +
-	"moreGrants\"\xd1\x03\n" +
+	"moreGrants\"\xa0\x04\n" +
 	"\n" +
 	"WalletPlan\x12\x12\n" +
 	"\x04plan\x18\x01 \x01(\tR\x04plan\x12!\n" +
@@ -4881,7 +5054,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x0fnext_grant_time\x18\n" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\rnextGrantTime\x12\x14\n" +
 	"\x05grant\x18\v \x01(\tR\x05grant\x12\x12\n" +
-	"\x04free\x18\f \x01(\bR\x04free\"\x87\x02\n" +
+	"\x04free\x18\f \x01(\bR\x04free\x12M\n" +
+	"\x15short_period_end_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\x12shortPeriodEndTime\"\x87\x02\n" +
 	"\x0eScheduledGrant\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12!\n" +
 	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x1a\n" +
@@ -4931,7 +5105,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06notice\x18\v \x01(\v2\x19.google.protobuf.DurationR\x06notice\"V\n" +
 	"\rGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xd8\x01\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xf5\x01\n" +
 	"\x10VoidGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -4941,11 +5115,26 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05grant\x12\x1d\n" +
 	"\n" +
 	"keep_spent\x18\x04 \x01(\bR\tkeepSpent\x12*\n" +
-	"\famount_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\"\x7f\n" +
+	"\famount_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12\x1b\n" +
+	"\tinto_debt\x18\x06 \x01(\bR\bintoDebt\"\xa4\x01\n" +
 	"\x11VoidGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12#\n" +
-	"\rremoved_minor\x18\x03 \x01(\x03R\fremovedMinor\"\xf1\x01\n" +
+	"\rremoved_minor\x18\x03 \x01(\x03R\fremovedMinor\x12#\n" +
+	"\rexpired_minor\x18\x04 \x01(\x03R\fexpiredMinor\"\xb8\x01\n" +
+	"\x0fUndoVoidRequest\x12\"\n" +
+	"\x06wallet\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
+	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x12 \n" +
+	"\x05grant\x18\x03 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05grant\x12*\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\"\xa5\x01\n" +
+	"\x10UndoVoidResponse\x12)\n" +
+	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\x12%\n" +
+	"\x0erestored_minor\x18\x03 \x01(\x03R\rrestoredMinor\x12#\n" +
+	"\rexpired_minor\x18\x04 \x01(\x03R\fexpiredMinor\"\xf1\x01\n" +
 	"\x12UpdateGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5323,11 +5512,12 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x12JOB_STATE_REJECTED\x10\b\x12\x17\n" +
 	"\x13JOB_STATE_CANCELLED\x10\t\x12\x12\n" +
 	"\x0eJOB_STATE_VOID\x10\n" +
-	"2\xd0\r\n" +
+	"2\x95\x0e\n" +
 	"\rCreditService\x12O\n" +
 	"\fCreateWallet\x12\x1e.coffer.v1.CreateWalletRequest\x1a\x1f.coffer.v1.CreateWalletResponse\x12:\n" +
 	"\x05Grant\x12\x17.coffer.v1.GrantRequest\x1a\x18.coffer.v1.GrantResponse\x12F\n" +
-	"\tVoidGrant\x12\x1b.coffer.v1.VoidGrantRequest\x1a\x1c.coffer.v1.VoidGrantResponse\x12L\n" +
+	"\tVoidGrant\x12\x1b.coffer.v1.VoidGrantRequest\x1a\x1c.coffer.v1.VoidGrantResponse\x12C\n" +
+	"\bUndoVoid\x12\x1a.coffer.v1.UndoVoidRequest\x1a\x1b.coffer.v1.UndoVoidResponse\x12L\n" +
 	"\vUpdateGrant\x12\x1d.coffer.v1.UpdateGrantRequest\x1a\x1e.coffer.v1.UpdateGrantResponse\x12@\n" +
 	"\aSetPlan\x12\x19.coffer.v1.SetPlanRequest\x1a\x1a.coffer.v1.SetPlanResponse\x12@\n" +
 	"\aEndPlan\x12\x19.coffer.v1.EndPlanRequest\x1a\x1a.coffer.v1.EndPlanResponse\x12O\n" +
@@ -5363,7 +5553,7 @@ func file_coffer_v1_credit_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_coffer_v1_credit_proto_goTypes = []any{
 	(PlanPeriod)(0),                      // 0: coffer.v1.PlanPeriod
 	(StatementRowKind)(0),                // 1: coffer.v1.StatementRowKind
@@ -5379,202 +5569,208 @@ var file_coffer_v1_credit_proto_goTypes = []any{
 	(*GrantResponse)(nil),                // 11: coffer.v1.GrantResponse
 	(*VoidGrantRequest)(nil),             // 12: coffer.v1.VoidGrantRequest
 	(*VoidGrantResponse)(nil),            // 13: coffer.v1.VoidGrantResponse
-	(*UpdateGrantRequest)(nil),           // 14: coffer.v1.UpdateGrantRequest
-	(*UpdateGrantResponse)(nil),          // 15: coffer.v1.UpdateGrantResponse
-	(*SetPlanRequest)(nil),               // 16: coffer.v1.SetPlanRequest
-	(*SetPlanResponse)(nil),              // 17: coffer.v1.SetPlanResponse
-	(*EndPlanRequest)(nil),               // 18: coffer.v1.EndPlanRequest
-	(*EndPlanResponse)(nil),              // 19: coffer.v1.EndPlanResponse
-	(*UpdateWalletRequest)(nil),          // 20: coffer.v1.UpdateWalletRequest
-	(*UpdateWalletResponse)(nil),         // 21: coffer.v1.UpdateWalletResponse
-	(*MergeWalletsRequest)(nil),          // 22: coffer.v1.MergeWalletsRequest
-	(*MergeWalletsResponse)(nil),         // 23: coffer.v1.MergeWalletsResponse
-	(*TransferCreditsRequest)(nil),       // 24: coffer.v1.TransferCreditsRequest
-	(*TransferCreditsResponse)(nil),      // 25: coffer.v1.TransferCreditsResponse
-	(*RedeemCodeRequest)(nil),            // 26: coffer.v1.RedeemCodeRequest
-	(*RedeemCodeResponse)(nil),           // 27: coffer.v1.RedeemCodeResponse
-	(*SellGiftCardRequest)(nil),          // 28: coffer.v1.SellGiftCardRequest
-	(*SellGiftCardResponse)(nil),         // 29: coffer.v1.SellGiftCardResponse
-	(*ExtendGiftCardRequest)(nil),        // 30: coffer.v1.ExtendGiftCardRequest
-	(*ExtendGiftCardResponse)(nil),       // 31: coffer.v1.ExtendGiftCardResponse
-	(*ReplaceGiftCardRequest)(nil),       // 32: coffer.v1.ReplaceGiftCardRequest
-	(*ReplaceGiftCardResponse)(nil),      // 33: coffer.v1.ReplaceGiftCardResponse
-	(*GetWalletRequest)(nil),             // 34: coffer.v1.GetWalletRequest
-	(*GetWalletResponse)(nil),            // 35: coffer.v1.GetWalletResponse
-	(*WalletLifetime)(nil),               // 36: coffer.v1.WalletLifetime
-	(*ListWalletsRequest)(nil),           // 37: coffer.v1.ListWalletsRequest
-	(*ListWalletsResponse)(nil),          // 38: coffer.v1.ListWalletsResponse
-	(*StatementRequest)(nil),             // 39: coffer.v1.StatementRequest
-	(*StatementResponse)(nil),            // 40: coffer.v1.StatementResponse
-	(*StatementDay)(nil),                 // 41: coffer.v1.StatementDay
-	(*StatementTotal)(nil),               // 42: coffer.v1.StatementTotal
-	(*StatementRow)(nil),                 // 43: coffer.v1.StatementRow
-	(*ChargeRequest)(nil),                // 44: coffer.v1.ChargeRequest
-	(*ChargeResponse)(nil),               // 45: coffer.v1.ChargeResponse
-	(*RefundRequest)(nil),                // 46: coffer.v1.RefundRequest
-	(*RefundResponse)(nil),               // 47: coffer.v1.RefundResponse
-	(*CreditServiceReclaimRequest)(nil),  // 48: coffer.v1.CreditServiceReclaimRequest
-	(*CreditServiceReclaimResponse)(nil), // 49: coffer.v1.CreditServiceReclaimResponse
-	(*HoldRequest)(nil),                  // 50: coffer.v1.HoldRequest
-	(*HoldResponse)(nil),                 // 51: coffer.v1.HoldResponse
-	(*SettleRequest)(nil),                // 52: coffer.v1.SettleRequest
-	(*SettleResponse)(nil),               // 53: coffer.v1.SettleResponse
-	(*ReleaseHoldRequest)(nil),           // 54: coffer.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),          // 55: coffer.v1.ReleaseHoldResponse
-	(*Job)(nil),                          // 56: coffer.v1.Job
-	(*GetJobRequest)(nil),                // 57: coffer.v1.GetJobRequest
-	(*GetJobResponse)(nil),               // 58: coffer.v1.GetJobResponse
-	nil,                                  // 59: coffer.v1.RedeemCodeRequest.AttributesEntry
-	nil,                                  // 60: coffer.v1.StatementRow.AttributesEntry
-	nil,                                  // 61: coffer.v1.ChargeRequest.AttributesEntry
-	nil,                                  // 62: coffer.v1.HoldRequest.AttributesEntry
-	(*OverCommit)(nil),                   // 63: coffer.v1.OverCommit
-	(LateCommit)(0),                      // 64: coffer.v1.LateCommit
-	(*durationpb.Duration)(nil),          // 65: google.protobuf.Duration
-	(BudgetState)(0),                     // 66: coffer.v1.BudgetState
-	(*timestamppb.Timestamp)(nil),        // 67: google.protobuf.Timestamp
-	(*BudgetLimits)(nil),                 // 68: coffer.v1.BudgetLimits
-	(EntryType)(0),                       // 69: coffer.v1.EntryType
-	(*GrantShare)(nil),                   // 70: coffer.v1.GrantShare
-	(*Outcome)(nil),                      // 71: coffer.v1.Outcome
-	(*Receipt)(nil),                      // 72: coffer.v1.Receipt
-	(*TimelineEvent)(nil),                // 73: coffer.v1.TimelineEvent
+	(*UndoVoidRequest)(nil),              // 14: coffer.v1.UndoVoidRequest
+	(*UndoVoidResponse)(nil),             // 15: coffer.v1.UndoVoidResponse
+	(*UpdateGrantRequest)(nil),           // 16: coffer.v1.UpdateGrantRequest
+	(*UpdateGrantResponse)(nil),          // 17: coffer.v1.UpdateGrantResponse
+	(*SetPlanRequest)(nil),               // 18: coffer.v1.SetPlanRequest
+	(*SetPlanResponse)(nil),              // 19: coffer.v1.SetPlanResponse
+	(*EndPlanRequest)(nil),               // 20: coffer.v1.EndPlanRequest
+	(*EndPlanResponse)(nil),              // 21: coffer.v1.EndPlanResponse
+	(*UpdateWalletRequest)(nil),          // 22: coffer.v1.UpdateWalletRequest
+	(*UpdateWalletResponse)(nil),         // 23: coffer.v1.UpdateWalletResponse
+	(*MergeWalletsRequest)(nil),          // 24: coffer.v1.MergeWalletsRequest
+	(*MergeWalletsResponse)(nil),         // 25: coffer.v1.MergeWalletsResponse
+	(*TransferCreditsRequest)(nil),       // 26: coffer.v1.TransferCreditsRequest
+	(*TransferCreditsResponse)(nil),      // 27: coffer.v1.TransferCreditsResponse
+	(*RedeemCodeRequest)(nil),            // 28: coffer.v1.RedeemCodeRequest
+	(*RedeemCodeResponse)(nil),           // 29: coffer.v1.RedeemCodeResponse
+	(*SellGiftCardRequest)(nil),          // 30: coffer.v1.SellGiftCardRequest
+	(*SellGiftCardResponse)(nil),         // 31: coffer.v1.SellGiftCardResponse
+	(*ExtendGiftCardRequest)(nil),        // 32: coffer.v1.ExtendGiftCardRequest
+	(*ExtendGiftCardResponse)(nil),       // 33: coffer.v1.ExtendGiftCardResponse
+	(*ReplaceGiftCardRequest)(nil),       // 34: coffer.v1.ReplaceGiftCardRequest
+	(*ReplaceGiftCardResponse)(nil),      // 35: coffer.v1.ReplaceGiftCardResponse
+	(*GetWalletRequest)(nil),             // 36: coffer.v1.GetWalletRequest
+	(*GetWalletResponse)(nil),            // 37: coffer.v1.GetWalletResponse
+	(*WalletLifetime)(nil),               // 38: coffer.v1.WalletLifetime
+	(*ListWalletsRequest)(nil),           // 39: coffer.v1.ListWalletsRequest
+	(*ListWalletsResponse)(nil),          // 40: coffer.v1.ListWalletsResponse
+	(*StatementRequest)(nil),             // 41: coffer.v1.StatementRequest
+	(*StatementResponse)(nil),            // 42: coffer.v1.StatementResponse
+	(*StatementDay)(nil),                 // 43: coffer.v1.StatementDay
+	(*StatementTotal)(nil),               // 44: coffer.v1.StatementTotal
+	(*StatementRow)(nil),                 // 45: coffer.v1.StatementRow
+	(*ChargeRequest)(nil),                // 46: coffer.v1.ChargeRequest
+	(*ChargeResponse)(nil),               // 47: coffer.v1.ChargeResponse
+	(*RefundRequest)(nil),                // 48: coffer.v1.RefundRequest
+	(*RefundResponse)(nil),               // 49: coffer.v1.RefundResponse
+	(*CreditServiceReclaimRequest)(nil),  // 50: coffer.v1.CreditServiceReclaimRequest
+	(*CreditServiceReclaimResponse)(nil), // 51: coffer.v1.CreditServiceReclaimResponse
+	(*HoldRequest)(nil),                  // 52: coffer.v1.HoldRequest
+	(*HoldResponse)(nil),                 // 53: coffer.v1.HoldResponse
+	(*SettleRequest)(nil),                // 54: coffer.v1.SettleRequest
+	(*SettleResponse)(nil),               // 55: coffer.v1.SettleResponse
+	(*ReleaseHoldRequest)(nil),           // 56: coffer.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),          // 57: coffer.v1.ReleaseHoldResponse
+	(*Job)(nil),                          // 58: coffer.v1.Job
+	(*GetJobRequest)(nil),                // 59: coffer.v1.GetJobRequest
+	(*GetJobResponse)(nil),               // 60: coffer.v1.GetJobResponse
+	nil,                                  // 61: coffer.v1.RedeemCodeRequest.AttributesEntry
+	nil,                                  // 62: coffer.v1.StatementRow.AttributesEntry
+	nil,                                  // 63: coffer.v1.ChargeRequest.AttributesEntry
+	nil,                                  // 64: coffer.v1.HoldRequest.AttributesEntry
+	(*OverCommit)(nil),                   // 65: coffer.v1.OverCommit
+	(LateCommit)(0),                      // 66: coffer.v1.LateCommit
+	(*durationpb.Duration)(nil),          // 67: google.protobuf.Duration
+	(BudgetState)(0),                     // 68: coffer.v1.BudgetState
+	(*timestamppb.Timestamp)(nil),        // 69: google.protobuf.Timestamp
+	(*BudgetLimits)(nil),                 // 70: coffer.v1.BudgetLimits
+	(EntryType)(0),                       // 71: coffer.v1.EntryType
+	(*GrantShare)(nil),                   // 72: coffer.v1.GrantShare
+	(*Outcome)(nil),                      // 73: coffer.v1.Outcome
+	(*Receipt)(nil),                      // 74: coffer.v1.Receipt
+	(*TimelineEvent)(nil),                // 75: coffer.v1.TimelineEvent
 }
 var file_coffer_v1_credit_proto_depIdxs = []int32{
-	63,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	64,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
-	65,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
-	65,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
-	66,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
+	65,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
+	66,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
+	67,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	67,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
+	68,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
 	3,   // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
-	67,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
+	69,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
 	7,   // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
 	5,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
 	6,   // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
-	67,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
+	69,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
 	0,   // 11: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
-	67,  // 12: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
-	67,  // 13: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
-	67,  // 14: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
-	67,  // 15: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
-	67,  // 16: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
-	67,  // 17: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
-	3,   // 18: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
-	4,   // 19: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	65,  // 20: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
-	67,  // 21: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
-	67,  // 22: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	65,  // 23: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
-	4,   // 24: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 25: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	67,  // 26: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	4,   // 27: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	0,   // 28: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
-	67,  // 29: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
-	67,  // 30: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
-	4,   // 31: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 32: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	63,  // 33: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
-	64,  // 34: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
-	65,  // 35: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
-	65,  // 36: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
-	68,  // 37: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
-	4,   // 38: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 39: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 40: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
-	59,  // 41: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
-	67,  // 42: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
-	65,  // 43: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
-	65,  // 44: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
-	4,   // 45: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
-	67,  // 46: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	65,  // 47: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
-	65,  // 48: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
-	4,   // 49: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	67,  // 50: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	4,   // 51: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 52: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 53: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	36,  // 54: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
-	4,   // 55: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
-	67,  // 56: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
-	67,  // 57: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	67,  // 58: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
-	67,  // 59: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	43,  // 60: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
-	42,  // 61: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
-	41,  // 62: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
-	67,  // 63: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
-	69,  // 64: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
-	70,  // 65: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
-	60,  // 66: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
-	1,   // 67: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
-	61,  // 68: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
-	71,  // 69: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
-	71,  // 70: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
-	71,  // 71: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	65,  // 72: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
-	62,  // 73: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
-	71,  // 74: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
-	71,  // 75: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
-	71,  // 76: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
-	2,   // 77: coffer.v1.Job.state:type_name -> coffer.v1.JobState
-	67,  // 78: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
-	67,  // 79: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
-	72,  // 80: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
-	56,  // 81: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
-	73,  // 82: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	8,   // 83: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
-	10,  // 84: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
-	12,  // 85: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
-	14,  // 86: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
-	16,  // 87: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
-	18,  // 88: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
-	20,  // 89: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
-	22,  // 90: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
-	24,  // 91: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
-	26,  // 92: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
-	28,  // 93: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
-	30,  // 94: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
-	32,  // 95: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
-	34,  // 96: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
-	37,  // 97: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
-	39,  // 98: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
-	44,  // 99: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
-	46,  // 100: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
-	48,  // 101: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
-	50,  // 102: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
-	52,  // 103: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
-	54,  // 104: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
-	57,  // 105: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
-	9,   // 106: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
-	11,  // 107: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
-	13,  // 108: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
-	15,  // 109: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
-	17,  // 110: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
-	19,  // 111: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
-	21,  // 112: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
-	23,  // 113: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
-	25,  // 114: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
-	27,  // 115: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
-	29,  // 116: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
-	31,  // 117: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
-	33,  // 118: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
-	35,  // 119: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
-	38,  // 120: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
-	40,  // 121: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
-	45,  // 122: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
-	47,  // 123: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
-	49,  // 124: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
-	51,  // 125: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
-	53,  // 126: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
-	55,  // 127: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
-	58,  // 128: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
-	106, // [106:129] is the sub-list for method output_type
-	83,  // [83:106] is the sub-list for method input_type
-	83,  // [83:83] is the sub-list for extension type_name
-	83,  // [83:83] is the sub-list for extension extendee
-	0,   // [0:83] is the sub-list for field type_name
+	69,  // 12: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
+	69,  // 13: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
+	69,  // 14: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
+	69,  // 15: coffer.v1.WalletPlan.short_period_end_time:type_name -> google.protobuf.Timestamp
+	69,  // 16: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
+	69,  // 17: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
+	69,  // 18: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
+	3,   // 19: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
+	4,   // 20: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	67,  // 21: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
+	69,  // 22: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
+	69,  // 23: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	67,  // 24: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
+	4,   // 25: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 26: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 27: coffer.v1.UndoVoidResponse.wallet:type_name -> coffer.v1.Wallet
+	69,  // 28: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	4,   // 29: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	0,   // 30: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
+	69,  // 31: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
+	69,  // 32: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
+	4,   // 33: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 34: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	65,  // 35: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
+	66,  // 36: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
+	67,  // 37: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
+	67,  // 38: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
+	70,  // 39: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
+	4,   // 40: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 41: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 42: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
+	61,  // 43: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
+	69,  // 44: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
+	67,  // 45: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
+	67,  // 46: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
+	4,   // 47: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
+	69,  // 48: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	67,  // 49: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
+	67,  // 50: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
+	4,   // 51: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	69,  // 52: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	4,   // 53: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 54: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 55: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	38,  // 56: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
+	4,   // 57: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
+	69,  // 58: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
+	69,  // 59: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	69,  // 60: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
+	69,  // 61: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	45,  // 62: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
+	44,  // 63: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
+	43,  // 64: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
+	69,  // 65: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
+	71,  // 66: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
+	72,  // 67: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
+	62,  // 68: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
+	1,   // 69: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
+	63,  // 70: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
+	73,  // 71: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
+	73,  // 72: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
+	73,  // 73: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	67,  // 74: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
+	64,  // 75: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
+	73,  // 76: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
+	73,  // 77: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
+	73,  // 78: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
+	2,   // 79: coffer.v1.Job.state:type_name -> coffer.v1.JobState
+	69,  // 80: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
+	69,  // 81: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
+	74,  // 82: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
+	58,  // 83: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
+	75,  // 84: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	8,   // 85: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
+	10,  // 86: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
+	12,  // 87: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
+	14,  // 88: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
+	16,  // 89: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
+	18,  // 90: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
+	20,  // 91: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
+	22,  // 92: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
+	24,  // 93: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
+	26,  // 94: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
+	28,  // 95: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
+	30,  // 96: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
+	32,  // 97: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
+	34,  // 98: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
+	36,  // 99: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
+	39,  // 100: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
+	41,  // 101: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
+	46,  // 102: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
+	48,  // 103: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
+	50,  // 104: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
+	52,  // 105: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
+	54,  // 106: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
+	56,  // 107: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
+	59,  // 108: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
+	9,   // 109: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
+	11,  // 110: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
+	13,  // 111: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
+	15,  // 112: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
+	17,  // 113: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
+	19,  // 114: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
+	21,  // 115: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
+	23,  // 116: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
+	25,  // 117: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
+	27,  // 118: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
+	29,  // 119: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
+	31,  // 120: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
+	33,  // 121: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
+	35,  // 122: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
+	37,  // 123: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
+	40,  // 124: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
+	42,  // 125: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
+	47,  // 126: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
+	49,  // 127: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
+	51,  // 128: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
+	53,  // 129: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
+	55,  // 130: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
+	57,  // 131: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
+	60,  // 132: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
+	109, // [109:133] is the sub-list for method output_type
+	85,  // [85:109] is the sub-list for method input_type
+	85,  // [85:85] is the sub-list for extension type_name
+	85,  // [85:85] is the sub-list for extension extendee
+	0,   // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_credit_proto_init() }
@@ -5584,14 +5780,14 @@ func file_coffer_v1_credit_proto_init() {
 	}
 	file_coffer_v1_budget_proto_init()
 	file_coffer_v1_types_proto_init()
-	file_coffer_v1_credit_proto_msgTypes[17].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[19].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_credit_proto_rawDesc), len(file_coffer_v1_credit_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   60,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

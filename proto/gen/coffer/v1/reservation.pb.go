@@ -4760,6 +4760,7 @@ type PreviewRequest struct {
 	//	*PreviewRequest_MergeWallets
 	//	*PreviewRequest_ExtendGiftCard
 	//	*PreviewRequest_TransferCredits
+	//	*PreviewRequest_UndoVoid
 	//	*PreviewRequest_ApprovalId
 	Of            isPreviewRequest_Of `protobuf_oneof:"of"`
 	unknownFields protoimpl.UnknownFields
@@ -4956,6 +4957,15 @@ func (x *PreviewRequest) GetTransferCredits() *TransferCreditsRequest {
 	return nil
 }
 
+func (x *PreviewRequest) GetUndoVoid() *UndoVoidRequest {
+	if x != nil {
+		if x, ok := x.Of.(*PreviewRequest_UndoVoid); ok {
+			return x.UndoVoid
+		}
+	}
+	return nil
+}
+
 func (x *PreviewRequest) GetApprovalId() string {
 	if x != nil {
 		if x, ok := x.Of.(*PreviewRequest_ApprovalId); ok {
@@ -5004,7 +5014,7 @@ type PreviewRequest_Update struct {
 }
 
 type PreviewRequest_Grant struct {
-	// The fields from grant to extend_gift_card are commands on a wallet.
+	// The fields from grant to undo_void are commands on a wallet.
 	Grant *GrantRequest `protobuf:"bytes,10,opt,name=grant,proto3,oneof"`
 }
 
@@ -5038,6 +5048,10 @@ type PreviewRequest_ExtendGiftCard struct {
 
 type PreviewRequest_TransferCredits struct {
 	TransferCredits *TransferCreditsRequest `protobuf:"bytes,18,opt,name=transfer_credits,json=transferCredits,proto3,oneof"`
+}
+
+type PreviewRequest_UndoVoid struct {
+	UndoVoid *UndoVoidRequest `protobuf:"bytes,19,opt,name=undo_void,json=undoVoid,proto3,oneof"`
 }
 
 type PreviewRequest_ApprovalId struct {
@@ -5079,6 +5093,8 @@ func (*PreviewRequest_ExtendGiftCard) isPreviewRequest_Of() {}
 
 func (*PreviewRequest_TransferCredits) isPreviewRequest_Of() {}
 
+func (*PreviewRequest_UndoVoid) isPreviewRequest_Of() {}
+
 func (*PreviewRequest_ApprovalId) isPreviewRequest_Of() {}
 
 type PreviewResponse struct {
@@ -5094,8 +5110,10 @@ type PreviewResponse struct {
 	Events []*Event `protobuf:"bytes,5,rep,name=events,proto3" json:"events,omitempty"`
 	// How many approvals the command would wait for if the caller sent it.
 	ApprovalsRequired uint32 `protobuf:"varint,6,opt,name=approvals_required,json=approvalsRequired,proto3" json:"approvals_required,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Every wallet that the command would change, sorted by name.
+	Wallets       []*WalletChange `protobuf:"bytes,7,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PreviewResponse) Reset() {
@@ -5170,6 +5188,67 @@ func (x *PreviewResponse) GetApprovalsRequired() uint32 {
 	return 0
 }
 
+func (x *PreviewResponse) GetWallets() []*WalletChange {
+	if x != nil {
+		return x.Wallets
+	}
+	return nil
+}
+
+// WalletChange is a wallet before and after a command.
+type WalletChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Unset if the command creates the wallet.
+	Before        *Wallet `protobuf:"bytes,1,opt,name=before,proto3" json:"before,omitempty"`
+	After         *Wallet `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WalletChange) Reset() {
+	*x = WalletChange{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WalletChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WalletChange) ProtoMessage() {}
+
+func (x *WalletChange) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WalletChange.ProtoReflect.Descriptor instead.
+func (*WalletChange) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *WalletChange) GetBefore() *Wallet {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+func (x *WalletChange) GetAfter() *Wallet {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
 // LimitChange is a limit's remaining allowance before and after a command, in the period to which the order or job
 // belongs.
 type LimitChange struct {
@@ -5182,7 +5261,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5194,7 +5273,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5207,7 +5286,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LimitChange) GetBefore() *LimitUsage {
@@ -5656,7 +5735,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x13ExecuteBulkResponse\x120\n" +
 	"\bstatuses\x18\x01 \x03(\x0e2\x14.coffer.v1.RowStatusR\bstatuses\x12#\n" +
 	"\ramounts_minor\x18\x02 \x03(\x03R\famountsMinor\x12+\n" +
-	"\x06errors\x18\x03 \x03(\v2\x13.coffer.v1.RowErrorR\x06errors\"\xde\b\n" +
+	"\x06errors\x18\x03 \x03(\v2\x13.coffer.v1.RowErrorR\x06errors\"\x99\t\n" +
 	"\x0ePreviewRequest\x12.\n" +
 	"\acommand\x18\x01 \x01(\v2\x12.coffer.v1.CommandH\x00R\acommand\x122\n" +
 	"\x04fund\x18\x02 \x01(\v2\x1c.coffer.v1.FundBudgetRequestH\x00R\x04fund\x128\n" +
@@ -5676,17 +5755,22 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\rupdate_wallet\x18\x0f \x01(\v2\x1e.coffer.v1.UpdateWalletRequestH\x00R\fupdateWallet\x12E\n" +
 	"\rmerge_wallets\x18\x10 \x01(\v2\x1e.coffer.v1.MergeWalletsRequestH\x00R\fmergeWallets\x12L\n" +
 	"\x10extend_gift_card\x18\x11 \x01(\v2 .coffer.v1.ExtendGiftCardRequestH\x00R\x0eextendGiftCard\x12N\n" +
-	"\x10transfer_credits\x18\x12 \x01(\v2!.coffer.v1.TransferCreditsRequestH\x00R\x0ftransferCredits\x12*\n" +
+	"\x10transfer_credits\x18\x12 \x01(\v2!.coffer.v1.TransferCreditsRequestH\x00R\x0ftransferCredits\x129\n" +
+	"\tundo_void\x18\x13 \x01(\v2\x1a.coffer.v1.UndoVoidRequestH\x00R\bundoVoid\x12*\n" +
 	"\vapproval_id\x18\t \x01(\tB\a\xbaH\x04r\x02(@H\x00R\n" +
 	"approvalIdB\v\n" +
-	"\x02of\x12\x05\xbaH\x02\b\x01\"\xa0\x02\n" +
+	"\x02of\x12\x05\xbaH\x02\b\x01\"\xd3\x02\n" +
 	"\x0fPreviewResponse\x120\n" +
 	"\x06result\x18\x01 \x01(\v2\x18.coffer.v1.CommandResultR\x06result\x12)\n" +
 	"\x06before\x18\x02 \x01(\v2\x11.coffer.v1.BudgetR\x06before\x12'\n" +
 	"\x05after\x18\x03 \x01(\v2\x11.coffer.v1.BudgetR\x05after\x12.\n" +
 	"\x06limits\x18\x04 \x03(\v2\x16.coffer.v1.LimitChangeR\x06limits\x12(\n" +
 	"\x06events\x18\x05 \x03(\v2\x10.coffer.v1.EventR\x06events\x12-\n" +
-	"\x12approvals_required\x18\x06 \x01(\rR\x11approvalsRequired\"i\n" +
+	"\x12approvals_required\x18\x06 \x01(\rR\x11approvalsRequired\x121\n" +
+	"\awallets\x18\a \x03(\v2\x17.coffer.v1.WalletChangeR\awallets\"b\n" +
+	"\fWalletChange\x12)\n" +
+	"\x06before\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06before\x12'\n" +
+	"\x05after\x18\x02 \x01(\v2\x11.coffer.v1.WalletR\x05after\"i\n" +
 	"\vLimitChange\x12-\n" +
 	"\x06before\x18\x01 \x01(\v2\x15.coffer.v1.LimitUsageR\x06before\x12+\n" +
 	"\x05after\x18\x02 \x01(\v2\x15.coffer.v1.LimitUsageR\x05after*\x95\x01\n" +
@@ -5759,7 +5843,7 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_coffer_v1_reservation_proto_goTypes = []any{
 	(OrderRefundState)(0),               // 0: coffer.v1.OrderRefundState
 	(OrderStatus)(0),                    // 1: coffer.v1.OrderStatus
@@ -5821,64 +5905,67 @@ var file_coffer_v1_reservation_proto_goTypes = []any{
 	(*ExecuteBulkResponse)(nil),         // 57: coffer.v1.ExecuteBulkResponse
 	(*PreviewRequest)(nil),              // 58: coffer.v1.PreviewRequest
 	(*PreviewResponse)(nil),             // 59: coffer.v1.PreviewResponse
-	(*LimitChange)(nil),                 // 60: coffer.v1.LimitChange
-	nil,                                 // 61: coffer.v1.HoldOrderRequest.AttributesEntry
-	nil,                                 // 62: coffer.v1.CommitOrderRequest.QuotesEntry
-	nil,                                 // 63: coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	nil,                                 // 64: coffer.v1.ReserveRequest.AttributesEntry
-	nil,                                 // 65: coffer.v1.ListReservationsRequest.AttributesEntry
-	nil,                                 // 66: coffer.v1.ExecuteBulkRequest.AttributesEntry
-	(*durationpb.Duration)(nil),         // 67: google.protobuf.Duration
-	(CodeType)(0),                       // 68: coffer.v1.CodeType
-	(ReversalWallets)(0),                // 69: coffer.v1.ReversalWallets
-	(ReservationState)(0),               // 70: coffer.v1.ReservationState
-	(*timestamppb.Timestamp)(nil),       // 71: google.protobuf.Timestamp
-	(Rounding)(0),                       // 72: coffer.v1.Rounding
-	(*Outcome)(nil),                     // 73: coffer.v1.Outcome
-	(Operation)(0),                      // 74: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 75: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 76: coffer.v1.Reservation
-	(*Job)(nil),                         // 77: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 78: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 79: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 80: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 81: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 82: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 83: coffer.v1.ReleaseHoldRequest
-	(*FundBudgetRequest)(nil),           // 84: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 85: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 86: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 87: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 88: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 89: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 90: coffer.v1.UpdateBudgetRequest
-	(*GrantRequest)(nil),                // 91: coffer.v1.GrantRequest
-	(*VoidGrantRequest)(nil),            // 92: coffer.v1.VoidGrantRequest
-	(*UpdateGrantRequest)(nil),          // 93: coffer.v1.UpdateGrantRequest
-	(*SetPlanRequest)(nil),              // 94: coffer.v1.SetPlanRequest
-	(*EndPlanRequest)(nil),              // 95: coffer.v1.EndPlanRequest
-	(*UpdateWalletRequest)(nil),         // 96: coffer.v1.UpdateWalletRequest
-	(*MergeWalletsRequest)(nil),         // 97: coffer.v1.MergeWalletsRequest
-	(*ExtendGiftCardRequest)(nil),       // 98: coffer.v1.ExtendGiftCardRequest
-	(*TransferCreditsRequest)(nil),      // 99: coffer.v1.TransferCreditsRequest
-	(*Budget)(nil),                      // 100: coffer.v1.Budget
-	(*Event)(nil),                       // 101: coffer.v1.Event
-	(*LimitUsage)(nil),                  // 102: coffer.v1.LimitUsage
+	(*WalletChange)(nil),                // 60: coffer.v1.WalletChange
+	(*LimitChange)(nil),                 // 61: coffer.v1.LimitChange
+	nil,                                 // 62: coffer.v1.HoldOrderRequest.AttributesEntry
+	nil,                                 // 63: coffer.v1.CommitOrderRequest.QuotesEntry
+	nil,                                 // 64: coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	nil,                                 // 65: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 66: coffer.v1.ListReservationsRequest.AttributesEntry
+	nil,                                 // 67: coffer.v1.ExecuteBulkRequest.AttributesEntry
+	(*durationpb.Duration)(nil),         // 68: google.protobuf.Duration
+	(CodeType)(0),                       // 69: coffer.v1.CodeType
+	(ReversalWallets)(0),                // 70: coffer.v1.ReversalWallets
+	(ReservationState)(0),               // 71: coffer.v1.ReservationState
+	(*timestamppb.Timestamp)(nil),       // 72: google.protobuf.Timestamp
+	(Rounding)(0),                       // 73: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 74: coffer.v1.Outcome
+	(Operation)(0),                      // 75: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 76: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 77: coffer.v1.Reservation
+	(*Job)(nil),                         // 78: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 79: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 80: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 81: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 82: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 83: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 84: coffer.v1.ReleaseHoldRequest
+	(*FundBudgetRequest)(nil),           // 85: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 86: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 87: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 88: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 89: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 90: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 91: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 92: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 93: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 94: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 95: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 96: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 97: coffer.v1.UpdateWalletRequest
+	(*MergeWalletsRequest)(nil),         // 98: coffer.v1.MergeWalletsRequest
+	(*ExtendGiftCardRequest)(nil),       // 99: coffer.v1.ExtendGiftCardRequest
+	(*TransferCreditsRequest)(nil),      // 100: coffer.v1.TransferCreditsRequest
+	(*UndoVoidRequest)(nil),             // 101: coffer.v1.UndoVoidRequest
+	(*Budget)(nil),                      // 102: coffer.v1.Budget
+	(*Event)(nil),                       // 103: coffer.v1.Event
+	(*Wallet)(nil),                      // 104: coffer.v1.Wallet
+	(*LimitUsage)(nil),                  // 105: coffer.v1.LimitUsage
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	6,   // 0: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
-	67,  // 1: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
-	61,  // 2: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	68,  // 1: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	62,  // 2: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
 	24,  // 3: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
-	68,  // 4: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
+	69,  // 4: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
 	21,  // 5: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
-	62,  // 6: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	63,  // 6: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
 	21,  // 7: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
 	21,  // 8: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
 	37,  // 9: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
-	63,  // 10: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	64,  // 10: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
 	21,  // 11: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
-	69,  // 12: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
+	70,  // 12: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
 	21,  // 13: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
 	0,   // 14: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
 	17,  // 15: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
@@ -5889,37 +5976,37 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	22,  // 20: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
 	16,  // 21: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
 	2,   // 22: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
-	70,  // 23: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
-	71,  // 24: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
-	67,  // 25: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	71,  // 23: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	72,  // 24: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	68,  // 25: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
 	24,  // 26: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	64,  // 27: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	72,  // 28: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	65,  // 27: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	73,  // 28: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
 	25,  // 29: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
 	26,  // 30: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	73,  // 31: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	74,  // 31: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
 	24,  // 32: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	73,  // 33: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	67,  // 34: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	73,  // 35: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	73,  // 36: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	73,  // 37: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	74,  // 33: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	68,  // 34: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	74,  // 35: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	74,  // 36: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	74,  // 37: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
 	37,  // 38: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	73,  // 39: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	73,  // 40: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	74,  // 41: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	74,  // 39: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	74,  // 40: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	75,  // 41: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
 	3,   // 42: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	73,  // 43: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	75,  // 44: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	76,  // 45: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	70,  // 46: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	67,  // 47: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	67,  // 48: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	65,  // 49: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	76,  // 50: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	77,  // 51: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	76,  // 52: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	77,  // 53: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	74,  // 43: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	76,  // 44: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	77,  // 45: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	71,  // 46: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	68,  // 47: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	68,  // 48: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	66,  // 49: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	77,  // 50: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	78,  // 51: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	77,  // 52: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	78,  // 53: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
 	23,  // 54: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
 	28,  // 55: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
 	30,  // 56: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
@@ -5933,97 +6020,101 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	10,  // 64: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
 	12,  // 65: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
 	14,  // 66: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
-	78,  // 67: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	79,  // 68: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	80,  // 69: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	81,  // 70: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	82,  // 71: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	83,  // 72: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	79,  // 67: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	80,  // 68: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	81,  // 69: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	82,  // 70: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	83,  // 71: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	84,  // 72: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
 	49,  // 73: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	73,  // 74: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	74,  // 74: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
 	42,  // 75: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
 	52,  // 76: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
 	21,  // 77: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	75,  // 78: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	76,  // 78: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
 	51,  // 79: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
 	49,  // 80: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	66,  // 81: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	67,  // 81: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
 	52,  // 82: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
 	4,   // 83: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
 	56,  // 84: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
 	49,  // 85: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	84,  // 86: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	85,  // 87: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	86,  // 88: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	87,  // 89: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	88,  // 90: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	89,  // 91: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	90,  // 92: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	91,  // 93: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	92,  // 94: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	93,  // 95: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	94,  // 96: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	95,  // 97: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	96,  // 98: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	97,  // 99: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
-	98,  // 100: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	99,  // 101: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
-	51,  // 102: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	100, // 103: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	100, // 104: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	60,  // 105: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	101, // 106: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	102, // 107: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	102, // 108: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	24,  // 109: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	55,  // 110: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	5,   // 111: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	8,   // 112: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	10,  // 113: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	12,  // 114: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	14,  // 115: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	18,  // 116: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	23,  // 117: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	28,  // 118: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	30,  // 119: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	32,  // 120: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	34,  // 121: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	36,  // 122: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	36,  // 123: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	39,  // 124: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	41,  // 125: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	43,  // 126: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	45,  // 127: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	47,  // 128: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	58,  // 129: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	50,  // 130: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	54,  // 131: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	7,   // 132: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	9,   // 133: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	11,  // 134: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	13,  // 135: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	15,  // 136: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	19,  // 137: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	27,  // 138: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	29,  // 139: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	31,  // 140: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	33,  // 141: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	35,  // 142: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	38,  // 143: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	38,  // 144: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	40,  // 145: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	42,  // 146: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	44,  // 147: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	46,  // 148: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	48,  // 149: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	59,  // 150: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	53,  // 151: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	57,  // 152: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	132, // [132:153] is the sub-list for method output_type
-	111, // [111:132] is the sub-list for method input_type
-	111, // [111:111] is the sub-list for extension type_name
-	111, // [111:111] is the sub-list for extension extendee
-	0,   // [0:111] is the sub-list for field type_name
+	85,  // 86: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	86,  // 87: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	87,  // 88: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	88,  // 89: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	89,  // 90: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	90,  // 91: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	91,  // 92: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	92,  // 93: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	93,  // 94: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	94,  // 95: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	95,  // 96: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	96,  // 97: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	97,  // 98: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	98,  // 99: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
+	99,  // 100: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
+	100, // 101: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	101, // 102: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
+	51,  // 103: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	102, // 104: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	102, // 105: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	61,  // 106: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	103, // 107: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	60,  // 108: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
+	104, // 109: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
+	104, // 110: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
+	105, // 111: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	105, // 112: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	24,  // 113: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	55,  // 114: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	5,   // 115: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	8,   // 116: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	10,  // 117: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	12,  // 118: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	14,  // 119: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	18,  // 120: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	23,  // 121: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	28,  // 122: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	30,  // 123: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	32,  // 124: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	34,  // 125: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	36,  // 126: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	36,  // 127: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	39,  // 128: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	41,  // 129: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	43,  // 130: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	45,  // 131: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	47,  // 132: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	58,  // 133: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	50,  // 134: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	54,  // 135: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	7,   // 136: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	9,   // 137: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	11,  // 138: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	13,  // 139: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	15,  // 140: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	19,  // 141: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	27,  // 142: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	29,  // 143: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	31,  // 144: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	33,  // 145: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	35,  // 146: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	38,  // 147: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	38,  // 148: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	40,  // 149: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	42,  // 150: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	44,  // 151: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	46,  // 152: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	48,  // 153: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	59,  // 154: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	53,  // 155: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	57,  // 156: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	136, // [136:157] is the sub-list for method output_type
+	115, // [115:136] is the sub-list for method input_type
+	115, // [115:115] is the sub-list for extension type_name
+	115, // [115:115] is the sub-list for extension extendee
+	0,   // [0:115] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -6087,6 +6178,7 @@ func file_coffer_v1_reservation_proto_init() {
 		(*PreviewRequest_MergeWallets)(nil),
 		(*PreviewRequest_ExtendGiftCard)(nil),
 		(*PreviewRequest_TransferCredits)(nil),
+		(*PreviewRequest_UndoVoid)(nil),
 		(*PreviewRequest_ApprovalId)(nil),
 	}
 	type x struct{}
@@ -6095,7 +6187,7 @@ func file_coffer_v1_reservation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_reservation_proto_rawDesc), len(file_coffer_v1_reservation_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   62,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -267,6 +267,9 @@ const (
 	EntryType_ENTRY_TYPE_VOID EntryType = 39
 	// A plan was set or ended, a grant was scheduled, or a grant's expiry changed. No credits moved.
 	EntryType_ENTRY_TYPE_SCHEDULE EntryType = 40
+	// The void of a grant was undone. There is one entry for each grant, and for the general balance, to which credits
+	// returned.
+	EntryType_ENTRY_TYPE_UNDO_VOID EntryType = 41
 )
 
 // Enum value maps for EntryType.
@@ -304,6 +307,7 @@ var (
 		38: "ENTRY_TYPE_ROLLOVER",
 		39: "ENTRY_TYPE_VOID",
 		40: "ENTRY_TYPE_SCHEDULE",
+		41: "ENTRY_TYPE_UNDO_VOID",
 	}
 	EntryType_value = map[string]int32{
 		"ENTRY_TYPE_UNSPECIFIED": 0,
@@ -338,6 +342,7 @@ var (
 		"ENTRY_TYPE_ROLLOVER":    38,
 		"ENTRY_TYPE_VOID":        39,
 		"ENTRY_TYPE_SCHEDULE":    40,
+		"ENTRY_TYPE_UNDO_VOID":   41,
 	}
 )
 
@@ -2493,7 +2498,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x17OPERATION_RELEASE_ORDER\x10*\x12\x14\n" +
 	"\x10OPERATION_ADJUST\x10+\x12\x1a\n" +
 	"\x16OPERATION_REFUND_ORDER\x10,\x12\x19\n" +
-	"\x15OPERATION_UNDO_REFUND\x10-*\x80\x06\n" +
+	"\x15OPERATION_UNDO_REFUND\x10-*\x9a\x06\n" +
 	"\tEntryType\x12\x1a\n" +
 	"\x16ENTRY_TYPE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12ENTRY_TYPE_RESERVE\x10\x01\x12\x15\n" +
@@ -2527,7 +2532,8 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x10ENTRY_TYPE_ISSUE\x10%\x12\x17\n" +
 	"\x13ENTRY_TYPE_ROLLOVER\x10&\x12\x13\n" +
 	"\x0fENTRY_TYPE_VOID\x10'\x12\x17\n" +
-	"\x13ENTRY_TYPE_SCHEDULE\x10(*v\n" +
+	"\x13ENTRY_TYPE_SCHEDULE\x10(\x12\x18\n" +
+	"\x14ENTRY_TYPE_UNDO_VOID\x10)*v\n" +
 	"\bRounding\x12\x18\n" +
 	"\x14ROUNDING_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10ROUNDING_HALF_UP\x10\x01\x12\x16\n" +

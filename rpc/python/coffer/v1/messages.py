@@ -272,6 +272,9 @@ EntryType = Literal[
     "ENTRY_TYPE_VOID",
     # A plan was set or ended, a grant was scheduled, or a grant's expiry changed. No credits moved.
     "ENTRY_TYPE_SCHEDULE",
+    # The void of a grant was undone. There is one entry for each grant, and for the general balance, to which
+    # credits returned.
+    "ENTRY_TYPE_UNDO_VOID",
 ]
 
 
@@ -460,7 +463,8 @@ class WalletPolicy(TypedDict, total=False):
     max_lifetime: Duration
     #: How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
     refund_grace: Duration
-    #: Emits budget.threshold_reached each time that the balance falls below this amount. 0 disables the alert.
+    #: Emits budget.threshold_reached when the balance falls below this amount, or is below a new one. Between two
+    #: grants, holds and spending each cause at most one event. 0 disables the alert.
     alert_below_minor: int
     #: If true, a settlement above its hold may take the balance down to debt_cap_minor, while new work stays within
     #: overdraft_minor. A late settlement may then exceed its hold too. over_commit limits both.
@@ -506,10 +510,13 @@ class WalletPlan(TypedDict):
     #: Unset if the plan grants nothing more.
     next_grant_time: NotRequired[str]
     #: The grant of the current period: the plan's name and the local date on which it was granted, such as
-    #: "pro/2026-03-03". Empty before the first period.
+    #: "pro/2026-03-03". Further grants of one date end in ".2", ".3" and so on. Empty before the first period.
     grant: str
     #: See GrantRequest.free.
     free: bool
+    #: Set if a change of the anchor or period has left a short period. The plan then grants its full amount at
+    #: next_grant_time, and again at this time.
+    short_period_end_time: NotRequired[str]
 
 
 class ScheduledGrant(TypedDict):
@@ -580,6 +587,18 @@ class VoidGrantResponse(TypedDict):
     replayed: bool
     #: The amount by which the wallet's balance decreased.
     removed_minor: int
+    #: The credits that had expired, and no longer count as breakage. They are not part of removed_minor.
+    expired_minor: int
+
+
+class UndoVoidResponse(TypedDict):
+    wallet: NotRequired[Wallet]
+    replayed: bool
+    #: The amount by which the balances of all affected wallets increased, apart from a scheduled grant that starts
+    #: late.
+    restored_minor: int
+    #: The credits that returned expired. They are not part of restored_minor.
+    expired_minor: int
 
 
 class UpdateGrantResponse(TypedDict):
@@ -2296,6 +2315,9 @@ class VoidGrantRequest(TypedDict, total=False):
     keep_spent: bool
     #: If set, takes back only this much of the unspent credits, and the grant stays valid.
     amount_minor: int
+    #: Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired
+    #: ones, and then spent ones, which become debt. It excludes keep_spent.
+    into_debt: bool
 
 
 class UpdateGrantRequest(TypedDict, total=False):
@@ -2321,7 +2343,8 @@ class SetPlanRequest(TypedDict, total=False):
     period: PlanPeriod
     #: The start of one period. All periods start at its local time of day, and on its day, or the last day of a
     #: shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or
-    #: to now. If the period becomes longer and the anchor stays, the first longer period becomes the anchor.
+    #: to now. If the period becomes longer and the anchor stays, the first longer period becomes the anchor. If a
+    #: change leaves less than a tenth of a period before the next boundary, that time joins the next period.
     anchor_time: Timestamp
     #: The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
     time_zone: str
@@ -2398,6 +2421,17 @@ class TransferCreditsRequest(TypedDict, total=False):
     grant: str
 
 
+class UndoVoidRequest(TypedDict, total=False):
+    wallet: str
+    #: Makes retries safe: requests with the same key take effect only once.
+    idempotency_key: str
+    #: The grant that was voided; see VoidGrantRequest.grant.
+    grant: str
+    #: If set, gives back this much of what partial voids have taken. Otherwise the grant must be void as a whole,
+    #: and its partial voids stand.
+    amount_minor: int
+
+
 class CommandError(TypedDict):
     #: The Connect code that the command would have failed with as a single call, such as "failed_precondition".
     code: str
@@ -2420,6 +2454,14 @@ class LimitChange(TypedDict):
     after: NotRequired[LimitUsage]
 
 
+class WalletChange(TypedDict):
+    """WalletChange is a wallet before and after a command.
+    """
+    #: Unset if the command creates the wallet.
+    before: NotRequired[Wallet]
+    after: NotRequired[Wallet]
+
+
 class PreviewResponse(TypedDict):
     #: The result that the command would have. Unset for a budget command that would succeed.
     result: NotRequired[CommandResult]
@@ -2432,6 +2474,8 @@ class PreviewResponse(TypedDict):
     events: List[Event]
     #: How many approvals the command would wait for if the caller sent it.
     approvals_required: int
+    #: Every wallet that the command would change, sorted by name.
+    wallets: List[WalletChange]
 
 
 class ExecuteResponse(TypedDict):
@@ -2513,6 +2557,8 @@ ApprovalOperation = Literal[
     "APPROVAL_OPERATION_CREATE_WALLET",
     # Move credits to another wallet. The rules for DEFUND and for FUND also apply.
     "APPROVAL_OPERATION_TRANSFER_CREDITS",
+    # Undo the void of a grant. The rules for FUND also apply, to what it gives back.
+    "APPROVAL_OPERATION_UNDO_VOID",
 ]
 
 

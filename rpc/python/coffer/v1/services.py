@@ -598,10 +598,12 @@ class CreditService(Service):
         grant: str,
         keep_spent: bool | None = None,
         amount_minor: int | None = None,
+        into_debt: bool | None = None,
     ) -> messages.VoidGrantResponse:
         """VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
         What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond
-        the debt cap. Credits that expired or were defunded are not taken again.
+        the debt cap. Credits that expired or were defunded are not collected, but the expired ones no longer count
+        as breakage.
 
         idempotency_key: Makes retries safe: requests with the same key take effect only once.
 
@@ -611,12 +613,42 @@ class CreditService(Service):
         priority or kinds.
 
         amount_minor: If set, takes back only this much of the unspent credits, and the grant stays valid.
+
+        into_debt: Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first,
+        then expired ones, and then spent ones, which become debt. It excludes keep_spent.
         """
         return self._unary("CreditService/VoidGrant", messages.VoidGrantResponse, {
             "wallet": wallet,
             "idempotency_key": idempotency_key,
             "grant": grant,
             "keep_spent": keep_spent,
+            "amount_minor": amount_minor,
+            "into_debt": into_debt,
+        })
+
+    def undo_void(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        grant: str,
+        amount_minor: int | None = None,
+    ) -> messages.UndoVoidResponse:
+        """UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the
+        void's debt is cancelled, and credits that have repaid it return too. What would have expired in the
+        meantime expires at once.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        grant: The grant that was voided; see VoidGrantRequest.grant.
+
+        amount_minor: If set, gives back this much of what partial voids have taken. Otherwise the grant must be
+        void as a whole, and its partial voids stand.
+        """
+        return self._unary("CreditService/UndoVoid", messages.UndoVoidResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "grant": grant,
             "amount_minor": amount_minor,
         })
 
@@ -675,7 +707,8 @@ class CreditService(Service):
         anchor_time: The start of one period. All periods start at its local time of day, and on its day, or the
         last day of a shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's
         current anchor, or to now. If the period becomes longer and the anchor stays, the first longer period
-        becomes the anchor.
+        becomes the anchor. If a change leaves less than a tenth of a period before the next boundary, that time
+        joins the next period.
 
         time_zone: The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
 
@@ -915,7 +948,8 @@ class CreditService(Service):
         expire_time: Timestamp | None = None,
         never_expires: bool | None = None,
     ) -> messages.ExtendGiftCardResponse:
-        """ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return.
+        """ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants
+        that last longer keep their end, unless all of them do.
 
         wallet: The card's wallet.
 
@@ -2170,6 +2204,7 @@ class ReservationService(Service):
         merge_wallets: messages.MergeWalletsRequest | None = None,
         extend_gift_card: messages.ExtendGiftCardRequest | None = None,
         transfer_credits: messages.TransferCreditsRequest | None = None,
+        undo_void: messages.UndoVoidRequest | None = None,
         approval_id: str | None = None,
     ) -> messages.PreviewResponse:
         """Preview returns the result that a command would have now, without writing anything. Use it for carts,
@@ -2179,7 +2214,7 @@ class ReservationService(Service):
 
         fund: The fields from fund to update are commands on a budget.
 
-        grant: The fields from grant to extend_gift_card are commands on a wallet.
+        grant: The fields from grant to undo_void are commands on a wallet.
 
         approval_id: Previews the command of this approval request.
         """
@@ -2201,6 +2236,7 @@ class ReservationService(Service):
             "merge_wallets": merge_wallets,
             "extend_gift_card": extend_gift_card,
             "transfer_credits": transfer_credits,
+            "undo_void": undo_void,
             "approval_id": approval_id,
         })
 

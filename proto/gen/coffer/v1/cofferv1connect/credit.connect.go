@@ -30,6 +30,8 @@ const (
 	CreditServiceGrantProcedure = "/coffer.v1.CreditService/Grant"
 	// CreditServiceVoidGrantProcedure is the procedure name of the CreditService's VoidGrant RPC.
 	CreditServiceVoidGrantProcedure = "/coffer.v1.CreditService/VoidGrant"
+	// CreditServiceUndoVoidProcedure is the procedure name of the CreditService's UndoVoid RPC.
+	CreditServiceUndoVoidProcedure = "/coffer.v1.CreditService/UndoVoid"
 	// CreditServiceUpdateGrantProcedure is the procedure name of the CreditService's UpdateGrant RPC.
 	CreditServiceUpdateGrantProcedure = "/coffer.v1.CreditService/UpdateGrant"
 	// CreditServiceSetPlanProcedure is the procedure name of the CreditService's SetPlan RPC.
@@ -95,6 +97,13 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("VoidGrant"),
 			Procedure:  CreditServiceVoidGrantProcedure,
+		}
+	})
+	creditServiceUndoVoidSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("UndoVoid"),
+			Procedure:  CreditServiceUndoVoidProcedure,
 		}
 	})
 	creditServiceUpdateGrantSpec = sync.OnceValue(func() connect.Spec {
@@ -254,8 +263,12 @@ type CreditServiceClient interface {
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
 	// VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
 	// What was spent of it is collected from the wallet's other credits, and the rest
-	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
+	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired
+	// ones no longer count as breakage.
 	VoidGrant(context.Context, *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error)
+	// UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the void's debt is
+	// cancelled, and credits that have repaid it return too. What would have expired in the meantime expires at once.
+	UndoVoid(context.Context, *v1.UndoVoidRequest) (*v1.UndoVoidResponse, error)
 	// UpdateGrant changes the expiry of a grant that has not expired.
 	UpdateGrant(context.Context, *v1.UpdateGrantRequest) (*v1.UpdateGrantResponse, error)
 	// SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change
@@ -277,7 +290,8 @@ type CreditServiceClient interface {
 	// SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
 	SellGiftCard(context.Context, *v1.SellGiftCardRequest) (*v1.SellGiftCardResponse, error)
-	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return.
+	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last
+	// longer keep their end, unless all of them do.
 	ExtendGiftCard(context.Context, *v1.ExtendGiftCardRequest) (*v1.ExtendGiftCardResponse, error)
 	// ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)
@@ -322,8 +336,12 @@ type CreditServiceHandler interface {
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
 	// VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
 	// What was spent of it is collected from the wallet's other credits, and the rest
-	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
+	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired
+	// ones no longer count as breakage.
 	VoidGrant(context.Context, *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error)
+	// UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the void's debt is
+	// cancelled, and credits that have repaid it return too. What would have expired in the meantime expires at once.
+	UndoVoid(context.Context, *v1.UndoVoidRequest) (*v1.UndoVoidResponse, error)
 	// UpdateGrant changes the expiry of a grant that has not expired.
 	UpdateGrant(context.Context, *v1.UpdateGrantRequest) (*v1.UpdateGrantResponse, error)
 	// SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change
@@ -345,7 +363,8 @@ type CreditServiceHandler interface {
 	// SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
 	SellGiftCard(context.Context, *v1.SellGiftCardRequest) (*v1.SellGiftCardResponse, error)
-	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return.
+	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last
+	// longer keep their end, unless all of them do.
 	ExtendGiftCard(context.Context, *v1.ExtendGiftCardRequest) (*v1.ExtendGiftCardResponse, error)
 	// ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)
@@ -381,6 +400,7 @@ func RegisterCreditServiceHandler(server *connect.Server, svc CreditServiceHandl
 		connect.Method{Spec: creditServiceCreateWalletSpec(), Handler: adapter.createWallet},
 		connect.Method{Spec: creditServiceGrantSpec(), Handler: adapter.grant},
 		connect.Method{Spec: creditServiceVoidGrantSpec(), Handler: adapter.voidGrant},
+		connect.Method{Spec: creditServiceUndoVoidSpec(), Handler: adapter.undoVoid},
 		connect.Method{Spec: creditServiceUpdateGrantSpec(), Handler: adapter.updateGrant},
 		connect.Method{Spec: creditServiceSetPlanSpec(), Handler: adapter.setPlan},
 		connect.Method{Spec: creditServiceEndPlanSpec(), Handler: adapter.endPlan},
@@ -417,6 +437,10 @@ func (UnimplementedCreditServiceHandler) Grant(context.Context, *v1.GrantRequest
 
 func (UnimplementedCreditServiceHandler) VoidGrant(context.Context, *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.VoidGrant is not implemented")
+}
+
+func (UnimplementedCreditServiceHandler) UndoVoid(context.Context, *v1.UndoVoidRequest) (*v1.UndoVoidResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.UndoVoid is not implemented")
 }
 
 func (UnimplementedCreditServiceHandler) UpdateGrant(context.Context, *v1.UpdateGrantRequest) (*v1.UpdateGrantResponse, error) {
@@ -522,6 +546,14 @@ func (c *creditServiceClient) Grant(ctx context.Context, req *v1.GrantRequest) (
 func (c *creditServiceClient) VoidGrant(ctx context.Context, req *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error) {
 	var res v1.VoidGrantResponse
 	if err := c.client.CallUnary(ctx, creditServiceVoidGrantSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *creditServiceClient) UndoVoid(ctx context.Context, req *v1.UndoVoidRequest) (*v1.UndoVoidResponse, error) {
+	var res v1.UndoVoidResponse
+	if err := c.client.CallUnary(ctx, creditServiceUndoVoidSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -719,6 +751,18 @@ func (h creditServiceHandler) voidGrant(ctx context.Context, _ connect.Spec, str
 		return err
 	}
 	res, err := h.svc.VoidGrant(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h creditServiceHandler) undoVoid(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UndoVoidRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UndoVoid(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,144 @@
+package ledger
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
+)
+
+// GrantVoids is what the receipt of a FUND records of its grant's voids, from store format 6 on.
+type GrantVoids struct {
+	// Reduced is what partial voids have taken, less what undos have given back.
+	Reduced int64
+	// Pooled is what the whole void has taken, if the grant has no lot of its own.
+	Pooled int64
+	// Scheduled is the grant, if the void has cancelled it before its start.
+	Scheduled *Plan
+}
+
+// undoVoid gives back what a grant's whole void took, or an amount of what its partial voids took.
+func undoVoid(v *BudgetView, c *Command) BudgetDecision {
+	w := v.beginWallet(c)
+	target := w.findGrant(v, c.Terms.Name)
+
+	give := w.undoWhole
+	if c.Amount != 0 {
+		give = w.undoAmount
+	}
+	value, r := give(&target, c)
+	if r != nil {
+		return BudgetDecision{Rejection: r}
+	}
+
+	w.book(EntryUndoVoid, c.ID)
+	w.markOrigin(&target)
+	moved, expired := w.sumEntries(EntryUndoVoid), -w.sumEntries(EntryBreakage)
+	if moved == 0 {
+		w.appendFunds(w.home, Entry{Type: EntryUndoVoid, RefersTo: target.seq, Cause: c.ID}, 0, false)
+	}
+
+	// A scheduled grant may have missed its start.
+	w.correlation = ""
+	w.renew()
+
+	d := w.voidDecision(v, c, &target, moved, expired)
+	d.prolonged = value
+	if d.Rejection == nil && w.home.Lots.Full() {
+		return walletFull("wallet", v.Budget)
+	}
+	return d
+}
+
+// undoWhole returns by how much the undo can raise what customers spend.
+func (w *walletTx) undoWhole(g *namedGrant, c *Command) (value int64, r *Rejection) {
+	if !g.isVoid() {
+		return 0, w.notVoid(g)
+	}
+
+	var recorded GrantVoids
+	if g.receipt != nil {
+		recorded = g.receipt.Voids
+		g.receipt.Voided, g.receipt.Voids = false, GrantVoids{Reduced: recorded.Reduced}
+	}
+
+	switch {
+	case recorded.Scheduled != nil:
+		return recorded.Scheduled.Amount, w.scheduleAgain(g, *recorded.Scheduled)
+	case recorded.Pooled > 0:
+		return w.lots.UndoPart([]*lots.Lot{w.poolOf(g)}, recorded.Pooled), nil
+	}
+
+	family := g.family
+	if g.root == nil {
+		family = w.lots.Named(g.wallet.name, g.name)
+	}
+	family = slices.DeleteFunc(family, func(l *lots.Lot) bool { return l.Claims().VoidedAt == 0 })
+	if len(family) == 0 {
+		return 0, grantStateRejection(c.Terms.Name, "was voided by an import or before store format 6, which cannot be undone", grantAgainAdvice)
+	}
+
+	for _, l := range family {
+		value += l.Claims().Whole.Amount + l.Expired
+		if !l.Collected { // the spent credits can return to a valid lot again
+			value += l.Allocated
+		}
+	}
+	w.lots.UndoVoid(family)
+	return value, nil
+}
+
+const grantAgainAdvice = "grant the amount again (coffer wallet grant)"
+
+func (w *walletTx) notVoid(g *namedGrant) *Rejection {
+	named := w.lots.Named(g.wallet.name, g.name)
+	if len(named) == 0 && g.receipt == nil {
+		return grantMissing(w.home.budget, g.name)
+	}
+	return grantStateRejection(g.name, "is not void", "to undo a partial void, give its amount (coffer wallet undo-void --amount)")
+}
+
+func (w *walletTx) scheduleAgain(g *namedGrant, p Plan) *Rejection {
+	switch {
+	case w.home.budget.State == BudgetClosed:
+		return refuseWallet(w.home.budget, " is CLOSED", grantAgainAdvice)
+	case g.wallet != w.home:
+		return grantStateRejection(g.name, "was scheduled in a wallet that has been merged", grantAgainAdvice)
+	case !p.Ends.IsZero() && !p.Ends.After(w.now):
+		return grantStateRejection(g.name, "was voided before its start, and would have expired by now", grantAgainAdvice)
+	}
+
+	g.seq = p.Current.Seq
+	w.home.state()
+	return w.home.addPlan(p)
+}
+
+// undoAmount gives back an amount of what partial voids have taken of a grant.
+func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, _ *Rejection) {
+	reduced, limit := w.homeFirst(w.lots.Named(g.wallet.name, g.name)), c.Amount
+	if len(reduced) == 0 && g.receipt == nil {
+		return 0, grantMissing(w.home.budget, g.name)
+	}
+
+	pool := w.poolOf(g)
+	if pool != nil {
+		reduced, limit = []*lots.Lot{pool}, min(limit, g.receipt.Voids.Reduced)
+	}
+	reduced = slices.DeleteFunc(reduced, func(l *lots.Lot) bool { return l.Claims().Partial.Amount == 0 })
+
+	// A pool is never void itself, so the receipt passes the amount on to the grant's whole void.
+	given, passesOn := limit, pool != nil && g.isVoid()
+	if passesOn {
+		g.receipt.Voids.Pooled += given
+	} else {
+		given = w.lots.UndoPart(reduced, limit)
+	}
+
+	if given < c.Amount {
+		return 0, &Rejection{
+			Code: InsufficientBudget, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(given), Requested: c.Amount, Available: given,
+			Message: "exceeds what partial voids have taken of grant " + Excerpt(g.name), Instead: "give back less, or no amount to undo a whole void",
+		}
+	}
+	g.recordReduction(-given, pool != nil)
+	return given, nil
+}
