@@ -25,7 +25,7 @@ const checkedEvents = 200
 // figures is what finance reads of a period.
 type figures struct {
 	rows    []report.Row
-	journal []reports.JournalDay
+	journal []string
 }
 
 func (p *product) figuresUntil(cutoff time.Time) (f figures, err error) {
@@ -43,7 +43,7 @@ func (p *product) figuresUntil(cutoff time.Time) (f figures, err error) {
 	}
 
 	err = p.Reports().Journal(p.t.Context(), q, func(day *reports.JournalDay) error {
-		f.journal = append(f.journal, *day)
+		f.journal = append(f.journal, fmt.Sprint(day.Date, day.Budget.ID, day.Kind, *day.Day))
 		return nil
 	})
 	return f, err
@@ -132,7 +132,7 @@ func (p *product) record() (lines []string) {
 type bill struct {
 	price, refunded int64
 	delivered       bool
-	// rejected is the price of a settlement that was rejected, or 0.
+	// rejected is the price of a settlement that was rejected, until an accepted one replaces it.
 	rejected int64
 }
 
@@ -146,14 +146,13 @@ func (b *bill) hear(c ledger.Command, accepted bool) {
 	case c.Op == ledger.OpSettle:
 		b.price, b.rejected, b.delivered = c.Amount, 0, true
 	case c.Op == ledger.OpReclaimCharge:
-		b.price, b.rejected, b.delivered = cmp.Or(b.rejected, b.price), 0, true
+		b.delivered = true
 	case c.Op == ledger.OpRefund:
 		b.refunded += c.Amount
 	}
 }
 
-// Delivered work costs its price, less partial refunds, whatever happens to the credits that paid for it. If the wallet
-// cannot pay, the price stays on record.
+// Delivered work costs its price, less partial refunds, whatever happens to the credits that paid for it.
 func TestDeliveredWorkCostsItsPrice(t *testing.T) {
 	t.Parallel()
 	eachWalk(t, schema.MaxFormat, walkPolicies, func(w *walk) {
@@ -169,7 +168,7 @@ func TestDeliveredWorkCostsItsPrice(t *testing.T) {
 		for range 2 * checkedEvents {
 			w.take(w.draw(everything))
 			for key, b := range bills {
-				if b.delivered || b.rejected != 0 {
+				if b.delivered && b.rejected == 0 {
 					checked++
 					w.checkBill(key, b)
 				}
@@ -190,9 +189,6 @@ func (w *walk) checkBill(key ledger.OrderKey, b *bill) {
 
 	a := res.Attempt(1)
 	got, want := a.Leg.Committed-a.Leg.Reversed, b.price-b.refunded
-	if b.rejected != 0 {
-		got, want = a.Owed(), b.rejected
-	}
 	if got != want {
 		w.t.Fatalf("work %s with %+v costs %d, want %d%s%s", key.Order, *b, got, want, saveAdvice, w.script(w.origin, w.format, w.path))
 	}

@@ -62,7 +62,11 @@ func (x *search) detours(from *position) (all []*position) {
 		add(e, model.Event{Kind: model.UndoVoid, Lot: e.Lot})
 	}
 	for _, e := range s.Targets(voidIntoDebt) {
-		add(e, model.Event{Kind: model.UndoPart, Lot: e.Lot, Amount: e.Amount})
+		// An undo names no void. Beside earlier partial voids, it may give back what they took in another wallet.
+		sameGrant := func(other model.Event) bool { return other.Lot == e.Lot }
+		if !slices.ContainsFunc(s.Targets(undoPart), sameGrant) {
+			add(e, model.Event{Kind: model.UndoPart, Lot: e.Lot, Amount: e.Amount})
+		}
 	}
 	if !slices.ContainsFunc(from.path, involvesSecond) {
 		add(merge)

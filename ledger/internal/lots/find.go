@@ -124,10 +124,12 @@ func (t *Tx) Named(wallet, name string) (found []*Lot) {
 	return found
 }
 
-// Names returns the names of the grants whose lots are in a wallet's row. It reads nothing.
+// Names returns the names of the grants that a wallet has received itself, and whose lots are in its row. It reads nothing.
 func (t *Tx) Names(wallet string) (names []string) {
 	for _, l := range t.account(wallet).lots {
-		names = append(names, l.Grant)
+		if l.Root.Wallet == wallet {
+			names = append(names, l.Grant)
+		}
 	}
 	return names
 }

@@ -104,8 +104,10 @@ func validGrantEntry(e *schema.RawEntry) bool {
 	switch {
 	case e.Delta != (ledger.Balances{Funded: n, Available: n}):
 		return false
-	case e.Kind == ledger.EntryIssue, e.Kind == ledger.EntryUndoVoid:
+	case e.Kind == ledger.EntryIssue:
 		return n >= 0
+	case e.Kind == ledger.EntryUndoVoid: // expired credits that it restores may leave their grant, to repay debt
+		return n >= 0 || e.RefersTo != 0
 	case e.Kind == ledger.EntryVoid:
 		return n <= 0
 	case e.Kind == ledger.EntrySchedule:

@@ -96,7 +96,7 @@ func (s *State) detach(list *[]Unit, path []Unit) {
 }
 
 // receive is rule 4: what returns to an expired lot expires, unless it rolls over or gets its one grace. graces holds
-// the children that this return has made.
+// the children that this return has made, with their parents. Successive units of one lot share a child.
 func (s *State) receive(p *Part, graces map[int]int) {
 	u := p.last()
 	l := s.lot(u.Lot)
@@ -107,12 +107,12 @@ func (s *State) receive(p *Part, graces map[int]int) {
 		return
 	}
 
-	if graces[u.Lot] == 0 {
+	if graces[len(s.Lots)] != u.Lot {
 		child := s.childOf(u.Lot)
 		child.Graced, child.Ends, child.Moment = true, s.Today+grace, len(s.Lots)-len(graces)
-		graces[u.Lot] = s.addLot(child)
+		graces[s.addLot(child)] = u.Lot
 	}
-	p.Into = graces[u.Lot]
+	p.Into = len(s.Lots)
 	s.lot(p.Into).Unspent++
 	s.lot(p.Into).InGrace++
 }
