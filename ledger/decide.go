@@ -69,6 +69,7 @@ func decideOnAttempt(v *View, c *Command) Decision {
 	switch c.Op {
 	case OpCommit, OpSettle:
 		d := commit(v, c, a)
+		d = recordUnpaid(v, c, a, d)
 		d = requote(v, c, a, d)
 		return applyEditQuote(c, d)
 	case OpRefund:

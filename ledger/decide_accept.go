@@ -28,7 +28,7 @@ func accept(v *View, c *Command, ch change) Decision {
 	scratch.attempt = ch.attempt
 	a := &scratch.attempt
 
-	if r := checkReceiptLimit(v.Row, c, a); r != nil {
+	if r := checkReceiptLimit(v.Row, c, a); r != nil && !v.reclaiming { // collectUnpaid has its own limit
 		return reject(r)
 	}
 
@@ -68,18 +68,34 @@ func accept(v *View, c *Command, ch change) Decision {
 
 // checkAddedUsage rejects a command that takes the attempt a beyond a limit. counts is the result of [limitDeltas].
 func checkAddedUsage(v *View, c *Command, a *Attempt, counts []int64) *Rejection {
-	// A new attempt has passed checkLimits, and delivered work is charged even if a limit is exhausted.
-	delivered := c.Op == OpReclaimCharge || v.reclaiming
-	if c.Op.Opens() || delivered {
+	if c.Op.Opens() || v.reclaiming { // a new attempt has passed checkLimits
 		return nil
 	}
 
-	r := checkUsage(v.Limits, counts, a.Attributes, v.Now)
+	stored, checked := v.Row.Attempt(a.Number), slices.Clone(counts)
+	for i := range checked {
+		if c.PassesLimit(stored, &a.Uses[i]) {
+			checked[i] = 0
+		}
+	}
+
+	r := checkUsage(v.Limits, checked, a.Attributes, v.Now)
 	if r != nil {
-		r.State, r.Attempt = v.Row.Attempt(a.Number).State.String(), a.Number
+		r.State, r.Attempt = stored.State.String(), a.Number
 		r.Instead = "request less, or retry the command once the limit has room"
 	}
 	return r
+}
+
+// PassesLimit reports whether c counts against the limit of u even if that is exhausted. a is the attempt before c.
+// Limits stop new work, so of delivered work they can reject only an amount above its hold.
+func (c *Command) PassesLimit(a *Attempt, u *Use) bool {
+	if c.Op != OpSettle {
+		return c.Op == OpReclaimCharge
+	}
+
+	withinHold := c.Amount <= a.Leg.Held+a.Returned()
+	return withinHold || !u.Money
 }
 
 // pay gives the entry of d its Seq and balances. For a wallet, it also decides which credits pay or return.

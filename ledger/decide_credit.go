@@ -88,8 +88,8 @@ func refund(v *View, c *Command, a *Attempt) Decision {
 // again, which may put the wallet in debt. If the charge is still committed, it writes only a receipt, which blocks
 // later refunds. A rejected settlement has stated the cost, so that is collected instead of the hold.
 func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
-	if settle := unpaidSettlement(v, c, a); settle != nil {
-		return collectUnpaid(v, c, settle, a)
+	if owed := a.OwedSettlements(); len(owed) > 0 {
+		return collectUnpaid(v, c, a, owed)
 	}
 
 	switch a.State {

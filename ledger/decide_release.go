@@ -92,6 +92,7 @@ func endHold(v *View, c *Command, a *Attempt, entry EntryType, to State) Decisio
 	if a.hasCommit() { // what was spent stays spent
 		next.State = refundState(&next.Leg)
 	}
+	next.openUnpaidCase()
 
 	return accept(v, c, change{attempt: next, entry: entry, amount: held, delta: Balances{Available: held, Reserved: -held}})
 }

@@ -96,7 +96,7 @@ func checkExcess(v *View, c *Command, a *Attempt, excess int64) *Decision {
 
 	d := checkDebtCap(v, a, excess)
 	if d != nil {
-		d.Attempt = nil // the hold stays and can be settled for less, so no case opens
+		d.Attempt = nil // the hold stays and can be settled for less, so no case opens yet
 	}
 	return d
 }
@@ -122,23 +122,23 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 	}
 
 	if v.Budget.Policy.LateCommit == LateReclaim {
-		return recordUnpaid(v, c, a, spendLate(v, c, a, amount))
+		return spendLate(v, c, a, amount)
 	}
-
-	d := refuseLate(v, a, true)
-	if checkLateAmount(v, c, a, amount) != nil { // no repair could collect it
-		return d
-	}
-	return recordUnpaid(v, c, a, d)
+	return refuseLate(v, a, true)
 }
 
 // checkLateAmount rejects a late commit or settlement of more than its hold allowed.
 func checkLateAmount(v *View, c *Command, a *Attempt, amount int64) *Rejection {
+	// The price that a reclaim collects may be any. Below store format 6, the audit of an older node would reject that.
+	if v.reclaiming && v.atLeast(6) {
+		return nil
+	}
+
 	limit, message := a.Leg.Lapsed, "exceeds the amount that expired"
 	if limit == 0 && c.Op == OpSettle {
 		limit, message = a.Returned(), "exceeds the amount that was released"
 	}
-	if settlesIntoDebt(v, c) {
+	if limit > 0 && settlesIntoDebt(v, c) {
 		limit = addCapped(limit, v.Budget.Policy.OverCommit.Limit(a.Leg.Amount))
 	}
 

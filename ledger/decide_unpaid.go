@@ -1,78 +1,175 @@
 package ledger
 
-// UnpaidSettlement is a Settle that arrived after its hold had ended, and was rejected with a case. Only it says what the
-// work cost, since a hold is an estimate.
+import "slices"
+
+// UnpaidSettlement is a Settle that was rejected. Only it says what the work cost, since a hold is an estimate.
 type UnpaidSettlement struct {
 	ID      string
 	Amount  int64
 	Partial bool
 }
 
-// Owed returns the amount of [Attempt.Unpaid]. It is 0 once that settlement has been accepted or voided, or a final one
-// has replaced it.
-func (a *Attempt) Owed() int64 {
+// RejectedSettlements returns the settlements that the attempt has recorded, even if they were paid since. A final one
+// comes last.
+func (a *Attempt) RejectedSettlements() []UnpaidSettlement {
 	if a.Unpaid == nil {
-		return 0
+		return nil
 	}
-
-	decided := a.receipt(OpSettle, a.Unpaid.ID) != nil
-	if decided || a.Returned() == 0 {
-		return 0
-	}
-	return a.Unpaid.Amount
+	return append(slices.Clone(a.UnpaidParts), *a.Unpaid)
 }
 
-// recordUnpaid adds c to its attempt if it is a late settlement that d rejects with a case.
+// undecidedSettlements returns the rejected settlements that have been neither accepted nor voided since.
+func (a *Attempt) undecidedSettlements() []UnpaidSettlement {
+	decided := func(s UnpaidSettlement) bool { return a.receipt(OpSettle, s.ID) != nil }
+	return slices.DeleteFunc(a.RejectedSettlements(), decided)
+}
+
+// OwedSettlements returns the rejected settlements that a ReclaimCharge collects. There are none while the hold lasts,
+// because the caller can still settle for less, or once the work has been charged its final price.
+func (a *Attempt) OwedSettlements() []UnpaidSettlement {
+	if a.Unpaid == nil || !a.lacksFinalPrice() {
+		return nil
+	}
+	return a.undecidedSettlements()
+}
+
+// Owed returns the sum of [Attempt.OwedSettlements].
+func (a *Attempt) Owed() (sum int64) {
+	for _, s := range a.OwedSettlements() {
+		sum = addCapped(sum, s.Amount)
+	}
+	return sum
+}
+
+// lacksFinalPrice reports whether the hold was released or has expired, and neither a final settlement nor a reclaim of
+// the hold has followed.
+func (a *Attempt) lacksFinalPrice() (ended bool) {
+	for i := range a.Receipts {
+		rc := &a.Receipts[i]
+		hasEntry := rc.Outcome.Seq != 0
+
+		switch {
+		case !hasEntry:
+		case rc.Op == OpRelease, rc.Op == OpExpire:
+			ended = true
+		case rc.Op == OpReclaimCharge, rc.Op == OpSettle && !rc.Partial():
+			return false
+		}
+	}
+	return ended
+}
+
+// recordUnpaid adds c to its attempt if it is a settlement that d rejects, for whatever reason. A case opens at once if
+// the hold has ended, and otherwise when it ends; see [Attempt.openUnpaidCase].
 func recordUnpaid(v *View, c *Command, a *Attempt, d Decision) Decision {
-	hasCase := d.Rejection != nil && (d.Rejection.Code == DebtCapReached || d.Rejection.Code == LateCommitCase)
-	if !hasCase || c.Op != OpSettle || c.Amount == 0 || !v.atLeast(5) {
+	if c.Op != OpSettle || d.Rejection == nil {
 		return d
 	}
 
-	unpaid := UnpaidSettlement{ID: c.ID, Amount: c.Amount, Partial: c.Partial}
-	if a.Unpaid != nil && *a.Unpaid == unpaid {
+	holdEnded := a.Returned() > 0
+	awaitsSettlement := holdEnded || a.State == StateReserved
+
+	// The audit of a release with store format 5 takes a case without an amount for a mistake.
+	storable := v.atLeast(6) || v.atLeast(5) && c.Amount > 0
+	if !awaitsSettlement || !storable {
 		return d
 	}
 
 	next := *a
-	next.CaseOpened = true
-	next.Unpaid = &unpaid
-	d.Attempt = &next
+	added := next.addUnpaid(UnpaidSettlement{ID: c.ID, Amount: c.Amount, Partial: c.Partial}, v.atLeast(6))
+	next.CaseOpened = a.CaseOpened || holdEnded
+	if added || next.CaseOpened != a.CaseOpened {
+		d.Attempt = &next
+	}
 	return d
 }
 
-// unpaidSettlement returns the settlement that the ReclaimCharge c must collect. It returns nil if there is none, or if
-// what is left of the hold no longer allows it.
-func unpaidSettlement(v *View, c *Command, a *Attempt) *Command {
-	if a.Owed() == 0 {
-		return nil
+// addUnpaid records s, and reports whether that has changed the attempt. Partial settlements add up, whereas a final one
+// corrects the previous final one. Without keepOthers, s replaces them all.
+func (a *Attempt) addUnpaid(s UnpaidSettlement, keepOthers bool) bool {
+	all := a.RejectedSettlements()
+	if slices.Contains(all, s) {
+		return false
 	}
 
-	settle := *c
-	settle.Op, settle.ID = OpSettle, a.Unpaid.ID
-	settle.Amount, settle.Partial = a.Unpaid.Amount, a.Unpaid.Partial
-	if checkLateAmount(v, &settle, a, settle.Amount) != nil {
-		return nil
+	all = slices.DeleteFunc(all, func(old UnpaidSettlement) bool {
+		bothFinal := !old.Partial && !s.Partial
+		return !keepOthers || old.ID == s.ID || bothFinal
+	})
+	if s.Partial && len(all) >= MaxRepeats { // a hold cannot be settled in more parts either
+		return false
 	}
-	return &settle
+
+	position := len(all)
+	if position > 0 && !all[position-1].Partial {
+		position--
+	}
+	all = slices.Insert(all, position, s)
+
+	last := len(all) - 1
+	a.UnpaidParts, a.Unpaid = nil, &all[last]
+	if last > 0 {
+		a.UnpaidParts = all[:last:last]
+	}
+	return true
 }
 
-// collectUnpaid runs a settlement for the ReclaimCharge c, whatever the limits and the LateCommit policy. The settlement
-// gets its own receipt, so that its caller's retry is a replay. c itself then moves no money.
-func collectUnpaid(v *View, c, settle *Command, a *Attempt) Decision {
-	if v.Row.receipts()+2 > MaxRowReceipts {
+// openUnpaidCase is called when a hold ends. It opens the case of the settlements that were rejected while the hold
+// lasted, or forgets them if all were accepted or voided afterwards.
+func (a *Attempt) openUnpaidCase() {
+	if len(a.undecidedSettlements()) > 0 {
+		a.CaseOpened = true
+		return
+	}
+	a.UnpaidParts, a.Unpaid = nil, nil
+}
+
+// collectUnpaid runs the first of the owed settlements for the ReclaimCharge c. Only the debt cap can stop it. The
+// settlement gets its own receipt, so that its caller's retry is a replay. c itself moves no money, and gets its receipt
+// with the last one.
+func collectUnpaid(v *View, c *Command, a *Attempt, owed []UnpaidSettlement) Decision {
+	if v.Row.receipts()+len(owed)+1 > MaxRowReceipts {
 		return reject(&Rejection{
 			Code: OperationLimit, Field: "operation", Value: c.Op.String(), State: a.State.String(), Attempt: a.Number,
 			Message: "exceeds the limit of operations", Instead: "send the settlement again",
 		})
 	}
 
+	settle := *c
+	settle.Op, settle.ID = OpSettle, owed[0].ID
+	settle.Amount, settle.Partial = owed[0].Amount, owed[0].Partial
+
+	isLast := len(owed) == 1
+	if !isLast {
+		if d := checkCollectable(v, &settle, a); d != nil {
+			return *d
+		}
+	}
+
 	reclaiming := *v
 	reclaiming.reclaiming = true
 
-	d := spendLate(&reclaiming, settle, a, settle.Amount)
-	if d.Entry != nil {
+	d := spendLate(&reclaiming, &settle, a, settle.Amount)
+	switch {
+	case d.Entry == nil:
+	case isLast:
 		d.Result = addReceiptWithoutEntry(v, c, d.Attempt)
+	default:
+		d.Continues = true
 	}
 	return d
+}
+
+// checkCollectable returns a decision unless the wallet can pay for all owed settlements, so that a rejected
+// ReclaimCharge has collected none.
+func checkCollectable(v *View, settle *Command, a *Attempt) *Decision {
+	if h := v.Row.holder(a.Number); h != nil {
+		return &Decision{Rejection: holdsMoneyRejection(h)}
+	}
+
+	v, r := v.takingBack(settle, a, a.Owed())
+	if r != nil {
+		return &Decision{Rejection: r}
+	}
+	return checkDebtCap(v, a, a.Owed())
 }

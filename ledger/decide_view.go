@@ -130,6 +130,8 @@ type Decision struct {
 	Lots *WalletChanges
 	// Amends is set if writing Attempt must set [Reservation.Amended].
 	Amends bool
+	// Continues is set if the command has more to do. The store applies the decision, and calls Decide again.
+	Continues bool
 }
 
 // accepted reports whether the decision is complete and no rejection.

@@ -59,6 +59,8 @@
 //     work (Reclaim, late Settle) may overdraw the wallet by up to Policy.DebtCap, so that its cost shows as debt
 //     instead of going unpaid. Beyond the cap, the command is rejected (DEBT_CAP) and one case is opened.
 //     With Policy.SettleIntoDebt, the cap also applies to a settlement above its hold, which stays held if rejected.
+//   - Limits stop new work, so a settlement within its hold passes them, even a late one. Whatever rejects a settlement,
+//     its price is recorded, and a case opens once the hold has ended. A Reclaim then charges that price, not the hold.
 //   - A wallet has one bucket and no reversal sink. A refund to a closed wallet stays there and can be defunded.
 //
 // # Grants

@@ -86,6 +86,9 @@ func (w *world) do(c Command) Decision {
 		w.t.Fatalf("%s still needs %d", c.Op, d.Need)
 	}
 	w.apply(&d)
+	if d.Continues {
+		return w.do(c)
+	}
 	return d
 }
 
@@ -222,7 +225,8 @@ func (w *world) refused(code Code, c Command) *Rejection {
 	if len(w.entries) != before {
 		w.t.Errorf("a refused %s wrote an entry", c.Op)
 	}
-	if d.Attempt != nil && !d.Rejection.Code.Info().Recorded && !d.Attempt.CaseOpened && (c.Op != OpRelease || d.Attempt.Withdrawal() == nil) {
+	recordsPrice := c.Op == OpSettle && d.Attempt != nil && d.Attempt.Unpaid != nil
+	if d.Attempt != nil && !recordsPrice && !d.Rejection.Code.Info().Recorded && !d.Attempt.CaseOpened && (c.Op != OpRelease || d.Attempt.Withdrawal() == nil) {
 		w.t.Errorf("a refused %s changed the row", c.Op)
 	}
 	return d.Rejection

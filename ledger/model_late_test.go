@@ -1,6 +1,9 @@
 package ledger
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
 
 // billsLateWork reports whether a released hold can be settled, and a rejected settlement is remembered.
 func (m *model) billsLateWork() bool { return m.wallet && m.w.format > format4 }
@@ -19,11 +22,11 @@ func (m *model) commitLate(r *modelRow, c *Command, a *modelAttempt) Code {
 		return OverCommitRefused
 	}
 
-	code := m.spend(r, c, a, amount)
-	if code == DebtCapReached && m.billsLateWork() {
-		a.unpaid = c
-	}
-	if code != "" {
+	return m.spendLate(r, c, a, amount)
+}
+
+func (m *model) spendLate(r *modelRow, c *Command, a *modelAttempt, amount int64) Code {
+	if code := m.spend(r, c, a, amount); code != "" {
 		return code
 	}
 
@@ -32,18 +35,47 @@ func (m *model) commitLate(r *modelRow, c *Command, a *modelAttempt) Code {
 	if !c.Partial {
 		a.lapsed, a.released = 0, 0
 	}
-	if a.unpaid != nil && a.unpaid.ID == c.ID {
-		a.unpaid = nil
-	}
 	return ""
 }
 
-// collectUnpaid runs a rejected settlement again, whose own retry is then a replay.
-func (m *model) collectUnpaid(r *modelRow, a *modelAttempt) Code {
-	settle := a.unpaid
-	code := m.commitLate(r, settle, a)
-	if code == "" {
-		m.done[doneKey(settle)] = modelDone{request: string(settle.Canonical())}
+// settle runs a settlement, and remembers it if it is rejected.
+func (m *model) settle(r *modelRow, c *Command, a *modelAttempt) Code {
+	awaited := m.billsLateWork() && (a.state == StateReserved || m.lateLimit(a) > 0)
+	code := m.commit(r, c, a)
+	if !awaited {
+		return code
+	}
+
+	a.unpaid = slices.DeleteFunc(a.unpaid, func(old *Command) bool {
+		if code == "" {
+			return old.ID == c.ID || !c.Partial
+		}
+		return old.ID == c.ID || !old.Partial && !c.Partial || m.w.format < 6
+	})
+	if code != "" {
+		a.unpaid = append(a.unpaid, c)
 	}
 	return code
+}
+
+// collectUnpaid runs the rejected settlements again, all or none. Their own retries are then replays.
+func (m *model) collectUnpaid(r *modelRow, a *modelAttempt) Code {
+	all := Command{Attempt: a.unpaid[0].Attempt, Partial: true}
+	for _, settle := range a.unpaid {
+		all.Amount += settle.Amount
+		all.Partial = all.Partial && settle.Partial
+	}
+
+	if m.w.format < 6 && all.Amount > m.lateLimit(a) {
+		return OverCommitRefused
+	}
+	if code := m.spendLate(r, &all, a, all.Amount); code != "" {
+		return code
+	}
+
+	for _, settle := range a.unpaid {
+		m.done[doneKey(settle)] = modelDone{request: string(settle.Canonical())}
+	}
+	a.unpaid = nil
+	return ""
 }

@@ -24,7 +24,7 @@ func (m *model) decide(r *modelRow, c *Command) Code {
 		if !held {
 			return IllegalState
 		}
-		a.released = a.held
+		a.released, a.holdEnded = a.held, true
 		m.lapse(a, StateReleased)
 	case OpExpire:
 		if !held {
@@ -33,10 +33,12 @@ func (m *model) decide(r *modelRow, c *Command) Code {
 		if m.w.now.Before(a.expires) {
 			return NotDue
 		}
-		a.lapsed = a.held
+		a.lapsed, a.holdEnded = a.held, true
 		m.lapse(a, StateExpired)
-	case OpCommit, OpSettle:
+	case OpCommit:
 		return m.commit(r, c, a)
+	case OpSettle:
+		return m.settle(r, c, a)
 	case OpReclaim:
 		return m.reclaim(r, c, a)
 	case OpRefund:
@@ -215,7 +217,7 @@ func (m *model) reclaim(r *modelRow, c *Command, a *modelAttempt) Code {
 }
 
 func (m *model) success(r *modelRow, c *Command, a *modelAttempt) Code {
-	if a.unpaid != nil && a.unpaid.Amount <= m.lateLimit(a) {
+	if len(a.unpaid) > 0 && a.holdEnded {
 		return m.collectUnpaid(r, a)
 	}
 

@@ -20,7 +20,8 @@ type modelAttempt struct {
 	released                                  int64 // excludes reclaimed amounts
 	expires, limit                            time.Time
 	delivered                                 bool
-	unpaid                                    *Command // a late settlement that the debt cap has rejected
+	unpaid                                    []*Command // the rejected settlements
+	holdEnded                                 bool       // by a release or an expiry
 	quote                                     *Quote
 	paid, back                                [][]int64 // by line and funder
 	quoted                                    []int64   // quoted amount per cell

@@ -69,8 +69,10 @@ type Attempt struct {
 	CommitSeq uint64
 	// Overdrawn is the part of the held and spent amounts that took a wallet into debt. It requires store format 4.
 	Overdrawn int64
-	// Unpaid is the last late settlement that was rejected with a case, or nil. It requires store format 5.
+	// Unpaid is the last of [Attempt.RejectedSettlements], or nil. It requires store format 5.
 	Unpaid *UnpaidSettlement
+	// UnpaidParts holds the partial settlements before Unpaid. It requires store format 6.
+	UnpaidParts []UnpaidSettlement
 	// Charge records which of a wallet's credits pay for the attempt, or is nil. It requires store format 5.
 	Charge      *lots.Charge
 	Correlation string
@@ -125,8 +127,8 @@ func (r *Reservation) receipts() int {
 func (r *Reservation) size() (n int) {
 	for i := range r.Attempts {
 		a := &r.Attempts[i]
-		if a.Unpaid != nil {
-			n += len(a.Unpaid.ID) + 16
+		for _, s := range a.RejectedSettlements() {
+			n += len(s.ID) + 16
 		}
 		n += len(a.Correlation) + len(canonicalAttributes(a.Attributes)) + a.Charge.Size() + 64
 		for j := range a.Uses {

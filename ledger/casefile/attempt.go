@@ -21,8 +21,8 @@ func SubjectOf(k ledger.OrderKey, attempt uint32) string {
 }
 
 // OfAttempt returns the case for an attempt whose money the ledger refused to take and has not taken since. That
-// happens when a commit arrives too late, or when delivered work exceeds a wallet's debt limit. OfAttempt returns nil
-// for any other attempt.
+// happens when a commit arrives too late, when a settlement is rejected, or when delivered work exceeds a wallet's debt
+// limit. OfAttempt returns nil for any other attempt.
 func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	if a == nil || !a.CaseOpened {
 		return nil
@@ -36,14 +36,15 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 		c.Kind, format = UnpaidWork, "work was delivered, and its cost of %s exceeds the wallet's debt limit"
 		switch {
 		case a.Unpaid != nil:
-			c.Amount = a.Owed()
+			c.Amount, format = a.Owed(), "work was delivered, and its settlement of %s was rejected"
 		case a.State == ledger.StateReversed:
 			c.Amount = a.Leg.Reversed
 		case a.State == ledger.StateReleased:
 			c.Amount = a.Leg.Amount
 		}
 	}
-	if c.Amount == 0 && (!a.ZeroCost() || a.Paid()) {
+	owesFreeWork := a.ZeroCost() && !a.Paid() || len(a.OwedSettlements()) > 0
+	if c.Amount == 0 && !owesFreeWork {
 		return nil
 	}
 	c.Evidence = fmt.Sprintf(format, money.Text(c.Amount, c.Currency))

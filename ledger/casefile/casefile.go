@@ -67,7 +67,7 @@ const (
 
 // Kinds raised by other components.
 const (
-	UnpaidWork    Kind = iota + 64 // the cost of delivered work exceeds the wallet's debt cap
+	UnpaidWork    Kind = iota + 64 // the ledger has refused to charge for delivered work
 	FactException                  // a fact could not be applied
 	DeadLetters                    // a queue has tasks that failed permanently
 	EventsParked                   // a sink's receiver rejects events

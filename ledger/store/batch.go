@@ -52,6 +52,8 @@ type batch struct {
 	applying bool
 	// owesGrant has the same effect between the payment and the grant of a redemption.
 	owesGrant bool
+	// continuing is set after a decision with [ledger.Decision.Continues], until its command ends.
+	continuing bool
 	// dryRun is set for previews, which write nothing and need no approval.
 	dryRun bool
 	// only, if not nil, makes a dry run stop at the first step in any other budget.

@@ -94,6 +94,9 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 				b.write(c, row, bucket, sink, &d, out)
 			}
 			merged.Settle(d.Attempt, b.actor(c))
+			if err == nil && d.Continues {
+				return b.continueCommand(c, row, fence, out)
+			}
 			return err
 		}
 		if err != nil {
@@ -103,11 +106,21 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 	return &ledger.Rejection{Code: ledger.Internal, Message: "the command could not be decided"}
 }
 
+// continueCommand decides the rest of a command, whose approval has covered all of it.
+func (b *batch) continueCommand(c *ledger.Command, row *rows.Row, fence uint64, out *Applied) error {
+	b.continuing = true
+	defer func() { b.continuing = false }()
+
+	return b.decide(c, row, fence, out)
+}
+
 // finalizeDecision applies approval rules and format checks to a decision, adds details to its rejection, and updates
 // its cases.
 func (b *batch) finalizeDecision(c *ledger.Command, v *ledger.View, d *ledger.Decision) error {
-	if err := b.review.AdmitBenefit(c, v, d); err != nil {
-		return err
+	if !b.continuing {
+		if err := b.review.AdmitBenefit(c, v, d); err != nil {
+			return err
+		}
 	}
 	addCurrency(d.Rejection, v.Budget)
 	b.clarifyRejection(d.Rejection, c, v)

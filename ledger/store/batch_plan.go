@@ -242,6 +242,7 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 		}
 	}
 	b.prefetchRetakes(cmds)
+	b.prefetchSettlements(cmds)
 	b.prefetchRefundedCards(cmds)
 	if last == nil {
 		return nil
@@ -291,6 +292,25 @@ func (b *batch) prefetchRetakes(cmds []*ledger.Command) {
 					b.prefetchUses(a)
 				}
 			}
+		}
+	}
+}
+
+// prefetchSettlements issues the reads that settlements and reclaims need if they take more than is still held.
+func (b *batch) prefetchSettlements(cmds []*ledger.Command) {
+	for _, c := range cmds {
+		if c.Op != ledger.OpSettle && c.Op != ledger.OpReclaimCharge {
+			continue
+		}
+
+		a := b.rows.Reservation(c.Key).Attempt(c.Attempt)
+		if a == nil || len(a.Uses) == 0 {
+			continue
+		}
+
+		aboveHold := a.State == ledger.StateReserved && c.Amount > a.Leg.Held
+		if aboveHold || a.Returned() > 0 {
+			b.prefetchUses(a)
 		}
 	}
 }

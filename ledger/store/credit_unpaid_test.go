@@ -142,7 +142,8 @@ func TestProposedReclaimShowsTheSettlement(t *testing.T) {
 	b := newAcme(t)
 	b.Must(job(ledger.OpHold, "j", 80))
 	b.endHold(ledger.OpExpire)
-	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 60))
+	b.Refused(ledger.DebtCapReached, partialSettlement("a", 60))
+	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 40))
 	b.Must(onBudget(ledger.OpFund, "acme", "more", 100))
 
 	reclaim := job(ledger.OpReclaimCharge, "j", 0)
@@ -154,11 +155,11 @@ func TestProposedReclaimShowsTheSettlement(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if request.Amount != 60 {
-		t.Errorf("the request is for %d, want 60", request.Amount)
+	if request.Amount != 100 {
+		t.Errorf("the request is for %d, want 100", request.Amount)
 	}
 	b.wantCost(t, 0)
-	b.wantUnpaid(t, 60)
+	b.wantUnpaid(t, 100)
 }
 
 func TestReclaimCollectsASettlementAboveALimit(t *testing.T) {
@@ -178,7 +179,7 @@ func TestReclaimCollectsASettlementAboveALimit(t *testing.T) {
 	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 60))
 
 	b.Must(onBudget(ledger.OpFund, "acme", "more", 200), forAnn(ledger.OpCharge, "third", 100))
-	b.Refused(ledger.LimitReachedCode, job(ledger.OpSettle, "j", 60))
+	b.Refused(ledger.LimitReachedCode, forAnn(ledger.OpCharge, "fourth", 1))
 
 	b.Must(job(ledger.OpReclaimCharge, "j", 0))
 	if got := w.taken("each", "ann"); got != 260 {
@@ -188,16 +189,36 @@ func TestReclaimCollectsASettlementAboveALimit(t *testing.T) {
 }
 
 // A later part has left less than the rejected settlement asks for.
-func TestReclaimPassesOverASettlementThatNoLongerFits(t *testing.T) {
+func TestReclaimCollectsASettlementThatNoLongerFits(t *testing.T) {
 	t.Parallel()
 	b := newAcme(t)
 	b.Must(job(ledger.OpHold, "j", 80))
 	b.endHold(ledger.OpExpire)
 	b.Refused(ledger.DebtCapReached, partialSettlement("large", 60))
 
-	b.Must(partialSettlement("small", 30), job(ledger.OpReclaimCharge, "j", 0))
+	b.Must(partialSettlement("small", 30))
+	b.Refused(ledger.DebtCapReached, job(ledger.OpReclaimCharge, "j", 0))
 	b.wantCost(t, 30)
 	b.wantUnpaid(t, 60)
+
+	b.Must(onBudget(ledger.OpFund, "acme", "more", 100), job(ledger.OpReclaimCharge, "j", 0))
+	b.wantCost(t, 90)
+	b.wantUnpaid(t, 0)
+}
+
+func TestVoidedSettlementIsForgottenWithItsHold(t *testing.T) {
+	t.Parallel()
+	b := newAcme(t)
+	b.Must(job(ledger.OpHold, "j", 80))
+	b.Refused(ledger.OverCommitRefused, job(ledger.OpSettle, "j", 500))
+
+	resolve := job(ledger.OpResolve, "j", 0)
+	resolve.Target = ledger.OpSettle
+	b.Must(resolve)
+	b.endHold(ledger.OpRelease)
+
+	b.Refused(ledger.DebtCapReached, job(ledger.OpReclaimCharge, "j", 0))
+	b.wantUnpaid(t, 80)
 }
 
 // Nodes of the previous release could not read the settlement.

@@ -28,6 +28,7 @@ type trace struct {
 	amount                            int64 // the amount set by the reserve or by the last adjustment
 	failed                            int64 // the amount refunded because the charged work failed
 	delivered                         bool  // the charged work was done
+	collected                         bool  // the current receipt is of a settlement that was rejected at first
 }
 
 // replayReceipts replays an attempt's receipts. It appends the expected entries to steps, which must be empty, and
@@ -165,6 +166,7 @@ func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.E
 		}
 		t.endHold(kind)
 	case ledger.EntryReclaim:
+		t.collected = isCollected(a, rc)
 		violation = t.reclaimBenefit(rc)
 	case ledger.EntryReverse:
 		if amount == 0 && t.committed == 0 && t.state == ledger.StateCommitted { // a zero-cost benefit
@@ -277,7 +279,7 @@ func (t *trace) commitLate(rc *ledger.Receipt) (violation string) {
 	amount := rc.Outcome.Amount
 	allowed := t.mayCommitAgain() && amount <= t.lapsed
 	if rc.Op == ledger.OpSettle {
-		allowed = t.lapsed+t.released > 0
+		allowed = t.lapsed+t.released > 0 || t.collected
 	}
 	if !allowed || (amount <= 0 && !settlesAtZero(rc)) {
 		violation = fmt.Sprintf("commits %d late, with %d expired, in state %s", amount, t.lapsed, t.state)

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
@@ -38,13 +39,24 @@ func (t *trace) reclaimBenefit(rc *ledger.Receipt) (violation string) {
 	return t.reclaim(rc)
 }
 
-// sumIncreases returns the total added to an attempt after it was committed. The over-commit policy does not limit this
-// amount.
+// sumIncreases returns the total that was added to an attempt after it was committed, or collected after a rejection. The
+// over-commit policy does not limit this amount.
 func sumIncreases(a *ledger.Attempt) (sum int64) {
 	for i := range a.Receipts {
-		if rc := &a.Receipts[i]; rc.Increases() {
+		if rc := &a.Receipts[i]; rc.Increases() || isCollected(a, rc) {
 			sum += rc.Outcome.Amount
 		}
 	}
 	return sum
+}
+
+// isCollected reports whether rc is of a settlement that was rejected at first. A reclaim may have collected it, which
+// neither the hold nor the over-commit policy limits.
+func isCollected(a *ledger.Attempt, rc *ledger.Receipt) bool {
+	if rc.Op != ledger.OpSettle || !rc.Outcome.Late {
+		return false
+	}
+
+	settlement := ledger.UnpaidSettlement{ID: rc.ID, Amount: rc.Outcome.Amount, Partial: rc.Partial()}
+	return slices.Contains(a.RejectedSettlements(), settlement)
 }

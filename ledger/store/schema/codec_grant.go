@@ -63,6 +63,7 @@ const (
 	reservationOrder
 	reservationUnpaid
 	reservationVoided
+	reservationUnpaidParts
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {
@@ -109,6 +110,35 @@ func (d *dec) unpaid(r *ledger.Reservation) {
 		for i := range r.Attempts {
 			if d.flag() {
 				r.Attempts[i].Unpaid = &ledger.UnpaidSettlement{ID: d.str(), Amount: d.svarint(), Partial: d.flag()}
+			}
+		}
+	})
+}
+
+func (e *enc) unpaidParts(r *ledger.Reservation) {
+	present := false
+	for i := range r.Attempts {
+		present = present || len(r.Attempts[i].UnpaidParts) > 0
+	}
+
+	e.tagged(reservationUnpaidParts, present, func() {
+		for i := range r.Attempts {
+			parts := r.Attempts[i].UnpaidParts
+			e.uvarint(uint64(len(parts)))
+			for _, s := range parts {
+				e.str(s.ID)
+				e.svarint(s.Amount)
+			}
+		}
+	})
+}
+
+func (d *dec) unpaidParts(r *ledger.Reservation) {
+	d.tagged(reservationUnpaidParts, func() {
+		for i := range r.Attempts {
+			a := &r.Attempts[i]
+			for range d.bounded(ledger.MaxRepeats) {
+				a.UnpaidParts = append(a.UnpaidParts, ledger.UnpaidSettlement{ID: d.str(), Amount: d.svarint(), Partial: true})
 			}
 		}
 	})

@@ -63,6 +63,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	e.tagged(reservationOrder, r.InlineOrder != "", func() { e.str(r.InlineOrder) })
 	e.unpaid(r)
 	e.voided(r)
+	e.unpaidParts(r)
 	return e
 }
 
@@ -177,6 +178,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	d.tagged(reservationOrder, func() { r.InlineOrder = d.str() })
 	d.unpaid(r)
 	d.voided(r)
+	d.unpaidParts(r)
 	return d.end()
 }
 

@@ -19,48 +19,71 @@ type bill struct {
 	estimate int64
 	// settlements and refunds hold amounts by their IDs.
 	settlements, refunds map[string]int64
-	// unpaid is the last settlement that the wallet could not pay, unless an accepted one has replaced it.
-	unpaid *cofferv1.SettleRequest
+	// unpaid holds the rejected settlements by their IDs, unless an accepted one has replaced them.
+	unpaid map[string]*cofferv1.SettleRequest
+	// priced is set once the work has been charged for good, after which a settlement says nothing.
+	priced bool
 }
 
 func (b *bill) hear(x exchange) {
 	reason := ledger.Code(x.rejection.GetReason())
-	accepted, unpaid := reason == "", reason == ledger.DebtCapReached || reason == ledger.LateCommitCase
-	if !accepted && !unpaid {
+	if r, settles := x.request.(*cofferv1.SettleRequest); settles && reason != "" {
+		b.hearRejected(r, reason)
+		return
+	}
+	if reason != "" && reason != ledger.DebtCapReached {
 		return
 	}
 
 	switch r := x.request.(type) {
 	case *cofferv1.ChargeRequest:
-		b.estimate = r.GetAmountMinor()
+		b.estimate, b.priced = r.GetAmountMinor(), true
 	case *cofferv1.HoldRequest:
 		b.estimate = r.GetAmountMinor()
 	case *cofferv1.RefundRequest: // the report of a failure has no amount
 		b.refunds[r.GetRefundId()] = r.GetAmountMinor()
 	case *cofferv1.CreditServiceReclaimRequest:
 		b.delivered = true
+		b.priced = b.priced || reason == ""
 
 	case *cofferv1.SettleRequest:
 		b.delivered = true
-		if unpaid {
-			b.unpaid = r
-			return
-		}
-
 		b.settlements[r.GetOperationId()] = r.GetAmountMinor()
-		if !r.GetPartial() || r.GetOperationId() == b.unpaid.GetOperationId() {
-			b.unpaid = nil
+		delete(b.unpaid, r.GetOperationId())
+		if !r.GetPartial() {
+			clear(b.unpaid)
+			b.priced = true
 		}
 	}
 }
 
+// hearRejected notes the price of a rejected settlement, unless its hold is missing or was settled in full.
+func (b *bill) hearRejected(r *cofferv1.SettleRequest, reason ledger.Code) {
+	open := b.estimate
+	for _, amount := range b.settlements {
+		open -= amount
+	}
+
+	_, repeated := b.settlements[r.GetOperationId()]
+	if b.priced || open <= 0 || repeated || reason == ledger.InvalidArgument {
+		return
+	}
+
+	if !r.GetPartial() {
+		maps.DeleteFunc(b.unpaid, func(_ string, old *cofferv1.SettleRequest) bool { return !old.GetPartial() })
+	}
+	b.delivered, b.unpaid[r.GetOperationId()] = true, r
+}
+
 // due returns the price, less partial refunds.
-func (b *bill) due() int64 {
-	due := b.unpaid.GetAmountMinor()
-	if b.unpaid == nil && len(b.settlements) == 0 {
+func (b *bill) due() (due int64) {
+	if len(b.unpaid) == 0 && len(b.settlements) == 0 {
 		due = b.estimate
 	}
 
+	for _, r := range b.unpaid {
+		due += r.GetAmountMinor()
+	}
 	for _, amount := range b.settlements {
 		due += amount
 	}
@@ -80,7 +103,7 @@ func billsOf(history []exchange) map[string]*bill {
 
 		id := r.GetJobId()
 		if bills[id] == nil {
-			bills[id] = &bill{settlements: map[string]int64{}, refunds: map[string]int64{}}
+			bills[id] = &bill{settlements: map[string]int64{}, refunds: map[string]int64{}, unpaid: map[string]*cofferv1.SettleRequest{}}
 		}
 		bills[id].hear(x)
 	}
@@ -100,7 +123,7 @@ func deliveredWorkIsBilled(n *node, history []exchange) error {
 			return err
 		}
 
-		canSettleAgain := b.unpaid != nil && held > 0
+		canSettleAgain := len(b.unpaid) > 0 && held > 0
 		if cost != b.due() && !canSettleAgain {
 			return fmt.Errorf("the delivered work %s costs %d minor units instead of %d, and no case is open", id, cost, b.due())
 		}

@@ -103,7 +103,7 @@ func (s *Desk) prefetchCases() error {
 		res := s.reservations.Reservation(c.Key)
 		for i := 0; res != nil && i < len(res.Attempts); i++ {
 			attempt := res.Attempts[i]
-			attempt.CaseOpened = true
+			attempt.CaseOpened, attempt.Unpaid = true, nil
 			attempt.Leg.Lapsed++ // OfAttempt omits a case with a zero amount; the amount does not affect the ID
 			possible = append(possible, casefile.OfAttempt(res.Key, &attempt)...)
 			subject := casefile.SubjectOf(res.Key, attempt.Number)

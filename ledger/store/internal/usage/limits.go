@@ -106,7 +106,7 @@ func (s *Counters) Reacquire(c *ledger.Command, a *ledger.Attempt, v *ledger.Lim
 	}
 	v.Left, err = s.Remaining(v, Claim{
 		Step: c.Step, Attributes: a.Attributes, Bucket: a.Leg.Bucket, Amount: amount, UpTo: c.UpTo,
-		Force: c.Op == ledger.OpReclaimCharge || !v.Limit.Active(s.now), // the limit cannot reject this command
+		Force: c.PassesLimit(a, &v.Use) || !v.Limit.Active(s.now), // the limit cannot reject this command
 	})
 	return err
 }
