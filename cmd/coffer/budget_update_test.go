@@ -47,6 +47,11 @@ func TestDryRunDoesNothing(t *testing.T) {
 	s.cli(t, "job", "hold", "held", "--wallet", "acme", "--amount", "30")
 	s.cli(t, "wallet", "grant", "acme", "--amount", "40", "--key", "welcome", "--expires-in", "720h")
 	s.cli(t, "wallet", "plan", "set", "acme", "pro", "--amount", "10", "--every", "month")
+	s.cli(t, "wallet", "create", "firm", "--currency", "CREDIT")
+	s.cli(t, "wallet", "create", "intern", "--currency", "CREDIT")
+	s.cli(t, "wallet", "grant", "firm", "--amount", "40", "--key", "disputed")
+	s.cli(t, "wallet", "transfer", "firm", "intern", "--amount", "15")
+	s.cli(t, "wallet", "void", "firm", "disputed")
 	s.cli(t, "code", "create", "SPRING", "HELLO")
 	state := func() string {
 		return s.cli(t, "ledger", "entries", "SPRING", "--json") + s.cli(t, "ledger", "entries", "acme", "--json") + s.cli(t, "budget", "get", "SPRING", "--json") +
@@ -79,6 +84,7 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"order hold cart --benefit b,budget=SPRING,amount=20": "20.00",
 		"wallet grant acme --amount 7":                        "97",
 		"wallet void acme welcome":                            "50",
+		"wallet undo-void firm disputed":                      "intern", // the other wallet that changes
 		"wallet extend acme welcome --forever":                "after",
 		"wallet plan set acme extra --amount 5 --every day":   "after",
 		"wallet transfer gift acme --amount 2":                "after",

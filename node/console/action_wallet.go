@@ -67,7 +67,7 @@ func (v *visit) confirmTakeBack() (*confirmation, error) {
 		return nil, err
 	}
 
-	form.Text = "The amount is taken from the grant " + displayReason(grant) + ", its unspent credits first."
+	form.Text = "The amount is taken first from the unspent credits of the grant " + displayReason(grant) + "."
 	form.Danger = true
 	form.Fields = []field{
 		v.amountField(w.GetCurrency()),
