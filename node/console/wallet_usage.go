@@ -65,7 +65,7 @@ func (v *visit) walletUsage(period *cofferv1.StatementRequest) (*walletUsage, er
 
 // dailyBars draws the spending of consecutive days. peak is the largest.
 func dailyBars(days []*cofferv1.StatementDay, peak int64, currency string) template.HTML {
-	const minSlots, labels, barShare = 14, 5, 0.76
+	const minSlots, labels, labelRadius, barShare = 14, 5, 32, 0.76
 
 	step := gridStep(max(1, peak))
 	a := axis{top: max(step, (peak+step-1)/step*step)}
@@ -86,8 +86,8 @@ func dailyBars(days []*cofferv1.StatementDay, peak int64, currency string) templ
 				dayLabel(day.GetDate()), template.HTMLEscapeString(money.Text(day.GetSpentMinor(), currency)))
 		}
 
-		if fromLast := len(days) - 1 - i; fromLast%every == 0 {
-			fmt.Fprintf(&b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`, min(left+width/2, chartWidth-32), chartHeight-4, dayLabel(day.GetDate()))
+		if middle := left + width/2; i%every == 0 && middle+labelRadius <= chartWidth {
+			fmt.Fprintf(&b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`, middle, chartHeight-4, dayLabel(day.GetDate()))
 		}
 	}
 	b.WriteString("</svg>")
