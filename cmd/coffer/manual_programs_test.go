@@ -44,6 +44,7 @@ func TestManualPrograms(t *testing.T) {
 		{"README.md", "python", runPython},
 		{"docs/recipes/checkout-go.md", "go", runGo},
 		{"docs/recipes/model-calls.md", "python", runAsyncPython},
+		{"docs/recipes/selling-credits.md", "python", runPython},
 	} {
 		t.Run(c.path, func(t *testing.T) {
 			t.Parallel()
@@ -68,6 +69,16 @@ func TestPythonMeter(t *testing.T) {
 	s := dev(t, io.Discard, "--temp")
 
 	out := foreign(t, "Python", "env", "PYTHONPATH=python", "COFFER_TEST_SERVER="+s.url, python, "-m", "unittest", "test_meter")
+	contains(t, out, "\nOK\n") // and so nothing was skipped
+}
+
+// The sample that sells credits leaves each wallet with what was paid for, in any order of webhooks and despite crashes.
+func TestPythonBilling(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	s := dev(t, io.Discard, "--temp")
+
+	out := foreign(t, "Python", "env", "PYTHONPATH=python", "COFFER_TEST_SERVER="+s.url, "python3", "-m", "unittest", "test_billing")
 	contains(t, out, "\nOK\n") // and so nothing was skipped
 }
 
