@@ -73,9 +73,15 @@ func (c Cycle) Index(t time.Time) int {
 }
 
 // Window returns the bounds [start, end) of the period that contains t.
-func (c Cycle) Window(t time.Time) (start, end time.Time) {
+func (c Cycle) Window(t time.Time) (start, end time.Time) { return c.windowOf(1, t) }
+
+// windowOf is like Window for groups of count periods, one of which starts at the anchor.
+func (c Cycle) windowOf(count int, t time.Time) (start, end time.Time) {
 	n := c.Index(t)
-	return c.Start(n), c.Start(n + 1)
+	sinceFirst := (n%count + count) % count // n is negative before the anchor
+
+	first := n - sinceFirst
+	return c.Start(first), c.Start(first + count)
 }
 
 // firstInstant returns the first instant at which clocks in loc show the given wall-clock time or a later one. The

@@ -1,9 +1,7 @@
 package ledger
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 )
@@ -15,10 +13,6 @@ const (
 	MaxLimits     = 8
 	// MaxAttributeName is the maximum length of an attribute name in bytes. Values are limited to MaxIDBytes.
 	MaxAttributeName = 64
-	// MaxExceptions is the maximum number of exceptions per limit, and MaxExceptionBytes the maximum total size of
-	// their attributes.
-	MaxExceptions     = 256
-	MaxExceptionBytes = 64 << 10
 )
 
 // Attribute is a label on a command, such as the customer ID.
@@ -45,7 +39,17 @@ type Limit struct {
 	// Max is the maximum per subject and period. Exceptions override it for individual subjects.
 	Max        int64
 	Exceptions []Exception
-	Per        Period
+	// ExceptionRows is set if each exception is stored in a row of its own, because they are too many for the definition
+	// or one has an end. Exceptions then holds only those that were read. It requires store format 6.
+	ExceptionRows bool
+	// MoreExceptions is set in the result of a read if Exceptions is incomplete. It is not stored.
+	MoreExceptions bool
+	// AlertPercents holds the percentages of its maximum at which a subject causes an event, in ascending order. It
+	// requires store format 6.
+	AlertPercents []int
+	Per           Period
+	// PerCount, if above 1, makes a period that many times Per. It requires an Anchor and store format 6.
+	PerCount int
 	// Zone is the IANA time zone of the period boundaries.
 	Zone string
 	// Anchor, if not zero, is the start of one period; see [Cycle]. Otherwise periods follow the calendar.
@@ -57,29 +61,9 @@ type Limit struct {
 	Version uint64
 }
 
-// Exception overrides a limit's maximum for one subject. Subject has the attributes in Limit.By, sorted.
-type Exception struct {
-	Subject []Attribute
-	Max     int64
-}
-
 // Active reports whether the limit is active at the given time.
 func (l *Limit) Active(now time.Time) bool {
 	return !l.Paused && !now.Before(l.Starts) && (l.Ends.IsZero() || now.Before(l.Ends))
-}
-
-// MaxOf returns the maximum for a subject.
-func (l *Limit) MaxOf(subject string) int64 {
-	if len(l.Exceptions) == 0 {
-		return l.Max
-	}
-	values := strings.Split(subject, subjectSeparator)
-	for i := range l.Exceptions {
-		if e := &l.Exceptions[i]; slices.EqualFunc(e.Subject, values, func(a Attribute, v string) bool { return a.Value == v }) {
-			return e.Max
-		}
-	}
-	return l.Max
 }
 
 // Attributes returns the attributes of an encoded subject; see [Use.Subject].
@@ -175,6 +159,16 @@ type LimitView struct {
 	Use   Use
 	// Left is the subject's remaining allowance. It is negative if the maximum was lowered below the usage.
 	Left int64
+	// Exception is the subject's exception if that is active and has a row of its own. Its Subject is not set.
+	Exception *Exception
+}
+
+// maximum returns the maximum of the subject that attributes identify.
+func (v *LimitView) maximum(attributes []Attribute) int64 {
+	if v.Exception != nil {
+		return v.Exception.Max
+	}
+	return v.Limit.MaxOf(v.Use.Subject(attributes))
 }
 
 // LimitReached describes a limit that rejected a command.
@@ -218,7 +212,7 @@ func checkUsage(limits []LimitView, additional []int64, attributes []Attribute, 
 		if additional[i] <= 0 || additional[i] <= v.Left || v.Limit == nil || !v.Limit.Active(now) {
 			continue
 		}
-		r := LimitReached{Limit: v.Limit.Name, Left: v.Left, Max: v.Limit.MaxOf(v.Use.Subject(attributes)), Currency: v.Limit.Currency}
+		r := LimitReached{Limit: v.Limit.Name, Left: v.Left, Max: v.maximum(attributes), Currency: v.Limit.Currency}
 		for j, a := range attributes {
 			if v.Use.Of&(1<<j) != 0 {
 				r.Subject = append(r.Subject, a)
@@ -312,40 +306,14 @@ func (l *Limit) Check() *Rejection {
 	if r := l.checkOptions(); r != nil {
 		return r
 	}
+	if r := l.checkPerCount(); r != nil {
+		return r
+	}
+	if r := l.checkAlerts(); r != nil {
+		return r
+	}
 	if !l.Ends.IsZero() && !l.Ends.After(l.Starts) {
 		return Invalid("ends", l.Ends.UTC().Format(time.RFC3339), "after the start time, "+l.Starts.UTC().Format(time.RFC3339), "is too early")
-	}
-	return nil
-}
-
-// CheckSubject checks that subject has exactly the attributes in l.By, with valid values.
-func (l *Limit) CheckSubject(subject []Attribute) *Rejection {
-	if len(l.By) == 0 || !slices.EqualFunc(subject, l.By, func(a Attribute, name string) bool { return a.Name == name }) {
-		return Invalid("exceptions", Excerpt(canonicalAttributes(subject)), "a value for each of "+cmp.Or(strings.Join(l.By, ", "), "no attributes"), "is not a subject of limit "+l.Name)
-	}
-	return CheckAttributes(subject)
-}
-
-func (l *Limit) checkExceptions() *Rejection {
-	if len(l.Exceptions) > MaxExceptions {
-		return Invalid("exceptions", fmt.Sprint(len(l.Exceptions)), fmt.Sprint(MaxExceptions), "exceeds the maximum count")
-	}
-	size, seen := 0, map[string]bool{}
-	for _, e := range l.Exceptions {
-		if r := l.CheckSubject(e.Subject); r != nil {
-			return r
-		}
-		if e.Max < 0 || e.Max > MaxSum {
-			return Invalid("exceptions", itoa(e.Max), fmt.Sprintf("0 to %d", int64(MaxSum)), "is out of range")
-		}
-		subject := canonicalAttributes(e.Subject)
-		if seen[subject] {
-			return Invalid("exceptions", Excerpt(subject), "one maximum for each subject", "is repeated")
-		}
-		seen[subject] = true
-		if size += len(subject); size > MaxExceptionBytes {
-			return Invalid("exceptions", fmt.Sprintf("%d bytes", size), fmt.Sprintf("%d bytes of attributes in total", MaxExceptionBytes), "exceeds the maximum size")
-		}
 	}
 	return nil
 }

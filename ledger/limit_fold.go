@@ -35,39 +35,6 @@ func fold(value string) string {
 	return folded
 }
 
-// Folded returns a copy of the exceptions in the form in which l stores them: if l.Fold is set, their attribute values
-// are folded.
-func (l *Limit) Folded(exceptions []Exception) []Exception {
-	out := slices.Clone(exceptions)
-	for i := 0; l.Fold && i < len(out); i++ {
-		out[i].Subject = slices.Clone(out[i].Subject)
-		for j, a := range out[i].Subject {
-			out[i].Subject[j].Value = fold(a.Value)
-		}
-	}
-	return out
-}
-
-// SetExceptions replaces the exceptions that have the same subjects. A negative maximum removes the exception.
-func (l *Limit) SetExceptions(exceptions []Exception) *Rejection {
-	l.Exceptions = slices.Clone(l.Exceptions)
-	for _, e := range l.Folded(exceptions) {
-		if r := l.CheckSubject(e.Subject); r != nil {
-			return r
-		}
-		i := slices.IndexFunc(l.Exceptions, func(old Exception) bool { return slices.Equal(old.Subject, e.Subject) })
-		switch {
-		case i >= 0 && e.Max >= 0:
-			l.Exceptions[i] = e
-		case i >= 0:
-			l.Exceptions = slices.Delete(l.Exceptions, i, i+1)
-		case e.Max >= 0:
-			l.Exceptions = append(l.Exceptions, e)
-		}
-	}
-	return l.checkExceptions()
-}
-
 // Format3Feature returns a description of the option that makes l require store format 3, or "" if l has no such
 // option.
 func (l *Limit) Format3Feature() string {
@@ -78,6 +45,19 @@ func (l *Limit) Format3Feature() string {
 		return "a limit that skips missing attributes"
 	case !l.Anchor.IsZero():
 		return "a limit with an anchor"
+	}
+	return ""
+}
+
+// Format6Feature is like [Limit.Format3Feature] for store format 6.
+func (l *Limit) Format6Feature() string {
+	switch {
+	case l.ExceptionRows:
+		return fmt.Sprintf("a limit with more than %d exceptions, or with one that ends,", MaxExceptions)
+	case l.PerCount > 1:
+		return "a limit with a period of several hours, days, weeks or months"
+	case len(l.AlertPercents) > 0:
+		return "a limit with alerts"
 	}
 	return ""
 }

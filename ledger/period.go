@@ -38,7 +38,7 @@ func (l *Limit) Window(now time.Time) (start, end time.Time) {
 		return start, end
 	}
 	if !l.Anchor.IsZero() {
-		return l.cycle().Window(now)
+		return l.cycle().windowOf(max(1, l.PerCount), now)
 	}
 	loc := location(l.Zone)
 	local := now.In(loc)
@@ -57,6 +57,28 @@ func (l *Limit) Window(now time.Time) (start, end time.Time) {
 	default:
 		return midnight(y, 1, 1, loc), midnight(y+1, 1, 1, loc)
 	}
+}
+
+// maxPeriodSeconds bounds a period that consists of several hours, days, weeks or months.
+const maxPeriodSeconds = 366 * 86400
+
+// checkPerCount validates PerCount, given a valid Per and Anchor.
+func (l *Limit) checkPerCount() *Rejection {
+	count := int64(l.PerCount)
+	if count == 0 || count == 1 {
+		return nil
+	}
+
+	// The calendar does not say where such a period starts.
+	if l.Anchor.IsZero() {
+		return Invalid("per_count", itoa(count), "0 or 1 without an anchor", "requires per and anchor_time")
+	}
+
+	most := maxPeriodSeconds / meanSeconds[l.Per]
+	if count < 0 || count > most {
+		return Invalid("per_count", itoa(count), "up to "+itoa(most)+", which is a year", "is out of range")
+	}
+	return nil
 }
 
 // hourWindow returns the bounds of the hour that contains local. An hour that repeats at a clock change counts as two

@@ -152,7 +152,7 @@ components:
 
   schemas:
     Type:
-      description: Types have the form coffer.SUBJECT.ACTION.VERSION. Internal types are sent only to sinks that request them, and the types coffer.order.*, coffer.payment.* and coffer.customer.* only to those that list them.
+      description: Types have the form coffer.SUBJECT.ACTION.VERSION. Internal types are sent only to sinks that request them, and the types coffer.order.*, coffer.payment.*, coffer.limit.* and coffer.customer.* only to those that list them.
       type: string
       oneOf:
         - {const: coffer.budget.archived.v1, description: "Older entries of the budget were moved to the archive. data.correlation_id is the name of their file."}
@@ -183,6 +183,7 @@ components:
         - {const: coffer.job.refunded.v1, description: "The job's charge was refunded."}
         - {const: coffer.job.released.v1, description: "The hold was released."}
         - {const: coffer.job.settled.v1, description: "The job's actual cost was paid from its hold."}
+        - {const: coffer.limit.threshold_reached.v1, description: "A subject reached one of a limit's alert percentages for the first time in a period. The Milestone names the order or job that raised the usage, whose attributes identify the subject."}
         - {const: coffer.order.paid.v1, description: "A commit of the whole order, a payment or a fact bought a revision. A paid edit is another event."}
         - {const: coffer.order.refund_undone.v1, description: "A RefundOrder was undone. A share that can be taken back only later follows in an event of its own."}
         - {const: coffer.order.refunded.v1, description: "A RefundOrder was applied. A share that can return only later follows in an event of its own."}
@@ -244,7 +245,7 @@ components:
           description: The command's correlation id, if it is a W3C Trace Context traceparent.
           type: string
         data:
-          description: A Milestone for the types coffer.order.*, coffer.payment.* and coffer.customer.*, and otherwise Data.
+          description: A Milestone for the types coffer.order.*, coffer.payment.*, coffer.limit.* and coffer.customer.*, and otherwise Data.
           $ref: '#/components/schemas/Payload'
 
     Payload:
@@ -253,12 +254,12 @@ components:
         - $ref: '#/components/schemas/Milestone'
 
     Milestone:
-      description: What has happened to a whole order or to a payment. It requires store format 4.
+      description: What has happened to a whole order, a payment or a limit. It requires store format 4.
       type: object
       required: [tenant, order_id, sequence, revision, benefits]
       properties:
         tenant: {type: string, description: "The tenant."}
-        order_id: {type: string, description: "The order."}
+        order_id: {type: string, description: "The order or, for the alert of a limit, the order or job."}
         sequence: {type: string, description: "A number that increases, with gaps, with the events of one partitionkey."}
         revision: {type: string, description: "The revision that was paid, released or refunded, or that the payment is for; 0 if there is none."}
         payment_id: {type: string, description: "The payment, if it is known."}
@@ -273,6 +274,21 @@ components:
         order:
           description: Present only if the sink asks for attributes and the first benefit has some.
           $ref: '#/components/schemas/Order'
+        limit_alert:
+          description: Present for the type coffer.limit.threshold_reached.v1.
+          $ref: '#/components/schemas/LimitAlert'
+
+    LimitAlert:
+      description: The usage of a subject that has reached a percentage of its maximum. It requires store format 6.
+      type: object
+      required: [limit, percent, used, max]
+      properties:
+        limit: {type: string, description: "The limit."}
+        percent: {type: integer, description: "The percentage that was reached."}
+        used: {type: string, description: "The subject's usage in the period, holds included, in uses or minor units."}
+        max: {type: string, description: "The subject's maximum."}
+        currency: {type: string, description: "The currency of a limit on amounts."}
+        renew_time: {type: string, description: "The end of the period, in RFC 3339; absent if the limit never resets."}
 
     Benefit:
       description: An amount of one benefit of an order.

@@ -26,6 +26,13 @@ type Limits interface {
 	Usage(ctx context.Context, tenant, name string, attributes []ledger.Attribute, at time.Time) (*limits.Usage, error)
 }
 
+// exceptionLister is the optional part of Limits that lists all exceptions of a limit.
+type exceptionLister interface {
+	ListExceptions(ctx context.Context, tenant, name string, p db.Page) (page []ledger.Exception, next string, err error)
+}
+
+var _ exceptionLister = (*limits.Limits)(nil)
+
 type limitService struct {
 	limits  Limits
 	sharing sharing
@@ -45,6 +52,9 @@ func (s *limitService) CreateLimit(ctx context.Context, m *cofferv1.CreateLimitR
 
 func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitRequest) (*cofferv1.UpdateLimitResponse, error) {
 	c := limits.Change{Max: m.Max, Paused: m.Paused, Exceptions: convert.ExceptionsOf(m.GetExceptions())}
+	if m.Alerts != nil {
+		c.AlertPercents = new(convert.AlertPercentsOf(m.GetAlerts().GetPercents()))
+	}
 	if m.StartTime != nil {
 		t, r := convert.TimeOf("start_time", m.GetStartTime())
 		if r != nil {
@@ -95,6 +105,21 @@ func (s *limitService) ListLimits(ctx context.Context, m *cofferv1.ListLimitsReq
 		res.Limits = append(res.Limits, convert.LimitMessage(l))
 	}
 	return res, nil
+}
+
+func (s *limitService) ListLimitExceptions(
+	ctx context.Context, m *cofferv1.ListLimitExceptionsRequest,
+) (*cofferv1.ListLimitExceptionsResponse, error) {
+	lister, ok := s.limits.(exceptionLister)
+	if !ok {
+		return nil, &ledger.Rejection{Code: ledger.Internal, Message: "this server cannot list the exceptions of limits"}
+	}
+
+	page, next, err := lister.ListExceptions(ctx, tenantOf(ctx), m.GetLimit(), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ListLimitExceptionsResponse{Exceptions: convert.ExceptionMessages(page), NextPageToken: next}, nil
 }
 
 func (s *limitService) GetLimitUsage(ctx context.Context, m *cofferv1.GetLimitUsageRequest) (*cofferv1.GetLimitUsageResponse, error) {

@@ -28,9 +28,10 @@ const (
 	marketingRole = access.Marketing
 	supportRole   = access.Support
 	financeRole   = access.Finance
+	limiterRole   = access.Limiter
 	orderStaff    = supportRole | financeRole // the staff who may see orders, wallets and customers
 	staffRoles    = marketingRole | orderStaff
-	jobRoles      = checkoutRole | staffRoles
+	jobRoles      = checkoutRole | limiterRole | staffRoles
 
 	// codeReaders see the whole text of the codes that they may read.
 	codeReaders = marketingRole
@@ -51,7 +52,7 @@ const (
 //   - Regions deliver transfers of shared budgets and read their shares.
 //   - Proposers may send the commands that support approval, and each command that they send waits for an approver.
 //     Proposers and approvers can read everything that services can read.
-//   - The job roles (checkout, marketing, support and finance) have only the calls that their work needs.
+//   - The job roles (checkout, limiter, marketing, support and finance) have only the calls that their work needs.
 //     permissions_requests.go narrows some of them by the request, and permissions_keys.go those of API keys.
 var permissions = map[string]permission{
 	cofferv1connect.BudgetServiceCreateBudgetProcedure:      {marketingRole, false},
@@ -95,11 +96,14 @@ var permissions = map[string]permission{
 	cofferv1connect.ReservationServiceExecuteProcedure:          {serviceRole | proposerRole | checkoutRole | supportRole, false},
 
 	cofferv1connect.LimitServiceCreateLimitProcedure:   {marketingRole, false},
-	cofferv1connect.LimitServiceUpdateLimitProcedure:   {marketingRole | supportRole, false},
+	cofferv1connect.LimitServiceUpdateLimitProcedure:   {marketingRole | supportRole | limiterRole, false},
 	cofferv1connect.LimitServiceDeleteLimitProcedure:   {marketingRole, false},
-	cofferv1connect.LimitServiceGetLimitProcedure:      {readerRoles | staffRoles, false},
-	cofferv1connect.LimitServiceListLimitsProcedure:    {readerRoles | staffRoles, false},
-	cofferv1connect.LimitServiceGetLimitUsageProcedure: {readerRoles | staffRoles, false},
+	cofferv1connect.LimitServiceGetLimitProcedure:      {readerRoles | staffRoles | limiterRole, false},
+	cofferv1connect.LimitServiceListLimitsProcedure:    {readerRoles | staffRoles | limiterRole, false},
+	cofferv1connect.LimitServiceGetLimitUsageProcedure: {readerRoles | staffRoles | limiterRole, false},
+
+	// Marketing may not see subjects, which even the page tokens spell out.
+	cofferv1connect.LimitServiceListLimitExceptionsProcedure: {readerRoles | orderStaff | limiterRole, false},
 
 	cofferv1connect.CouponServiceCreateCodeProcedure:         {serviceRole | marketingRole, false},
 	cofferv1connect.CouponServiceCheckCodeProcedure:          {readerRoles | checkoutRole | supportRole, false},

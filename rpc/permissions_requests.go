@@ -20,8 +20,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// requestGuard checks the permissions that depend on a request's content: those of restricted keys, marketing and
-// support. It costs other callers nothing.
+// requestGuard checks the permissions that depend on a request's content: those of restricted keys, marketing,
+// support and limiter. It costs other callers nothing.
 type requestGuard struct {
 	reads     Reader
 	codes     *coupons.Store // may be nil
@@ -39,7 +39,8 @@ func (g *requestGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 			}
 		}
 		previewsCheckout := by.roles&checkoutRole != 0 && spec.Procedure == cofferv1connect.ReservationServicePreviewProcedure
-		if (previewsCheckout || by.roles&(marketingRole|supportRole) != 0) && by.roles&access.Operator == 0 {
+		updatesLimit := by.roles&limiterRole != 0 && spec.Procedure == cofferv1connect.LimitServiceUpdateLimitProcedure
+		if (previewsCheckout || updatesLimit || by.roles&(marketingRole|supportRole) != 0) && by.roles&access.Operator == 0 {
 			p := permissions[spec.Procedure]
 			stream = &observedStream{ServerStream: stream, received: func(request any) error {
 				return g.narrowRoles(ctx, p, request)
@@ -62,7 +63,7 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 	by := callerFrom(ctx)
 	roles := by.roles &^ (jobRoles &^ p.roles)
 	var objections []string
-	for _, role := range []access.Roles{marketingRole, supportRole, checkoutRole} {
+	for _, role := range []access.Roles{marketingRole, supportRole, checkoutRole, limiterRole} {
 		var objection string
 		switch m, isPreview := request.(*cofferv1.PreviewRequest); {
 		case roles&role == 0:
@@ -70,6 +71,8 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 			objection = "may preview only the commands that it may send"
 		case role == checkoutRole && probesCurrency(m):
 			objection = "learns the currency of a code from CheckCode"
+		case role == limiterRole:
+			objection = limitObjection(request)
 		case role == supportRole:
 			objection, err = g.supportObjection(ctx, request)
 		case role == marketingRole:
@@ -97,15 +100,22 @@ func probesCurrency(m *cofferv1.PreviewRequest) bool {
 	})
 }
 
+// limitObjection objects to an update of a limit that changes more than its exceptions, and otherwise returns "".
+func limitObjection(request any) string {
+	m, isUpdate := request.(*cofferv1.UpdateLimitRequest)
+	if isUpdate && !proto.Equal(m, &cofferv1.UpdateLimitRequest{Limit: m.GetLimit(), Exceptions: m.GetExceptions()}) {
+		return "may change only the exceptions of a limit"
+	}
+	return ""
+}
+
 // supportObjection says why support may not make a request, or returns "".
 func (g *requestGuard) supportObjection(ctx context.Context, request any) (string, error) {
 	const stopsOnlyWallets = "may stop only gift cards and wallets"
 
 	switch m := request.(type) {
 	case *cofferv1.UpdateLimitRequest:
-		if !proto.Equal(m, &cofferv1.UpdateLimitRequest{Limit: m.GetLimit(), Exceptions: m.GetExceptions()}) {
-			return "may change only the exceptions of a limit", nil
-		}
+		return limitObjection(m), nil
 	case *cofferv1.PreviewRequest:
 		if m.GetFreeze() != nil {
 			return g.supportObjection(ctx, m.GetFreeze())

@@ -69,6 +69,7 @@ CreditService Charge service
 LimitService GetLimit service auditor approver proposer
 LimitService ListLimits service auditor approver proposer
 LimitService GetLimitUsage service auditor approver proposer
+LimitService ListLimitExceptions service auditor approver proposer
 CreditService Refund service proposer
 CreditService Reclaim service proposer
 CreditService Hold service
@@ -167,6 +168,7 @@ checkout ReservationService HoldOrder CommitOrder ReleaseOrder RefundOrder Rever
 checkout CouponService CheckCode CheckCodes ClaimCode ClaimCodes
 checkout PaymentService StartPayment ReportPayment RefundPayment GetPayment
 checkout FactService SubmitFacts GetFact
+limiter LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage UpdateLimit
 marketing BudgetService GetBudget ListBudgets GetSpending GetShares CreateBudget FundBudget
 marketing BudgetService DefundBudget FreezeBudget UnfreezeBudget CloseBudget UpdateBudget ListBudgetChanges
 marketing LimitService GetLimit ListLimits GetLimitUsage CreateLimit UpdateLimit DeleteLimit
@@ -178,7 +180,7 @@ marketing LedgerService ListRefusals
 marketing ReservationService Preview
 marketing ReportService Export
 support BudgetService GetBudget ListBudgets GetSpending GetShares
-support LimitService GetLimit ListLimits GetLimitUsage UpdateLimit
+support LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage UpdateLimit
 support CouponService UpdateCode FindGiftCards GetCodeRedemptions
 support CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches ListCustomerCodes
 support CouponService CheckCode CheckCodes
@@ -194,7 +196,7 @@ support CouponService RevokeCode
 support PaymentService GetPayment ListPayments
 support FactService GetFact
 finance BudgetService GetBudget ListBudgets GetSpending GetShares ListBudgetChanges GetBuckets
-finance LimitService GetLimit ListLimits GetLimitUsage
+finance LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage
 finance CouponService GetCodeRedemptions
 finance CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches ListCustomerCodes
 finance ApprovalService GetApprovalPolicy ListApprovals GetApproval

@@ -131,7 +131,7 @@ statement import <Transaction_ID,Invoice_ID,Transaction_Event_Code,Transaction_C
 wallet import <code,voucher_type,gift_balance|YEN-1,GIFT_VOUCHER,480000> --currency JPY => "totals_minor":{"JPY":4800}
 wallet import <code,voucher_type,gift_balance|DINAR-1,GIFT_VOUCHER,150> --currency KWD => "totals_minor":{"KWD":1500}`,
 	"an exception has no end": secondOnce + `limit create cap --by member --uses 1
-limit update cap --uses 2 --for member=a --ends 2099-01-01T00:00:00Z => no start or end of its own
+limit update cap --uses 2 --for member=a --starts 2099-01-01T00:00:00Z => no start of its own
 limit get cap => !2099-
 code update HI --per-customer 2 --customer a --ends 2099-01-01T00:00:00Z => cannot apply to one customer
 code get HI => !2099-`,

@@ -57,7 +57,7 @@ func TestAsyncAPI(t *testing.T) {
 		t.Errorf("the file lists the types\n%q\nwant, in this order\n%q", described, all)
 	}
 	structs := map[string]any{"Event": envelope{}, "Data": Data{}, "Balances": Balances{}, "Order": Order{}, "Peer": Peer{}}
-	structs["Milestone"], structs["Benefit"] = milestoneData{}, benefitData{}
+	structs["Milestone"], structs["Benefit"], structs["LimitAlert"] = milestoneData{}, benefitData{}, LimitAlert{}
 	if len(doc.Components.Schemas) != len(structs)+2 {
 		t.Errorf("the file has %d schemas, want Type, Payload and %d more", len(doc.Components.Schemas), len(structs))
 	}

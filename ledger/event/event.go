@@ -86,7 +86,7 @@ func (e *Event) orderKey() ledger.OrderKey {
 }
 
 // Subject returns the event's subject within its tenant, as a path of escaped segments: reservations/ORDER/BENEFIT,
-// jobs/JOB, orders/ORDER, payments/PAYMENT or budgets/[FUNDER/]KEY/BUCKET.
+// jobs/JOB, orders/ORDER, payments/PAYMENT, limits/LIMIT/ORDER or budgets/[FUNDER/]KEY/BUCKET.
 func (e *Event) Subject() string {
 	k := e.orderKey()
 	switch {

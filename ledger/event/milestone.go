@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Milestone is an event of a whole order or of a registered payment.
+// Milestone is an event of a whole order, a registered payment or a limit.
 type Milestone struct {
 	Kind MilestoneKind
 	// Sequence increases, with gaps, among the milestones of one order or one payment.
@@ -27,6 +27,8 @@ type Milestone struct {
 	// Benefits holds what each benefit of an order's revision costs, or what a refund or its undo has moved.
 	Benefits    []ledger.BenefitAmount
 	Correlation string
+	// LimitAlert is set for LimitThresholdReached.
+	LimitAlert *LimitAlert
 }
 
 // MilestoneKind says what has happened to an order or a payment.
@@ -40,13 +42,15 @@ const (
 	OrderRefundUndone
 	PaymentSucceeded
 	PaymentFailed
-	CustomerErased // has no order; its Correlation is the ID of the erasure
+	CustomerErased        // has no order; its Correlation is the ID of the erasure
+	LimitThresholdReached // its Order is the order or job that has raised the usage
 )
 
 const (
 	orderPrefix    = prefix + "order."
 	paymentPrefix  = prefix + "payment."
 	customerPrefix = prefix + "customer."
+	limitPrefix    = prefix + "limit."
 )
 
 var milestoneTypes = map[MilestoneKind]string{
@@ -57,6 +61,8 @@ var milestoneTypes = map[MilestoneKind]string{
 	PaymentSucceeded:  paymentPrefix + "succeeded.v1",
 	PaymentFailed:     paymentPrefix + "failed.v1",
 	CustomerErased:    customerPrefix + "erased.v1",
+
+	LimitThresholdReached: limitPrefix + "threshold_reached.v1",
 }
 
 // MilestoneTypes lists the event types of milestones, sorted.
@@ -75,12 +81,15 @@ func milestoneKind(eventType string) MilestoneKind {
 // namesMilestones reports whether an element of Filter.Types asks for milestones.
 func namesMilestones(pattern string) bool {
 	return strings.HasPrefix(pattern, orderPrefix) || strings.HasPrefix(pattern, paymentPrefix) ||
-		strings.HasPrefix(pattern, customerPrefix)
+		strings.HasPrefix(pattern, customerPrefix) || strings.HasPrefix(pattern, limitPrefix)
 }
 
 func (m *Milestone) subject() string {
 	if m.Kind == CustomerErased {
 		return "erasures/" + url.PathEscape(m.Correlation)
+	}
+	if m.LimitAlert != nil {
+		return "limits/" + url.PathEscape(m.LimitAlert.Limit) + "/" + url.PathEscape(m.Order)
 	}
 	if strings.HasPrefix(milestoneTypes[m.Kind], paymentPrefix) {
 		return "payments/" + url.PathEscape(m.Payment)
@@ -101,6 +110,7 @@ type milestoneData struct {
 	Benefits      []benefitData `json:"benefits"`
 	CorrelationID string        `json:"correlation_id,omitempty"`
 	Order         *Order        `json:"order,omitempty"`
+	LimitAlert    *LimitAlert   `json:"limit_alert,omitempty"`
 }
 
 type benefitData struct {
@@ -119,7 +129,7 @@ func (e *Event) payload() (data any, correlation string) {
 	d := &milestoneData{
 		Tenant: e.Bucket.Budget.Tenant, OrderID: m.Order, Sequence: m.Sequence, Revision: m.Revision,
 		PaymentID: m.Payment, RefundID: m.Refund, Amount: m.Amount, Currency: m.Currency,
-		Benefits: make([]benefitData, len(m.Benefits)), CorrelationID: m.Correlation, Order: e.Order,
+		Benefits: make([]benefitData, len(m.Benefits)), CorrelationID: m.Correlation, Order: e.Order, LimitAlert: m.LimitAlert,
 	}
 	for i, b := range m.Benefits {
 		d.Benefits[i] = benefitData{BenefitKey: b.Benefit, Budget: b.Budget.String(), Currency: b.Currency, Amount: b.Amount}
@@ -135,7 +145,7 @@ func (v *envelope) milestone(at Position, when time.Time) (*Event, error) {
 	}
 	m := &Milestone{
 		Kind: milestoneKind(v.Type), Sequence: d.Sequence, Order: d.OrderID, Revision: d.Revision, Payment: d.PaymentID,
-		Refund: d.RefundID, Amount: d.Amount, Currency: d.Currency, Correlation: d.CorrelationID,
+		Refund: d.RefundID, Amount: d.Amount, Currency: d.Currency, Correlation: d.CorrelationID, LimitAlert: d.LimitAlert,
 	}
 	for _, b := range d.Benefits {
 		m.Benefits = append(m.Benefits, ledger.BenefitAmount{
@@ -147,6 +157,8 @@ func (v *envelope) milestone(at Position, when time.Time) (*Event, error) {
 	switch {
 	case d.Tenant == "" || d.OrderID == "" && m.Kind != CustomerErased || d.Sequence == 0:
 		return nil, fmt.Errorf("%w %s: tenant, order_id or sequence is missing from the data", ErrMalformed, at)
+	case (m.Kind == LimitThresholdReached) != (m.LimitAlert != nil):
+		return nil, fmt.Errorf("%w %s: its type contradicts its data", ErrMalformed, at)
 	case v.Source != e.source() || v.Subject != e.Subject():
 		return nil, fmt.Errorf("%w %s: its source or subject contradicts its data", ErrMalformed, at)
 	}

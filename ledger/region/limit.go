@@ -24,7 +24,15 @@ func LimitChanges(old, next *ledger.Limit) (changes Settings) {
 	add(!old.Ends.Equal(next.Ends), SettingEnds, next.Ends.UnixMilli())
 	for _, e := range next.Exceptions {
 		i := exceptionIndex(old, e.Subject)
-		add(i < 0 || old.Exceptions[i].Max != e.Max, SettingException, e.Max, e.Subject...)
+		unchanged := i >= 0 && old.Exceptions[i].Max == e.Max && old.Exceptions[i].Ends.Equal(e.Ends)
+
+		switch {
+		case unchanged:
+		case e.Ends.IsZero():
+			changes = append(changes, Setting{Limit: next.Name, Name: SettingException, Value: e.Max, Subject: e.Subject})
+		default:
+			changes = append(changes, Setting{Limit: next.Name, Name: SettingEndingException, Value: e.Max, Subject: e.Subject, Ends: e.Ends})
+		}
 	}
 	for _, e := range old.Exceptions {
 		add(exceptionIndex(next, e.Subject) < 0, SettingException, -1, e.Subject...)
@@ -34,6 +42,16 @@ func LimitChanges(old, next *ledger.Limit) (changes Settings) {
 
 func exceptionIndex(l *ledger.Limit, subject []ledger.Attribute) int {
 	return slices.IndexFunc(l.Exceptions, func(e ledger.Exception) bool { return slices.Equal(e.Subject, subject) })
+}
+
+// Exceptions returns the exceptions that the settings set or remove.
+func (settings Settings) Exceptions() (all []ledger.Exception) {
+	for _, s := range settings {
+		if s.isException() {
+			all = append(all, ledger.Exception{Subject: s.Subject, Max: s.Value, Ends: s.Ends})
+		}
+	}
+	return all
 }
 
 // Apply updates a limit with the settings, and returns a rejection if the result is invalid. It does not change the
@@ -51,7 +69,7 @@ func (settings Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 			l.Starts = time.UnixMilli(s.Value).UTC()
 		case SettingEnds:
 			l.Ends = time.UnixMilli(s.Value).UTC()
-		case SettingException:
+		case SettingException, SettingEndingException:
 			if r := l.CheckSubject(s.Subject); r != nil {
 				return r
 			}
@@ -59,10 +77,11 @@ func (settings Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 				l.Exceptions = slices.Delete(l.Exceptions, i, i+1)
 			}
 			if s.Value >= 0 {
-				l.Exceptions = append(l.Exceptions, ledger.Exception{Subject: s.Subject, Max: s.Value})
+				l.Exceptions = append(l.Exceptions, ledger.Exception{Subject: s.Subject, Max: s.Value, Ends: s.Ends})
 			}
 		}
 	}
+	l.ExceptionRows = l.NeedsExceptionRows()
 	r := l.Check()
 	if len(l.By) == 0 {
 		l.Max = localMax

@@ -20,6 +20,8 @@ const (
 	SettingStarts    SettingName = "start_time" // Unix milliseconds
 	SettingEnds      SettingName = "end_time"   // Unix milliseconds
 	SettingException SettingName = "exception"  // the subject's maximum; -1 removes the exception
+	// SettingEndingException is a SettingException with an end. Its own name makes older releases skip it.
+	SettingEndingException SettingName = "ending_exception"
 
 	// A code has the settings of a limit, and these.
 	SettingPayload     SettingName = "payload" // in Setting.Text
@@ -45,6 +47,8 @@ type Setting struct {
 	Subject []ledger.Attribute
 	Value   int64
 	Text    string
+	// Ends is set for SettingEndingException.
+	Ends time.Time
 	// At and Region are when and where the value was set.
 	At     time.Time
 	Region string
@@ -52,16 +56,23 @@ type Setting struct {
 
 // Valid reports whether a setting that another region reported can be stored.
 func (s *Setting) Valid() bool {
-	if ledger.CheckRegion("region", s.Region) != nil || (s.Name == SettingException) != (len(s.Subject) > 0) {
+	if ledger.CheckRegion("region", s.Region) != nil || s.isException() != (len(s.Subject) > 0) {
+		return false
+	}
+	if (s.Name == SettingEndingException) == s.Ends.IsZero() {
 		return false
 	}
 	switch s.Name {
 	case SettingState:
 		return s.Limit == "" && s.Value >= int64(ledger.BudgetOpen) && s.Value <= int64(ledger.BudgetClosed)
-	case SettingMax, SettingPaused, SettingStarts, SettingEnds, SettingException, SettingPayload, settingPerCustomer:
+	case SettingMax, SettingPaused, SettingStarts, SettingEnds, SettingException, SettingEndingException, SettingPayload, settingPerCustomer:
 		return s.Limit != "" && ledger.CheckAttributes(s.Subject) == nil
 	}
 	return false
+}
+
+func (s *Setting) isException() bool {
+	return s.Name == SettingException || s.Name == SettingEndingException
 }
 
 func (s *Setting) closes() bool {
@@ -81,7 +92,8 @@ type Settings []Setting
 
 func (settings Settings) index(s *Setting) int {
 	return slices.IndexFunc(settings, func(o Setting) bool {
-		return o.Limit == s.Limit && o.Name == s.Name && slices.Equal(o.Subject, s.Subject)
+		sameName := o.Name == s.Name || o.isException() && s.isException()
+		return o.Limit == s.Limit && sameName && slices.Equal(o.Subject, s.Subject)
 	})
 }
 
@@ -129,7 +141,7 @@ func (settings Settings) Merge(other Settings) Settings {
 	slices.SortStableFunc(merged, func(a, b Setting) int { return b.At.Compare(a.At) })
 	count, size := 0, 0
 	return slices.DeleteFunc(merged, func(s Setting) bool {
-		if s.Name != SettingException {
+		if !s.isException() {
 			return false
 		}
 		count, size = count+1, size+settingOverhead
@@ -156,4 +168,22 @@ func (settings Settings) Set(now time.Time, region string, changes ...Setting) S
 		}
 	}
 	return settings.Merge(changes)
+}
+
+// Latest returns the time of the newest setting, or zero.
+func (settings Settings) Latest() (at time.Time) {
+	for i := range settings {
+		at = ledger.Later(at, settings[i].At)
+	}
+	return at
+}
+
+// HasRoom reports whether changes can be recorded without dropping a setting that another region may lack. All regions
+// have those up to the time confirmed.
+func (settings Settings) HasRoom(changes Settings, confirmed time.Time) bool {
+	after := settings.Set(settings.Latest().Add(time.Millisecond), "", changes...)
+
+	dropped := func(s Setting) bool { return after.index(&s) < 0 }
+	lost := func(s Setting) bool { return s.At.After(confirmed) && dropped(s) }
+	return !slices.ContainsFunc(changes, dropped) && !slices.ContainsFunc(settings, lost)
 }

@@ -130,7 +130,7 @@ func (b *batch) flush() (writes attemptWrites) {
 	}
 	b.codes.Flush()
 	writes.blocks = b.books.Flush(b.incarnation, b.format)
-	b.s.keys.PutMilestones(b.tx, b.incarnation, len(writes.blocks), b.now, b.rows.Milestones())
+	b.s.keys.PutMilestones(b.tx, b.incarnation, len(writes.blocks), b.now, b.usage.FlushAlerts(b.rows.Milestones()))
 	return writes
 }
 

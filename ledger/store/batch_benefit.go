@@ -182,6 +182,7 @@ func (b *batch) write(c *ledger.Command, row *rows.Row, bucket, sink *books.Buck
 	}
 	b.rows.Apply(c, d, row)
 	b.usage.Add(d.Attempt, d.Counts)
+	b.usage.NoteCause(c, d)
 	b.applying = false
 	if d.Rejection != nil {
 		out.Err = d.Rejection

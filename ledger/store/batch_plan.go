@@ -68,7 +68,10 @@ func (b *batch) loadWorkload(w *workload) (err error) {
 	if err := b.prefetchUsage(bucketIDs, cmds, withCodes); err != nil {
 		return err
 	}
-	return b.prefetchLots(cmds)
+	if err := b.prefetchLots(cmds); err != nil {
+		return err
+	}
+	return b.usage.PrefetchDeferred()
 }
 
 // prefetchBuckets issues the reads of the batch's buckets, and of all those that its budget commands need.
@@ -329,8 +332,18 @@ func (b *batch) prefetchUses(a *ledger.Attempt) {
 		if u.CodeID() == "" {
 			b.usage.PrefetchLimits(id.Budget.Tenant, u.Limit)
 		}
-		b.prefetchCounters(id, a.Attributes, []ledger.LimitView{{Use: u}})
+		b.prefetchCounters(id, a.Attributes, []ledger.LimitView{{Limit: b.rememberedLimit(id.Budget, u.Limit), Use: u}})
 	}
+}
+
+// rememberedLimit returns a limit as a budget's previous batch has read it, or nil.
+func (b *batch) rememberedLimit(budget ledger.BudgetID, name string) *ledger.Limit {
+	for _, l := range b.s.hints.of(budget).limits {
+		if l.Name == name {
+			return l
+		}
+	}
+	return nil
 }
 
 // prefetchCounters issues the reads of the counters and shares that a benefit uses in a bucket.
@@ -338,7 +351,7 @@ func (b *batch) prefetchCounters(bucket ledger.BucketID, attributes []ledger.Att
 	for i := range views {
 		switch u := &views[i].Use; {
 		case !u.Pooled():
-			b.usage.PrefetchCounter(bucket.Budget.Tenant, u, attributes)
+			b.usage.PrefetchSubject(bucket.Budget.Tenant, &views[i], attributes)
 		case b.s.hints.remote() || b.books.NumBuckets() > 1:
 			b.usage.PrefetchShare(u, bucket)
 		}

@@ -143,7 +143,7 @@ func TestProposedReclaimShowsTheSettlement(t *testing.T) {
 	b.Must(job(ledger.OpHold, "j", 80))
 	b.endHold(ledger.OpExpire)
 	b.Refused(ledger.DebtCapReached, partialSettlement("a", 60))
-	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 40))
+	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 55))
 	b.Must(onBudget(ledger.OpFund, "acme", "more", 100))
 
 	reclaim := job(ledger.OpReclaimCharge, "j", 0)
@@ -155,11 +155,11 @@ func TestProposedReclaimShowsTheSettlement(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if request.Amount != 100 {
-		t.Errorf("the request is for %d, want 100", request.Amount)
+	if request.Amount != 115 {
+		t.Errorf("the request is for %d, want 115", request.Amount)
 	}
 	b.wantCost(t, 0)
-	b.wantUnpaid(t, 100)
+	b.wantUnpaid(t, 115)
 }
 
 func TestReclaimCollectsASettlementAboveALimit(t *testing.T) {

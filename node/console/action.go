@@ -36,6 +36,11 @@ var actions = map[string]action{
 	"pause-limit":  {cofferv1connect.LimitServiceCreateLimitProcedure, (*visit).confirmPauseLimit, (*visit).pauseLimit, "The limit is paused."},
 	"resume-limit": {cofferv1connect.LimitServiceCreateLimitProcedure, (*visit).confirmResumeLimit, (*visit).resumeLimit, "The limit applies again."},
 	"extra-use":    {cofferv1connect.LimitServiceUpdateLimitProcedure, (*visit).confirmExtraUse, (*visit).extraUse, "The customer has one more use, and can check out again."},
+
+	"limit-alerts":     {cofferv1connect.LimitServiceCreateLimitProcedure, (*visit).confirmLimitAlerts, (*visit).changeLimitAlerts, "The alerts were changed."},
+	"set-exception":    {cofferv1connect.LimitServiceUpdateLimitProcedure, (*visit).confirmSetException, (*visit).setException, "The exception was set."},
+	"remove-exception": {cofferv1connect.LimitServiceUpdateLimitProcedure, (*visit).confirmRemoveException, (*visit).removeException, "The exception was removed."},
+
 	"attach-limit": {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmAttachLimit, (*visit).attachLimit, "The limit was attached."},
 	"detach-limit": {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmDetachLimit, (*visit).detachLimit, "The limit was detached."},
 

@@ -27,7 +27,10 @@ func (v *visit) confirmCreateLimit() (*confirmation, error) {
 			{Name: "currency", Label: "Currency", Hint: "Empty: count uses", Optional: true, Max: 12},
 			{Name: "by", Label: "For each", Hint: "Order attributes, separated by commas. Empty: all orders together", Value: customerAttribute, Optional: true},
 			{Name: "per", Label: "Resets", Options: resetLabels},
+			{Name: "every", Label: "Length of a period", Hint: "Such as 5 for five hours, which needs a start. Empty: 1", Optional: true, Max: 4},
+			{Name: "anchor", Label: "Start of one period", Hint: "Empty: periods follow the calendar", Kind: "datetime-local", Optional: true},
 			v.zoneField("Days, weeks and months start at midnight in this time zone"),
+			alertsField(""),
 		},
 	}
 	v.restoreValues(form.Fields)
@@ -38,6 +41,9 @@ func (v *visit) confirmCreateLimit() (*confirmation, error) {
 		}
 		if err == nil {
 			form.Summary = []labeledText{{"Limit", l.GetLimit()}, {"Allows", limitText(l)}, {"Time zone", l.GetTimeZone()}}
+		}
+		if err == nil && len(l.GetAlertPercents()) > 0 {
+			form.Summary = append(form.Summary, labeledText{"Alerts at", percentsText(l.GetAlertPercents())})
 		}
 		return err
 	}), nil
@@ -58,12 +64,38 @@ func (v *visit) parseLimit() (l *cofferv1.Limit, err error) {
 		Limit: v.arg("id"), Currency: strings.ToUpper(v.arg("currency")), By: slices.Sorted(slices.Values(splitList(strings.ToLower(v.arg("by"))))),
 		Per: cofferv1.LimitPeriod(max(0, slices.Index(resetLabels, v.arg("per")))), //nolint:gosec // an index into six labels
 	}
-	if l.Max, err = v.maxArg(l.GetCurrency()); err != nil || l.GetPer() == cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {
-		return l, err
+	if l.Max, err = v.maxArg(l.GetCurrency()); err != nil {
+		return nil, err
 	}
+	if l.AlertPercents, err = v.percentsArg(); err != nil {
+		return nil, err
+	}
+	return l, v.parsePeriod(l)
+}
+
+// parsePeriod adds the form's time zone, anchor and length of a period to l.
+func (v *visit) parsePeriod(l *cofferv1.Limit) error {
+	every, err := strconv.ParseUint(v.argOr("every", "1"), 10, 16)
+	if err != nil || every == 0 {
+		return formError(fmt.Sprintf("The length of a period is %q (allowed: a whole number from 1).", v.arg("every")))
+	}
+	if l.AnchorTime, err = v.timeArg("anchor"); err != nil {
+		return err
+	}
+
+	resets := l.GetPer() != cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED
+	switch {
+	case !resets && (every > 1 || l.AnchorTime != nil):
+		return formError("A limit that never resets has no period. Choose when it resets.")
+	case !resets:
+		return nil
+	case every > 1 && l.AnchorTime == nil:
+		return formError("A period of several hours, days, weeks or months needs the start of one period.")
+	}
+
 	zone, err := v.formZone()
-	l.TimeZone = zone.String()
-	return l, err
+	l.TimeZone, l.PerCount = zone.String(), uint32(every)
+	return err
 }
 
 // splitList returns the elements of a comma-separated list.

@@ -1,10 +1,12 @@
 package console
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
 // limitRow is a limit formatted for display.
@@ -44,8 +46,11 @@ func (v *visit) limitRows(names []string) ([]limitRow, error) {
 // limitText describes a limit, such as "3 uses per day for each customer".
 func limitText(l *cofferv1.Limit) string {
 	text := limitAmount(l.GetMax(), l.GetCurrency())
-	if l.GetPer() != cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {
-		text += " per " + strings.ToLower(strings.TrimPrefix(l.GetPer().String(), "LIMIT_PERIOD_"))
+	switch unit := strings.ToLower(strings.TrimPrefix(l.GetPer().String(), "LIMIT_PERIOD_")); {
+	case l.GetPerCount() > 1:
+		text += fmt.Sprintf(" per %d %ss", l.GetPerCount(), unit)
+	case l.GetPer() != cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED:
+		text += " per " + unit
 	}
 	if anchor := l.GetAnchorTime(); anchor != nil {
 		text += " (counted from " + anchor.AsTime().Format("2006-01-02 15:04 UTC") + ")"
@@ -101,8 +106,58 @@ type limitData struct {
 	By         []labeledText
 	Usage      *cofferv1.LimitUsage
 	Used, Left string
-	// ExceptionRows lists the subjects with an individual maximum.
-	ExceptionRows []labeledText
+	// Alerts lists the percentages that cause an event, such as "80%, 100%".
+	Alerts string
+	// ExceptionPage lists subjects with an individual maximum. Partial is set if it omits some and has no next page.
+	ExceptionPage listPage[exceptionRow]
+	Partial       bool
+}
+
+// exceptionRow is an exception formatted for display.
+type exceptionRow struct {
+	*cofferv1.LimitException
+	Subject, Maximum string
+	Ended            bool
+	// Fields identify the subject in the forms that change the exception. They are nil if the user may not see it.
+	Fields []field
+}
+
+// addExceptions adds one page of the limit's exceptions. A user who may not list them sees those of the limit itself.
+func (v *visit) addExceptions(d *limitData) error {
+	all, next := d.GetExceptions(), ""
+	mayList := v.May(cofferv1connect.LimitServiceListLimitExceptionsProcedure)
+	if mayList && len(all) > 0 {
+		res, err := v.limits.ListLimitExceptions(v.ctx, &cofferv1.ListLimitExceptionsRequest{
+			Limit: d.GetLimit(), PageSize: pageSize, PageToken: v.arg("page"),
+		})
+		if err != nil {
+			return err
+		}
+		all, next = res.GetExceptions(), res.GetNextPageToken()
+	}
+
+	rows := make([]exceptionRow, len(all))
+	for i, e := range all {
+		rows[i] = exceptionRow{
+			LimitException: e, Subject: subjectText(d.Limit, e.GetAttributes()), Maximum: limitAmount(e.GetMax(), d.GetCurrency()),
+			Ended: e.GetEndTime() != nil && !v.now.Before(e.GetEndTime().AsTime()),
+		}
+		if mayList {
+			rows[i].Fields = subjectFields(d.Limit, e.GetAttributes())
+		}
+	}
+
+	d.ExceptionPage, d.Partial = newListPage(v, rows, next), !mayList && d.GetExceptionsTruncated()
+	return nil
+}
+
+// subjectText describes a subject, such as "member ann, team acme".
+func subjectText(l *cofferv1.Limit, attributes map[string]string) string {
+	var parts []string
+	for _, name := range l.GetBy() {
+		parts = append(parts, name+" "+attributes[name])
+	}
+	return strings.Join(parts, ", ")
 }
 
 func (v *visit) limit() (*page, error) {
@@ -111,7 +166,7 @@ func (v *visit) limit() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &limitData{Limit: res.GetLimit(), Text: limitText(res.GetLimit())}
+	d := &limitData{Limit: res.GetLimit(), Text: limitText(res.GetLimit()), Alerts: percentsText(res.GetLimit().GetAlertPercents())}
 	cli, attrs := "coffer limit get "+shellQuote(id), map[string]string{}
 	for _, name := range d.GetBy() {
 		value := v.arg("by." + name)
@@ -128,12 +183,8 @@ func (v *visit) limit() (*page, error) {
 		d.Usage = u.GetUsage()
 		d.Used, d.Left = limitAmount(d.Usage.GetMax()-d.Usage.GetLeft(), d.GetCurrency()), limitAmount(max(0, d.Usage.GetLeft()), d.GetCurrency())
 	}
-	for _, e := range d.GetExceptions() {
-		var subject []string
-		for _, name := range d.GetBy() {
-			subject = append(subject, name+" "+e.GetAttributes()[name])
-		}
-		d.ExceptionRows = append(d.ExceptionRows, labeledText{strings.Join(subject, ", "), limitAmount(e.GetMax(), d.GetCurrency())})
+	if err := v.addExceptions(d); err != nil {
+		return nil, err
 	}
 	return &page{Title: id, Area: "Limits", Name: "limit", Data: d, CLI: cli}, nil
 }

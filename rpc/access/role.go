@@ -34,6 +34,8 @@ const (
 	Support
 	// Finance reads reports and exports, and handles statements and cases. It sees no whole codes.
 	Finance
+	// Limiter reads limits and sets their exceptions, such as the cap of a team's member. It changes nothing else.
+	Limiter
 )
 
 // AllRoles returns the set of all roles.
@@ -47,7 +49,7 @@ const Any = Service | Operator | Auditor | Monitor | Approver | Proposer | Regio
 // roleNames are the roles' names in the order of their bits.
 var roleNames = []string{
 	"service", "operator", "auditor", "monitor", "approver", "proposer", "region",
-	"checkout", "marketing", "support", "finance",
+	"checkout", "marketing", "support", "finance", "limiter",
 }
 
 // ParseRole parses a role name. The error lists the valid names.

@@ -33,6 +33,11 @@ func (c *Client) ListLimits(ctx context.Context, req *cofferv1.ListLimitsRequest
 	return call(ctx, c, kindRead, c.limits.ListLimits, req)
 }
 
+// ListLimitExceptions returns one page of a limit's exceptions.
+func (c *Client) ListLimitExceptions(ctx context.Context, req *cofferv1.ListLimitExceptionsRequest) (*cofferv1.ListLimitExceptionsResponse, error) {
+	return call(ctx, c, kindRead, c.limits.ListLimitExceptions, req)
+}
+
 // GetLimitUsage returns how much of a limit a subject has used and how much remains.
 func (c *Client) GetLimitUsage(ctx context.Context, req *cofferv1.GetLimitUsageRequest) (*cofferv1.GetLimitUsageResponse, error) {
 	return call(ctx, c, kindRead, c.limits.GetLimitUsage, req)

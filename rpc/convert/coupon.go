@@ -121,7 +121,7 @@ func CouponMessage(v *coupons.View, reveal bool) *cofferv1.Coupon {
 		Customer: v.Holder, AssignTime: Timestamp(v.Assigned), ClaimKey: v.Claim.Key, ExpireTime: Timestamp(v.End()), BatchId: v.Batch,
 		CreateTime: Timestamp(v.Created), Reason: v.Reason,
 		Paused: v.Paused, BatchPaused: v.BatchPaused, SuccessorId: v.Successor,
-		Exceptions: exceptionMessages(v.CustomerLimit().Exceptions),
+		Exceptions: ExceptionMessages(v.CustomerLimit().Exceptions),
 	}
 	if !reveal {
 		m.Code, m.Masked = v.Masked(), v.Kind != coupon.Shared
@@ -176,7 +176,7 @@ func proposalMessage(p *coupons.Proposal) proto.Message {
 	}
 	m := &cofferv1.UpdateCodeRequest{
 		CodeId: p.CodeID, Uses: p.Uses, UsesPerCustomer: p.PerCustomer, Payload: p.Payload, Paused: p.Paused,
-		Exceptions: exceptionMessages(p.Exceptions),
+		Exceptions: ExceptionMessages(p.Exceptions),
 	}
 	if p.Starts != nil {
 		m.StartTime = Timestamp(*p.Starts)

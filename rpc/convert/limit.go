@@ -3,6 +3,7 @@ package convert
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
@@ -50,6 +51,10 @@ func LimitOf(tenant string, m *cofferv1.Limit) (*ledger.Limit, *ledger.Rejection
 	l := &ledger.Limit{
 		Tenant: tenant, Name: m.GetLimit(), Currency: m.GetCurrency(), By: sortedNames(m.GetBy()), Max: m.GetMax(),
 		Per: periods.From(m.GetPer()), Zone: m.GetTimeZone(), Paused: m.GetPaused(), Fold: m.GetFold(), SkipMissing: m.GetSkipMissing(),
+		PerCount: int(m.GetPerCount()), AlertPercents: AlertPercentsOf(m.GetAlertPercents()),
+	}
+	if l.PerCount == 1 { // the same as none, which is what the store keeps
+		l.PerCount = 0
 	}
 	var r *ledger.Rejection
 	if l.Exceptions = ExceptionsOf(m.GetExceptions()); m.GetPer() != periods.To(l.Per) {
@@ -69,7 +74,24 @@ func ExceptionsOf(all []*cofferv1.LimitException) []ledger.Exception {
 	out := make([]ledger.Exception, len(all))
 	for i, m := range all {
 		out[i] = ledger.Exception{Subject: AttributesOf(m.GetAttributes()), Max: m.GetMax()}
+		if m.GetEndTime() == nil {
+			continue
+		}
+
+		var r *ledger.Rejection
+		if out[i].Ends, r = TimeOf("end_time", m.GetEndTime()); r != nil {
+			out[i].Ends = time.Unix(0, 0) // an invalid end, which the ledger rejects
+		}
 	}
+	return out
+}
+
+// AlertPercentsOf converts the alerts of a limit and sorts them, as the ledger requires.
+func AlertPercentsOf(percents []uint32) (out []int) {
+	for _, percent := range percents {
+		out = append(out, int(percent))
+	}
+	slices.Sort(out)
 	return out
 }
 
@@ -78,15 +100,19 @@ func LimitMessage(l *ledger.Limit) *cofferv1.Limit {
 	m := &cofferv1.Limit{
 		Limit: l.Name, Currency: l.Currency, By: l.By, Max: l.Max, Per: periods.To(l.Per), TimeZone: l.Zone,
 		StartTime: Timestamp(l.Starts), EndTime: Timestamp(l.Ends), Paused: l.Paused, CreateTime: Timestamp(l.Created), Version: l.Version,
-		Fold: l.Fold, SkipMissing: l.SkipMissing, AnchorTime: Timestamp(l.Anchor),
+		Fold: l.Fold, SkipMissing: l.SkipMissing, AnchorTime: Timestamp(l.Anchor), PerCount: uint32(l.PerCount),
+		Exceptions: ExceptionMessages(l.Exceptions), ExceptionsTruncated: l.MoreExceptions,
 	}
-	m.Exceptions = exceptionMessages(l.Exceptions)
+	for _, percent := range l.AlertPercents {
+		m.AlertPercents = append(m.AlertPercents, uint32(percent))
+	}
 	return m
 }
 
-func exceptionMessages(all []ledger.Exception) (m []*cofferv1.LimitException) {
+// ExceptionMessages converts exceptions to messages.
+func ExceptionMessages(all []ledger.Exception) (m []*cofferv1.LimitException) {
 	for _, e := range all {
-		m = append(m, &cofferv1.LimitException{Attributes: attributesMessage(e.Subject), Max: e.Max})
+		m = append(m, &cofferv1.LimitException{Attributes: attributesMessage(e.Subject), Max: e.Max, EndTime: Timestamp(e.Ends)})
 	}
 	return m
 }

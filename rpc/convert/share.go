@@ -39,7 +39,7 @@ func shareOf(s *region.Share) *cofferv1.Share {
 	for _, v := range s.Settings {
 		m.Settings = append(m.Settings, &cofferv1.SharedSetting{
 			Limit: v.Limit, Name: string(v.Name), Attributes: attributesMessage(v.Subject), Value: v.Value, Time: Timestamp(v.At), Region: v.Region,
-			Text: v.Text,
+			Text: v.Text, EndTime: Timestamp(v.Ends),
 		})
 	}
 	return m
@@ -74,6 +74,9 @@ func settingsOf(all []*cofferv1.SharedSetting) (out region.Settings) {
 		s := region.Setting{
 			Limit: m.GetLimit(), Name: region.SettingName(m.GetName()), Subject: AttributesOf(m.GetAttributes()), Value: m.GetValue(),
 			At: m.GetTime().AsTime().Truncate(time.Millisecond), Region: m.GetRegion(), Text: m.GetText(),
+		}
+		if m.GetEndTime() != nil {
+			s.Ends = m.GetEndTime().AsTime().Truncate(time.Millisecond)
 		}
 		if s.Valid() {
 			out = append(out, s)

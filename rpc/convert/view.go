@@ -202,6 +202,11 @@ func milestoneMessage(e *event.Event) *cofferv1.Milestone {
 		Time: Timestamp(e.Time), OrderId: from.Order, Revision: from.Revision, PaymentId: from.Payment,
 		RefundId: from.Refund, AmountMinor: from.Amount, CorrelationId: from.Correlation,
 	}
+	if a := from.LimitAlert; a != nil {
+		m.LimitAlert = &cofferv1.LimitAlert{
+			Limit: a.Limit, Percent: uint32(a.Percent), Used: a.Used, Max: a.Max, Currency: a.Currency, RenewTime: Timestamp(a.Renews),
+		}
+	}
 	for _, b := range from.Benefits {
 		m.Benefits = append(m.Benefits, &cofferv1.MilestoneBenefit{
 			BenefitKey: b.Benefit, Budget: b.Budget.String(), Currency: b.Currency, AmountMinor: b.Amount,

@@ -75,7 +75,7 @@ func (a *audit) readLimits(ctx context.Context) error {
 		return err
 	}
 	if a.archived > 0 {
-		return a.readShares(ctx) // skip the counters, because the usage of archived orders is not in the store
+		return a.readExceptionsAndShares(ctx) // skip the counters, because the usage of archived orders is not in the store
 	}
 	l := &a.limits
 	l.picked = map[int]bool{}
@@ -108,7 +108,7 @@ func (a *audit) readLimits(ctx context.Context) error {
 			a.report(checkLimitCounts, "%s of tenant %s has counted %d for %q since %s, but the reservations use %d", u.Label(), tenant, c.stored, subject, u.Window, c.used)
 		}
 	}
-	return a.readShares(ctx)
+	return a.readExceptionsAndShares(ctx)
 }
 
 // readCounts adds all limit counters to the sums, and the imported usage that they include.
@@ -163,10 +163,18 @@ type period struct {
 	key    schema.Key
 }
 
+// readExceptionsAndShares scans both tables together, because they are usually small.
+func (a *audit) readExceptionsAndShares(ctx context.Context) error {
+	tables := []kv.Range{a.s.keys.AllExceptions().All(), a.s.keys.Table(schema.TableShare).All()}
+	readers := []func(context.Context, db.Scanner) error{a.readExceptions, a.readShares}
+
+	return a.s.db.ScanEach(ctx, tables, func(i int, scan db.Scanner) error { return readers[i](ctx, scan) })
+}
+
 // readShares checks that the shares of each period of each global limit add up to its total.
-func (a *audit) readShares(ctx context.Context) error {
+func (a *audit) readShares(ctx context.Context, scan db.Scanner) error {
 	var end []byte // end key of the last period seen
-	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableShare).All(), func(rows []kv.KeyValue) error {
+	return scan(func(rows []kv.KeyValue) error {
 		var periods []period
 		for _, row := range rows {
 			if bytes.Compare(row.Key, end) < 0 {

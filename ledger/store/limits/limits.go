@@ -1,6 +1,7 @@
 package limits
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/exceptions"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -67,6 +69,8 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 	}
 	normalized := *l
 	normalized.Exceptions, normalized.Anchor = l.Folded(l.Exceptions), l.Anchor.Truncate(time.Millisecond)
+	normalized.ExceptionRows, normalized.MoreExceptions = false, false // the caller may have read the limit elsewhere
+	normalized.ExceptionRows = normalized.NeedsExceptionRows()
 	l = &normalized
 	if r := l.Check(); r != nil {
 		return nil, false, r
@@ -75,10 +79,8 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 	wrote := false // an earlier attempt of the transaction created the limit
 	err = s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 		limitRead, deletedRead := tx.Get(k), tx.Get(s.keys.Deleted(l.Tenant, l.Name))
-		if feature := l.Format3Feature(); feature != "" {
-			if err := s.db.Require(tx, schema.Format3, feature); err != nil {
-				return nil, nil, err
-			}
+		if err := s.check(tx, l, l.Exceptions); err != nil {
+			return nil, nil, err
 		}
 		raw, ok, err := limitRead.Wait()
 		if err != nil {
@@ -97,16 +99,21 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 				return nil, nil, r
 			}
 			return changeRequest(l.Tenant, l.Name, by, nil, &next), func() error {
-				tx.Set(k, schema.EncodeLimit(&next))
 				wrote = true
-				return nil
+				return exceptions.Put(tx, s.keys, nil, &next)
 			}, nil
 		}
 		if created, err = schema.DecodeLimit(l.Tenant, l.Name, raw); err != nil {
 			return nil, nil, err
 		}
 		next.Created, next.Version = created.Created, created.Version
-		if string(schema.EncodeLimit(&next)) != string(raw) {
+		same := bytes.Equal(schema.EncodeLimit(exceptions.Definition(&next)), raw)
+		if same && next.ExceptionRows {
+			if same, err = s.hasExactRows(tx, &next); err != nil {
+				return nil, nil, err
+			}
+		}
+		if !same {
 			return nil, nil, &ledger.Rejection{
 				Code: ledger.IdempotencyConflict, Field: "limit", Value: l.Name, Message: "exists with different values",
 				Instead: "change it (coffer limit update), or use another name",
@@ -114,93 +121,10 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 		}
 		return nil, nil, nil
 	})
+	if err == nil {
+		created, err = s.withFirstExceptions(ctx, created)
+	}
 	return created, replayed, err
-}
-
-// Change lists the fields for Update to modify. Nil fields are left unchanged.
-type Change struct {
-	Max          *int64
-	Paused       *bool
-	Starts, Ends *time.Time
-	// Exceptions replace existing exceptions with the same subjects. A negative maximum removes the exception.
-	Exceptions []ledger.Exception
-}
-
-// Update modifies a limit. Existing holds are kept even if they exceed a lowered maximum. If a shared budget lists
-// the limit, the change and the result cover all regions combined; see [Sharing].
-func (s *Limits) Update(ctx context.Context, tenant, name string, c Change, by ledger.Caller) (l *ledger.Limit, err error) {
-	return s.update(ctx, tenant, name, by, c.apply)
-}
-
-func (s *Limits) update(ctx context.Context, tenant, name string, by ledger.Caller, change func(*ledger.Limit) *ledger.Rejection) (l *ledger.Limit, err error) {
-	k := s.keys.Limit(tenant, name)
-	sharedBudget, err := s.sharedBudget(ctx, tenant, name)
-	if err != nil {
-		return nil, err
-	}
-	err = s.approvals.Change(ctx, func(tx kv.Tx, _ kv.Attempt) (*approval.Request, func() error, error) {
-		var err error
-		if l, err = Find(tx.Get(k), tenant, name); err != nil {
-			return nil, nil, err
-		}
-		split, err := s.combineRegions(tx, sharedBudget, l)
-		if err != nil {
-			return nil, nil, err
-		}
-		old := *l
-		before := string(schema.EncodeLimit(l))
-		r := change(l)
-		if r == nil {
-			r = l.Check()
-		}
-		if r != nil {
-			return nil, nil, r
-		}
-		if string(schema.EncodeLimit(l)) == before {
-			return nil, nil, nil // no change
-		}
-		l.Version++
-		return changeRequest(tenant, name, by, &old, l), func() error { tx.Set(k, schema.EncodeLimit(split(*l))); return nil }, nil
-	})
-	return l, err
-}
-
-// Redo applies the limit change stored in an approved request.
-func (s *Limits) Redo(ctx context.Context, r *approval.Request) error {
-	name, by := r.Command.ID, r.Command.By
-	if r.Change == nil {
-		return s.Delete(ctx, r.Tenant, name, by)
-	}
-	next, err := schema.DecodeLimit(r.Tenant, name, r.Change)
-	switch {
-	case err != nil:
-	case r.Subject == 0: // Subject is the version of the limit to change, and 0 for a new limit
-		_, _, err = s.Create(ctx, next, by)
-	default:
-		_, err = s.update(ctx, r.Tenant, name, by, func(l *ledger.Limit) *ledger.Rejection {
-			created, version := l.Created, l.Version
-			*l = *next
-			l.Created, l.Version = created, version
-			return nil
-		})
-	}
-	return err
-}
-
-func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
-	if c.Max != nil {
-		l.Max = *c.Max
-	}
-	if c.Paused != nil {
-		l.Paused = *c.Paused
-	}
-	if c.Starts != nil {
-		l.Starts = *c.Starts
-	}
-	if c.Ends != nil {
-		l.Ends = *c.Ends
-	}
-	return l.SetExceptions(c.Exceptions)
 }
 
 // Delete removes a limit, unless a budget or wallet that is not closed lists it. A tenant may have more budgets than
@@ -239,6 +163,10 @@ func (s *Limits) Delete(ctx context.Context, tenant, name string, by ledger.Call
 			return changeRequest(tenant, name, by, l, nil), func() error {
 				tx.Clear(k)
 				tx.Clear(s.keys.LimitSettings(tenant, name))
+				tx.Clear(s.keys.LimitConfirmed(tenant, name))
+				if l.ExceptionRows {
+					tx.ClearRange(s.keys.Exceptions(tenant, name).All())
+				}
 				tx.Set(s.keys.Deleted(tenant, name), schema.Plus(schema.UnixMilli(l.Created)))
 				return nil
 			}, nil
@@ -258,24 +186,29 @@ func (s *Limits) checkUnused(ctx context.Context, tenant, name string) error {
 	return &ledger.Rejection{Code: ledger.LimitInUse, Field: "limit", Value: name, State: b.State.String(), Message: fmt.Sprintf("is listed by %s", b.ID)}
 }
 
-// Get returns a limit.
+// Get returns a limit, with up to [ledger.MaxExceptions] of its exceptions.
 func (s *Limits) Get(ctx context.Context, tenant, name string) (l *ledger.Limit, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		l, err = Find(r.Get(s.keys.Limit(tenant, name)), tenant, name)
-		return err
+		if l, err = Find(r.Get(s.keys.Limit(tenant, name)), tenant, name); err != nil {
+			return err
+		}
+		return s.addFirstExceptions(r, l)
 	})
 	return l, err
 }
 
-// List returns one page of a tenant's limits, ordered by name.
+// List returns one page of a tenant's limits, ordered by name. Their exceptions are as for [Limits.Get].
 func (s *Limits) List(ctx context.Context, tenant string, p db.Page) (all []*ledger.Limit, next string, err error) {
 	return db.List[*ledger.Limit]{
-		Name: "limits/" + tenant, Range: s.keys.Limits(tenant).All(),
-		Read: func(_ kv.Reader, row kv.KeyValue) (*ledger.Limit, bool, error) {
+		Name: "limits/" + tenant, Range: s.keys.Limits(tenant).All(), Weight: weighExceptions,
+		Read: func(r kv.Reader, row kv.KeyValue) (*ledger.Limit, bool, error) {
 			k := s.keys.Read(row.Key, schema.TableLimit)
 			k.Str() // the tenant
 			l, err := schema.DecodeLimit(tenant, k.Str(), row.Value)
-			return l, true, err
+			if err != nil {
+				return nil, false, err
+			}
+			return l, true, s.addFirstExceptions(r, l)
 		},
 	}.Page(ctx, s.db, p)
 }
@@ -311,7 +244,7 @@ func (s *Limits) Usage(ctx context.Context, tenant, name string, attributes []le
 		if rej != nil {
 			return rej
 		}
-		u, err = s.UsageIn(r, l, &views[0].Use, attributes)
+		u, err = s.usageAt(r, l, &views[0].Use, attributes, at)
 		return err
 	})
 	return u, err
@@ -319,15 +252,27 @@ func (s *Limits) Usage(ctx context.Context, tenant, name string, attributes []le
 
 // UsageIn returns the usage of limit l by the subject that attributes identify, in the period that use.Window names.
 func (s *Limits) UsageIn(r kv.Reader, l *ledger.Limit, use *ledger.Use, attributes []ledger.Attribute) (u *Usage, err error) {
-	subject := use.Subject(attributes)
-	u = &Usage{Limit: l, Max: l.MaxOf(subject)}
+	return s.usageAt(r, l, use, attributes, s.db.Now())
+}
+
+// usageAt implements UsageIn. The maximum is that of the given time, because an exception may end.
+func (s *Limits) usageAt(r kv.Reader, l *ledger.Limit, use *ledger.Use, attributes []ledger.Attribute, at time.Time) (u *Usage, err error) {
+	u = &Usage{Limit: l, Max: l.Max}
 	u.Start, u.End = l.Window(use.Window)
 	if use.Of == 0 {
 		u.Taken, err = s.readGlobalUsage(r, l.Tenant, use, nil)()
 		return u, err
 	}
+
+	subject := use.Subject(attributes)
+	awaitMax := s.readMax(r, l, subject, at)
 	raw, _, err := r.Get(s.keys.Count(l.Tenant, use, subject)).Wait()
+	if err != nil {
+		return u, err
+	}
+
 	u.Taken = schema.DecodeCount(raw)
+	u.Max, err = awaitMax()
 	return u, err
 }
 

@@ -2,9 +2,13 @@ package limits
 
 import (
 	"context"
+	"fmt"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Sharing propagates changes to a limit to all regions of a shared budget that lists it.
@@ -37,4 +41,33 @@ func (s *Limits) combineRegions(tx kv.Tx, shared ledger.BudgetID, l *ledger.Limi
 		split = func(next ledger.Limit) *ledger.Limit { return &next }
 	}
 	return split, err
+}
+
+// checkBacklog rejects a change of exceptions that another region might never learn of. Regions exchange only a limit's
+// latest settings, which cover all exceptions unless those have rows of their own.
+func (s *Limits) checkBacklog(tx kv.Tx, shared ledger.BudgetID, old, next *ledger.Limit) error {
+	if shared.IsZero() || !next.ExceptionRows {
+		return nil
+	}
+
+	confirmedRead := tx.Snapshot().Get(s.keys.LimitConfirmed(next.Tenant, next.Name))
+	settings, err := schema.AwaitSettings(tx.Get(s.keys.LimitSettings(next.Tenant, next.Name)), next.Name)
+	if err != nil {
+		return err
+	}
+	confirmed, _, err := confirmedRead.Wait()
+	if err != nil {
+		return err
+	}
+
+	changes := region.LimitChanges(old, next)
+	if settings.HasRoom(changes, time.UnixMilli(schema.DecodeCount(confirmed))) {
+		return nil
+	}
+	return &ledger.Rejection{
+		Code: ledger.OperationLimit, Field: "exceptions", Value: fmt.Sprint(len(changes.Exceptions())),
+		Limit:   "about 500 unconfirmed changes",
+		Message: fmt.Sprintf("exceeds what the other regions of budget %s can catch up on", shared),
+		Instead: "send fewer at a time, and wait until all regions have confirmed the earlier ones (coffer region list)",
+	}
 }

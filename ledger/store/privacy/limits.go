@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -100,6 +101,7 @@ func (r *run) deleteCounter(row kv.KeyValue) (*change, error) {
 	if used == 0 || r.hasArchive {
 		c.write = func(tx kv.Tx) {
 			tx.Clear(row.Key)
+			tx.Clear(r.keys.LimitAlerted(row.Key))
 			r.keys.Rehint(tx, row.Key, r.keys.CounterTerms(row.Key), nil)
 		}
 	}
@@ -111,7 +113,7 @@ func (r *run) withoutExceptions(all []ledger.Exception) (kept []ledger.Exception
 	var texts []string
 	for _, e := range all {
 		if r.owns(e.Subject) {
-			texts = append(texts, fmt.Sprintf("%s: at most %d", describe(e.Subject), e.Max))
+			texts = append(texts, describeException(&e))
 		} else {
 			kept = append(kept, e)
 		}
@@ -145,7 +147,7 @@ func (r *run) withdrawExceptions(row kv.KeyValue) (*change, error) {
 		}
 		note(&r.task.Remaining, "the removal of an exception, which regions keep in order to agree")
 		if s.Value >= 0 {
-			s.Value = -1
+			s.Name, s.Value, s.Ends = region.SettingException, -1, time.Time{}
 			settings = settings.Set(r.db.Now(), s.Region, s)
 		}
 	}

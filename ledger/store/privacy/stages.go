@@ -18,11 +18,13 @@ var (
 	pastUseStage  = stage{"past usage", (*run).loadLimits, ofTenant(schema.TablePastUse), (*run).deletePastUse, (*run).findPastUse}
 	countersStage = stage{"counters", (*run).loadLimits, slotted(schema.TableCount), (*run).deleteCounter, (*run).findCounters}
 	callsStage    = stage{name: "calls", ranges: (*schema.Keys).TenantCalls, visit: (*run).deleteCall}
+
+	exceptionsStage = stage{"exceptions", (*run).loadLimits, exceptionsOf, (*run).deleteExceptionRow, (*run).findExceptions}
 )
 
 var sweepStages = []stage{
 	{name: "earlier sweeps", begin: (*run).loadSweep},
-	ordersStage, cartsStage, pastUseStage, countersStage, callsStage, archiveStage,
+	ordersStage, cartsStage, pastUseStage, countersStage, exceptionsStage, callsStage, archiveStage,
 	{name: "progress", begin: (*run).saveSweep},
 }
 
@@ -49,6 +51,7 @@ var erasureStages = []stage{
 	tableStage("batches", schema.CodeBatches, (*run).anonymizeBatch, nil), // first, since codes copy their batch's reason
 	tableStage("codes", schema.Codes, (*run).anonymizeCode, (*run).findCodes),
 	{name: "limits", ranges: ofTenant(schema.TableLimit), visit: (*run).deleteExceptions},
+	exceptionsStage, // after the limits, whose exceptions may move to rows meanwhile
 	{name: "shared limits", ranges: (*schema.Keys).TenantLimitSettings, visit: (*run).withdrawExceptions},
 	{name: "guesses", begin: (*run).deleteGuesses},
 	callsStage,

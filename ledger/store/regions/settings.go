@@ -10,7 +10,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/catalog"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/exceptions"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -92,7 +94,10 @@ func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, polledS
 				return err
 			}
 		}
-		return nil
+		if !allResponded {
+			return nil
+		}
+		return s.recordConfirmed(tx, b, local.Settings, polledShares)
 	})
 	if err != nil {
 		return err
@@ -101,6 +106,29 @@ func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, polledS
 		return err
 	}
 	return s.adoptCodeSettings(ctx, id, &local, polledShares, allResponded)
+}
+
+// recordConfirmed records for each limit of b that all regions have the settings of its exceptions, if they do. Newer
+// ones may then displace those; see [region.Settings.HasRoom].
+func (s *Regions) recordConfirmed(tx kv.Tx, b *ledger.Budget, local region.Settings, polledShares []region.Share) error {
+	if s.db.KnownFormat() < schema.Format6 {
+		return nil
+	}
+
+	return db.Interleave(tx, len(b.Limits), func(r kv.Reader, i int) error {
+		own := local.Of(b.Limits[i])
+		lacksSome := func(polled region.Share) bool { return len(polled.Settings.Missing(own)) > 0 }
+		if len(own.Exceptions()) == 0 || slices.ContainsFunc(polledShares, lacksSome) {
+			return nil
+		}
+
+		key := s.keys.LimitConfirmed(b.ID.Tenant, b.Limits[i])
+		raw, _, err := r.Get(key).Wait()
+		if latest := own.Latest().UnixMilli(); err == nil && latest > schema.DecodeCount(raw) {
+			tx.Set(key, schema.Plus(latest))
+		}
+		return err
+	})
 }
 
 // sharesWith is like shares, but prefers those just polled, because a concurrent poll may have stored an older response.
@@ -145,22 +173,35 @@ func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, polledShares
 	if len(adopted) == 0 && delta == 0 {
 		return nil
 	}
-	key := s.keys.Limit(tenant, name)
-	l, err := limits.Find(tx.Get(key), tenant, name)
+	l, err := limits.Find(tx.Get(s.keys.Limit(tenant, name)), tenant, name)
 	if err != nil {
 		return err
 	}
 	if delta = max(delta, -l.Max); len(adopted) == 0 && delta == 0 {
 		return nil
 	}
+	if err := exceptions.Load(tx, s.keys, l, adopted.Exceptions()); err != nil {
+		return err
+	}
+
+	old := *l
+	old.Exceptions = slices.Clone(l.Exceptions)
 	if adopted.Apply(l) != nil {
 		return nil //nolint:nilerr // the limit's definition differs in this region, so the change stays unconfirmed
 	}
+
+	// The change also stays unconfirmed until this region's store is raised.
+	hasEnd := merged.Find(region.SettingEndingException) != nil
+	if l.ExceptionRows || hasEnd {
+		if raised, err := s.db.AtLeast(tx, schema.Format6).Wait(); err != nil || !raised {
+			return err
+		}
+	}
+
 	l.Max += delta
 	l.Version++
-	tx.Set(key, schema.EncodeLimit(l))
 	s.putSettings(tx, s.keys.LimitSettings(tenant, name), merged)
-	return nil
+	return exceptions.Put(tx, s.keys, &old, l)
 }
 
 // StateCommands returns the command, if any, that brings a budget to the state shared by its regions.
@@ -251,7 +292,12 @@ func (s *Regions) Whole(tx kv.Tx, id ledger.BudgetID, l *ledger.Limit) (split fu
 	old := *l
 	old.Exceptions = slices.Clone(l.Exceptions)
 	return func(next ledger.Limit) *ledger.Limit {
-		tx.Set(key, schema.EncodeSettings(own.Set(s.db.Now(), shares[0].Region, region.LimitChanges(&old, &next)...)))
+		now := s.db.Now()
+		if next.ExceptionRows { // the oldest settings are dropped, so no two calls may share a time
+			now = ledger.Later(now, own.Latest().Add(time.Millisecond))
+		}
+
+		tx.Set(key, schema.EncodeSettings(own.Set(now, shares[0].Region, region.LimitChanges(&old, &next)...)))
 		if divided {
 			next.Max = max(0, localMax+region.Resize(parts, next.Max, false))
 		}

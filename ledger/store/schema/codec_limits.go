@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"math"
+
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
@@ -100,6 +102,64 @@ func (d *dec) limitsReached() []ledger.LimitReached {
 // limitWithOptions is the encoding version of a limit that sets Fold, SkipMissing or Anchor (format 3).
 const limitWithOptions = 2
 
+// Tags of a limit. All require format 6.
+const (
+	limitPerCount tag = iota + 1
+	limitAlerts
+	// limitExceptionRows has a list of exceptions with their ends. It is empty except in an approval request.
+	limitExceptionRows
+)
+
+func (e *enc) exception(x *ledger.Exception) {
+	e.uvarint(uint64(len(x.Subject)))
+	for _, a := range x.Subject { // the names are in Limit.By
+		e.str(a.Value)
+	}
+	e.svarint(x.Max)
+}
+
+func (d *dec) exception(by []string) (x ledger.Exception) {
+	for i := range d.bounded(uint64(len(by))) {
+		x.Subject = append(x.Subject, ledger.Attribute{Name: by[i], Value: d.str()})
+	}
+	x.Max = d.svarint()
+	return x
+}
+
+func (e *enc) limitTags(l *ledger.Limit) {
+	e.tagged(limitPerCount, l.PerCount > 1, func() { e.uvarint(uint64(l.PerCount)) })
+	e.tagged(limitAlerts, len(l.AlertPercents) > 0, func() {
+		e.uvarint(uint64(len(l.AlertPercents)))
+		for _, percent := range l.AlertPercents {
+			e.uvarint(uint64(percent))
+		}
+	})
+	e.tagged(limitExceptionRows, l.ExceptionRows, func() {
+		e.uvarint(uint64(len(l.Exceptions)))
+		for i := range l.Exceptions {
+			e.exception(&l.Exceptions[i])
+			e.time(l.Exceptions[i].Ends)
+		}
+	})
+}
+
+func (d *dec) limitTags(l *ledger.Limit) {
+	d.tagged(limitPerCount, func() { l.PerCount = int(d.bounded(math.MaxInt16)) })
+	d.tagged(limitAlerts, func() {
+		for range d.bounded(ledger.MaxLimitAlerts) {
+			l.AlertPercents = append(l.AlertPercents, int(d.bounded(100)))
+		}
+	})
+	d.tagged(limitExceptionRows, func() {
+		l.ExceptionRows = true
+		for range d.bounded(ledger.MaxExceptionChanges) {
+			x := d.exception(l.By)
+			x.Ends = d.time()
+			l.Exceptions = append(l.Exceptions, x)
+		}
+	})
+}
+
 // EncodeLimit encodes a limit.
 func EncodeLimit(l *ledger.Limit) []byte {
 	var e enc
@@ -113,13 +173,13 @@ func EncodeLimit(l *ledger.Limit) []byte {
 	e.str(l.Currency)
 	e.strs(l.By)
 	e.svarint(l.Max)
-	e.uvarint(uint64(len(l.Exceptions)))
-	for _, x := range l.Exceptions {
-		e.uvarint(uint64(len(x.Subject)))
-		for _, a := range x.Subject { // the names are in l.By
-			e.str(a.Value)
-		}
-		e.svarint(x.Max)
+	inline := l.Exceptions
+	if l.ExceptionRows {
+		inline = nil
+	}
+	e.uvarint(uint64(len(inline)))
+	for i := range inline {
+		e.exception(&inline[i])
 	}
 	e.uvarint(uint64(l.Per))
 	e.str(l.Zone)
@@ -131,6 +191,7 @@ func EncodeLimit(l *ledger.Limit) []byte {
 		e.flag(l.SkipMissing)
 		e.time(l.Anchor)
 	}
+	e.limitTags(l)
 	return e
 }
 
@@ -140,11 +201,7 @@ func DecodeLimit(tenant, name string, v []byte) (*ledger.Limit, error) {
 	l := &ledger.Limit{Tenant: tenant, Name: name, Created: d.time(), Version: d.uvarint(), Currency: d.str(), By: d.strs(ledger.MaxAttributes), Max: d.svarint()}
 	l.Exceptions = make([]ledger.Exception, d.bounded(ledger.MaxExceptions))
 	for i := range l.Exceptions {
-		x := &l.Exceptions[i]
-		for j := range d.bounded(uint64(len(l.By))) {
-			x.Subject = append(x.Subject, ledger.Attribute{Name: l.By[j], Value: d.str()})
-		}
-		x.Max = d.svarint()
+		l.Exceptions[i] = d.exception(l.By)
 	}
 	l.Per = ledger.Period(d.bounded(uint64(ledger.PerYear)))
 	l.Zone, l.Starts, l.Ends, l.Paused = d.str(), d.time(), d.time(), d.flag()
@@ -154,6 +211,7 @@ func DecodeLimit(tenant, name string, v []byte) (*ledger.Limit, error) {
 			d.fail(ErrValue)
 		}
 	}
+	d.limitTags(l)
 	if err := d.end(); err != nil {
 		return nil, Corrupt("limit "+name, err)
 	}

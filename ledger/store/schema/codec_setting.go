@@ -24,6 +24,9 @@ func EncodeSettings(settings region.Settings) []byte {
 		if s.Name == region.SettingPayload { // format 4
 			e.str(s.Text)
 		}
+		if s.Name == region.SettingEndingException { // format 6
+			e.time(s.Ends)
+		}
 	}
 	return e
 }
@@ -49,6 +52,9 @@ func DecodeSettings(limitName string, raw []byte) (settings region.Settings, err
 		s.Value, s.At, s.Region = d.svarint(), d.time(), d.str()
 		if s.Name == region.SettingPayload {
 			s.Text = d.str()
+		}
+		if s.Name == region.SettingEndingException {
+			s.Ends = d.time()
 		}
 		settings = append(settings, s)
 	}

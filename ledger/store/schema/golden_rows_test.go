@@ -112,6 +112,7 @@ var rowTypes = map[string]rowType{
 	"EncodeJob":              row(EncodeJob, func(v []byte) (*work.Job, error) { return ref(DecodeJob(work.Key{}, v)) }),
 	"EncodeLeader":           row(EncodeLeader, DecodeLeader),
 	"EncodeLimit":            row(EncodeLimit, func(v []byte) (*ledger.Limit, error) { return DecodeLimit("t", "l", v) }),
+	"EncodeException":        row(EncodeException, DecodeException),
 	"EncodeLimitMoved":       row(EncodeLimitMoved, func(v []byte) (*LimitMoved, error) { return ref(decodeLimitMoved(v)) }),
 	"EncodeMember":           row(EncodeMember, func(v []byte) (*Member, error) { return ref(DecodeMember("n", v)) }),
 	"EncodeNodeFormat":       row(EncodeNodeFormat, func(v []byte) (NodeFormat, error) { return DecodeNodeFormat("n", v) }),
@@ -143,7 +144,7 @@ var rowTypes = map[string]rowType{
 	"EncodeSeen":        row(EncodeSeen, DecodeSeen),
 	"EncodeAliases":     row(EncodeAliases, DecodeAliases),
 	"EncodeSession":     row(EncodeSession, func(v []byte) (*Session, error) { return ref(DecodeSession(v)) }),
-	"EncodeSettings":    row(EncodeSettings, func(v []byte) (region.Settings, error) { return AwaitSettings(present(v), "l") }),
+	"EncodeSettings":    row(EncodeSettings, func(v []byte) (region.Settings, error) { return AwaitSettings(present(v), "l") }, withEndingException),
 	"EncodeShare":       row(EncodeShare, func(v []byte) (*Share, error) { return ref(DecodeShare(v)) }),
 	"EncodeSink":        row(EncodeSink, func(v []byte) (*Sink, error) { return DecodeSink(SinkID{Tenant: "t"}, v) }),
 	"EncodeSkip":        row(EncodeSkip, func(v []byte) (*SkippedEvent, error) { return ref(DecodeSkip(event.Position{}, v)) }),
@@ -282,6 +283,12 @@ func withUsualReceipts(r *ledger.Reservation, f filler) {
 	}
 }
 
+func withEndingException(settings region.Settings, f filler) {
+	if len(settings) > 0 && f.seed%3 == 1 {
+		settings[0].Name = region.SettingEndingException
+	}
+}
+
 func withDefinition(s *saga.Saga, _ filler) {
 	s.Definition, _ = saga.Stored(`{"name":"checkout","timeout":"1h","steps":[{"name":"ship","queue":"shipments","confirm":true,"with":{"order":"${id}"}}]}`)
 	for i := range s.Story {
@@ -322,5 +329,9 @@ func milestonesRow() rowType {
 			return nil, err
 		}
 		return &milestones{at, all[0], all[len(all)-1]}, nil
+	}, func(m *milestones, f filler) {
+		if f.seed%3 == 1 {
+			m.Second.Kind = event.LimitThresholdReached
+		}
 	})
 }

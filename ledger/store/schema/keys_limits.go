@@ -18,6 +18,9 @@ import (
 //	l, 1, tenant, limit                                                 number of times the limit was attached to a budget or wallet
 //	l, 3, tenant, limit, region                                         amounts of a global limit exchanged with another region
 //	l, 2, tenant, limit                                                 creation time of the last deleted limit with this name
+//	l, 4, tenant, limit, subject                                        an exception that has a row of its own (format 6)
+//	l, 5, key of a counter                                              the highest percentage announced for the counter (format 6)
+//	l, 6, tenant, limit                                                 time of the newest setting that all regions have (format 6)
 //
 // A global limit applies to all subjects together. It is divided into shares with separate counters, so
 // the buckets of a hot budget do not contend.
@@ -25,6 +28,13 @@ const (
 	TableLimit = "l"
 	TableCount = "c"
 	TableShare = "s"
+)
+
+// Sub-tables of TableLimit.
+const (
+	limitExceptions = 4
+	limitAlerted    = 5
+	limitConfirmed  = 6
 )
 
 // Limit returns the key of a limit.
@@ -46,6 +56,17 @@ func (s *Keys) Deleted(tenant, name string) Key {
 // LimitMoved returns the key prefix of a global limit's [LimitMoved] rows.
 func (s *Keys) LimitMoved(tenant, name string) Key {
 	return s.Table(TableLimit).Uint(3).Str(tenant).Str(name)
+}
+
+// LimitAlerted returns the key of the count that holds the highest percentage announced for a counter.
+func (s *Keys) LimitAlerted(counter []byte) Key {
+	return append(s.Table(TableLimit).Uint(limitAlerted), s.Relative(counter)...)
+}
+
+// LimitConfirmed returns the key of the count that holds the time, in milliseconds, up to which all regions have a
+// limit's settings.
+func (s *Keys) LimitConfirmed(tenant, name string) Key {
+	return s.Table(TableLimit).Uint(limitConfirmed).Str(tenant).Str(name)
 }
 
 // Shares is the maximum number of shares of a global limit, regardless of how many budgets and wallets use it.

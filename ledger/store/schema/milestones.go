@@ -64,6 +64,16 @@ func (e *enc) milestone(m *event.Milestone) {
 	for i := range m.Benefits {
 		e.benefitAmount(&m.Benefits[i])
 	}
+
+	if m.Kind == event.LimitThresholdReached { // format 6
+		a := m.LimitAlert
+		e.str(a.Limit)
+		e.uvarint(uint64(a.Percent))
+		e.svarint(a.Used)
+		e.svarint(a.Max)
+		e.str(a.Currency)
+		e.time(a.Renews)
+	}
 }
 
 // openMilestones decodes the header of an outbox row of milestones.
@@ -86,12 +96,17 @@ func DecodeMilestones(v []byte) (all []event.Milestone, at time.Time, err error)
 	d, tenant, at := openMilestones(v)
 	for range d.bounded(MaxPointerBytes) {
 		m := event.Milestone{
-			Kind: event.MilestoneKind(d.bounded(uint64(event.CustomerErased))), Sequence: d.uvarint(), Order: d.str(),
+			Kind: event.MilestoneKind(d.bounded(uint64(event.LimitThresholdReached))), Sequence: d.uvarint(), Order: d.str(),
 			Revision: d.uvarint(), Payment: d.str(), Refund: d.str(), Amount: d.svarint(), Currency: d.str(),
 			Correlation: d.str(),
 		}
 		for range d.bounded(2 * order.MaxBenefits) {
 			m.Benefits = append(m.Benefits, d.benefitAmount(tenant))
+		}
+		if m.Kind == event.LimitThresholdReached {
+			m.LimitAlert = &event.LimitAlert{
+				Limit: d.str(), Percent: int(d.bounded(100)), Used: d.svarint(), Max: d.svarint(), Currency: d.str(), Renews: d.time(),
+			}
 		}
 		all = append(all, m)
 	}

@@ -69,6 +69,7 @@ var operations = []operation{
 	{call, "Reconcile", ``},
 	{call, "GetLimit", `"limit":"once"`},
 	{call, "ListLimits", ``},
+	{call, "ListLimitExceptions", `"limit":"once"`},
 	{call, "GetLimitUsage", `"limit":"once","attributes":{"customer":"c-7"}`},
 	{call, "DeleteLimit", `"limit":"l-1"`},
 	{call, "GetStatus", ``},

@@ -42,6 +42,7 @@ var solos = map[string]func(*solo){
 	"instalments by facts":   payByInstalmentFacts,
 	"order files":            mendFromOrderFile,
 	"limits on money":        spendUpToLimit,
+	"members with caps":      capMembers,
 	"codes taken again":      takeCodeAgain,
 	"fundings in parts":      fundInParts,
 	"grants by kind":         spendByKind,

@@ -2021,7 +2021,7 @@ components:
         limit:
           allOf:
             - $ref: '#/components/schemas/Limit'
-          description: The limit to create. Its create_time and version are ignored.
+          description: The limit to create. Its create_time, version and exceptions_truncated are ignored.
       required:
         - limit
       type: object
@@ -2622,7 +2622,7 @@ components:
         milestone:
           allOf:
             - $ref: '#/components/schemas/Milestone'
-          description: Set instead of entry for the types coffer.order.* and coffer.payment.*.
+          description: Set instead of entry for the types coffer.order.*, coffer.payment.* and coffer.limit.*.
         next_sequence:
           description: The sequence number of the key's next event, or 0 if unknown.
           example: "42"
@@ -2651,7 +2651,7 @@ components:
           description: If true, control plane events are included.
           type: boolean
         types:
-          description: Event types, or type prefixes that end in ".*". The types coffer.order.* and coffer.payment.* are delivered only if they are listed here; "coffer.*" does not include them.
+          description: Event types, or type prefixes that end in ".*". The types coffer.order.*, coffer.payment.* and coffer.limit.* are delivered only if they are listed here; "coffer.*" does not include them.
           items:
             type: string
           type: array
@@ -4390,6 +4390,11 @@ components:
       type: object
     Limit:
       properties:
+        alert_percents:
+          description: Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
+          items:
+            type: integer
+          type: array
         anchor_time:
           description: The start of one period. The others start on the same weekday or day of the month, at the same local time in time_zone, or on the last day of a shorter month. If unset, periods follow the calendar.
           example: "2026-05-31T12:00:00Z"
@@ -4412,9 +4417,13 @@ components:
           format: date-time
           type: string
         exceptions:
+          description: The subjects with a maximum of their own. CreateLimit takes up to 1000, and UpdateLimit adds any number. A response has at most 256; see exceptions_truncated.
           items:
             $ref: '#/components/schemas/LimitException'
           type: array
+        exceptions_truncated:
+          description: If true, the limit has more exceptions than this response. ListLimitExceptions returns them all.
+          type: boolean
         fold:
           description: If true, attribute values that differ only in case, surrounding white space or Unicode form identify the same subject, and exceptions are stored in that folded form. Otherwise values are compared exactly.
           type: boolean
@@ -4437,6 +4446,9 @@ components:
             - LIMIT_PERIOD_MONTH
             - LIMIT_PERIOD_YEAR
           type: string
+        per_count:
+          description: If above 1, a period lasts that many times "per", such as 5 hours, up to a year. It requires anchor_time.
+          type: integer
         skip_missing:
           description: If true, the limit does not apply to orders that lack an attribute in "by", such as those of guests. Otherwise such orders are rejected.
           type: boolean
@@ -4454,6 +4466,39 @@ components:
           pattern: ^[0-9]+$
           type: string
       type: object
+    LimitAlert:
+      description: LimitAlert says that a subject has reached a percentage of its maximum. The event's attributes identify the subject, if the filter asks for them.
+      properties:
+        currency:
+          description: The currency of a limit on amounts.
+          type: string
+        limit:
+          type: string
+        max:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        percent:
+          type: integer
+        renew_time:
+          description: When the limit resets. Unset if it never does.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        used:
+          description: The subject's usage in the period, holds included, and its maximum, in uses or minor units.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    LimitAlerts:
+      description: LimitAlerts holds the value of Limit.alert_percents.
+      properties:
+        percents:
+          items:
+            type: integer
+          type: array
+      type: object
     LimitChange:
       description: LimitChange is a limit's remaining allowance before and after a command, in the period to which the order or job belongs.
       properties:
@@ -4470,6 +4515,11 @@ components:
             type: string
           description: 'The subject: a value for each attribute in the limit''s "by" list.'
           type: object
+        end_time:
+          description: When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
         max:
           example: "1250"
           pattern: ^-?[0-9]+$
@@ -4913,6 +4963,30 @@ components:
             $ref: '#/components/schemas/ApiKey'
           type: array
       type: object
+    ListLimitExceptionsRequest:
+      properties:
+        limit:
+          maxLength: 128
+          type: string
+        page_size:
+          description: Maximum number of results, up to 1000. Defaults to 100.
+          type: integer
+        page_token:
+          maxLength: 2048
+          type: string
+      required:
+        - limit
+      type: object
+    ListLimitExceptionsResponse:
+      properties:
+        exceptions:
+          items:
+            $ref: '#/components/schemas/LimitException'
+          type: array
+        next_page_token:
+          description: Empty on the last page.
+          type: string
+      type: object
     ListLimitsRequest:
       properties:
         page_size:
@@ -5248,7 +5322,7 @@ components:
           description: The current state of the wallet that received the credits.
       type: object
     Milestone:
-      description: Milestone describes a paid, released or refunded order, or a decided payment.
+      description: Milestone describes a paid, released or refunded order, a decided payment, or the alert of a limit.
       properties:
         amount_minor:
           description: For a payment, its amount in the event's currency.
@@ -5262,6 +5336,10 @@ components:
           type: array
         correlation_id:
           type: string
+        limit_alert:
+          allOf:
+            - $ref: '#/components/schemas/LimitAlert'
+          description: Set for coffer.limit.threshold_reached.v1. order_id is then the order or job that raised the usage.
         order_id:
           type: string
         payment_id:
@@ -8112,11 +8190,16 @@ components:
             type: string
           description: For an exception, the attributes that identify its subject.
           type: object
+        end_time:
+          description: The end of an "ending_exception".
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
         limit:
           description: The limit that the setting belongs to. Empty for a budget setting.
           type: string
         name:
-          description: '"state" for the budget; "max", "paused", "start_time", "end_time" or "exception" for a limit.'
+          description: '"state" for the budget; "max", "paused", "start_time", "end_time", "exception" or "ending_exception" for a limit.'
           type: string
         region:
           type: string
@@ -9048,6 +9131,10 @@ components:
       type: object
     UpdateLimitRequest:
       properties:
+        alerts:
+          allOf:
+            - $ref: '#/components/schemas/LimitAlerts'
+          description: Replaces the limit's alerts in this region. An empty list removes them.
         end_time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
@@ -11850,6 +11937,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: GetLimitUsage
+      tags:
+        - LimitService
+  /coffer.v1.LimitService/ListLimitExceptions:
+    post:
+      description: ListLimitExceptions lists all exceptions of a limit, ordered by subject. It includes those that have ended.
+      operationId: LimitListLimitExceptions
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListLimitExceptionsRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListLimitExceptionsResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ListLimitExceptions
       tags:
         - LimitService
   /coffer.v1.LimitService/ListLimits:

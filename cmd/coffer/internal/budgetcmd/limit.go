@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
+	"fmt"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -21,12 +20,14 @@ type Limit struct {
 	cli.ServerFlags `embed:""`
 
 	Create limitCreate `cmd:"" help:"Create a limit that budgets and wallets can use."`
-	Update limitUpdate `cmd:"" help:"Change a limit's maximum, schedule or per-subject exceptions."`
+	Update limitUpdate `cmd:"" help:"Change a limit's maximum, schedule, alerts or per-subject exceptions."`
 	Pause  limitPause  `cmd:"" help:"Suspend a limit until it is resumed."`
 	Resume limitResume `cmd:"" help:"Resume a paused limit."`
 	Delete limitDelete `cmd:"" help:"Delete a limit that no budget or wallet uses."`
 	List   limitList   `cmd:"" help:"List all limits."`
 	Get    limitGet    `cmd:"" help:"Show a limit or, with --attribute, a subject's remaining allowance."`
+
+	Exceptions limitExceptions `cmd:"" help:"List the subjects that have a maximum of their own."`
 }
 
 // limitMax holds a limit's maximum, as a number of uses or an amount.
@@ -56,10 +57,12 @@ type limitCreate struct {
 	Currency    string   `help:"Currency of --amount." placeholder:"BRL"`
 	By          []string `help:"Attribute that identifies a subject, such as customer; repeatable. Without it, the limit is global." placeholder:"NAME"`
 	Per         string   `help:"Period after which usage resets: ${enum}." enum:"ever,hour,day,week,month,year" default:"ever"`
+	Every       uint32   `help:"Number of hours, days, weeks or months in one period; requires --anchor (default: 1)." placeholder:"N"`
 	TimeZone    string   `help:"Time zone in which periods begin (default: UTC)." placeholder:"America/Sao_Paulo"`
 	Anchor      string   `help:"Start of one period: a date or local time in --time-zone, or an RFC 3339 time (default: calendar periods)." placeholder:"2026-01-03"`
 	Fold        bool     `help:"Ignore case, surrounding white space and Unicode form when comparing attribute values."`
 	SkipMissing bool     `help:"Exempt orders that lack an attribute of --by, such as those of guests, instead of rejecting them."`
+	AlertAt     []uint32 `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT"`
 }
 
 // Help returns the extended help text.
@@ -68,8 +71,8 @@ func (limitCreate) Help() string {
 credited back to their original period. Creating a limit again with the same values has no
 effect.
 
-After an update, creating it again is a conflict. --fold, --skip-missing and --anchor cannot
-be changed later. --fold ignores case, surrounding white space, invisible characters and
+After an update, creating it again is a conflict. --fold, --skip-missing and the period
+cannot be changed later. --fold ignores case, surrounding white space, invisible characters and
 Unicode form; order lists and the attribute "home" always compare exactly.
 
 Periods follow the calendar, or repeat from --anchor: 31 January is followed by 28 February
@@ -80,6 +83,7 @@ Examples:
   coffer limit create monthly --by customer --amount 100.00 --currency BRL --per month --time-zone America/Sao_Paulo
   coffer limit create welcome --by email --uses 1 --fold --skip-missing
   coffer limit create plan --by customer --uses 100 --per month --anchor 2026-01-03 --time-zone Asia/Seoul
+  coffer limit create burst --by member --uses 200 --per hour --every 5 --anchor 2026-01-01 --alert-at 80,100
   coffer limit create first-10000 --uses 10000`
 }
 
@@ -92,6 +96,10 @@ func (l *limitCreate) Check(given map[string]bool) error {
 		return errors.New("--amount requires --currency; to limit the number of uses, pass --uses")
 	case given["anchor"] && l.Per == "ever":
 		return errors.New("--anchor requires a period; pass --per month, for example")
+	case given["every"] && l.Every == 0:
+		return errors.New("--every is 0 (allowed: 1 or more)")
+	case l.Every > 1 && !given["anchor"]:
+		return errors.New("--every requires the start of one period; pass --per hour --anchor 2026-01-01, for example")
 	case (l.Fold || l.SkipMissing) && len(l.By) == 0:
 		return errors.New("--fold and --skip-missing require an attribute; pass --by customer, for example")
 	}
@@ -112,78 +120,13 @@ func (l *limitCreate) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CreateLimitResponse, error) {
 		return s.CreateLimit(ctx, &cofferv1.Limit{
 			Limit: l.Limit, Currency: l.Currency, By: l.By, Max: *maxValue, Per: per, TimeZone: l.TimeZone,
-			AnchorTime: cli.OptionalTime(anchor), Fold: l.Fold, SkipMissing: l.SkipMissing,
+			AnchorTime: cli.OptionalTime(anchor), Fold: l.Fold, SkipMissing: l.SkipMissing, PerCount: l.Every, AlertPercents: l.AlertAt,
 		})
 	})
 	if err != nil {
 		return err
 	}
 	return showLimit(c, res, res.GetLimit())
-}
-
-type limitUpdate struct {
-	Limit    string `arg:"" help:"Name of the limit."`
-	limitMax `embed:""`
-	For      map[string]string `help:"Attributes of the subject that gets this maximum (default: all subjects)." placeholder:"NAME=VALUE" mapsep:"none"`
-	Starts   time.Time         `help:"When the limit starts to apply (RFC 3339)." placeholder:"TIME"`
-	Ends     time.Time         `help:"When the limit stops applying (RFC 3339)." placeholder:"TIME"`
-}
-
-// Help returns the extended help text.
-func (limitUpdate) Help() string {
-	return `The change applies to all subsequent orders on every node. Existing holds remain, even if
-they exceed a lowered maximum. If a shared budget uses the limit, the change applies in all
-of its regions, and a global maximum is their total.
-
-An exception also applies in later periods. Moving part of a limit between regions voids its
-pending approvals.
-
-Examples:
-  coffer limit update once --uses 2
-  coffer limit update monthly --amount 500.00 --for customer=c-17`
-}
-
-// Check rejects a flag that would apply to everyone although the command names one subject.
-func (l *limitUpdate) Check(given map[string]bool) error {
-	if given["for"] && (given["starts"] || given["ends"]) {
-		return errors.New("an exception has no start or end of its own; change it again when it should end, " +
-			"or leave out --for to schedule the limit for everyone")
-	}
-	return nil
-}
-
-// Run updates the limit. If the maximum was lowered, it explains the effect on existing usage.
-func (l *limitUpdate) Run(c *cli.Context) error {
-	lowered := false
-	err := changeLimit(c, l.Limit, func(current *cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error) {
-		req := &cofferv1.UpdateLimitRequest{Limit: l.Limit, StartTime: cli.OptionalTime(l.Starts), EndTime: cli.OptionalTime(l.Ends)}
-		maxValue, err := l.value(current.GetCurrency())
-		if err != nil {
-			return nil, err
-		}
-		if l.For == nil {
-			req.Max = maxValue
-		} else if maxValue != nil {
-			req.Exceptions = []*cofferv1.LimitException{{Attributes: l.For, Max: *maxValue}}
-		}
-		lowered = maxValue != nil && *maxValue < maxOf(current, l.For)
-		return req, nil
-	})
-	if err == nil && lowered && !c.JSON {
-		c.Hintf("Existing usage is kept: subjects above the new maximum are rejected until enough is returned or the next period begins.\n")
-	}
-	return err
-}
-
-// maxOf returns the maximum that applies to a subject: its own if the limit has an exception for it, and otherwise the
-// limit's general maximum.
-func maxOf(l *cofferv1.Limit, subject map[string]string) int64 {
-	for _, e := range l.GetExceptions() {
-		if maps.Equal(e.GetAttributes(), subject) {
-			return e.GetMax()
-		}
-	}
-	return l.GetMax()
 }
 
 // changeLimit fetches a limit, passes it to buildUpdate, sends the resulting request and prints the response.
@@ -321,9 +264,15 @@ func limitTable(c *cli.Context, limits []*cofferv1.Limit) {
 		if l.GetPaused() {
 			state = "paused"
 		}
+		if percents := l.GetAlertPercents(); len(percents) > 0 {
+			state += ", alerts at " + percentsText(percents)
+		}
 		per := strings.ToLower(terminal.Enum(l.GetPer(), "LIMIT_PERIOD_"))
 		if l.GetPer() == cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {
 			per = "ever"
+		}
+		if l.GetPerCount() > 1 {
+			per = fmt.Sprintf("%d %ss", l.GetPerCount(), per)
 		}
 		if l.GetAnchorTime() != nil {
 			per += " from " + cli.LocalTimeText(l.GetAnchorTime().AsTime(), l.GetTimeZone())
@@ -336,9 +285,34 @@ func limitTable(c *cli.Context, limits []*cofferv1.Limit) {
 			by += " (if present)"
 		}
 		t.Row(l.GetLimit(), by, display.LimitAmount(l.GetMax(), l.GetCurrency()), per, cmp.Or(l.GetTimeZone(), "UTC"), state)
+		if l.GetExceptionsTruncated() {
+			continue
+		}
 		for _, e := range l.GetExceptions() {
-			t.Row("", display.AttributesText(e.GetAttributes()), display.LimitAmount(e.GetMax(), l.GetCurrency()), "", "", "")
+			t.Row("", display.AttributesText(e.GetAttributes()), display.LimitAmount(e.GetMax(), l.GetCurrency()), "", "", untilText(e))
 		}
 	}
 	t.Print()
+
+	for _, l := range limits {
+		if l.GetExceptionsTruncated() {
+			c.Hintf("%s has more than %d exceptions; list them with: coffer limit exceptions %[1]s\n", l.GetLimit(), len(l.GetExceptions()))
+		}
+	}
+}
+
+// untilText describes the end of an exception, or returns "".
+func untilText(e *cofferv1.LimitException) string {
+	if e.GetEndTime() == nil {
+		return ""
+	}
+	return "until " + terminal.Timestamp(e.GetEndTime())
+}
+
+func percentsText(percents []uint32) string {
+	texts := make([]string, len(percents))
+	for i, percent := range percents {
+		texts[i] = fmt.Sprint(percent, "%")
+	}
+	return strings.Join(texts, ", ")
 }

@@ -222,6 +222,13 @@ func printEvent(c *cli.Context, e *cofferv1.Event) error {
 
 func printMilestone(c *cli.Context, e *cofferv1.Event) {
 	m := e.GetMilestone()
+	if a := m.GetLimitAlert(); a != nil {
+		used, most := display.LimitAmount(a.GetUsed(), a.GetCurrency()), display.LimitAmount(a.GetMax(), a.GetCurrency())
+		words := []string{a.GetLimit(), fmt.Sprint(a.GetPercent(), "%"), used + " of " + most, m.GetOrderId()}
+		printEventLine(c, e, terminal.Timestamp(m.GetTime()), words)
+		return
+	}
+
 	words := []string{fmt.Sprint(m.GetOrderId(), " revision ", m.GetRevision())}
 	if id := cmp.Or(m.GetRefundId(), m.GetPaymentId()); id != "" {
 		words = append(words, id)

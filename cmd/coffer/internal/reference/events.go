@@ -51,7 +51,7 @@ func writeEvents(p *page, root string) {
 		p.row(code(t.Const), p.describe(t.Const, t.Description))
 	}
 	writeCodeNotes(p)
-	for _, name := range []string{"Event", "Data", "Balances", "Order", "Peer", "Milestone", "Benefit"} {
+	for _, name := range []string{"Event", "Data", "Balances", "Order", "Peer", "Milestone", "Benefit", "LimitAlert"} {
 		p.paragraph("## " + name)
 		p.paragraph(schemas[name].Description)
 		writeFields(p, schemas[name])

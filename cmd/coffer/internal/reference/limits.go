@@ -80,8 +80,10 @@ func ledgerLimits(src constReader) []limitGroup {
 		{"Attributes of a command", count(ledger.MaxAttributes)},
 		{"Length of an attribute's name", size(ledger.MaxAttributeName)},
 		{"Length of an attribute's value", size(ledger.MaxIDBytes)},
-		{"Exceptions of a usage limit", count(ledger.MaxExceptions)},
-		{"Total size of the exceptions' attributes", size(ledger.MaxExceptionBytes)},
+		{"Exceptions of a usage limit that one call sets", count(ledger.MaxExceptionChanges)},
+		{"Exceptions of a code, and of a usage limit below store format 6", count(ledger.MaxExceptions)},
+		{"Total size of those exceptions' attributes", size(ledger.MaxExceptionBytes)},
+		{"Alerts of a usage limit", count(ledger.MaxLimitAlerts)},
 	}}, {"Wallets", []limit{
 		{"Unspent grants of a wallet", count(ledger.MaxUnspentGrants)},
 		{"Grants that one charge or hold draws on", count(ledger.MaxGrantsPerCharge)},

@@ -27,6 +27,11 @@ type Counters struct {
 	pools       cell.Map[periodID, pool]
 	past        cell.Map[string, cell.Cell[schema.PastUse]] // by key
 	pastChanges []pastChange
+
+	exceptions cell.Map[exceptionID, cell.Cell[*ledger.Exception]]
+	deferred   []subjectUse
+	alerts     cell.Map[counterID, alert]
+	raised     []*alert // those that have a cause, in order
 }
 
 // New returns the Counters of tx.
@@ -68,9 +73,11 @@ func (s *Counters) counter(tenant string, u *ledger.Use, subject string) *counte
 
 // current returns the counter's value, including the transaction's changes.
 func (c *counter) current(tx kv.Tx, level cell.Isolation) (int64, error) {
-	err := c.Load(tx, level, func(raw []byte) (int64, error) { return schema.DecodeCount(raw), nil })
+	err := c.Load(tx, level, decodeCount)
 	return c.Value + c.change, err
 }
+
+func decodeCount(raw []byte) (int64, error) { return schema.DecodeCount(raw), nil }
 
 // PrefetchCounter issues the read of the counter of the subject that attributes identify.
 func (s *Counters) PrefetchCounter(tenant string, u *ledger.Use, attributes []ledger.Attribute) {
@@ -94,9 +101,8 @@ type Claim struct {
 func (s *Counters) Remaining(v *ledger.LimitView, claim Claim) (int64, error) {
 	credit := claim.Step.Credit(&v.Use, claim.Attributes)
 	if !v.Use.Pooled() {
-		subject := v.Use.Subject(claim.Attributes)
-		used, err := s.counter(claim.Bucket.Budget.Tenant, &v.Use, subject).current(s.tx, cell.Serializable)
-		return v.Limit.MaxOf(subject) - used + credit, err
+		left, err := s.remainingOfSubject(v, &claim)
+		return left + credit, err
 	}
 	left, err := s.remainingWithCredit(v, &claim, credit)
 	if err == nil && claim.UpTo && left > 0 && left < claim.Amount {
@@ -104,6 +110,22 @@ func (s *Counters) Remaining(v *ledger.LimitView, claim Claim) (int64, error) {
 		return s.remainingWithCredit(v, &claim, credit)
 	}
 	return left, err
+}
+
+func (s *Counters) remainingOfSubject(v *ledger.LimitView, claim *Claim) (int64, error) {
+	s.prefetchBesideCounter(v.Limit, &v.Use, claim.Attributes)
+
+	subject := v.Use.Subject(claim.Attributes)
+	used, err := s.counter(claim.Bucket.Budget.Tenant, &v.Use, subject).current(s.tx, cell.Serializable)
+	if err != nil {
+		return 0, err
+	}
+
+	maximum, err := s.maxOf(v, subject)
+	if err != nil {
+		return 0, err
+	}
+	return maximum - used, s.watch(v, subject, maximum)
 }
 
 // Add adds a command's usage to the counters of its attempt. Negative counts return usage.

@@ -3058,8 +3058,8 @@ type SharedSetting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The limit that the setting belongs to. Empty for a budget setting.
 	Limit string `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
-	// "state" for the budget; "max", "paused", "start_time", "end_time" or
-	// "exception" for a limit.
+	// "state" for the budget; "max", "paused", "start_time", "end_time", "exception" or
+	// "ending_exception" for a limit.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// For an exception, the attributes that identify its subject.
 	Attributes map[string]string `protobuf:"bytes,3,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -3070,7 +3070,9 @@ type SharedSetting struct {
 	Time   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=time,proto3" json:"time,omitempty"`
 	Region string                 `protobuf:"bytes,6,opt,name=region,proto3" json:"region,omitempty"`
 	// The value of "payload". A shared code has that setting, "per_customer" and those of a limit.
-	Text          string `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`
+	Text string `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`
+	// The end of an "ending_exception".
+	EndTime       *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3152,6 +3154,13 @@ func (x *SharedSetting) GetText() string {
 		return x.Text
 	}
 	return ""
+}
+
+func (x *SharedSetting) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
 }
 
 // LimitShare is one region's part of a global limit. Global limits are divided between regions in the same way as
@@ -3899,7 +3908,7 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\x06usable\x18\x01 \x03(\tR\x06usable\x12\x18\n" +
 	"\arevoked\x18\x02 \x03(\tR\arevoked\x12\x18\n" +
 	"\apartial\x18\x03 \x01(\bR\apartial\x12\x18\n" +
-	"\aexpired\x18\x04 \x03(\tR\aexpired\"\xb4\x02\n" +
+	"\aexpired\x18\x04 \x03(\tR\aexpired\"\xeb\x02\n" +
 	"\rSharedSetting\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12H\n" +
@@ -3909,7 +3918,8 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\x05value\x18\x04 \x01(\x03R\x05value\x12.\n" +
 	"\x04time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x16\n" +
 	"\x06region\x18\x06 \x01(\tR\x06region\x12\x12\n" +
-	"\x04text\x18\a \x01(\tR\x04text\x1a=\n" +
+	"\x04text\x18\a \x01(\tR\x04text\x125\n" +
+	"\bend_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa4\x02\n" +
@@ -4158,49 +4168,50 @@ var file_coffer_v1_budget_proto_depIdxs = []int32{
 	45, // 60: coffer.v1.Share.codes:type_name -> coffer.v1.SharedCodes
 	57, // 61: coffer.v1.SharedSetting.attributes:type_name -> coffer.v1.SharedSetting.AttributesEntry
 	61, // 62: coffer.v1.SharedSetting.time:type_name -> google.protobuf.Timestamp
-	58, // 63: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
-	59, // 64: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
-	8,  // 65: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
-	8,  // 66: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
-	11, // 67: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
-	13, // 68: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
-	15, // 69: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
-	17, // 70: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
-	19, // 71: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
-	21, // 72: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
-	23, // 73: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
-	25, // 74: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
-	27, // 75: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
-	30, // 76: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
-	34, // 77: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
-	36, // 78: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
-	39, // 79: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
-	42, // 80: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
-	49, // 81: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
-	51, // 82: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
-	53, // 83: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
-	12, // 84: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
-	14, // 85: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
-	16, // 86: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
-	18, // 87: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
-	20, // 88: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
-	22, // 89: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
-	24, // 90: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
-	26, // 91: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
-	29, // 92: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
-	31, // 93: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
-	35, // 94: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
-	37, // 95: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
-	40, // 96: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
-	43, // 97: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
-	50, // 98: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
-	52, // 99: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
-	54, // 100: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
-	84, // [84:101] is the sub-list for method output_type
-	67, // [67:84] is the sub-list for method input_type
-	67, // [67:67] is the sub-list for extension type_name
-	67, // [67:67] is the sub-list for extension extendee
-	0,  // [0:67] is the sub-list for field type_name
+	61, // 63: coffer.v1.SharedSetting.end_time:type_name -> google.protobuf.Timestamp
+	58, // 64: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
+	59, // 65: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
+	8,  // 66: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
+	8,  // 67: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
+	11, // 68: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
+	13, // 69: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
+	15, // 70: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
+	17, // 71: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
+	19, // 72: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
+	21, // 73: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
+	23, // 74: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
+	25, // 75: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
+	27, // 76: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
+	30, // 77: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
+	34, // 78: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
+	36, // 79: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
+	39, // 80: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
+	42, // 81: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
+	49, // 82: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
+	51, // 83: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
+	53, // 84: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
+	12, // 85: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
+	14, // 86: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
+	16, // 87: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
+	18, // 88: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
+	20, // 89: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
+	22, // 90: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
+	24, // 91: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
+	26, // 92: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
+	29, // 93: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
+	31, // 94: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
+	35, // 95: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
+	37, // 96: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
+	40, // 97: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
+	43, // 98: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
+	50, // 99: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
+	52, // 100: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
+	54, // 101: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
+	85, // [85:102] is the sub-list for method output_type
+	68, // [68:85] is the sub-list for method input_type
+	68, // [68:68] is the sub-list for extension type_name
+	68, // [68:68] is the sub-list for extension extendee
+	0,  // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_budget_proto_init() }

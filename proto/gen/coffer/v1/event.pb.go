@@ -90,7 +90,7 @@ type Event struct {
 	Entry        *Entry `protobuf:"bytes,7,opt,name=entry,proto3" json:"entry,omitempty"`
 	// The attributes of the order or charge. Empty unless the filter asks for them.
 	Attributes map[string]string `protobuf:"bytes,8,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Set instead of entry for the types coffer.order.* and coffer.payment.*.
+	// Set instead of entry for the types coffer.order.*, coffer.payment.* and coffer.limit.*.
 	Milestone     *Milestone `protobuf:"bytes,9,opt,name=milestone,proto3" json:"milestone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -189,7 +189,7 @@ func (x *Event) GetMilestone() *Milestone {
 	return nil
 }
 
-// Milestone describes a paid, released or refunded order, or a decided payment.
+// Milestone describes a paid, released or refunded order, a decided payment, or the alert of a limit.
 type Milestone struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Time      *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
@@ -202,6 +202,8 @@ type Milestone struct {
 	// For an order, what each benefit of the revision costs, or its share of the refund.
 	Benefits      []*MilestoneBenefit `protobuf:"bytes,7,rep,name=benefits,proto3" json:"benefits,omitempty"`
 	CorrelationId string              `protobuf:"bytes,8,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
+	// Set for coffer.limit.threshold_reached.v1. order_id is then the order or job that raised the usage.
+	LimitAlert    *LimitAlert `protobuf:"bytes,9,opt,name=limit_alert,json=limitAlert,proto3" json:"limit_alert,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -292,6 +294,102 @@ func (x *Milestone) GetCorrelationId() string {
 	return ""
 }
 
+func (x *Milestone) GetLimitAlert() *LimitAlert {
+	if x != nil {
+		return x.LimitAlert
+	}
+	return nil
+}
+
+// LimitAlert says that a subject has reached a percentage of its maximum. The event's attributes identify the subject,
+// if the filter asks for them.
+type LimitAlert struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Limit   string                 `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
+	Percent uint32                 `protobuf:"varint,2,opt,name=percent,proto3" json:"percent,omitempty"`
+	// The subject's usage in the period, holds included, and its maximum, in uses or minor units.
+	Used int64 `protobuf:"varint,3,opt,name=used,proto3" json:"used,omitempty"`
+	Max  int64 `protobuf:"varint,4,opt,name=max,proto3" json:"max,omitempty"`
+	// The currency of a limit on amounts.
+	Currency string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	// When the limit resets. Unset if it never does.
+	RenewTime     *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=renew_time,json=renewTime,proto3" json:"renew_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LimitAlert) Reset() {
+	*x = LimitAlert{}
+	mi := &file_coffer_v1_event_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LimitAlert) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LimitAlert) ProtoMessage() {}
+
+func (x *LimitAlert) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_event_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LimitAlert.ProtoReflect.Descriptor instead.
+func (*LimitAlert) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *LimitAlert) GetLimit() string {
+	if x != nil {
+		return x.Limit
+	}
+	return ""
+}
+
+func (x *LimitAlert) GetPercent() uint32 {
+	if x != nil {
+		return x.Percent
+	}
+	return 0
+}
+
+func (x *LimitAlert) GetUsed() int64 {
+	if x != nil {
+		return x.Used
+	}
+	return 0
+}
+
+func (x *LimitAlert) GetMax() int64 {
+	if x != nil {
+		return x.Max
+	}
+	return 0
+}
+
+func (x *LimitAlert) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *LimitAlert) GetRenewTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RenewTime
+	}
+	return nil
+}
+
 type MilestoneBenefit struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	BenefitKey string                 `protobuf:"bytes,1,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
@@ -305,7 +403,7 @@ type MilestoneBenefit struct {
 
 func (x *MilestoneBenefit) Reset() {
 	*x = MilestoneBenefit{}
-	mi := &file_coffer_v1_event_proto_msgTypes[2]
+	mi := &file_coffer_v1_event_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -317,7 +415,7 @@ func (x *MilestoneBenefit) String() string {
 func (*MilestoneBenefit) ProtoMessage() {}
 
 func (x *MilestoneBenefit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[2]
+	mi := &file_coffer_v1_event_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -330,7 +428,7 @@ func (x *MilestoneBenefit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MilestoneBenefit.ProtoReflect.Descriptor instead.
 func (*MilestoneBenefit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *MilestoneBenefit) GetBenefitKey() string {
@@ -366,8 +464,8 @@ func (x *MilestoneBenefit) GetAmountMinor() int64 {
 type EventFilter struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Budgets []string               `protobuf:"bytes,1,rep,name=budgets,proto3" json:"budgets,omitempty"`
-	// Event types, or type prefixes that end in ".*". The types coffer.order.* and coffer.payment.* are delivered only
-	// if they are listed here; "coffer.*" does not include them.
+	// Event types, or type prefixes that end in ".*". The types coffer.order.*, coffer.payment.* and coffer.limit.* are
+	// delivered only if they are listed here; "coffer.*" does not include them.
 	Types []string `protobuf:"bytes,2,rep,name=types,proto3" json:"types,omitempty"`
 	// If true, control plane events are included.
 	Internal bool `protobuf:"varint,3,opt,name=internal,proto3" json:"internal,omitempty"`
@@ -379,7 +477,7 @@ type EventFilter struct {
 
 func (x *EventFilter) Reset() {
 	*x = EventFilter{}
-	mi := &file_coffer_v1_event_proto_msgTypes[3]
+	mi := &file_coffer_v1_event_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -391,7 +489,7 @@ func (x *EventFilter) String() string {
 func (*EventFilter) ProtoMessage() {}
 
 func (x *EventFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[3]
+	mi := &file_coffer_v1_event_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -404,7 +502,7 @@ func (x *EventFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventFilter.ProtoReflect.Descriptor instead.
 func (*EventFilter) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *EventFilter) GetBudgets() []string {
@@ -452,7 +550,7 @@ type EventStart struct {
 
 func (x *EventStart) Reset() {
 	*x = EventStart{}
-	mi := &file_coffer_v1_event_proto_msgTypes[4]
+	mi := &file_coffer_v1_event_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -464,7 +562,7 @@ func (x *EventStart) String() string {
 func (*EventStart) ProtoMessage() {}
 
 func (x *EventStart) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[4]
+	mi := &file_coffer_v1_event_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -477,7 +575,7 @@ func (x *EventStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventStart.ProtoReflect.Descriptor instead.
 func (*EventStart) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *EventStart) GetAt() isEventStart_At {
@@ -540,7 +638,7 @@ type SubscribeRequest struct {
 
 func (x *SubscribeRequest) Reset() {
 	*x = SubscribeRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[5]
+	mi := &file_coffer_v1_event_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -552,7 +650,7 @@ func (x *SubscribeRequest) String() string {
 func (*SubscribeRequest) ProtoMessage() {}
 
 func (x *SubscribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[5]
+	mi := &file_coffer_v1_event_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -565,7 +663,7 @@ func (x *SubscribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeRequest.ProtoReflect.Descriptor instead.
 func (*SubscribeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SubscribeRequest) GetFilter() *EventFilter {
@@ -595,7 +693,7 @@ type SubscribeResponse struct {
 
 func (x *SubscribeResponse) Reset() {
 	*x = SubscribeResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[6]
+	mi := &file_coffer_v1_event_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -607,7 +705,7 @@ func (x *SubscribeResponse) String() string {
 func (*SubscribeResponse) ProtoMessage() {}
 
 func (x *SubscribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[6]
+	mi := &file_coffer_v1_event_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -620,7 +718,7 @@ func (x *SubscribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeResponse.ProtoReflect.Descriptor instead.
 func (*SubscribeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SubscribeResponse) GetMessage() isSubscribeResponse_Message {
@@ -676,7 +774,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_coffer_v1_event_proto_msgTypes[7]
+	mi := &file_coffer_v1_event_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -688,7 +786,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[7]
+	mi := &file_coffer_v1_event_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -701,7 +799,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Heartbeat) GetCursors() []string {
@@ -730,7 +828,7 @@ type SinkConfig struct {
 
 func (x *SinkConfig) Reset() {
 	*x = SinkConfig{}
-	mi := &file_coffer_v1_event_proto_msgTypes[8]
+	mi := &file_coffer_v1_event_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -742,7 +840,7 @@ func (x *SinkConfig) String() string {
 func (*SinkConfig) ProtoMessage() {}
 
 func (x *SinkConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[8]
+	mi := &file_coffer_v1_event_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -755,7 +853,7 @@ func (x *SinkConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkConfig.ProtoReflect.Descriptor instead.
 func (*SinkConfig) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SinkConfig) GetReceiver() isSinkConfig_Receiver {
@@ -843,7 +941,7 @@ type WebhookSink struct {
 
 func (x *WebhookSink) Reset() {
 	*x = WebhookSink{}
-	mi := &file_coffer_v1_event_proto_msgTypes[9]
+	mi := &file_coffer_v1_event_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -855,7 +953,7 @@ func (x *WebhookSink) String() string {
 func (*WebhookSink) ProtoMessage() {}
 
 func (x *WebhookSink) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[9]
+	mi := &file_coffer_v1_event_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -868,7 +966,7 @@ func (x *WebhookSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookSink.ProtoReflect.Descriptor instead.
 func (*WebhookSink) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WebhookSink) GetUrl() string {
@@ -932,7 +1030,7 @@ type WebhookKey struct {
 
 func (x *WebhookKey) Reset() {
 	*x = WebhookKey{}
-	mi := &file_coffer_v1_event_proto_msgTypes[10]
+	mi := &file_coffer_v1_event_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +1042,7 @@ func (x *WebhookKey) String() string {
 func (*WebhookKey) ProtoMessage() {}
 
 func (x *WebhookKey) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[10]
+	mi := &file_coffer_v1_event_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -957,7 +1055,7 @@ func (x *WebhookKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookKey.ProtoReflect.Descriptor instead.
 func (*WebhookKey) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *WebhookKey) GetId() string {
@@ -987,7 +1085,7 @@ type WebhookCircuit struct {
 
 func (x *WebhookCircuit) Reset() {
 	*x = WebhookCircuit{}
-	mi := &file_coffer_v1_event_proto_msgTypes[11]
+	mi := &file_coffer_v1_event_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -999,7 +1097,7 @@ func (x *WebhookCircuit) String() string {
 func (*WebhookCircuit) ProtoMessage() {}
 
 func (x *WebhookCircuit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[11]
+	mi := &file_coffer_v1_event_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1012,7 +1110,7 @@ func (x *WebhookCircuit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookCircuit.ProtoReflect.Descriptor instead.
 func (*WebhookCircuit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *WebhookCircuit) GetFailures() uint32 {
@@ -1049,7 +1147,7 @@ type NatsSink struct {
 
 func (x *NatsSink) Reset() {
 	*x = NatsSink{}
-	mi := &file_coffer_v1_event_proto_msgTypes[12]
+	mi := &file_coffer_v1_event_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1159,7 @@ func (x *NatsSink) String() string {
 func (*NatsSink) ProtoMessage() {}
 
 func (x *NatsSink) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[12]
+	mi := &file_coffer_v1_event_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1172,7 @@ func (x *NatsSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NatsSink.ProtoReflect.Descriptor instead.
 func (*NatsSink) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *NatsSink) GetServers() []string {
@@ -1153,7 +1251,7 @@ type KafkaSink struct {
 
 func (x *KafkaSink) Reset() {
 	*x = KafkaSink{}
-	mi := &file_coffer_v1_event_proto_msgTypes[13]
+	mi := &file_coffer_v1_event_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1165,7 +1263,7 @@ func (x *KafkaSink) String() string {
 func (*KafkaSink) ProtoMessage() {}
 
 func (x *KafkaSink) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[13]
+	mi := &file_coffer_v1_event_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1178,7 +1276,7 @@ func (x *KafkaSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KafkaSink.ProtoReflect.Descriptor instead.
 func (*KafkaSink) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *KafkaSink) GetBrokers() []string {
@@ -1254,7 +1352,7 @@ type SinkTls struct {
 
 func (x *SinkTls) Reset() {
 	*x = SinkTls{}
-	mi := &file_coffer_v1_event_proto_msgTypes[14]
+	mi := &file_coffer_v1_event_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1266,7 +1364,7 @@ func (x *SinkTls) String() string {
 func (*SinkTls) ProtoMessage() {}
 
 func (x *SinkTls) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[14]
+	mi := &file_coffer_v1_event_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1279,7 +1377,7 @@ func (x *SinkTls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkTls.ProtoReflect.Descriptor instead.
 func (*SinkTls) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SinkTls) GetCa() string {
@@ -1328,7 +1426,7 @@ type Sink struct {
 
 func (x *Sink) Reset() {
 	*x = Sink{}
-	mi := &file_coffer_v1_event_proto_msgTypes[15]
+	mi := &file_coffer_v1_event_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1340,7 +1438,7 @@ func (x *Sink) String() string {
 func (*Sink) ProtoMessage() {}
 
 func (x *Sink) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[15]
+	mi := &file_coffer_v1_event_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1353,7 +1451,7 @@ func (x *Sink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sink.ProtoReflect.Descriptor instead.
 func (*Sink) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Sink) GetName() string {
@@ -1434,7 +1532,7 @@ type SinkCursor struct {
 
 func (x *SinkCursor) Reset() {
 	*x = SinkCursor{}
-	mi := &file_coffer_v1_event_proto_msgTypes[16]
+	mi := &file_coffer_v1_event_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1446,7 +1544,7 @@ func (x *SinkCursor) String() string {
 func (*SinkCursor) ProtoMessage() {}
 
 func (x *SinkCursor) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[16]
+	mi := &file_coffer_v1_event_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1459,7 +1557,7 @@ func (x *SinkCursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkCursor.ProtoReflect.Descriptor instead.
 func (*SinkCursor) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SinkCursor) GetPartition() uint32 {
@@ -1530,7 +1628,7 @@ type CreateSinkRequest struct {
 
 func (x *CreateSinkRequest) Reset() {
 	*x = CreateSinkRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[17]
+	mi := &file_coffer_v1_event_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1542,7 +1640,7 @@ func (x *CreateSinkRequest) String() string {
 func (*CreateSinkRequest) ProtoMessage() {}
 
 func (x *CreateSinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[17]
+	mi := &file_coffer_v1_event_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1555,7 +1653,7 @@ func (x *CreateSinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSinkRequest.ProtoReflect.Descriptor instead.
 func (*CreateSinkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateSinkRequest) GetName() string {
@@ -1597,7 +1695,7 @@ type CreateSinkResponse struct {
 
 func (x *CreateSinkResponse) Reset() {
 	*x = CreateSinkResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[18]
+	mi := &file_coffer_v1_event_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1609,7 +1707,7 @@ func (x *CreateSinkResponse) String() string {
 func (*CreateSinkResponse) ProtoMessage() {}
 
 func (x *CreateSinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[18]
+	mi := &file_coffer_v1_event_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1622,7 +1720,7 @@ func (x *CreateSinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSinkResponse.ProtoReflect.Descriptor instead.
 func (*CreateSinkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CreateSinkResponse) GetSink() *Sink {
@@ -1655,7 +1753,7 @@ type UpdateSinkRequest struct {
 
 func (x *UpdateSinkRequest) Reset() {
 	*x = UpdateSinkRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[19]
+	mi := &file_coffer_v1_event_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1667,7 +1765,7 @@ func (x *UpdateSinkRequest) String() string {
 func (*UpdateSinkRequest) ProtoMessage() {}
 
 func (x *UpdateSinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[19]
+	mi := &file_coffer_v1_event_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1680,7 +1778,7 @@ func (x *UpdateSinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSinkRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSinkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UpdateSinkRequest) GetName() string {
@@ -1720,7 +1818,7 @@ type UpdateSinkResponse struct {
 
 func (x *UpdateSinkResponse) Reset() {
 	*x = UpdateSinkResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[20]
+	mi := &file_coffer_v1_event_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1732,7 +1830,7 @@ func (x *UpdateSinkResponse) String() string {
 func (*UpdateSinkResponse) ProtoMessage() {}
 
 func (x *UpdateSinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[20]
+	mi := &file_coffer_v1_event_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1745,7 +1843,7 @@ func (x *UpdateSinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSinkResponse.ProtoReflect.Descriptor instead.
 func (*UpdateSinkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UpdateSinkResponse) GetSink() *Sink {
@@ -1764,7 +1862,7 @@ type GetSinkRequest struct {
 
 func (x *GetSinkRequest) Reset() {
 	*x = GetSinkRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[21]
+	mi := &file_coffer_v1_event_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1776,7 +1874,7 @@ func (x *GetSinkRequest) String() string {
 func (*GetSinkRequest) ProtoMessage() {}
 
 func (x *GetSinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[21]
+	mi := &file_coffer_v1_event_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1789,7 +1887,7 @@ func (x *GetSinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSinkRequest.ProtoReflect.Descriptor instead.
 func (*GetSinkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetSinkRequest) GetName() string {
@@ -1809,7 +1907,7 @@ type GetSinkResponse struct {
 
 func (x *GetSinkResponse) Reset() {
 	*x = GetSinkResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[22]
+	mi := &file_coffer_v1_event_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1821,7 +1919,7 @@ func (x *GetSinkResponse) String() string {
 func (*GetSinkResponse) ProtoMessage() {}
 
 func (x *GetSinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[22]
+	mi := &file_coffer_v1_event_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1834,7 +1932,7 @@ func (x *GetSinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSinkResponse.ProtoReflect.Descriptor instead.
 func (*GetSinkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetSinkResponse) GetSink() *Sink {
@@ -1859,7 +1957,7 @@ type ListSinksRequest struct {
 
 func (x *ListSinksRequest) Reset() {
 	*x = ListSinksRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[23]
+	mi := &file_coffer_v1_event_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1871,7 +1969,7 @@ func (x *ListSinksRequest) String() string {
 func (*ListSinksRequest) ProtoMessage() {}
 
 func (x *ListSinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[23]
+	mi := &file_coffer_v1_event_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1884,7 +1982,7 @@ func (x *ListSinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSinksRequest.ProtoReflect.Descriptor instead.
 func (*ListSinksRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{24}
 }
 
 type ListSinksResponse struct {
@@ -1897,7 +1995,7 @@ type ListSinksResponse struct {
 
 func (x *ListSinksResponse) Reset() {
 	*x = ListSinksResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[24]
+	mi := &file_coffer_v1_event_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +2007,7 @@ func (x *ListSinksResponse) String() string {
 func (*ListSinksResponse) ProtoMessage() {}
 
 func (x *ListSinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[24]
+	mi := &file_coffer_v1_event_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +2020,7 @@ func (x *ListSinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSinksResponse.ProtoReflect.Descriptor instead.
 func (*ListSinksResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListSinksResponse) GetSinks() []*Sink {
@@ -1942,7 +2040,7 @@ type PauseSinkRequest struct {
 
 func (x *PauseSinkRequest) Reset() {
 	*x = PauseSinkRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[25]
+	mi := &file_coffer_v1_event_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2052,7 @@ func (x *PauseSinkRequest) String() string {
 func (*PauseSinkRequest) ProtoMessage() {}
 
 func (x *PauseSinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[25]
+	mi := &file_coffer_v1_event_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2065,7 @@ func (x *PauseSinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSinkRequest.ProtoReflect.Descriptor instead.
 func (*PauseSinkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PauseSinkRequest) GetName() string {
@@ -1993,7 +2091,7 @@ type PauseSinkResponse struct {
 
 func (x *PauseSinkResponse) Reset() {
 	*x = PauseSinkResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[26]
+	mi := &file_coffer_v1_event_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2005,7 +2103,7 @@ func (x *PauseSinkResponse) String() string {
 func (*PauseSinkResponse) ProtoMessage() {}
 
 func (x *PauseSinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[26]
+	mi := &file_coffer_v1_event_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2018,7 +2116,7 @@ func (x *PauseSinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSinkResponse.ProtoReflect.Descriptor instead.
 func (*PauseSinkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PauseSinkResponse) GetSink() *Sink {
@@ -2037,7 +2135,7 @@ type ResumeSinkRequest struct {
 
 func (x *ResumeSinkRequest) Reset() {
 	*x = ResumeSinkRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[27]
+	mi := &file_coffer_v1_event_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2049,7 +2147,7 @@ func (x *ResumeSinkRequest) String() string {
 func (*ResumeSinkRequest) ProtoMessage() {}
 
 func (x *ResumeSinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[27]
+	mi := &file_coffer_v1_event_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2062,7 +2160,7 @@ func (x *ResumeSinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSinkRequest.ProtoReflect.Descriptor instead.
 func (*ResumeSinkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ResumeSinkRequest) GetName() string {
@@ -2081,7 +2179,7 @@ type ResumeSinkResponse struct {
 
 func (x *ResumeSinkResponse) Reset() {
 	*x = ResumeSinkResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[28]
+	mi := &file_coffer_v1_event_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2093,7 +2191,7 @@ func (x *ResumeSinkResponse) String() string {
 func (*ResumeSinkResponse) ProtoMessage() {}
 
 func (x *ResumeSinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[28]
+	mi := &file_coffer_v1_event_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2106,7 +2204,7 @@ func (x *ResumeSinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSinkResponse.ProtoReflect.Descriptor instead.
 func (*ResumeSinkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ResumeSinkResponse) GetSink() *Sink {
@@ -2127,7 +2225,7 @@ type RewindSinkRequest struct {
 
 func (x *RewindSinkRequest) Reset() {
 	*x = RewindSinkRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[29]
+	mi := &file_coffer_v1_event_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2237,7 @@ func (x *RewindSinkRequest) String() string {
 func (*RewindSinkRequest) ProtoMessage() {}
 
 func (x *RewindSinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[29]
+	mi := &file_coffer_v1_event_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2250,7 @@ func (x *RewindSinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindSinkRequest.ProtoReflect.Descriptor instead.
 func (*RewindSinkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RewindSinkRequest) GetName() string {
@@ -2177,7 +2275,7 @@ type RewindSinkResponse struct {
 
 func (x *RewindSinkResponse) Reset() {
 	*x = RewindSinkResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[30]
+	mi := &file_coffer_v1_event_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2189,7 +2287,7 @@ func (x *RewindSinkResponse) String() string {
 func (*RewindSinkResponse) ProtoMessage() {}
 
 func (x *RewindSinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[30]
+	mi := &file_coffer_v1_event_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2202,7 +2300,7 @@ func (x *RewindSinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindSinkResponse.ProtoReflect.Descriptor instead.
 func (*RewindSinkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{31}
 }
 
 type PingSinkRequest struct {
@@ -2214,7 +2312,7 @@ type PingSinkRequest struct {
 
 func (x *PingSinkRequest) Reset() {
 	*x = PingSinkRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[31]
+	mi := &file_coffer_v1_event_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2226,7 +2324,7 @@ func (x *PingSinkRequest) String() string {
 func (*PingSinkRequest) ProtoMessage() {}
 
 func (x *PingSinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[31]
+	mi := &file_coffer_v1_event_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2239,7 +2337,7 @@ func (x *PingSinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PingSinkRequest.ProtoReflect.Descriptor instead.
 func (*PingSinkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PingSinkRequest) GetName() string {
@@ -2260,7 +2358,7 @@ type PingSinkResponse struct {
 
 func (x *PingSinkResponse) Reset() {
 	*x = PingSinkResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[32]
+	mi := &file_coffer_v1_event_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2272,7 +2370,7 @@ func (x *PingSinkResponse) String() string {
 func (*PingSinkResponse) ProtoMessage() {}
 
 func (x *PingSinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[32]
+	mi := &file_coffer_v1_event_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2285,7 +2383,7 @@ func (x *PingSinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PingSinkResponse.ProtoReflect.Descriptor instead.
 func (*PingSinkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PingSinkResponse) GetOk() bool {
@@ -2311,7 +2409,7 @@ type DeleteSinkRequest struct {
 
 func (x *DeleteSinkRequest) Reset() {
 	*x = DeleteSinkRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[33]
+	mi := &file_coffer_v1_event_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2323,7 +2421,7 @@ func (x *DeleteSinkRequest) String() string {
 func (*DeleteSinkRequest) ProtoMessage() {}
 
 func (x *DeleteSinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[33]
+	mi := &file_coffer_v1_event_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2336,7 +2434,7 @@ func (x *DeleteSinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSinkRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSinkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DeleteSinkRequest) GetName() string {
@@ -2354,7 +2452,7 @@ type DeleteSinkResponse struct {
 
 func (x *DeleteSinkResponse) Reset() {
 	*x = DeleteSinkResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[34]
+	mi := &file_coffer_v1_event_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2366,7 +2464,7 @@ func (x *DeleteSinkResponse) String() string {
 func (*DeleteSinkResponse) ProtoMessage() {}
 
 func (x *DeleteSinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[34]
+	mi := &file_coffer_v1_event_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2379,7 +2477,7 @@ func (x *DeleteSinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSinkResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSinkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{35}
 }
 
 // ParkedKey is a key whose events are set aside after a delivery failure, so that other keys are not blocked.
@@ -2400,7 +2498,7 @@ type ParkedKey struct {
 
 func (x *ParkedKey) Reset() {
 	*x = ParkedKey{}
-	mi := &file_coffer_v1_event_proto_msgTypes[35]
+	mi := &file_coffer_v1_event_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2412,7 +2510,7 @@ func (x *ParkedKey) String() string {
 func (*ParkedKey) ProtoMessage() {}
 
 func (x *ParkedKey) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[35]
+	mi := &file_coffer_v1_event_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2425,7 +2523,7 @@ func (x *ParkedKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParkedKey.ProtoReflect.Descriptor instead.
 func (*ParkedKey) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ParkedKey) GetKey() string {
@@ -2488,7 +2586,7 @@ type ListParkedRequest struct {
 
 func (x *ListParkedRequest) Reset() {
 	*x = ListParkedRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[36]
+	mi := &file_coffer_v1_event_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2598,7 @@ func (x *ListParkedRequest) String() string {
 func (*ListParkedRequest) ProtoMessage() {}
 
 func (x *ListParkedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[36]
+	mi := &file_coffer_v1_event_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2611,7 @@ func (x *ListParkedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListParkedRequest.ProtoReflect.Descriptor instead.
 func (*ListParkedRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListParkedRequest) GetSink() string {
@@ -2547,7 +2645,7 @@ type ListParkedResponse struct {
 
 func (x *ListParkedResponse) Reset() {
 	*x = ListParkedResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[37]
+	mi := &file_coffer_v1_event_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2559,7 +2657,7 @@ func (x *ListParkedResponse) String() string {
 func (*ListParkedResponse) ProtoMessage() {}
 
 func (x *ListParkedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[37]
+	mi := &file_coffer_v1_event_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2572,7 +2670,7 @@ func (x *ListParkedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListParkedResponse.ProtoReflect.Descriptor instead.
 func (*ListParkedResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListParkedResponse) GetKeys() []*ParkedKey {
@@ -2599,7 +2697,7 @@ type GetParkedRequest struct {
 
 func (x *GetParkedRequest) Reset() {
 	*x = GetParkedRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[38]
+	mi := &file_coffer_v1_event_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2709,7 @@ func (x *GetParkedRequest) String() string {
 func (*GetParkedRequest) ProtoMessage() {}
 
 func (x *GetParkedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[38]
+	mi := &file_coffer_v1_event_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2722,7 @@ func (x *GetParkedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetParkedRequest.ProtoReflect.Descriptor instead.
 func (*GetParkedRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GetParkedRequest) GetSink() string {
@@ -2653,7 +2751,7 @@ type GetParkedResponse struct {
 
 func (x *GetParkedResponse) Reset() {
 	*x = GetParkedResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[39]
+	mi := &file_coffer_v1_event_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2665,7 +2763,7 @@ func (x *GetParkedResponse) String() string {
 func (*GetParkedResponse) ProtoMessage() {}
 
 func (x *GetParkedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[39]
+	mi := &file_coffer_v1_event_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2678,7 +2776,7 @@ func (x *GetParkedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetParkedResponse.ProtoReflect.Descriptor instead.
 func (*GetParkedResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetParkedResponse) GetKeys() []*ParkedKey {
@@ -2705,7 +2803,7 @@ type RetryParkedRequest struct {
 
 func (x *RetryParkedRequest) Reset() {
 	*x = RetryParkedRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[40]
+	mi := &file_coffer_v1_event_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +2815,7 @@ func (x *RetryParkedRequest) String() string {
 func (*RetryParkedRequest) ProtoMessage() {}
 
 func (x *RetryParkedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[40]
+	mi := &file_coffer_v1_event_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +2828,7 @@ func (x *RetryParkedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryParkedRequest.ProtoReflect.Descriptor instead.
 func (*RetryParkedRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RetryParkedRequest) GetSink() string {
@@ -2755,7 +2853,7 @@ type RetryParkedResponse struct {
 
 func (x *RetryParkedResponse) Reset() {
 	*x = RetryParkedResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[41]
+	mi := &file_coffer_v1_event_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2767,7 +2865,7 @@ func (x *RetryParkedResponse) String() string {
 func (*RetryParkedResponse) ProtoMessage() {}
 
 func (x *RetryParkedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[41]
+	mi := &file_coffer_v1_event_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2780,7 +2878,7 @@ func (x *RetryParkedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryParkedResponse.ProtoReflect.Descriptor instead.
 func (*RetryParkedResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{42}
 }
 
 type SkipParkedRequest struct {
@@ -2798,7 +2896,7 @@ type SkipParkedRequest struct {
 
 func (x *SkipParkedRequest) Reset() {
 	*x = SkipParkedRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[42]
+	mi := &file_coffer_v1_event_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2810,7 +2908,7 @@ func (x *SkipParkedRequest) String() string {
 func (*SkipParkedRequest) ProtoMessage() {}
 
 func (x *SkipParkedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[42]
+	mi := &file_coffer_v1_event_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2823,7 +2921,7 @@ func (x *SkipParkedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipParkedRequest.ProtoReflect.Descriptor instead.
 func (*SkipParkedRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SkipParkedRequest) GetSink() string {
@@ -2870,7 +2968,7 @@ type SkipParkedResponse struct {
 
 func (x *SkipParkedResponse) Reset() {
 	*x = SkipParkedResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[43]
+	mi := &file_coffer_v1_event_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2882,7 +2980,7 @@ func (x *SkipParkedResponse) String() string {
 func (*SkipParkedResponse) ProtoMessage() {}
 
 func (x *SkipParkedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[43]
+	mi := &file_coffer_v1_event_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2895,7 +2993,7 @@ func (x *SkipParkedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipParkedResponse.ProtoReflect.Descriptor instead.
 func (*SkipParkedResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SkipParkedResponse) GetEventIds() []string {
@@ -2917,7 +3015,7 @@ type SkippedEvent struct {
 
 func (x *SkippedEvent) Reset() {
 	*x = SkippedEvent{}
-	mi := &file_coffer_v1_event_proto_msgTypes[44]
+	mi := &file_coffer_v1_event_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2929,7 +3027,7 @@ func (x *SkippedEvent) String() string {
 func (*SkippedEvent) ProtoMessage() {}
 
 func (x *SkippedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[44]
+	mi := &file_coffer_v1_event_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2942,7 +3040,7 @@ func (x *SkippedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedEvent.ProtoReflect.Descriptor instead.
 func (*SkippedEvent) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SkippedEvent) GetEventId() string {
@@ -2984,7 +3082,7 @@ type ListSkippedRequest struct {
 
 func (x *ListSkippedRequest) Reset() {
 	*x = ListSkippedRequest{}
-	mi := &file_coffer_v1_event_proto_msgTypes[45]
+	mi := &file_coffer_v1_event_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2996,7 +3094,7 @@ func (x *ListSkippedRequest) String() string {
 func (*ListSkippedRequest) ProtoMessage() {}
 
 func (x *ListSkippedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[45]
+	mi := &file_coffer_v1_event_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3009,7 +3107,7 @@ func (x *ListSkippedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSkippedRequest.ProtoReflect.Descriptor instead.
 func (*ListSkippedRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListSkippedRequest) GetSink() string {
@@ -3043,7 +3141,7 @@ type ListSkippedResponse struct {
 
 func (x *ListSkippedResponse) Reset() {
 	*x = ListSkippedResponse{}
-	mi := &file_coffer_v1_event_proto_msgTypes[46]
+	mi := &file_coffer_v1_event_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3055,7 +3153,7 @@ func (x *ListSkippedResponse) String() string {
 func (*ListSkippedResponse) ProtoMessage() {}
 
 func (x *ListSkippedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_event_proto_msgTypes[46]
+	mi := &file_coffer_v1_event_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3068,7 +3166,7 @@ func (x *ListSkippedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSkippedResponse.ProtoReflect.Descriptor instead.
 func (*ListSkippedResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_event_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_event_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListSkippedResponse) GetEvents() []*SkippedEvent {
@@ -3104,7 +3202,7 @@ const file_coffer_v1_event_proto_rawDesc = "" +
 	"\tmilestone\x18\t \x01(\v2\x14.coffer.v1.MilestoneR\tmilestone\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb1\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe9\x02\n" +
 	"\tMilestone\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x19\n" +
 	"\border_id\x18\x02 \x01(\tR\aorderId\x12\x1a\n" +
@@ -3114,7 +3212,18 @@ const file_coffer_v1_event_proto_rawDesc = "" +
 	"\trefund_id\x18\x05 \x01(\tR\brefundId\x12!\n" +
 	"\famount_minor\x18\x06 \x01(\x03R\vamountMinor\x127\n" +
 	"\bbenefits\x18\a \x03(\v2\x1b.coffer.v1.MilestoneBenefitR\bbenefits\x12%\n" +
-	"\x0ecorrelation_id\x18\b \x01(\tR\rcorrelationId\"\x8a\x01\n" +
+	"\x0ecorrelation_id\x18\b \x01(\tR\rcorrelationId\x126\n" +
+	"\vlimit_alert\x18\t \x01(\v2\x15.coffer.v1.LimitAlertR\n" +
+	"limitAlert\"\xb9\x01\n" +
+	"\n" +
+	"LimitAlert\x12\x14\n" +
+	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x18\n" +
+	"\apercent\x18\x02 \x01(\rR\apercent\x12\x12\n" +
+	"\x04used\x18\x03 \x01(\x03R\x04used\x12\x10\n" +
+	"\x03max\x18\x04 \x01(\x03R\x03max\x12\x1a\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x129\n" +
+	"\n" +
+	"renew_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\trenewTime\"\x8a\x01\n" +
 	"\x10MilestoneBenefit\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12\x16\n" +
@@ -3364,145 +3473,148 @@ func file_coffer_v1_event_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_event_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_coffer_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_coffer_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_coffer_v1_event_proto_goTypes = []any{
 	(SinkState)(0),                // 0: coffer.v1.SinkState
 	(*Event)(nil),                 // 1: coffer.v1.Event
 	(*Milestone)(nil),             // 2: coffer.v1.Milestone
-	(*MilestoneBenefit)(nil),      // 3: coffer.v1.MilestoneBenefit
-	(*EventFilter)(nil),           // 4: coffer.v1.EventFilter
-	(*EventStart)(nil),            // 5: coffer.v1.EventStart
-	(*SubscribeRequest)(nil),      // 6: coffer.v1.SubscribeRequest
-	(*SubscribeResponse)(nil),     // 7: coffer.v1.SubscribeResponse
-	(*Heartbeat)(nil),             // 8: coffer.v1.Heartbeat
-	(*SinkConfig)(nil),            // 9: coffer.v1.SinkConfig
-	(*WebhookSink)(nil),           // 10: coffer.v1.WebhookSink
-	(*WebhookKey)(nil),            // 11: coffer.v1.WebhookKey
-	(*WebhookCircuit)(nil),        // 12: coffer.v1.WebhookCircuit
-	(*NatsSink)(nil),              // 13: coffer.v1.NatsSink
-	(*KafkaSink)(nil),             // 14: coffer.v1.KafkaSink
-	(*SinkTls)(nil),               // 15: coffer.v1.SinkTls
-	(*Sink)(nil),                  // 16: coffer.v1.Sink
-	(*SinkCursor)(nil),            // 17: coffer.v1.SinkCursor
-	(*CreateSinkRequest)(nil),     // 18: coffer.v1.CreateSinkRequest
-	(*CreateSinkResponse)(nil),    // 19: coffer.v1.CreateSinkResponse
-	(*UpdateSinkRequest)(nil),     // 20: coffer.v1.UpdateSinkRequest
-	(*UpdateSinkResponse)(nil),    // 21: coffer.v1.UpdateSinkResponse
-	(*GetSinkRequest)(nil),        // 22: coffer.v1.GetSinkRequest
-	(*GetSinkResponse)(nil),       // 23: coffer.v1.GetSinkResponse
-	(*ListSinksRequest)(nil),      // 24: coffer.v1.ListSinksRequest
-	(*ListSinksResponse)(nil),     // 25: coffer.v1.ListSinksResponse
-	(*PauseSinkRequest)(nil),      // 26: coffer.v1.PauseSinkRequest
-	(*PauseSinkResponse)(nil),     // 27: coffer.v1.PauseSinkResponse
-	(*ResumeSinkRequest)(nil),     // 28: coffer.v1.ResumeSinkRequest
-	(*ResumeSinkResponse)(nil),    // 29: coffer.v1.ResumeSinkResponse
-	(*RewindSinkRequest)(nil),     // 30: coffer.v1.RewindSinkRequest
-	(*RewindSinkResponse)(nil),    // 31: coffer.v1.RewindSinkResponse
-	(*PingSinkRequest)(nil),       // 32: coffer.v1.PingSinkRequest
-	(*PingSinkResponse)(nil),      // 33: coffer.v1.PingSinkResponse
-	(*DeleteSinkRequest)(nil),     // 34: coffer.v1.DeleteSinkRequest
-	(*DeleteSinkResponse)(nil),    // 35: coffer.v1.DeleteSinkResponse
-	(*ParkedKey)(nil),             // 36: coffer.v1.ParkedKey
-	(*ListParkedRequest)(nil),     // 37: coffer.v1.ListParkedRequest
-	(*ListParkedResponse)(nil),    // 38: coffer.v1.ListParkedResponse
-	(*GetParkedRequest)(nil),      // 39: coffer.v1.GetParkedRequest
-	(*GetParkedResponse)(nil),     // 40: coffer.v1.GetParkedResponse
-	(*RetryParkedRequest)(nil),    // 41: coffer.v1.RetryParkedRequest
-	(*RetryParkedResponse)(nil),   // 42: coffer.v1.RetryParkedResponse
-	(*SkipParkedRequest)(nil),     // 43: coffer.v1.SkipParkedRequest
-	(*SkipParkedResponse)(nil),    // 44: coffer.v1.SkipParkedResponse
-	(*SkippedEvent)(nil),          // 45: coffer.v1.SkippedEvent
-	(*ListSkippedRequest)(nil),    // 46: coffer.v1.ListSkippedRequest
-	(*ListSkippedResponse)(nil),   // 47: coffer.v1.ListSkippedResponse
-	nil,                           // 48: coffer.v1.Event.AttributesEntry
-	(*Entry)(nil),                 // 49: coffer.v1.Entry
-	(*timestamppb.Timestamp)(nil), // 50: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 51: google.protobuf.Duration
+	(*LimitAlert)(nil),            // 3: coffer.v1.LimitAlert
+	(*MilestoneBenefit)(nil),      // 4: coffer.v1.MilestoneBenefit
+	(*EventFilter)(nil),           // 5: coffer.v1.EventFilter
+	(*EventStart)(nil),            // 6: coffer.v1.EventStart
+	(*SubscribeRequest)(nil),      // 7: coffer.v1.SubscribeRequest
+	(*SubscribeResponse)(nil),     // 8: coffer.v1.SubscribeResponse
+	(*Heartbeat)(nil),             // 9: coffer.v1.Heartbeat
+	(*SinkConfig)(nil),            // 10: coffer.v1.SinkConfig
+	(*WebhookSink)(nil),           // 11: coffer.v1.WebhookSink
+	(*WebhookKey)(nil),            // 12: coffer.v1.WebhookKey
+	(*WebhookCircuit)(nil),        // 13: coffer.v1.WebhookCircuit
+	(*NatsSink)(nil),              // 14: coffer.v1.NatsSink
+	(*KafkaSink)(nil),             // 15: coffer.v1.KafkaSink
+	(*SinkTls)(nil),               // 16: coffer.v1.SinkTls
+	(*Sink)(nil),                  // 17: coffer.v1.Sink
+	(*SinkCursor)(nil),            // 18: coffer.v1.SinkCursor
+	(*CreateSinkRequest)(nil),     // 19: coffer.v1.CreateSinkRequest
+	(*CreateSinkResponse)(nil),    // 20: coffer.v1.CreateSinkResponse
+	(*UpdateSinkRequest)(nil),     // 21: coffer.v1.UpdateSinkRequest
+	(*UpdateSinkResponse)(nil),    // 22: coffer.v1.UpdateSinkResponse
+	(*GetSinkRequest)(nil),        // 23: coffer.v1.GetSinkRequest
+	(*GetSinkResponse)(nil),       // 24: coffer.v1.GetSinkResponse
+	(*ListSinksRequest)(nil),      // 25: coffer.v1.ListSinksRequest
+	(*ListSinksResponse)(nil),     // 26: coffer.v1.ListSinksResponse
+	(*PauseSinkRequest)(nil),      // 27: coffer.v1.PauseSinkRequest
+	(*PauseSinkResponse)(nil),     // 28: coffer.v1.PauseSinkResponse
+	(*ResumeSinkRequest)(nil),     // 29: coffer.v1.ResumeSinkRequest
+	(*ResumeSinkResponse)(nil),    // 30: coffer.v1.ResumeSinkResponse
+	(*RewindSinkRequest)(nil),     // 31: coffer.v1.RewindSinkRequest
+	(*RewindSinkResponse)(nil),    // 32: coffer.v1.RewindSinkResponse
+	(*PingSinkRequest)(nil),       // 33: coffer.v1.PingSinkRequest
+	(*PingSinkResponse)(nil),      // 34: coffer.v1.PingSinkResponse
+	(*DeleteSinkRequest)(nil),     // 35: coffer.v1.DeleteSinkRequest
+	(*DeleteSinkResponse)(nil),    // 36: coffer.v1.DeleteSinkResponse
+	(*ParkedKey)(nil),             // 37: coffer.v1.ParkedKey
+	(*ListParkedRequest)(nil),     // 38: coffer.v1.ListParkedRequest
+	(*ListParkedResponse)(nil),    // 39: coffer.v1.ListParkedResponse
+	(*GetParkedRequest)(nil),      // 40: coffer.v1.GetParkedRequest
+	(*GetParkedResponse)(nil),     // 41: coffer.v1.GetParkedResponse
+	(*RetryParkedRequest)(nil),    // 42: coffer.v1.RetryParkedRequest
+	(*RetryParkedResponse)(nil),   // 43: coffer.v1.RetryParkedResponse
+	(*SkipParkedRequest)(nil),     // 44: coffer.v1.SkipParkedRequest
+	(*SkipParkedResponse)(nil),    // 45: coffer.v1.SkipParkedResponse
+	(*SkippedEvent)(nil),          // 46: coffer.v1.SkippedEvent
+	(*ListSkippedRequest)(nil),    // 47: coffer.v1.ListSkippedRequest
+	(*ListSkippedResponse)(nil),   // 48: coffer.v1.ListSkippedResponse
+	nil,                           // 49: coffer.v1.Event.AttributesEntry
+	(*Entry)(nil),                 // 50: coffer.v1.Entry
+	(*timestamppb.Timestamp)(nil), // 51: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 52: google.protobuf.Duration
 }
 var file_coffer_v1_event_proto_depIdxs = []int32{
-	49, // 0: coffer.v1.Event.entry:type_name -> coffer.v1.Entry
-	48, // 1: coffer.v1.Event.attributes:type_name -> coffer.v1.Event.AttributesEntry
+	50, // 0: coffer.v1.Event.entry:type_name -> coffer.v1.Entry
+	49, // 1: coffer.v1.Event.attributes:type_name -> coffer.v1.Event.AttributesEntry
 	2,  // 2: coffer.v1.Event.milestone:type_name -> coffer.v1.Milestone
-	50, // 3: coffer.v1.Milestone.time:type_name -> google.protobuf.Timestamp
-	3,  // 4: coffer.v1.Milestone.benefits:type_name -> coffer.v1.MilestoneBenefit
-	50, // 5: coffer.v1.EventStart.time:type_name -> google.protobuf.Timestamp
-	4,  // 6: coffer.v1.SubscribeRequest.filter:type_name -> coffer.v1.EventFilter
-	5,  // 7: coffer.v1.SubscribeRequest.start:type_name -> coffer.v1.EventStart
-	1,  // 8: coffer.v1.SubscribeResponse.event:type_name -> coffer.v1.Event
-	8,  // 9: coffer.v1.SubscribeResponse.heartbeat:type_name -> coffer.v1.Heartbeat
-	10, // 10: coffer.v1.SinkConfig.webhook:type_name -> coffer.v1.WebhookSink
-	13, // 11: coffer.v1.SinkConfig.nats:type_name -> coffer.v1.NatsSink
-	14, // 12: coffer.v1.SinkConfig.kafka:type_name -> coffer.v1.KafkaSink
-	11, // 13: coffer.v1.WebhookSink.keys:type_name -> coffer.v1.WebhookKey
-	51, // 14: coffer.v1.WebhookSink.timeout:type_name -> google.protobuf.Duration
-	12, // 15: coffer.v1.WebhookSink.circuit:type_name -> coffer.v1.WebhookCircuit
-	15, // 16: coffer.v1.WebhookSink.tls:type_name -> coffer.v1.SinkTls
-	51, // 17: coffer.v1.WebhookCircuit.open:type_name -> google.protobuf.Duration
-	51, // 18: coffer.v1.NatsSink.timeout:type_name -> google.protobuf.Duration
-	15, // 19: coffer.v1.NatsSink.tls:type_name -> coffer.v1.SinkTls
-	51, // 20: coffer.v1.KafkaSink.timeout:type_name -> google.protobuf.Duration
-	15, // 21: coffer.v1.KafkaSink.tls:type_name -> coffer.v1.SinkTls
-	9,  // 22: coffer.v1.Sink.config:type_name -> coffer.v1.SinkConfig
-	4,  // 23: coffer.v1.Sink.filter:type_name -> coffer.v1.EventFilter
-	0,  // 24: coffer.v1.Sink.state:type_name -> coffer.v1.SinkState
-	50, // 25: coffer.v1.Sink.create_time:type_name -> google.protobuf.Timestamp
-	50, // 26: coffer.v1.Sink.change_time:type_name -> google.protobuf.Timestamp
-	50, // 27: coffer.v1.SinkCursor.trouble_time:type_name -> google.protobuf.Timestamp
-	50, // 28: coffer.v1.SinkCursor.oldest_time:type_name -> google.protobuf.Timestamp
-	9,  // 29: coffer.v1.CreateSinkRequest.config:type_name -> coffer.v1.SinkConfig
-	4,  // 30: coffer.v1.CreateSinkRequest.filter:type_name -> coffer.v1.EventFilter
-	5,  // 31: coffer.v1.CreateSinkRequest.start:type_name -> coffer.v1.EventStart
-	16, // 32: coffer.v1.CreateSinkResponse.sink:type_name -> coffer.v1.Sink
-	9,  // 33: coffer.v1.UpdateSinkRequest.config:type_name -> coffer.v1.SinkConfig
-	4,  // 34: coffer.v1.UpdateSinkRequest.filter:type_name -> coffer.v1.EventFilter
-	16, // 35: coffer.v1.UpdateSinkResponse.sink:type_name -> coffer.v1.Sink
-	16, // 36: coffer.v1.GetSinkResponse.sink:type_name -> coffer.v1.Sink
-	17, // 37: coffer.v1.GetSinkResponse.cursors:type_name -> coffer.v1.SinkCursor
-	16, // 38: coffer.v1.ListSinksResponse.sinks:type_name -> coffer.v1.Sink
-	16, // 39: coffer.v1.PauseSinkResponse.sink:type_name -> coffer.v1.Sink
-	16, // 40: coffer.v1.ResumeSinkResponse.sink:type_name -> coffer.v1.Sink
-	5,  // 41: coffer.v1.RewindSinkRequest.start:type_name -> coffer.v1.EventStart
-	50, // 42: coffer.v1.ParkedKey.since_time:type_name -> google.protobuf.Timestamp
-	36, // 43: coffer.v1.ListParkedResponse.keys:type_name -> coffer.v1.ParkedKey
-	36, // 44: coffer.v1.GetParkedResponse.keys:type_name -> coffer.v1.ParkedKey
-	1,  // 45: coffer.v1.GetParkedResponse.events:type_name -> coffer.v1.Event
-	50, // 46: coffer.v1.SkippedEvent.time:type_name -> google.protobuf.Timestamp
-	45, // 47: coffer.v1.ListSkippedResponse.events:type_name -> coffer.v1.SkippedEvent
-	6,  // 48: coffer.v1.EventService.Subscribe:input_type -> coffer.v1.SubscribeRequest
-	18, // 49: coffer.v1.SinkService.CreateSink:input_type -> coffer.v1.CreateSinkRequest
-	20, // 50: coffer.v1.SinkService.UpdateSink:input_type -> coffer.v1.UpdateSinkRequest
-	22, // 51: coffer.v1.SinkService.GetSink:input_type -> coffer.v1.GetSinkRequest
-	24, // 52: coffer.v1.SinkService.ListSinks:input_type -> coffer.v1.ListSinksRequest
-	26, // 53: coffer.v1.SinkService.PauseSink:input_type -> coffer.v1.PauseSinkRequest
-	28, // 54: coffer.v1.SinkService.ResumeSink:input_type -> coffer.v1.ResumeSinkRequest
-	30, // 55: coffer.v1.SinkService.RewindSink:input_type -> coffer.v1.RewindSinkRequest
-	32, // 56: coffer.v1.SinkService.PingSink:input_type -> coffer.v1.PingSinkRequest
-	34, // 57: coffer.v1.SinkService.DeleteSink:input_type -> coffer.v1.DeleteSinkRequest
-	37, // 58: coffer.v1.SinkService.ListParked:input_type -> coffer.v1.ListParkedRequest
-	39, // 59: coffer.v1.SinkService.GetParked:input_type -> coffer.v1.GetParkedRequest
-	41, // 60: coffer.v1.SinkService.RetryParked:input_type -> coffer.v1.RetryParkedRequest
-	43, // 61: coffer.v1.SinkService.SkipParked:input_type -> coffer.v1.SkipParkedRequest
-	46, // 62: coffer.v1.SinkService.ListSkipped:input_type -> coffer.v1.ListSkippedRequest
-	7,  // 63: coffer.v1.EventService.Subscribe:output_type -> coffer.v1.SubscribeResponse
-	19, // 64: coffer.v1.SinkService.CreateSink:output_type -> coffer.v1.CreateSinkResponse
-	21, // 65: coffer.v1.SinkService.UpdateSink:output_type -> coffer.v1.UpdateSinkResponse
-	23, // 66: coffer.v1.SinkService.GetSink:output_type -> coffer.v1.GetSinkResponse
-	25, // 67: coffer.v1.SinkService.ListSinks:output_type -> coffer.v1.ListSinksResponse
-	27, // 68: coffer.v1.SinkService.PauseSink:output_type -> coffer.v1.PauseSinkResponse
-	29, // 69: coffer.v1.SinkService.ResumeSink:output_type -> coffer.v1.ResumeSinkResponse
-	31, // 70: coffer.v1.SinkService.RewindSink:output_type -> coffer.v1.RewindSinkResponse
-	33, // 71: coffer.v1.SinkService.PingSink:output_type -> coffer.v1.PingSinkResponse
-	35, // 72: coffer.v1.SinkService.DeleteSink:output_type -> coffer.v1.DeleteSinkResponse
-	38, // 73: coffer.v1.SinkService.ListParked:output_type -> coffer.v1.ListParkedResponse
-	40, // 74: coffer.v1.SinkService.GetParked:output_type -> coffer.v1.GetParkedResponse
-	42, // 75: coffer.v1.SinkService.RetryParked:output_type -> coffer.v1.RetryParkedResponse
-	44, // 76: coffer.v1.SinkService.SkipParked:output_type -> coffer.v1.SkipParkedResponse
-	47, // 77: coffer.v1.SinkService.ListSkipped:output_type -> coffer.v1.ListSkippedResponse
-	63, // [63:78] is the sub-list for method output_type
-	48, // [48:63] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	51, // 3: coffer.v1.Milestone.time:type_name -> google.protobuf.Timestamp
+	4,  // 4: coffer.v1.Milestone.benefits:type_name -> coffer.v1.MilestoneBenefit
+	3,  // 5: coffer.v1.Milestone.limit_alert:type_name -> coffer.v1.LimitAlert
+	51, // 6: coffer.v1.LimitAlert.renew_time:type_name -> google.protobuf.Timestamp
+	51, // 7: coffer.v1.EventStart.time:type_name -> google.protobuf.Timestamp
+	5,  // 8: coffer.v1.SubscribeRequest.filter:type_name -> coffer.v1.EventFilter
+	6,  // 9: coffer.v1.SubscribeRequest.start:type_name -> coffer.v1.EventStart
+	1,  // 10: coffer.v1.SubscribeResponse.event:type_name -> coffer.v1.Event
+	9,  // 11: coffer.v1.SubscribeResponse.heartbeat:type_name -> coffer.v1.Heartbeat
+	11, // 12: coffer.v1.SinkConfig.webhook:type_name -> coffer.v1.WebhookSink
+	14, // 13: coffer.v1.SinkConfig.nats:type_name -> coffer.v1.NatsSink
+	15, // 14: coffer.v1.SinkConfig.kafka:type_name -> coffer.v1.KafkaSink
+	12, // 15: coffer.v1.WebhookSink.keys:type_name -> coffer.v1.WebhookKey
+	52, // 16: coffer.v1.WebhookSink.timeout:type_name -> google.protobuf.Duration
+	13, // 17: coffer.v1.WebhookSink.circuit:type_name -> coffer.v1.WebhookCircuit
+	16, // 18: coffer.v1.WebhookSink.tls:type_name -> coffer.v1.SinkTls
+	52, // 19: coffer.v1.WebhookCircuit.open:type_name -> google.protobuf.Duration
+	52, // 20: coffer.v1.NatsSink.timeout:type_name -> google.protobuf.Duration
+	16, // 21: coffer.v1.NatsSink.tls:type_name -> coffer.v1.SinkTls
+	52, // 22: coffer.v1.KafkaSink.timeout:type_name -> google.protobuf.Duration
+	16, // 23: coffer.v1.KafkaSink.tls:type_name -> coffer.v1.SinkTls
+	10, // 24: coffer.v1.Sink.config:type_name -> coffer.v1.SinkConfig
+	5,  // 25: coffer.v1.Sink.filter:type_name -> coffer.v1.EventFilter
+	0,  // 26: coffer.v1.Sink.state:type_name -> coffer.v1.SinkState
+	51, // 27: coffer.v1.Sink.create_time:type_name -> google.protobuf.Timestamp
+	51, // 28: coffer.v1.Sink.change_time:type_name -> google.protobuf.Timestamp
+	51, // 29: coffer.v1.SinkCursor.trouble_time:type_name -> google.protobuf.Timestamp
+	51, // 30: coffer.v1.SinkCursor.oldest_time:type_name -> google.protobuf.Timestamp
+	10, // 31: coffer.v1.CreateSinkRequest.config:type_name -> coffer.v1.SinkConfig
+	5,  // 32: coffer.v1.CreateSinkRequest.filter:type_name -> coffer.v1.EventFilter
+	6,  // 33: coffer.v1.CreateSinkRequest.start:type_name -> coffer.v1.EventStart
+	17, // 34: coffer.v1.CreateSinkResponse.sink:type_name -> coffer.v1.Sink
+	10, // 35: coffer.v1.UpdateSinkRequest.config:type_name -> coffer.v1.SinkConfig
+	5,  // 36: coffer.v1.UpdateSinkRequest.filter:type_name -> coffer.v1.EventFilter
+	17, // 37: coffer.v1.UpdateSinkResponse.sink:type_name -> coffer.v1.Sink
+	17, // 38: coffer.v1.GetSinkResponse.sink:type_name -> coffer.v1.Sink
+	18, // 39: coffer.v1.GetSinkResponse.cursors:type_name -> coffer.v1.SinkCursor
+	17, // 40: coffer.v1.ListSinksResponse.sinks:type_name -> coffer.v1.Sink
+	17, // 41: coffer.v1.PauseSinkResponse.sink:type_name -> coffer.v1.Sink
+	17, // 42: coffer.v1.ResumeSinkResponse.sink:type_name -> coffer.v1.Sink
+	6,  // 43: coffer.v1.RewindSinkRequest.start:type_name -> coffer.v1.EventStart
+	51, // 44: coffer.v1.ParkedKey.since_time:type_name -> google.protobuf.Timestamp
+	37, // 45: coffer.v1.ListParkedResponse.keys:type_name -> coffer.v1.ParkedKey
+	37, // 46: coffer.v1.GetParkedResponse.keys:type_name -> coffer.v1.ParkedKey
+	1,  // 47: coffer.v1.GetParkedResponse.events:type_name -> coffer.v1.Event
+	51, // 48: coffer.v1.SkippedEvent.time:type_name -> google.protobuf.Timestamp
+	46, // 49: coffer.v1.ListSkippedResponse.events:type_name -> coffer.v1.SkippedEvent
+	7,  // 50: coffer.v1.EventService.Subscribe:input_type -> coffer.v1.SubscribeRequest
+	19, // 51: coffer.v1.SinkService.CreateSink:input_type -> coffer.v1.CreateSinkRequest
+	21, // 52: coffer.v1.SinkService.UpdateSink:input_type -> coffer.v1.UpdateSinkRequest
+	23, // 53: coffer.v1.SinkService.GetSink:input_type -> coffer.v1.GetSinkRequest
+	25, // 54: coffer.v1.SinkService.ListSinks:input_type -> coffer.v1.ListSinksRequest
+	27, // 55: coffer.v1.SinkService.PauseSink:input_type -> coffer.v1.PauseSinkRequest
+	29, // 56: coffer.v1.SinkService.ResumeSink:input_type -> coffer.v1.ResumeSinkRequest
+	31, // 57: coffer.v1.SinkService.RewindSink:input_type -> coffer.v1.RewindSinkRequest
+	33, // 58: coffer.v1.SinkService.PingSink:input_type -> coffer.v1.PingSinkRequest
+	35, // 59: coffer.v1.SinkService.DeleteSink:input_type -> coffer.v1.DeleteSinkRequest
+	38, // 60: coffer.v1.SinkService.ListParked:input_type -> coffer.v1.ListParkedRequest
+	40, // 61: coffer.v1.SinkService.GetParked:input_type -> coffer.v1.GetParkedRequest
+	42, // 62: coffer.v1.SinkService.RetryParked:input_type -> coffer.v1.RetryParkedRequest
+	44, // 63: coffer.v1.SinkService.SkipParked:input_type -> coffer.v1.SkipParkedRequest
+	47, // 64: coffer.v1.SinkService.ListSkipped:input_type -> coffer.v1.ListSkippedRequest
+	8,  // 65: coffer.v1.EventService.Subscribe:output_type -> coffer.v1.SubscribeResponse
+	20, // 66: coffer.v1.SinkService.CreateSink:output_type -> coffer.v1.CreateSinkResponse
+	22, // 67: coffer.v1.SinkService.UpdateSink:output_type -> coffer.v1.UpdateSinkResponse
+	24, // 68: coffer.v1.SinkService.GetSink:output_type -> coffer.v1.GetSinkResponse
+	26, // 69: coffer.v1.SinkService.ListSinks:output_type -> coffer.v1.ListSinksResponse
+	28, // 70: coffer.v1.SinkService.PauseSink:output_type -> coffer.v1.PauseSinkResponse
+	30, // 71: coffer.v1.SinkService.ResumeSink:output_type -> coffer.v1.ResumeSinkResponse
+	32, // 72: coffer.v1.SinkService.RewindSink:output_type -> coffer.v1.RewindSinkResponse
+	34, // 73: coffer.v1.SinkService.PingSink:output_type -> coffer.v1.PingSinkResponse
+	36, // 74: coffer.v1.SinkService.DeleteSink:output_type -> coffer.v1.DeleteSinkResponse
+	39, // 75: coffer.v1.SinkService.ListParked:output_type -> coffer.v1.ListParkedResponse
+	41, // 76: coffer.v1.SinkService.GetParked:output_type -> coffer.v1.GetParkedResponse
+	43, // 77: coffer.v1.SinkService.RetryParked:output_type -> coffer.v1.RetryParkedResponse
+	45, // 78: coffer.v1.SinkService.SkipParked:output_type -> coffer.v1.SkipParkedResponse
+	48, // 79: coffer.v1.SinkService.ListSkipped:output_type -> coffer.v1.ListSkippedResponse
+	65, // [65:80] is the sub-list for method output_type
+	50, // [50:65] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_event_proto_init() }
@@ -3511,15 +3623,15 @@ func file_coffer_v1_event_proto_init() {
 		return
 	}
 	file_coffer_v1_types_proto_init()
-	file_coffer_v1_event_proto_msgTypes[4].OneofWrappers = []any{
+	file_coffer_v1_event_proto_msgTypes[5].OneofWrappers = []any{
 		(*EventStart_Beginning)(nil),
 		(*EventStart_Time)(nil),
 	}
-	file_coffer_v1_event_proto_msgTypes[6].OneofWrappers = []any{
+	file_coffer_v1_event_proto_msgTypes[7].OneofWrappers = []any{
 		(*SubscribeResponse_Event)(nil),
 		(*SubscribeResponse_Heartbeat)(nil),
 	}
-	file_coffer_v1_event_proto_msgTypes[8].OneofWrappers = []any{
+	file_coffer_v1_event_proto_msgTypes[9].OneofWrappers = []any{
 		(*SinkConfig_Webhook)(nil),
 		(*SinkConfig_Nats)(nil),
 		(*SinkConfig_Kafka)(nil),
@@ -3530,7 +3642,7 @@ func file_coffer_v1_event_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_event_proto_rawDesc), len(file_coffer_v1_event_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   48,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

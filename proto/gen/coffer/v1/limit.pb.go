@@ -93,7 +93,9 @@ type Limit struct {
 	// limit is global.
 	By []string `protobuf:"bytes,3,rep,name=by,proto3" json:"by,omitempty"`
 	// The maximum per subject and period, in uses or minor units.
-	Max        int64             `protobuf:"varint,4,opt,name=max,proto3" json:"max,omitempty"`
+	Max int64 `protobuf:"varint,4,opt,name=max,proto3" json:"max,omitempty"`
+	// The subjects with a maximum of their own. CreateLimit takes up to 1000, and UpdateLimit adds any number. A response
+	// has at most 256; see exceptions_truncated.
 	Exceptions []*LimitException `protobuf:"bytes,5,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
 	Per        LimitPeriod       `protobuf:"varint,6,opt,name=per,proto3,enum=coffer.v1.LimitPeriod" json:"per,omitempty"`
 	// The time zone of period boundaries, such as America/Sao_Paulo. Defaults to UTC.
@@ -114,7 +116,14 @@ type Limit struct {
 	SkipMissing bool `protobuf:"varint,14,opt,name=skip_missing,json=skipMissing,proto3" json:"skip_missing,omitempty"`
 	// The start of one period. The others start on the same weekday or day of the month, at the same local time in
 	// time_zone, or on the last day of a shorter month. If unset, periods follow the calendar.
-	AnchorTime    *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=anchor_time,json=anchorTime,proto3" json:"anchor_time,omitempty"`
+	AnchorTime *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=anchor_time,json=anchorTime,proto3" json:"anchor_time,omitempty"`
+	// If true, the limit has more exceptions than this response. ListLimitExceptions returns them all.
+	ExceptionsTruncated bool `protobuf:"varint,16,opt,name=exceptions_truncated,json=exceptionsTruncated,proto3" json:"exceptions_truncated,omitempty"`
+	// If above 1, a period lasts that many times "per", such as 5 hours, up to a year. It requires anchor_time.
+	PerCount uint32 `protobuf:"varint,17,opt,name=per_count,json=perCount,proto3" json:"per_count,omitempty"`
+	// Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event
+	// coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
+	AlertPercents []uint32 `protobuf:"varint,18,rep,packed,name=alert_percents,json=alertPercents,proto3" json:"alert_percents,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -254,12 +263,35 @@ func (x *Limit) GetAnchorTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Limit) GetExceptionsTruncated() bool {
+	if x != nil {
+		return x.ExceptionsTruncated
+	}
+	return false
+}
+
+func (x *Limit) GetPerCount() uint32 {
+	if x != nil {
+		return x.PerCount
+	}
+	return 0
+}
+
+func (x *Limit) GetAlertPercents() []uint32 {
+	if x != nil {
+		return x.AlertPercents
+	}
+	return nil
+}
+
 // LimitException overrides the maximum for one subject.
 type LimitException struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The subject: a value for each attribute in the limit's "by" list.
-	Attributes    map[string]string `protobuf:"bytes,1,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Max           int64             `protobuf:"varint,2,opt,name=max,proto3" json:"max,omitempty"`
+	Attributes map[string]string `protobuf:"bytes,1,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Max        int64             `protobuf:"varint,2,opt,name=max,proto3" json:"max,omitempty"`
+	// When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
+	EndTime       *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -308,9 +340,61 @@ func (x *LimitException) GetMax() int64 {
 	return 0
 }
 
+func (x *LimitException) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
+// LimitAlerts holds the value of Limit.alert_percents.
+type LimitAlerts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Percents      []uint32               `protobuf:"varint,1,rep,packed,name=percents,proto3" json:"percents,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LimitAlerts) Reset() {
+	*x = LimitAlerts{}
+	mi := &file_coffer_v1_limit_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LimitAlerts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LimitAlerts) ProtoMessage() {}
+
+func (x *LimitAlerts) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_limit_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LimitAlerts.ProtoReflect.Descriptor instead.
+func (*LimitAlerts) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *LimitAlerts) GetPercents() []uint32 {
+	if x != nil {
+		return x.Percents
+	}
+	return nil
+}
+
 type CreateLimitRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The limit to create. Its create_time and version are ignored.
+	// The limit to create. Its create_time, version and exceptions_truncated are ignored.
 	Limit         *Limit `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -318,7 +402,7 @@ type CreateLimitRequest struct {
 
 func (x *CreateLimitRequest) Reset() {
 	*x = CreateLimitRequest{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[2]
+	mi := &file_coffer_v1_limit_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -330,7 +414,7 @@ func (x *CreateLimitRequest) String() string {
 func (*CreateLimitRequest) ProtoMessage() {}
 
 func (x *CreateLimitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[2]
+	mi := &file_coffer_v1_limit_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -343,7 +427,7 @@ func (x *CreateLimitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateLimitRequest.ProtoReflect.Descriptor instead.
 func (*CreateLimitRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateLimitRequest) GetLimit() *Limit {
@@ -363,7 +447,7 @@ type CreateLimitResponse struct {
 
 func (x *CreateLimitResponse) Reset() {
 	*x = CreateLimitResponse{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[3]
+	mi := &file_coffer_v1_limit_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -375,7 +459,7 @@ func (x *CreateLimitResponse) String() string {
 func (*CreateLimitResponse) ProtoMessage() {}
 
 func (x *CreateLimitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[3]
+	mi := &file_coffer_v1_limit_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -388,7 +472,7 @@ func (x *CreateLimitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateLimitResponse.ProtoReflect.Descriptor instead.
 func (*CreateLimitResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CreateLimitResponse) GetLimit() *Limit {
@@ -414,14 +498,16 @@ type UpdateLimitRequest struct {
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	// Exceptions to add. Each replaces any existing exception for the same subject. A max of -1 removes the exception.
-	Exceptions    []*LimitException `protobuf:"bytes,6,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
+	Exceptions []*LimitException `protobuf:"bytes,6,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
+	// Replaces the limit's alerts in this region. An empty list removes them.
+	Alerts        *LimitAlerts `protobuf:"bytes,7,opt,name=alerts,proto3" json:"alerts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UpdateLimitRequest) Reset() {
 	*x = UpdateLimitRequest{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[4]
+	mi := &file_coffer_v1_limit_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -433,7 +519,7 @@ func (x *UpdateLimitRequest) String() string {
 func (*UpdateLimitRequest) ProtoMessage() {}
 
 func (x *UpdateLimitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[4]
+	mi := &file_coffer_v1_limit_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -446,7 +532,7 @@ func (x *UpdateLimitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateLimitRequest.ProtoReflect.Descriptor instead.
 func (*UpdateLimitRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *UpdateLimitRequest) GetLimit() string {
@@ -491,6 +577,13 @@ func (x *UpdateLimitRequest) GetExceptions() []*LimitException {
 	return nil
 }
 
+func (x *UpdateLimitRequest) GetAlerts() *LimitAlerts {
+	if x != nil {
+		return x.Alerts
+	}
+	return nil
+}
+
 type UpdateLimitResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Limit *Limit                 `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
@@ -502,7 +595,7 @@ type UpdateLimitResponse struct {
 
 func (x *UpdateLimitResponse) Reset() {
 	*x = UpdateLimitResponse{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[5]
+	mi := &file_coffer_v1_limit_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -514,7 +607,7 @@ func (x *UpdateLimitResponse) String() string {
 func (*UpdateLimitResponse) ProtoMessage() {}
 
 func (x *UpdateLimitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[5]
+	mi := &file_coffer_v1_limit_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -527,7 +620,7 @@ func (x *UpdateLimitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateLimitResponse.ProtoReflect.Descriptor instead.
 func (*UpdateLimitResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *UpdateLimitResponse) GetLimit() *Limit {
@@ -553,7 +646,7 @@ type DeleteLimitRequest struct {
 
 func (x *DeleteLimitRequest) Reset() {
 	*x = DeleteLimitRequest{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[6]
+	mi := &file_coffer_v1_limit_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -565,7 +658,7 @@ func (x *DeleteLimitRequest) String() string {
 func (*DeleteLimitRequest) ProtoMessage() {}
 
 func (x *DeleteLimitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[6]
+	mi := &file_coffer_v1_limit_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -578,7 +671,7 @@ func (x *DeleteLimitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteLimitRequest.ProtoReflect.Descriptor instead.
 func (*DeleteLimitRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DeleteLimitRequest) GetLimit() string {
@@ -596,7 +689,7 @@ type DeleteLimitResponse struct {
 
 func (x *DeleteLimitResponse) Reset() {
 	*x = DeleteLimitResponse{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[7]
+	mi := &file_coffer_v1_limit_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -608,7 +701,7 @@ func (x *DeleteLimitResponse) String() string {
 func (*DeleteLimitResponse) ProtoMessage() {}
 
 func (x *DeleteLimitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[7]
+	mi := &file_coffer_v1_limit_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -621,7 +714,7 @@ func (x *DeleteLimitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteLimitResponse.ProtoReflect.Descriptor instead.
 func (*DeleteLimitResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{8}
 }
 
 type GetLimitRequest struct {
@@ -633,7 +726,7 @@ type GetLimitRequest struct {
 
 func (x *GetLimitRequest) Reset() {
 	*x = GetLimitRequest{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[8]
+	mi := &file_coffer_v1_limit_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +738,7 @@ func (x *GetLimitRequest) String() string {
 func (*GetLimitRequest) ProtoMessage() {}
 
 func (x *GetLimitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[8]
+	mi := &file_coffer_v1_limit_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +751,7 @@ func (x *GetLimitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLimitRequest.ProtoReflect.Descriptor instead.
 func (*GetLimitRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetLimitRequest) GetLimit() string {
@@ -677,7 +770,7 @@ type GetLimitResponse struct {
 
 func (x *GetLimitResponse) Reset() {
 	*x = GetLimitResponse{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[9]
+	mi := &file_coffer_v1_limit_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -689,7 +782,7 @@ func (x *GetLimitResponse) String() string {
 func (*GetLimitResponse) ProtoMessage() {}
 
 func (x *GetLimitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[9]
+	mi := &file_coffer_v1_limit_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -702,7 +795,7 @@ func (x *GetLimitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLimitResponse.ProtoReflect.Descriptor instead.
 func (*GetLimitResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetLimitResponse) GetLimit() *Limit {
@@ -723,7 +816,7 @@ type ListLimitsRequest struct {
 
 func (x *ListLimitsRequest) Reset() {
 	*x = ListLimitsRequest{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[10]
+	mi := &file_coffer_v1_limit_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -735,7 +828,7 @@ func (x *ListLimitsRequest) String() string {
 func (*ListLimitsRequest) ProtoMessage() {}
 
 func (x *ListLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[10]
+	mi := &file_coffer_v1_limit_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +841,7 @@ func (x *ListLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLimitsRequest.ProtoReflect.Descriptor instead.
 func (*ListLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListLimitsRequest) GetPageSize() uint32 {
@@ -776,7 +869,7 @@ type ListLimitsResponse struct {
 
 func (x *ListLimitsResponse) Reset() {
 	*x = ListLimitsResponse{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[11]
+	mi := &file_coffer_v1_limit_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -788,7 +881,7 @@ func (x *ListLimitsResponse) String() string {
 func (*ListLimitsResponse) ProtoMessage() {}
 
 func (x *ListLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[11]
+	mi := &file_coffer_v1_limit_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -801,7 +894,7 @@ func (x *ListLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLimitsResponse.ProtoReflect.Descriptor instead.
 func (*ListLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListLimitsResponse) GetLimits() []*Limit {
@@ -812,6 +905,120 @@ func (x *ListLimitsResponse) GetLimits() []*Limit {
 }
 
 func (x *ListLimitsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+type ListLimitExceptionsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Limit string                 `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Maximum number of results, up to 1000. Defaults to 100.
+	PageSize      uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLimitExceptionsRequest) Reset() {
+	*x = ListLimitExceptionsRequest{}
+	mi := &file_coffer_v1_limit_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLimitExceptionsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLimitExceptionsRequest) ProtoMessage() {}
+
+func (x *ListLimitExceptionsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_limit_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLimitExceptionsRequest.ProtoReflect.Descriptor instead.
+func (*ListLimitExceptionsRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *ListLimitExceptionsRequest) GetLimit() string {
+	if x != nil {
+		return x.Limit
+	}
+	return ""
+}
+
+func (x *ListLimitExceptionsRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListLimitExceptionsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+type ListLimitExceptionsResponse struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Exceptions []*LimitException      `protobuf:"bytes,1,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
+	// Empty on the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLimitExceptionsResponse) Reset() {
+	*x = ListLimitExceptionsResponse{}
+	mi := &file_coffer_v1_limit_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLimitExceptionsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLimitExceptionsResponse) ProtoMessage() {}
+
+func (x *ListLimitExceptionsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_limit_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLimitExceptionsResponse.ProtoReflect.Descriptor instead.
+func (*ListLimitExceptionsResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ListLimitExceptionsResponse) GetExceptions() []*LimitException {
+	if x != nil {
+		return x.Exceptions
+	}
+	return nil
+}
+
+func (x *ListLimitExceptionsResponse) GetNextPageToken() string {
 	if x != nil {
 		return x.NextPageToken
 	}
@@ -831,7 +1038,7 @@ type GetLimitUsageRequest struct {
 
 func (x *GetLimitUsageRequest) Reset() {
 	*x = GetLimitUsageRequest{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[12]
+	mi := &file_coffer_v1_limit_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -843,7 +1050,7 @@ func (x *GetLimitUsageRequest) String() string {
 func (*GetLimitUsageRequest) ProtoMessage() {}
 
 func (x *GetLimitUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[12]
+	mi := &file_coffer_v1_limit_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -856,7 +1063,7 @@ func (x *GetLimitUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLimitUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetLimitUsageRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetLimitUsageRequest) GetLimit() string {
@@ -889,7 +1096,7 @@ type GetLimitUsageResponse struct {
 
 func (x *GetLimitUsageResponse) Reset() {
 	*x = GetLimitUsageResponse{}
-	mi := &file_coffer_v1_limit_proto_msgTypes[13]
+	mi := &file_coffer_v1_limit_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -901,7 +1108,7 @@ func (x *GetLimitUsageResponse) String() string {
 func (*GetLimitUsageResponse) ProtoMessage() {}
 
 func (x *GetLimitUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_limit_proto_msgTypes[13]
+	mi := &file_coffer_v1_limit_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -914,7 +1121,7 @@ func (x *GetLimitUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLimitUsageResponse.ProtoReflect.Descriptor instead.
 func (*GetLimitUsageResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_limit_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetLimitUsageResponse) GetUsage() *LimitUsage {
@@ -928,7 +1135,7 @@ var File_coffer_v1_limit_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\n" +
-	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb2\x04\n" +
+	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa9\x05\n" +
 	"\x05Limit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x0e\n" +
@@ -950,20 +1157,26 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\x04fold\x18\r \x01(\bR\x04fold\x12!\n" +
 	"\fskip_missing\x18\x0e \x01(\bR\vskipMissing\x12;\n" +
 	"\vanchor_time\x18\x0f \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"anchorTime\"\xac\x01\n" +
+	"anchorTime\x121\n" +
+	"\x14exceptions_truncated\x18\x10 \x01(\bR\x13exceptionsTruncated\x12\x1b\n" +
+	"\tper_count\x18\x11 \x01(\rR\bperCount\x12%\n" +
+	"\x0ealert_percents\x18\x12 \x03(\rR\ralertPercents\"\xe3\x01\n" +
 	"\x0eLimitException\x12I\n" +
 	"\n" +
 	"attributes\x18\x01 \x03(\v2).coffer.v1.LimitException.AttributesEntryR\n" +
 	"attributes\x12\x10\n" +
-	"\x03max\x18\x02 \x01(\x03R\x03max\x1a=\n" +
+	"\x03max\x18\x02 \x01(\x03R\x03max\x125\n" +
+	"\bend_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"D\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"3\n" +
+	"\vLimitAlerts\x12$\n" +
+	"\bpercents\x18\x01 \x03(\rB\b\xbaH\x05\x92\x01\x02\x10\bR\bpercents\"D\n" +
 	"\x12CreateLimitRequest\x12.\n" +
 	"\x05limit\x18\x01 \x01(\v2\x10.coffer.v1.LimitB\x06\xbaH\x03\xc8\x01\x01R\x05limit\"Y\n" +
 	"\x13CreateLimitResponse\x12&\n" +
 	"\x05limit\x18\x01 \x01(\v2\x10.coffer.v1.LimitR\x05limit\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xbe\x02\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xee\x02\n" +
 	"\x12UpdateLimitRequest\x12 \n" +
 	"\x05limit\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05limit\x12\x1e\n" +
@@ -973,8 +1186,9 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"start_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
 	"\bend_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12D\n" +
 	"\n" +
-	"exceptions\x18\x06 \x03(\v2\x19.coffer.v1.LimitExceptionB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\n" +
-	"exceptionsB\x06\n" +
+	"exceptions\x18\x06 \x03(\v2\x19.coffer.v1.LimitExceptionB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\n" +
+	"exceptions\x12.\n" +
+	"\x06alerts\x18\a \x01(\v2\x16.coffer.v1.LimitAlertsR\x06alertsB\x06\n" +
 	"\x04_maxB\t\n" +
 	"\a_paused\"w\n" +
 	"\x13UpdateLimitResponse\x12&\n" +
@@ -995,6 +1209,17 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"f\n" +
 	"\x12ListLimitsResponse\x12(\n" +
 	"\x06limits\x18\x01 \x03(\v2\x10.coffer.v1.LimitR\x06limits\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x8e\x01\n" +
+	"\x1aListLimitExceptionsRequest\x12 \n" +
+	"\x05limit\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05limit\x12%\n" +
+	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
+	"\n" +
+	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\x80\x01\n" +
+	"\x1bListLimitExceptionsResponse\x129\n" +
+	"\n" +
+	"exceptions\x18\x01 \x03(\v2\x19.coffer.v1.LimitExceptionR\n" +
+	"exceptions\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x82\x02\n" +
 	"\x14GetLimitUsageRequest\x12 \n" +
 	"\x05limit\x18\x01 \x01(\tB\n" +
@@ -1014,14 +1239,15 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\x10LIMIT_PERIOD_DAY\x10\x02\x12\x15\n" +
 	"\x11LIMIT_PERIOD_WEEK\x10\x03\x12\x16\n" +
 	"\x12LIMIT_PERIOD_MONTH\x10\x04\x12\x15\n" +
-	"\x11LIMIT_PERIOD_YEAR\x10\x052\xeb\x03\n" +
+	"\x11LIMIT_PERIOD_YEAR\x10\x052\xd6\x04\n" +
 	"\fLimitService\x12L\n" +
 	"\vCreateLimit\x12\x1d.coffer.v1.CreateLimitRequest\x1a\x1e.coffer.v1.CreateLimitResponse\x12L\n" +
 	"\vUpdateLimit\x12\x1d.coffer.v1.UpdateLimitRequest\x1a\x1e.coffer.v1.UpdateLimitResponse\x12L\n" +
 	"\vDeleteLimit\x12\x1d.coffer.v1.DeleteLimitRequest\x1a\x1e.coffer.v1.DeleteLimitResponse\x12H\n" +
 	"\bGetLimit\x12\x1a.coffer.v1.GetLimitRequest\x1a\x1b.coffer.v1.GetLimitResponse\"\x03\x90\x02\x01\x12N\n" +
 	"\n" +
-	"ListLimits\x12\x1c.coffer.v1.ListLimitsRequest\x1a\x1d.coffer.v1.ListLimitsResponse\"\x03\x90\x02\x01\x12W\n" +
+	"ListLimits\x12\x1c.coffer.v1.ListLimitsRequest\x1a\x1d.coffer.v1.ListLimitsResponse\"\x03\x90\x02\x01\x12i\n" +
+	"\x13ListLimitExceptions\x12%.coffer.v1.ListLimitExceptionsRequest\x1a&.coffer.v1.ListLimitExceptionsResponse\"\x03\x90\x02\x01\x12W\n" +
 	"\rGetLimitUsage\x12\x1f.coffer.v1.GetLimitUsageRequest\x1a .coffer.v1.GetLimitUsageResponse\"\x03\x90\x02\x01B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
@@ -1037,66 +1263,74 @@ func file_coffer_v1_limit_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_limit_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_coffer_v1_limit_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_coffer_v1_limit_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_coffer_v1_limit_proto_goTypes = []any{
-	(LimitPeriod)(0),              // 0: coffer.v1.LimitPeriod
-	(*Limit)(nil),                 // 1: coffer.v1.Limit
-	(*LimitException)(nil),        // 2: coffer.v1.LimitException
-	(*CreateLimitRequest)(nil),    // 3: coffer.v1.CreateLimitRequest
-	(*CreateLimitResponse)(nil),   // 4: coffer.v1.CreateLimitResponse
-	(*UpdateLimitRequest)(nil),    // 5: coffer.v1.UpdateLimitRequest
-	(*UpdateLimitResponse)(nil),   // 6: coffer.v1.UpdateLimitResponse
-	(*DeleteLimitRequest)(nil),    // 7: coffer.v1.DeleteLimitRequest
-	(*DeleteLimitResponse)(nil),   // 8: coffer.v1.DeleteLimitResponse
-	(*GetLimitRequest)(nil),       // 9: coffer.v1.GetLimitRequest
-	(*GetLimitResponse)(nil),      // 10: coffer.v1.GetLimitResponse
-	(*ListLimitsRequest)(nil),     // 11: coffer.v1.ListLimitsRequest
-	(*ListLimitsResponse)(nil),    // 12: coffer.v1.ListLimitsResponse
-	(*GetLimitUsageRequest)(nil),  // 13: coffer.v1.GetLimitUsageRequest
-	(*GetLimitUsageResponse)(nil), // 14: coffer.v1.GetLimitUsageResponse
-	nil,                           // 15: coffer.v1.LimitException.AttributesEntry
-	nil,                           // 16: coffer.v1.GetLimitUsageRequest.AttributesEntry
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
-	(*RegionConfirmations)(nil),   // 18: coffer.v1.RegionConfirmations
-	(*LimitUsage)(nil),            // 19: coffer.v1.LimitUsage
+	(LimitPeriod)(0),                    // 0: coffer.v1.LimitPeriod
+	(*Limit)(nil),                       // 1: coffer.v1.Limit
+	(*LimitException)(nil),              // 2: coffer.v1.LimitException
+	(*LimitAlerts)(nil),                 // 3: coffer.v1.LimitAlerts
+	(*CreateLimitRequest)(nil),          // 4: coffer.v1.CreateLimitRequest
+	(*CreateLimitResponse)(nil),         // 5: coffer.v1.CreateLimitResponse
+	(*UpdateLimitRequest)(nil),          // 6: coffer.v1.UpdateLimitRequest
+	(*UpdateLimitResponse)(nil),         // 7: coffer.v1.UpdateLimitResponse
+	(*DeleteLimitRequest)(nil),          // 8: coffer.v1.DeleteLimitRequest
+	(*DeleteLimitResponse)(nil),         // 9: coffer.v1.DeleteLimitResponse
+	(*GetLimitRequest)(nil),             // 10: coffer.v1.GetLimitRequest
+	(*GetLimitResponse)(nil),            // 11: coffer.v1.GetLimitResponse
+	(*ListLimitsRequest)(nil),           // 12: coffer.v1.ListLimitsRequest
+	(*ListLimitsResponse)(nil),          // 13: coffer.v1.ListLimitsResponse
+	(*ListLimitExceptionsRequest)(nil),  // 14: coffer.v1.ListLimitExceptionsRequest
+	(*ListLimitExceptionsResponse)(nil), // 15: coffer.v1.ListLimitExceptionsResponse
+	(*GetLimitUsageRequest)(nil),        // 16: coffer.v1.GetLimitUsageRequest
+	(*GetLimitUsageResponse)(nil),       // 17: coffer.v1.GetLimitUsageResponse
+	nil,                                 // 18: coffer.v1.LimitException.AttributesEntry
+	nil,                                 // 19: coffer.v1.GetLimitUsageRequest.AttributesEntry
+	(*timestamppb.Timestamp)(nil),       // 20: google.protobuf.Timestamp
+	(*RegionConfirmations)(nil),         // 21: coffer.v1.RegionConfirmations
+	(*LimitUsage)(nil),                  // 22: coffer.v1.LimitUsage
 }
 var file_coffer_v1_limit_proto_depIdxs = []int32{
 	2,  // 0: coffer.v1.Limit.exceptions:type_name -> coffer.v1.LimitException
 	0,  // 1: coffer.v1.Limit.per:type_name -> coffer.v1.LimitPeriod
-	17, // 2: coffer.v1.Limit.start_time:type_name -> google.protobuf.Timestamp
-	17, // 3: coffer.v1.Limit.end_time:type_name -> google.protobuf.Timestamp
-	17, // 4: coffer.v1.Limit.create_time:type_name -> google.protobuf.Timestamp
-	17, // 5: coffer.v1.Limit.anchor_time:type_name -> google.protobuf.Timestamp
-	15, // 6: coffer.v1.LimitException.attributes:type_name -> coffer.v1.LimitException.AttributesEntry
-	1,  // 7: coffer.v1.CreateLimitRequest.limit:type_name -> coffer.v1.Limit
-	1,  // 8: coffer.v1.CreateLimitResponse.limit:type_name -> coffer.v1.Limit
-	17, // 9: coffer.v1.UpdateLimitRequest.start_time:type_name -> google.protobuf.Timestamp
-	17, // 10: coffer.v1.UpdateLimitRequest.end_time:type_name -> google.protobuf.Timestamp
-	2,  // 11: coffer.v1.UpdateLimitRequest.exceptions:type_name -> coffer.v1.LimitException
-	1,  // 12: coffer.v1.UpdateLimitResponse.limit:type_name -> coffer.v1.Limit
-	18, // 13: coffer.v1.UpdateLimitResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	1,  // 14: coffer.v1.GetLimitResponse.limit:type_name -> coffer.v1.Limit
-	1,  // 15: coffer.v1.ListLimitsResponse.limits:type_name -> coffer.v1.Limit
-	16, // 16: coffer.v1.GetLimitUsageRequest.attributes:type_name -> coffer.v1.GetLimitUsageRequest.AttributesEntry
-	17, // 17: coffer.v1.GetLimitUsageRequest.time:type_name -> google.protobuf.Timestamp
-	19, // 18: coffer.v1.GetLimitUsageResponse.usage:type_name -> coffer.v1.LimitUsage
-	3,  // 19: coffer.v1.LimitService.CreateLimit:input_type -> coffer.v1.CreateLimitRequest
-	5,  // 20: coffer.v1.LimitService.UpdateLimit:input_type -> coffer.v1.UpdateLimitRequest
-	7,  // 21: coffer.v1.LimitService.DeleteLimit:input_type -> coffer.v1.DeleteLimitRequest
-	9,  // 22: coffer.v1.LimitService.GetLimit:input_type -> coffer.v1.GetLimitRequest
-	11, // 23: coffer.v1.LimitService.ListLimits:input_type -> coffer.v1.ListLimitsRequest
-	13, // 24: coffer.v1.LimitService.GetLimitUsage:input_type -> coffer.v1.GetLimitUsageRequest
-	4,  // 25: coffer.v1.LimitService.CreateLimit:output_type -> coffer.v1.CreateLimitResponse
-	6,  // 26: coffer.v1.LimitService.UpdateLimit:output_type -> coffer.v1.UpdateLimitResponse
-	8,  // 27: coffer.v1.LimitService.DeleteLimit:output_type -> coffer.v1.DeleteLimitResponse
-	10, // 28: coffer.v1.LimitService.GetLimit:output_type -> coffer.v1.GetLimitResponse
-	12, // 29: coffer.v1.LimitService.ListLimits:output_type -> coffer.v1.ListLimitsResponse
-	14, // 30: coffer.v1.LimitService.GetLimitUsage:output_type -> coffer.v1.GetLimitUsageResponse
-	25, // [25:31] is the sub-list for method output_type
-	19, // [19:25] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	20, // 2: coffer.v1.Limit.start_time:type_name -> google.protobuf.Timestamp
+	20, // 3: coffer.v1.Limit.end_time:type_name -> google.protobuf.Timestamp
+	20, // 4: coffer.v1.Limit.create_time:type_name -> google.protobuf.Timestamp
+	20, // 5: coffer.v1.Limit.anchor_time:type_name -> google.protobuf.Timestamp
+	18, // 6: coffer.v1.LimitException.attributes:type_name -> coffer.v1.LimitException.AttributesEntry
+	20, // 7: coffer.v1.LimitException.end_time:type_name -> google.protobuf.Timestamp
+	1,  // 8: coffer.v1.CreateLimitRequest.limit:type_name -> coffer.v1.Limit
+	1,  // 9: coffer.v1.CreateLimitResponse.limit:type_name -> coffer.v1.Limit
+	20, // 10: coffer.v1.UpdateLimitRequest.start_time:type_name -> google.protobuf.Timestamp
+	20, // 11: coffer.v1.UpdateLimitRequest.end_time:type_name -> google.protobuf.Timestamp
+	2,  // 12: coffer.v1.UpdateLimitRequest.exceptions:type_name -> coffer.v1.LimitException
+	3,  // 13: coffer.v1.UpdateLimitRequest.alerts:type_name -> coffer.v1.LimitAlerts
+	1,  // 14: coffer.v1.UpdateLimitResponse.limit:type_name -> coffer.v1.Limit
+	21, // 15: coffer.v1.UpdateLimitResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	1,  // 16: coffer.v1.GetLimitResponse.limit:type_name -> coffer.v1.Limit
+	1,  // 17: coffer.v1.ListLimitsResponse.limits:type_name -> coffer.v1.Limit
+	2,  // 18: coffer.v1.ListLimitExceptionsResponse.exceptions:type_name -> coffer.v1.LimitException
+	19, // 19: coffer.v1.GetLimitUsageRequest.attributes:type_name -> coffer.v1.GetLimitUsageRequest.AttributesEntry
+	20, // 20: coffer.v1.GetLimitUsageRequest.time:type_name -> google.protobuf.Timestamp
+	22, // 21: coffer.v1.GetLimitUsageResponse.usage:type_name -> coffer.v1.LimitUsage
+	4,  // 22: coffer.v1.LimitService.CreateLimit:input_type -> coffer.v1.CreateLimitRequest
+	6,  // 23: coffer.v1.LimitService.UpdateLimit:input_type -> coffer.v1.UpdateLimitRequest
+	8,  // 24: coffer.v1.LimitService.DeleteLimit:input_type -> coffer.v1.DeleteLimitRequest
+	10, // 25: coffer.v1.LimitService.GetLimit:input_type -> coffer.v1.GetLimitRequest
+	12, // 26: coffer.v1.LimitService.ListLimits:input_type -> coffer.v1.ListLimitsRequest
+	14, // 27: coffer.v1.LimitService.ListLimitExceptions:input_type -> coffer.v1.ListLimitExceptionsRequest
+	16, // 28: coffer.v1.LimitService.GetLimitUsage:input_type -> coffer.v1.GetLimitUsageRequest
+	5,  // 29: coffer.v1.LimitService.CreateLimit:output_type -> coffer.v1.CreateLimitResponse
+	7,  // 30: coffer.v1.LimitService.UpdateLimit:output_type -> coffer.v1.UpdateLimitResponse
+	9,  // 31: coffer.v1.LimitService.DeleteLimit:output_type -> coffer.v1.DeleteLimitResponse
+	11, // 32: coffer.v1.LimitService.GetLimit:output_type -> coffer.v1.GetLimitResponse
+	13, // 33: coffer.v1.LimitService.ListLimits:output_type -> coffer.v1.ListLimitsResponse
+	15, // 34: coffer.v1.LimitService.ListLimitExceptions:output_type -> coffer.v1.ListLimitExceptionsResponse
+	17, // 35: coffer.v1.LimitService.GetLimitUsage:output_type -> coffer.v1.GetLimitUsageResponse
+	29, // [29:36] is the sub-list for method output_type
+	22, // [22:29] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_limit_proto_init() }
@@ -1105,14 +1339,14 @@ func file_coffer_v1_limit_proto_init() {
 		return
 	}
 	file_coffer_v1_types_proto_init()
-	file_coffer_v1_limit_proto_msgTypes[4].OneofWrappers = []any{}
+	file_coffer_v1_limit_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_limit_proto_rawDesc), len(file_coffer_v1_limit_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   16,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

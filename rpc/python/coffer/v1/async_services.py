@@ -2707,7 +2707,7 @@ class LimitService(AsyncService):
     ) -> messages.CreateLimitResponse:
         """CreateLimit creates a limit. Repeating the call with the same values returns the original response.
 
-        limit: The limit to create. Its create_time and version are ignored.
+        limit: The limit to create. Its create_time, version and exceptions_truncated are ignored.
         """
         return await self._unary("LimitService/CreateLimit", messages.CreateLimitResponse, {
             "limit": limit,
@@ -2722,6 +2722,7 @@ class LimitService(AsyncService):
         start_time: Timestamp | None = None,
         end_time: Timestamp | None = None,
         exceptions: List[messages.LimitException] | None = None,
+        alerts: messages.LimitAlerts | None = None,
     ) -> messages.UpdateLimitResponse:
         """UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a
         lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the
@@ -2731,6 +2732,8 @@ class LimitService(AsyncService):
 
         exceptions: Exceptions to add. Each replaces any existing exception for the same subject. A max of -1
         removes the exception.
+
+        alerts: Replaces the limit's alerts in this region. An empty list removes them.
         """
         return await self._unary("LimitService/UpdateLimit", messages.UpdateLimitResponse, {
             "limit": limit,
@@ -2739,6 +2742,7 @@ class LimitService(AsyncService):
             "start_time": start_time,
             "end_time": end_time,
             "exceptions": exceptions,
+            "alerts": alerts,
         })
 
     async def delete_limit(
@@ -2770,6 +2774,24 @@ class LimitService(AsyncService):
         """page_size: Maximum number of results, up to 1000. Defaults to 100.
         """
         return await self._unary("LimitService/ListLimits", messages.ListLimitsResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def list_limit_exceptions(
+        self,
+        *,
+        limit: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListLimitExceptionsResponse:
+        """ListLimitExceptions lists all exceptions of a limit, ordered by subject. It includes those that have
+        ended.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("LimitService/ListLimitExceptions", messages.ListLimitExceptionsResponse, {
+            "limit": limit,
             "page_size": page_size,
             "page_token": page_token,
         })

@@ -367,7 +367,8 @@ class SharedSetting(TypedDict):
     """
     #: The limit that the setting belongs to. Empty for a budget setting.
     limit: str
-    #: "state" for the budget; "max", "paused", "start_time", "end_time" or "exception" for a limit.
+    #: "state" for the budget; "max", "paused", "start_time", "end_time", "exception" or "ending_exception" for a
+    #: limit.
     name: str
     #: For an exception, the attributes that identify its subject.
     attributes: Dict[str, str]
@@ -379,6 +380,8 @@ class SharedSetting(TypedDict):
     region: str
     #: The value of "payload". A shared code has that setting, "per_customer" and those of a limit.
     text: str
+    #: The end of an "ending_exception".
+    end_time: NotRequired[str]
 
 
 class SharedCodes(TypedDict):
@@ -1050,8 +1053,8 @@ class EventFilter(TypedDict, total=False):
     naming rules, and types against the event schema.
     """
     budgets: List[str]
-    #: Event types, or type prefixes that end in ".*". The types coffer.order.* and coffer.payment.* are delivered
-    #: only if they are listed here; "coffer.*" does not include them.
+    #: Event types, or type prefixes that end in ".*". The types coffer.order.*, coffer.payment.* and coffer.limit.*
+    #: are delivered only if they are listed here; "coffer.*" does not include them.
     types: List[str]
     #: If true, control plane events are included.
     internal: bool
@@ -1079,8 +1082,23 @@ class MilestoneBenefit(TypedDict):
     amount_minor: int
 
 
+class LimitAlert(TypedDict):
+    """LimitAlert says that a subject has reached a percentage of its maximum. The event's attributes identify the
+    subject, if the filter asks for them.
+    """
+    limit: str
+    percent: int
+    #: The subject's usage in the period, holds included, and its maximum, in uses or minor units.
+    used: int
+    max: int
+    #: The currency of a limit on amounts.
+    currency: str
+    #: When the limit resets. Unset if it never does.
+    renew_time: NotRequired[str]
+
+
 class Milestone(TypedDict):
-    """Milestone describes a paid, released or refunded order, or a decided payment.
+    """Milestone describes a paid, released or refunded order, a decided payment, or the alert of a limit.
     """
     time: NotRequired[str]
     order_id: str
@@ -1092,6 +1110,8 @@ class Milestone(TypedDict):
     #: For an order, what each benefit of the revision costs, or its share of the refund.
     benefits: List[MilestoneBenefit]
     correlation_id: str
+    #: Set for coffer.limit.threshold_reached.v1. order_id is then the order or job that raised the usage.
+    limit_alert: NotRequired[LimitAlert]
 
 
 class Event(TypedDict):
@@ -1111,7 +1131,7 @@ class Event(TypedDict):
     entry: NotRequired[Entry]
     #: The attributes of the order or charge. Empty unless the filter asks for them.
     attributes: Dict[str, str]
-    #: Set instead of entry for the types coffer.order.* and coffer.payment.*.
+    #: Set instead of entry for the types coffer.order.*, coffer.payment.* and coffer.limit.*.
     milestone: NotRequired[Milestone]
 
 
@@ -3305,6 +3325,9 @@ class LimitException(TypedDict, total=False):
     #: The subject: a value for each attribute in the limit's "by" list.
     attributes: Dict[str, str]
     max: int
+    #: When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no
+    #: end.
+    end_time: Timestamp
 
 
 #: LimitPeriod is how often a limit resets.
@@ -3329,6 +3352,8 @@ class Limit(TypedDict, total=False):
     by: List[str]
     #: The maximum per subject and period, in uses or minor units.
     max: int
+    #: The subjects with a maximum of their own. CreateLimit takes up to 1000, and UpdateLimit adds any number. A
+    #: response has at most 256; see exceptions_truncated.
     exceptions: List[LimitException]
     per: LimitPeriod
     #: The time zone of period boundaries, such as America/Sao_Paulo. Defaults to UTC.
@@ -3350,11 +3375,24 @@ class Limit(TypedDict, total=False):
     #: The start of one period. The others start on the same weekday or day of the month, at the same local time in
     #: time_zone, or on the last day of a shorter month. If unset, periods follow the calendar.
     anchor_time: Timestamp
+    #: If true, the limit has more exceptions than this response. ListLimitExceptions returns them all.
+    exceptions_truncated: bool
+    #: If above 1, a period lasts that many times "per", such as 5 hours, up to a year. It requires anchor_time.
+    per_count: int
+    #: Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event
+    #: coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
+    alert_percents: List[int]
 
 
 class CreateLimitResponse(TypedDict):
     limit: NotRequired[Limit]
     replayed: bool
+
+
+class LimitAlerts(TypedDict, total=False):
+    """LimitAlerts holds the value of Limit.alert_percents.
+    """
+    percents: List[int]
 
 
 class UpdateLimitResponse(TypedDict):
@@ -3373,6 +3411,12 @@ class GetLimitResponse(TypedDict):
 
 class ListLimitsResponse(TypedDict):
     limits: List[Limit]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class ListLimitExceptionsResponse(TypedDict):
+    exceptions: List[LimitException]
     #: Empty on the last page.
     next_page_token: str
 

@@ -34,6 +34,9 @@ const (
 	LimitServiceGetLimitProcedure = "/coffer.v1.LimitService/GetLimit"
 	// LimitServiceListLimitsProcedure is the procedure name of the LimitService's ListLimits RPC.
 	LimitServiceListLimitsProcedure = "/coffer.v1.LimitService/ListLimits"
+	// LimitServiceListLimitExceptionsProcedure is the procedure name of the LimitService's
+	// ListLimitExceptions RPC.
+	LimitServiceListLimitExceptionsProcedure = "/coffer.v1.LimitService/ListLimitExceptions"
 	// LimitServiceGetLimitUsageProcedure is the procedure name of the LimitService's GetLimitUsage RPC.
 	LimitServiceGetLimitUsageProcedure = "/coffer.v1.LimitService/GetLimitUsage"
 )
@@ -76,6 +79,14 @@ var (
 			IdempotencyLevel: connect.IdempotencyNoSideEffects,
 		}
 	})
+	limitServiceListLimitExceptionsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_limit_proto.Services().ByName("LimitService").Methods().ByName("ListLimitExceptions"),
+			Procedure:        LimitServiceListLimitExceptionsProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
 	limitServiceGetLimitUsageSpec = sync.OnceValue(func() connect.Spec {
 		return connect.Spec{
 			StreamType:       connect.StreamTypeUnary,
@@ -98,6 +109,8 @@ type LimitServiceClient interface {
 	DeleteLimit(context.Context, *v1.DeleteLimitRequest) (*v1.DeleteLimitResponse, error)
 	GetLimit(context.Context, *v1.GetLimitRequest) (*v1.GetLimitResponse, error)
 	ListLimits(context.Context, *v1.ListLimitsRequest) (*v1.ListLimitsResponse, error)
+	// ListLimitExceptions lists all exceptions of a limit, ordered by subject. It includes those that have ended.
+	ListLimitExceptions(context.Context, *v1.ListLimitExceptionsRequest) (*v1.ListLimitExceptionsResponse, error)
 	// GetLimitUsage returns a subject's usage and remaining allowance in a period.
 	GetLimitUsage(context.Context, *v1.GetLimitUsageRequest) (*v1.GetLimitUsageResponse, error)
 }
@@ -120,6 +133,8 @@ type LimitServiceHandler interface {
 	DeleteLimit(context.Context, *v1.DeleteLimitRequest) (*v1.DeleteLimitResponse, error)
 	GetLimit(context.Context, *v1.GetLimitRequest) (*v1.GetLimitResponse, error)
 	ListLimits(context.Context, *v1.ListLimitsRequest) (*v1.ListLimitsResponse, error)
+	// ListLimitExceptions lists all exceptions of a limit, ordered by subject. It includes those that have ended.
+	ListLimitExceptions(context.Context, *v1.ListLimitExceptionsRequest) (*v1.ListLimitExceptionsResponse, error)
 	// GetLimitUsage returns a subject's usage and remaining allowance in a period.
 	GetLimitUsage(context.Context, *v1.GetLimitUsageRequest) (*v1.GetLimitUsageResponse, error)
 }
@@ -133,6 +148,7 @@ func RegisterLimitServiceHandler(server *connect.Server, svc LimitServiceHandler
 		connect.Method{Spec: limitServiceDeleteLimitSpec(), Handler: adapter.deleteLimit},
 		connect.Method{Spec: limitServiceGetLimitSpec(), Handler: adapter.getLimit},
 		connect.Method{Spec: limitServiceListLimitsSpec(), Handler: adapter.listLimits},
+		connect.Method{Spec: limitServiceListLimitExceptionsSpec(), Handler: adapter.listLimitExceptions},
 		connect.Method{Spec: limitServiceGetLimitUsageSpec(), Handler: adapter.getLimitUsage},
 	)
 }
@@ -158,6 +174,10 @@ func (UnimplementedLimitServiceHandler) GetLimit(context.Context, *v1.GetLimitRe
 
 func (UnimplementedLimitServiceHandler) ListLimits(context.Context, *v1.ListLimitsRequest) (*v1.ListLimitsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.LimitService.ListLimits is not implemented")
+}
+
+func (UnimplementedLimitServiceHandler) ListLimitExceptions(context.Context, *v1.ListLimitExceptionsRequest) (*v1.ListLimitExceptionsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.LimitService.ListLimitExceptions is not implemented")
 }
 
 func (UnimplementedLimitServiceHandler) GetLimitUsage(context.Context, *v1.GetLimitUsageRequest) (*v1.GetLimitUsageResponse, error) {
@@ -203,6 +223,14 @@ func (c *limitServiceClient) GetLimit(ctx context.Context, req *v1.GetLimitReque
 func (c *limitServiceClient) ListLimits(ctx context.Context, req *v1.ListLimitsRequest) (*v1.ListLimitsResponse, error) {
 	var res v1.ListLimitsResponse
 	if err := c.client.CallUnary(ctx, limitServiceListLimitsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *limitServiceClient) ListLimitExceptions(ctx context.Context, req *v1.ListLimitExceptionsRequest) (*v1.ListLimitExceptionsResponse, error) {
+	var res v1.ListLimitExceptionsResponse
+	if err := c.client.CallUnary(ctx, limitServiceListLimitExceptionsSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -272,6 +300,18 @@ func (h limitServiceHandler) listLimits(ctx context.Context, _ connect.Spec, str
 		return err
 	}
 	res, err := h.svc.ListLimits(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h limitServiceHandler) listLimitExceptions(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListLimitExceptionsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListLimitExceptions(ctx, &req)
 	if err != nil {
 		return err
 	}

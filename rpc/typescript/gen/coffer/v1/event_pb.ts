@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/event.proto.
  */
 export const file_coffer_v1_event: GenFile = /*@__PURE__*/
-  fileDesc("ChVjb2ZmZXIvdjEvZXZlbnQucHJvdG8SCWNvZmZlci52MSKcAgoFRXZlbnQSCgoCaWQYASABKAkSDAoEdHlwZRgCIAEoCRILCgNrZXkYAyABKAkSEAoIc2VxdWVuY2UYBCABKAQSFQoNbmV4dF9zZXF1ZW5jZRgFIAEoBBIQCghjdXJyZW5jeRgGIAEoCRIfCgVlbnRyeRgHIAEoCzIQLmNvZmZlci52MS5FbnRyeRI0CgphdHRyaWJ1dGVzGAggAygLMiAuY29mZmVyLnYxLkV2ZW50LkF0dHJpYnV0ZXNFbnRyeRInCgltaWxlc3RvbmUYCSABKAsyFC5jb2ZmZXIudjEuTWlsZXN0b25lGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIt0BCglNaWxlc3RvbmUSKAoEdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEAoIb3JkZXJfaWQYAiABKAkSEAoIcmV2aXNpb24YAyABKAQSEgoKcGF5bWVudF9pZBgEIAEoCRIRCglyZWZ1bmRfaWQYBSABKAkSFAoMYW1vdW50X21pbm9yGAYgASgDEi0KCGJlbmVmaXRzGAcgAygLMhsuY29mZmVyLnYxLk1pbGVzdG9uZUJlbmVmaXQSFgoOY29ycmVsYXRpb25faWQYCCABKAkiXwoQTWlsZXN0b25lQmVuZWZpdBITCgtiZW5lZml0X2tleRgBIAEoCRIOCgZidWRnZXQYAiABKAkSEAoIY3VycmVuY3kYAyABKAkSFAoMYW1vdW50X21pbm9yGAQgASgDIlMKC0V2ZW50RmlsdGVyEg8KB2J1ZGdldHMYASADKAkSDQoFdHlwZXMYAiADKAkSEAoIaW50ZXJuYWwYAyABKAgSEgoKYXR0cmlidXRlcxgEIAEoCCJkCgpFdmVudFN0YXJ0EhMKCWJlZ2lubmluZxgBIAEoCEgAEioKBHRpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wSAASDwoHY3Vyc29ycxgDIAMoCUIECgJhdCJgChBTdWJzY3JpYmVSZXF1ZXN0EiYKBmZpbHRlchgBIAEoCzIWLmNvZmZlci52MS5FdmVudEZpbHRlchIkCgVzdGFydBgCIAEoCzIVLmNvZmZlci52MS5FdmVudFN0YXJ0ImwKEVN1YnNjcmliZVJlc3BvbnNlEiEKBWV2ZW50GAEgASgLMhAuY29mZmVyLnYxLkV2ZW50SAASKQoJaGVhcnRiZWF0GAIgASgLMhQuY29mZmVyLnYxLkhlYXJ0YmVhdEgAQgkKB21lc3NhZ2UiHAoJSGVhcnRiZWF0Eg8KB2N1cnNvcnMYASADKAkioQEKClNpbmtDb25maWcSKQoHd2ViaG9vaxgBIAEoCzIWLmNvZmZlci52MS5XZWJob29rU2lua0gAEiMKBG5hdHMYAiABKAsyEy5jb2ZmZXIudjEuTmF0c1NpbmtIABIlCgVrYWZrYRgDIAEoCzIULmNvZmZlci52MS5LYWZrYVNpbmtIABIQCgRraW5kGAQgASgJQgIYAUIKCghyZWNlaXZlciLfAQoLV2ViaG9va1NpbmsSCwoDdXJsGAEgASgJEhAKCGluc2VjdXJlGAIgASgIEiMKBGtleXMYAyADKAsyFS5jb2ZmZXIudjEuV2ViaG9va0tleRIqCgd0aW1lb3V0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhMKC2NvbmN1cnJlbmN5GAUgASgNEioKB2NpcmN1aXQYBiABKAsyGS5jb2ZmZXIudjEuV2ViaG9va0NpcmN1aXQSHwoDdGxzGAcgASgLMhIuY29mZmVyLnYxLlNpbmtUbHMiKAoKV2ViaG9va0tleRIKCgJpZBgBIAEoCRIOCgZzZWNyZXQYAiABKAkiSwoOV2ViaG9va0NpcmN1aXQSEAoIZmFpbHVyZXMYASABKA0SJwoEb3BlbhgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiK7AQoITmF0c1NpbmsSDwoHc2VydmVycxgBIAMoCRIPCgdzdWJqZWN0GAIgASgJEgwKBHVzZXIYAyABKAkSEAoIcGFzc3dvcmQYBCABKAkSDQoFdG9rZW4YBSABKAkSEQoJbmtleV9zZWVkGAYgASgJEioKB3RpbWVvdXQYByABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SHwoDdGxzGAggASgLMhIuY29mZmVyLnYxLlNpbmtUbHMivgEKCUthZmthU2luaxIPCgdicm9rZXJzGAEgAygJEg0KBXRvcGljGAIgASgJEhEKCW1lY2hhbmlzbRgDIAEoCRIMCgR1c2VyGAQgASgJEhAKCHBhc3N3b3JkGAUgASgJEhEKCXBsYWludGV4dBgGIAEoCBIqCgd0aW1lb3V0GAcgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEh8KA3RscxgIIAEoCzISLmNvZmZlci52MS5TaW5rVGxzIkUKB1NpbmtUbHMSCgoCY2EYASABKAkSDAoEY2VydBgCIAEoCRILCgNrZXkYAyABKAkSEwoLc2VydmVyX25hbWUYBCABKAkiiwIKBFNpbmsSDAoEbmFtZRgBIAEoCRIlCgZjb25maWcYAiABKAsyFS5jb2ZmZXIudjEuU2lua0NvbmZpZxImCgZmaWx0ZXIYAyABKAsyFi5jb2ZmZXIudjEuRXZlbnRGaWx0ZXISIwoFc3RhdGUYBCABKA4yFC5jb2ZmZXIudjEuU2lua1N0YXRlEg4KBnJlYXNvbhgFIAEoCRIPCgd2ZXJzaW9uGAYgASgEEi8KC2NyZWF0ZV90aW1lGAcgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtjaGFuZ2VfdGltZRgIIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAi3QEKClNpbmtDdXJzb3ISEQoJcGFydGl0aW9uGAEgASgNEg4KBmN1cnNvchgCIAEoCRIRCglkZWxpdmVyZWQYAyABKAQSDgoGcGFya2VkGAQgASgEEg8KB3Ryb3VibGUYBSABKAkSMAoMdHJvdWJsZV90aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIVCg1iZWhpbmRfYmxvY2tzGAcgASgNEi8KC29sZGVzdF90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCKWAQoRQ3JlYXRlU2lua1JlcXVlc3QSDAoEbmFtZRgBIAEoCRIlCgZjb25maWcYAiABKAsyFS5jb2ZmZXIudjEuU2lua0NvbmZpZxImCgZmaWx0ZXIYAyABKAsyFi5jb2ZmZXIudjEuRXZlbnRGaWx0ZXISJAoFc3RhcnQYBCABKAsyFS5jb2ZmZXIudjEuRXZlbnRTdGFydCJFChJDcmVhdGVTaW5rUmVzcG9uc2USHQoEc2luaxgBIAEoCzIPLmNvZmZlci52MS5TaW5rEhAKCHJlcGxheWVkGAIgASgIIoEBChFVcGRhdGVTaW5rUmVxdWVzdBIMCgRuYW1lGAEgASgJEiUKBmNvbmZpZxgCIAEoCzIVLmNvZmZlci52MS5TaW5rQ29uZmlnEiYKBmZpbHRlchgDIAEoCzIWLmNvZmZlci52MS5FdmVudEZpbHRlchIPCgd2ZXJzaW9uGAQgASgEIjMKElVwZGF0ZVNpbmtSZXNwb25zZRIdCgRzaW5rGAEgASgLMg8uY29mZmVyLnYxLlNpbmsiHgoOR2V0U2lua1JlcXVlc3QSDAoEbmFtZRgBIAEoCSJYCg9HZXRTaW5rUmVzcG9uc2USHQoEc2luaxgBIAEoCzIPLmNvZmZlci52MS5TaW5rEiYKB2N1cnNvcnMYAiADKAsyFS5jb2ZmZXIudjEuU2lua0N1cnNvciISChBMaXN0U2lua3NSZXF1ZXN0IjMKEUxpc3RTaW5rc1Jlc3BvbnNlEh4KBXNpbmtzGAEgAygLMg8uY29mZmVyLnYxLlNpbmsiMAoQUGF1c2VTaW5rUmVxdWVzdBIMCgRuYW1lGAEgASgJEg4KBnJlYXNvbhgCIAEoCSIyChFQYXVzZVNpbmtSZXNwb25zZRIdCgRzaW5rGAEgASgLMg8uY29mZmVyLnYxLlNpbmsiIQoRUmVzdW1lU2lua1JlcXVlc3QSDAoEbmFtZRgBIAEoCSIzChJSZXN1bWVTaW5rUmVzcG9uc2USHQoEc2luaxgBIAEoCzIPLmNvZmZlci52MS5TaW5rIkcKEVJld2luZFNpbmtSZXF1ZXN0EgwKBG5hbWUYASABKAkSJAoFc3RhcnQYAiABKAsyFS5jb2ZmZXIudjEuRXZlbnRTdGFydCIUChJSZXdpbmRTaW5rUmVzcG9uc2UiHwoPUGluZ1NpbmtSZXF1ZXN0EgwKBG5hbWUYASABKAkiLwoQUGluZ1NpbmtSZXNwb25zZRIKCgJvaxgBIAEoCBIPCgdwcm9ibGVtGAIgASgJIiEKEURlbGV0ZVNpbmtSZXF1ZXN0EgwKBG5hbWUYASABKAkiFAoSRGVsZXRlU2lua1Jlc3BvbnNlIpwBCglQYXJrZWRLZXkSCwoDa2V5GAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIuCgpzaW5jZV90aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIOCgZyZWFzb24YBCABKAkSDQoFdHJpZXMYBSABKA0SDgoGZXZlbnRzGAYgASgEEhAKCHJldHJ5aW5nGAcgASgIIkgKEUxpc3RQYXJrZWRSZXF1ZXN0EgwKBHNpbmsYASABKAkSEQoJcGFnZV9zaXplGAIgASgFEhIKCnBhZ2VfdG9rZW4YAyABKAkiUQoSTGlzdFBhcmtlZFJlc3BvbnNlEiIKBGtleXMYASADKAsyFC5jb2ZmZXIudjEuUGFya2VkS2V5EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSItChBHZXRQYXJrZWRSZXF1ZXN0EgwKBHNpbmsYASABKAkSCwoDa2V5GAIgASgJIlkKEUdldFBhcmtlZFJlc3BvbnNlEiIKBGtleXMYASADKAsyFC5jb2ZmZXIudjEuUGFya2VkS2V5EiAKBmV2ZW50cxgCIAMoCzIQLmNvZmZlci52MS5FdmVudCIvChJSZXRyeVBhcmtlZFJlcXVlc3QSDAoEc2luaxgBIAEoCRILCgNrZXkYAiABKAkiFQoTUmV0cnlQYXJrZWRSZXNwb25zZSJdChFTa2lwUGFya2VkUmVxdWVzdBIMCgRzaW5rGAEgASgJEgsKA2tleRgCIAEoCRIOCgZyZWFzb24YAyABKAkSCwoDYWxsGAQgASgIEhAKCGV2ZW50X2lkGAUgASgJIicKElNraXBQYXJrZWRSZXNwb25zZRIRCglldmVudF9pZHMYASADKAkiZwoMU2tpcHBlZEV2ZW50EhAKCGV2ZW50X2lkGAEgASgJEgsKA2tleRgCIAEoCRIOCgZyZWFzb24YAyABKAkSKAoEdGltZRgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAiSQoSTGlzdFNraXBwZWRSZXF1ZXN0EgwKBHNpbmsYASABKAkSEQoJcGFnZV9zaXplGAIgASgFEhIKCnBhZ2VfdG9rZW4YAyABKAkiVwoTTGlzdFNraXBwZWRSZXNwb25zZRInCgZldmVudHMYASADKAsyFy5jb2ZmZXIudjEuU2tpcHBlZEV2ZW50EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSpWCglTaW5rU3RhdGUSGgoWU0lOS19TVEFURV9VTlNQRUNJRklFRBAAEhYKElNJTktfU1RBVEVfUlVOTklORxABEhUKEVNJTktfU1RBVEVfUEFVU0VEEAIyWAoMRXZlbnRTZXJ2aWNlEkgKCVN1YnNjcmliZRIbLmNvZmZlci52MS5TdWJzY3JpYmVSZXF1ZXN0GhwuY29mZmVyLnYxLlN1YnNjcmliZVJlc3BvbnNlMAEyrggKC1NpbmtTZXJ2aWNlEkkKCkNyZWF0ZVNpbmsSHC5jb2ZmZXIudjEuQ3JlYXRlU2lua1JlcXVlc3QaHS5jb2ZmZXIudjEuQ3JlYXRlU2lua1Jlc3BvbnNlEkkKClVwZGF0ZVNpbmsSHC5jb2ZmZXIudjEuVXBkYXRlU2lua1JlcXVlc3QaHS5jb2ZmZXIudjEuVXBkYXRlU2lua1Jlc3BvbnNlEkUKB0dldFNpbmsSGS5jb2ZmZXIudjEuR2V0U2lua1JlcXVlc3QaGi5jb2ZmZXIudjEuR2V0U2lua1Jlc3BvbnNlIgOQAgESSwoJTGlzdFNpbmtzEhsuY29mZmVyLnYxLkxpc3RTaW5rc1JlcXVlc3QaHC5jb2ZmZXIudjEuTGlzdFNpbmtzUmVzcG9uc2UiA5ACARJGCglQYXVzZVNpbmsSGy5jb2ZmZXIudjEuUGF1c2VTaW5rUmVxdWVzdBocLmNvZmZlci52MS5QYXVzZVNpbmtSZXNwb25zZRJJCgpSZXN1bWVTaW5rEhwuY29mZmVyLnYxLlJlc3VtZVNpbmtSZXF1ZXN0Gh0uY29mZmVyLnYxLlJlc3VtZVNpbmtSZXNwb25zZRJJCgpSZXdpbmRTaW5rEhwuY29mZmVyLnYxLlJld2luZFNpbmtSZXF1ZXN0Gh0uY29mZmVyLnYxLlJld2luZFNpbmtSZXNwb25zZRJDCghQaW5nU2luaxIaLmNvZmZlci52MS5QaW5nU2lua1JlcXVlc3QaGy5jb2ZmZXIudjEuUGluZ1NpbmtSZXNwb25zZRJJCgpEZWxldGVTaW5rEhwuY29mZmVyLnYxLkRlbGV0ZVNpbmtSZXF1ZXN0Gh0uY29mZmVyLnYxLkRlbGV0ZVNpbmtSZXNwb25zZRJOCgpMaXN0UGFya2VkEhwuY29mZmVyLnYxLkxpc3RQYXJrZWRSZXF1ZXN0Gh0uY29mZmVyLnYxLkxpc3RQYXJrZWRSZXNwb25zZSIDkAIBEksKCUdldFBhcmtlZBIbLmNvZmZlci52MS5HZXRQYXJrZWRSZXF1ZXN0GhwuY29mZmVyLnYxLkdldFBhcmtlZFJlc3BvbnNlIgOQAgESTAoLUmV0cnlQYXJrZWQSHS5jb2ZmZXIudjEuUmV0cnlQYXJrZWRSZXF1ZXN0Gh4uY29mZmVyLnYxLlJldHJ5UGFya2VkUmVzcG9uc2USSQoKU2tpcFBhcmtlZBIcLmNvZmZlci52MS5Ta2lwUGFya2VkUmVxdWVzdBodLmNvZmZlci52MS5Ta2lwUGFya2VkUmVzcG9uc2USUQoLTGlzdFNraXBwZWQSHS5jb2ZmZXIudjEuTGlzdFNraXBwZWRSZXF1ZXN0Gh4uY29mZmVyLnYxLkxpc3RTa2lwcGVkUmVzcG9uc2UiA5ACAUI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChVjb2ZmZXIvdjEvZXZlbnQucHJvdG8SCWNvZmZlci52MSKcAgoFRXZlbnQSCgoCaWQYASABKAkSDAoEdHlwZRgCIAEoCRILCgNrZXkYAyABKAkSEAoIc2VxdWVuY2UYBCABKAQSFQoNbmV4dF9zZXF1ZW5jZRgFIAEoBBIQCghjdXJyZW5jeRgGIAEoCRIfCgVlbnRyeRgHIAEoCzIQLmNvZmZlci52MS5FbnRyeRI0CgphdHRyaWJ1dGVzGAggAygLMiAuY29mZmVyLnYxLkV2ZW50LkF0dHJpYnV0ZXNFbnRyeRInCgltaWxlc3RvbmUYCSABKAsyFC5jb2ZmZXIudjEuTWlsZXN0b25lGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIokCCglNaWxlc3RvbmUSKAoEdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEAoIb3JkZXJfaWQYAiABKAkSEAoIcmV2aXNpb24YAyABKAQSEgoKcGF5bWVudF9pZBgEIAEoCRIRCglyZWZ1bmRfaWQYBSABKAkSFAoMYW1vdW50X21pbm9yGAYgASgDEi0KCGJlbmVmaXRzGAcgAygLMhsuY29mZmVyLnYxLk1pbGVzdG9uZUJlbmVmaXQSFgoOY29ycmVsYXRpb25faWQYCCABKAkSKgoLbGltaXRfYWxlcnQYCSABKAsyFS5jb2ZmZXIudjEuTGltaXRBbGVydCKJAQoKTGltaXRBbGVydBINCgVsaW1pdBgBIAEoCRIPCgdwZXJjZW50GAIgASgNEgwKBHVzZWQYAyABKAMSCwoDbWF4GAQgASgDEhAKCGN1cnJlbmN5GAUgASgJEi4KCnJlbmV3X3RpbWUYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIl8KEE1pbGVzdG9uZUJlbmVmaXQSEwoLYmVuZWZpdF9rZXkYASABKAkSDgoGYnVkZ2V0GAIgASgJEhAKCGN1cnJlbmN5GAMgASgJEhQKDGFtb3VudF9taW5vchgEIAEoAyJTCgtFdmVudEZpbHRlchIPCgdidWRnZXRzGAEgAygJEg0KBXR5cGVzGAIgAygJEhAKCGludGVybmFsGAMgASgIEhIKCmF0dHJpYnV0ZXMYBCABKAgiZAoKRXZlbnRTdGFydBITCgliZWdpbm5pbmcYASABKAhIABIqCgR0aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcEgAEg8KB2N1cnNvcnMYAyADKAlCBAoCYXQiYAoQU3Vic2NyaWJlUmVxdWVzdBImCgZmaWx0ZXIYASABKAsyFi5jb2ZmZXIudjEuRXZlbnRGaWx0ZXISJAoFc3RhcnQYAiABKAsyFS5jb2ZmZXIudjEuRXZlbnRTdGFydCJsChFTdWJzY3JpYmVSZXNwb25zZRIhCgVldmVudBgBIAEoCzIQLmNvZmZlci52MS5FdmVudEgAEikKCWhlYXJ0YmVhdBgCIAEoCzIULmNvZmZlci52MS5IZWFydGJlYXRIAEIJCgdtZXNzYWdlIhwKCUhlYXJ0YmVhdBIPCgdjdXJzb3JzGAEgAygJIqEBCgpTaW5rQ29uZmlnEikKB3dlYmhvb2sYASABKAsyFi5jb2ZmZXIudjEuV2ViaG9va1NpbmtIABIjCgRuYXRzGAIgASgLMhMuY29mZmVyLnYxLk5hdHNTaW5rSAASJQoFa2Fma2EYAyABKAsyFC5jb2ZmZXIudjEuS2Fma2FTaW5rSAASEAoEa2luZBgEIAEoCUICGAFCCgoIcmVjZWl2ZXIi3wEKC1dlYmhvb2tTaW5rEgsKA3VybBgBIAEoCRIQCghpbnNlY3VyZRgCIAEoCBIjCgRrZXlzGAMgAygLMhUuY29mZmVyLnYxLldlYmhvb2tLZXkSKgoHdGltZW91dBgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhITCgtjb25jdXJyZW5jeRgFIAEoDRIqCgdjaXJjdWl0GAYgASgLMhkuY29mZmVyLnYxLldlYmhvb2tDaXJjdWl0Eh8KA3RscxgHIAEoCzISLmNvZmZlci52MS5TaW5rVGxzIigKCldlYmhvb2tLZXkSCgoCaWQYASABKAkSDgoGc2VjcmV0GAIgASgJIksKDldlYmhvb2tDaXJjdWl0EhAKCGZhaWx1cmVzGAEgASgNEicKBG9wZW4YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iuwEKCE5hdHNTaW5rEg8KB3NlcnZlcnMYASADKAkSDwoHc3ViamVjdBgCIAEoCRIMCgR1c2VyGAMgASgJEhAKCHBhc3N3b3JkGAQgASgJEg0KBXRva2VuGAUgASgJEhEKCW5rZXlfc2VlZBgGIAEoCRIqCgd0aW1lb3V0GAcgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEh8KA3RscxgIIAEoCzISLmNvZmZlci52MS5TaW5rVGxzIr4BCglLYWZrYVNpbmsSDwoHYnJva2VycxgBIAMoCRINCgV0b3BpYxgCIAEoCRIRCgltZWNoYW5pc20YAyABKAkSDAoEdXNlchgEIAEoCRIQCghwYXNzd29yZBgFIAEoCRIRCglwbGFpbnRleHQYBiABKAgSKgoHdGltZW91dBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIfCgN0bHMYCCABKAsyEi5jb2ZmZXIudjEuU2lua1RscyJFCgdTaW5rVGxzEgoKAmNhGAEgASgJEgwKBGNlcnQYAiABKAkSCwoDa2V5GAMgASgJEhMKC3NlcnZlcl9uYW1lGAQgASgJIosCCgRTaW5rEgwKBG5hbWUYASABKAkSJQoGY29uZmlnGAIgASgLMhUuY29mZmVyLnYxLlNpbmtDb25maWcSJgoGZmlsdGVyGAMgASgLMhYuY29mZmVyLnYxLkV2ZW50RmlsdGVyEiMKBXN0YXRlGAQgASgOMhQuY29mZmVyLnYxLlNpbmtTdGF0ZRIOCgZyZWFzb24YBSABKAkSDwoHdmVyc2lvbhgGIAEoBBIvCgtjcmVhdGVfdGltZRgHIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLwoLY2hhbmdlX3RpbWUYCCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIt0BCgpTaW5rQ3Vyc29yEhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZjdXJzb3IYAiABKAkSEQoJZGVsaXZlcmVkGAMgASgEEg4KBnBhcmtlZBgEIAEoBBIPCgd0cm91YmxlGAUgASgJEjAKDHRyb3VibGVfdGltZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASFQoNYmVoaW5kX2Jsb2NrcxgHIAEoDRIvCgtvbGRlc3RfdGltZRgIIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAilgEKEUNyZWF0ZVNpbmtSZXF1ZXN0EgwKBG5hbWUYASABKAkSJQoGY29uZmlnGAIgASgLMhUuY29mZmVyLnYxLlNpbmtDb25maWcSJgoGZmlsdGVyGAMgASgLMhYuY29mZmVyLnYxLkV2ZW50RmlsdGVyEiQKBXN0YXJ0GAQgASgLMhUuY29mZmVyLnYxLkV2ZW50U3RhcnQiRQoSQ3JlYXRlU2lua1Jlc3BvbnNlEh0KBHNpbmsYASABKAsyDy5jb2ZmZXIudjEuU2luaxIQCghyZXBsYXllZBgCIAEoCCKBAQoRVXBkYXRlU2lua1JlcXVlc3QSDAoEbmFtZRgBIAEoCRIlCgZjb25maWcYAiABKAsyFS5jb2ZmZXIudjEuU2lua0NvbmZpZxImCgZmaWx0ZXIYAyABKAsyFi5jb2ZmZXIudjEuRXZlbnRGaWx0ZXISDwoHdmVyc2lvbhgEIAEoBCIzChJVcGRhdGVTaW5rUmVzcG9uc2USHQoEc2luaxgBIAEoCzIPLmNvZmZlci52MS5TaW5rIh4KDkdldFNpbmtSZXF1ZXN0EgwKBG5hbWUYASABKAkiWAoPR2V0U2lua1Jlc3BvbnNlEh0KBHNpbmsYASABKAsyDy5jb2ZmZXIudjEuU2luaxImCgdjdXJzb3JzGAIgAygLMhUuY29mZmVyLnYxLlNpbmtDdXJzb3IiEgoQTGlzdFNpbmtzUmVxdWVzdCIzChFMaXN0U2lua3NSZXNwb25zZRIeCgVzaW5rcxgBIAMoCzIPLmNvZmZlci52MS5TaW5rIjAKEFBhdXNlU2lua1JlcXVlc3QSDAoEbmFtZRgBIAEoCRIOCgZyZWFzb24YAiABKAkiMgoRUGF1c2VTaW5rUmVzcG9uc2USHQoEc2luaxgBIAEoCzIPLmNvZmZlci52MS5TaW5rIiEKEVJlc3VtZVNpbmtSZXF1ZXN0EgwKBG5hbWUYASABKAkiMwoSUmVzdW1lU2lua1Jlc3BvbnNlEh0KBHNpbmsYASABKAsyDy5jb2ZmZXIudjEuU2luayJHChFSZXdpbmRTaW5rUmVxdWVzdBIMCgRuYW1lGAEgASgJEiQKBXN0YXJ0GAIgASgLMhUuY29mZmVyLnYxLkV2ZW50U3RhcnQiFAoSUmV3aW5kU2lua1Jlc3BvbnNlIh8KD1BpbmdTaW5rUmVxdWVzdBIMCgRuYW1lGAEgASgJIi8KEFBpbmdTaW5rUmVzcG9uc2USCgoCb2sYASABKAgSDwoHcHJvYmxlbRgCIAEoCSIhChFEZWxldGVTaW5rUmVxdWVzdBIMCgRuYW1lGAEgASgJIhQKEkRlbGV0ZVNpbmtSZXNwb25zZSKcAQoJUGFya2VkS2V5EgsKA2tleRgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SLgoKc2luY2VfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGcmVhc29uGAQgASgJEg0KBXRyaWVzGAUgASgNEg4KBmV2ZW50cxgGIAEoBBIQCghyZXRyeWluZxgHIAEoCCJIChFMaXN0UGFya2VkUmVxdWVzdBIMCgRzaW5rGAEgASgJEhEKCXBhZ2Vfc2l6ZRgCIAEoBRISCgpwYWdlX3Rva2VuGAMgASgJIlEKEkxpc3RQYXJrZWRSZXNwb25zZRIiCgRrZXlzGAEgAygLMhQuY29mZmVyLnYxLlBhcmtlZEtleRIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiLQoQR2V0UGFya2VkUmVxdWVzdBIMCgRzaW5rGAEgASgJEgsKA2tleRgCIAEoCSJZChFHZXRQYXJrZWRSZXNwb25zZRIiCgRrZXlzGAEgAygLMhQuY29mZmVyLnYxLlBhcmtlZEtleRIgCgZldmVudHMYAiADKAsyEC5jb2ZmZXIudjEuRXZlbnQiLwoSUmV0cnlQYXJrZWRSZXF1ZXN0EgwKBHNpbmsYASABKAkSCwoDa2V5GAIgASgJIhUKE1JldHJ5UGFya2VkUmVzcG9uc2UiXQoRU2tpcFBhcmtlZFJlcXVlc3QSDAoEc2luaxgBIAEoCRILCgNrZXkYAiABKAkSDgoGcmVhc29uGAMgASgJEgsKA2FsbBgEIAEoCBIQCghldmVudF9pZBgFIAEoCSInChJTa2lwUGFya2VkUmVzcG9uc2USEQoJZXZlbnRfaWRzGAEgAygJImcKDFNraXBwZWRFdmVudBIQCghldmVudF9pZBgBIAEoCRILCgNrZXkYAiABKAkSDgoGcmVhc29uGAMgASgJEigKBHRpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIkkKEkxpc3RTa2lwcGVkUmVxdWVzdBIMCgRzaW5rGAEgASgJEhEKCXBhZ2Vfc2l6ZRgCIAEoBRISCgpwYWdlX3Rva2VuGAMgASgJIlcKE0xpc3RTa2lwcGVkUmVzcG9uc2USJwoGZXZlbnRzGAEgAygLMhcuY29mZmVyLnYxLlNraXBwZWRFdmVudBIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkqVgoJU2lua1N0YXRlEhoKFlNJTktfU1RBVEVfVU5TUEVDSUZJRUQQABIWChJTSU5LX1NUQVRFX1JVTk5JTkcQARIVChFTSU5LX1NUQVRFX1BBVVNFRBACMlgKDEV2ZW50U2VydmljZRJICglTdWJzY3JpYmUSGy5jb2ZmZXIudjEuU3Vic2NyaWJlUmVxdWVzdBocLmNvZmZlci52MS5TdWJzY3JpYmVSZXNwb25zZTABMq4ICgtTaW5rU2VydmljZRJJCgpDcmVhdGVTaW5rEhwuY29mZmVyLnYxLkNyZWF0ZVNpbmtSZXF1ZXN0Gh0uY29mZmVyLnYxLkNyZWF0ZVNpbmtSZXNwb25zZRJJCgpVcGRhdGVTaW5rEhwuY29mZmVyLnYxLlVwZGF0ZVNpbmtSZXF1ZXN0Gh0uY29mZmVyLnYxLlVwZGF0ZVNpbmtSZXNwb25zZRJFCgdHZXRTaW5rEhkuY29mZmVyLnYxLkdldFNpbmtSZXF1ZXN0GhouY29mZmVyLnYxLkdldFNpbmtSZXNwb25zZSIDkAIBEksKCUxpc3RTaW5rcxIbLmNvZmZlci52MS5MaXN0U2lua3NSZXF1ZXN0GhwuY29mZmVyLnYxLkxpc3RTaW5rc1Jlc3BvbnNlIgOQAgESRgoJUGF1c2VTaW5rEhsuY29mZmVyLnYxLlBhdXNlU2lua1JlcXVlc3QaHC5jb2ZmZXIudjEuUGF1c2VTaW5rUmVzcG9uc2USSQoKUmVzdW1lU2luaxIcLmNvZmZlci52MS5SZXN1bWVTaW5rUmVxdWVzdBodLmNvZmZlci52MS5SZXN1bWVTaW5rUmVzcG9uc2USSQoKUmV3aW5kU2luaxIcLmNvZmZlci52MS5SZXdpbmRTaW5rUmVxdWVzdBodLmNvZmZlci52MS5SZXdpbmRTaW5rUmVzcG9uc2USQwoIUGluZ1NpbmsSGi5jb2ZmZXIudjEuUGluZ1NpbmtSZXF1ZXN0GhsuY29mZmVyLnYxLlBpbmdTaW5rUmVzcG9uc2USSQoKRGVsZXRlU2luaxIcLmNvZmZlci52MS5EZWxldGVTaW5rUmVxdWVzdBodLmNvZmZlci52MS5EZWxldGVTaW5rUmVzcG9uc2USTgoKTGlzdFBhcmtlZBIcLmNvZmZlci52MS5MaXN0UGFya2VkUmVxdWVzdBodLmNvZmZlci52MS5MaXN0UGFya2VkUmVzcG9uc2UiA5ACARJLCglHZXRQYXJrZWQSGy5jb2ZmZXIudjEuR2V0UGFya2VkUmVxdWVzdBocLmNvZmZlci52MS5HZXRQYXJrZWRSZXNwb25zZSIDkAIBEkwKC1JldHJ5UGFya2VkEh0uY29mZmVyLnYxLlJldHJ5UGFya2VkUmVxdWVzdBoeLmNvZmZlci52MS5SZXRyeVBhcmtlZFJlc3BvbnNlEkkKClNraXBQYXJrZWQSHC5jb2ZmZXIudjEuU2tpcFBhcmtlZFJlcXVlc3QaHS5jb2ZmZXIudjEuU2tpcFBhcmtlZFJlc3BvbnNlElEKC0xpc3RTa2lwcGVkEh0uY29mZmVyLnYxLkxpc3RTa2lwcGVkUmVxdWVzdBoeLmNvZmZlci52MS5MaXN0U2tpcHBlZFJlc3BvbnNlIgOQAgFCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * Event is a ledger entry as published to other systems.
@@ -75,7 +75,7 @@ export type Event = Message<"coffer.v1.Event"> & {
   attributes: { [key: string]: string };
 
   /**
-   * Set instead of entry for the types coffer.order.* and coffer.payment.*.
+   * Set instead of entry for the types coffer.order.*, coffer.payment.* and coffer.limit.*.
    *
    * @generated from field: coffer.v1.Milestone milestone = 9;
    */
@@ -90,7 +90,7 @@ export const EventSchema: GenMessage<Event> = /*@__PURE__*/
   messageDesc(file_coffer_v1_event, 0);
 
 /**
- * Milestone describes a paid, released or refunded order, or a decided payment.
+ * Milestone describes a paid, released or refunded order, a decided payment, or the alert of a limit.
  *
  * @generated from message coffer.v1.Milestone
  */
@@ -138,6 +138,13 @@ export type Milestone = Message<"coffer.v1.Milestone"> & {
    * @generated from field: string correlation_id = 8;
    */
   correlationId: string;
+
+  /**
+   * Set for coffer.limit.threshold_reached.v1. order_id is then the order or job that raised the usage.
+   *
+   * @generated from field: coffer.v1.LimitAlert limit_alert = 9;
+   */
+  limitAlert?: LimitAlert | undefined;
 };
 
 /**
@@ -146,6 +153,57 @@ export type Milestone = Message<"coffer.v1.Milestone"> & {
  */
 export const MilestoneSchema: GenMessage<Milestone> = /*@__PURE__*/
   messageDesc(file_coffer_v1_event, 1);
+
+/**
+ * LimitAlert says that a subject has reached a percentage of its maximum. The event's attributes identify the subject,
+ * if the filter asks for them.
+ *
+ * @generated from message coffer.v1.LimitAlert
+ */
+export type LimitAlert = Message<"coffer.v1.LimitAlert"> & {
+  /**
+   * @generated from field: string limit = 1;
+   */
+  limit: string;
+
+  /**
+   * @generated from field: uint32 percent = 2;
+   */
+  percent: number;
+
+  /**
+   * The subject's usage in the period, holds included, and its maximum, in uses or minor units.
+   *
+   * @generated from field: int64 used = 3;
+   */
+  used: bigint;
+
+  /**
+   * @generated from field: int64 max = 4;
+   */
+  max: bigint;
+
+  /**
+   * The currency of a limit on amounts.
+   *
+   * @generated from field: string currency = 5;
+   */
+  currency: string;
+
+  /**
+   * When the limit resets. Unset if it never does.
+   *
+   * @generated from field: google.protobuf.Timestamp renew_time = 6;
+   */
+  renewTime?: Timestamp | undefined;
+};
+
+/**
+ * Describes the message coffer.v1.LimitAlert.
+ * Use `create(LimitAlertSchema)` to create a new message.
+ */
+export const LimitAlertSchema: GenMessage<LimitAlert> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_event, 2);
 
 /**
  * @generated from message coffer.v1.MilestoneBenefit
@@ -179,7 +237,7 @@ export type MilestoneBenefit = Message<"coffer.v1.MilestoneBenefit"> & {
  * Use `create(MilestoneBenefitSchema)` to create a new message.
  */
 export const MilestoneBenefitSchema: GenMessage<MilestoneBenefit> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 2);
+  messageDesc(file_coffer_v1_event, 3);
 
 /**
  * EventFilter selects the events that match every non-empty list. Each name is validated: budgets by the usual naming
@@ -194,8 +252,8 @@ export type EventFilter = Message<"coffer.v1.EventFilter"> & {
   budgets: string[];
 
   /**
-   * Event types, or type prefixes that end in ".*". The types coffer.order.* and coffer.payment.* are delivered only
-   * if they are listed here; "coffer.*" does not include them.
+   * Event types, or type prefixes that end in ".*". The types coffer.order.*, coffer.payment.* and coffer.limit.* are
+   * delivered only if they are listed here; "coffer.*" does not include them.
    *
    * @generated from field: repeated string types = 2;
    */
@@ -221,7 +279,7 @@ export type EventFilter = Message<"coffer.v1.EventFilter"> & {
  * Use `create(EventFilterSchema)` to create a new message.
  */
 export const EventFilterSchema: GenMessage<EventFilter> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 3);
+  messageDesc(file_coffer_v1_event, 4);
 
 /**
  * EventStart specifies where reading starts. If unset, only new events are read.
@@ -264,7 +322,7 @@ export type EventStart = Message<"coffer.v1.EventStart"> & {
  * Use `create(EventStartSchema)` to create a new message.
  */
 export const EventStartSchema: GenMessage<EventStart> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 4);
+  messageDesc(file_coffer_v1_event, 5);
 
 /**
  * @generated from message coffer.v1.SubscribeRequest
@@ -286,7 +344,7 @@ export type SubscribeRequest = Message<"coffer.v1.SubscribeRequest"> & {
  * Use `create(SubscribeRequestSchema)` to create a new message.
  */
 export const SubscribeRequestSchema: GenMessage<SubscribeRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 5);
+  messageDesc(file_coffer_v1_event, 6);
 
 /**
  * @generated from message coffer.v1.SubscribeResponse
@@ -315,7 +373,7 @@ export type SubscribeResponse = Message<"coffer.v1.SubscribeResponse"> & {
  * Use `create(SubscribeResponseSchema)` to create a new message.
  */
 export const SubscribeResponseSchema: GenMessage<SubscribeResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 6);
+  messageDesc(file_coffer_v1_event, 7);
 
 /**
  * Heartbeat is sent when the stream opens and then every ten seconds. Its cursors point past all events that were sent
@@ -337,7 +395,7 @@ export type Heartbeat = Message<"coffer.v1.Heartbeat"> & {
  * Use `create(HeartbeatSchema)` to create a new message.
  */
 export const HeartbeatSchema: GenMessage<Heartbeat> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 7);
+  messageDesc(file_coffer_v1_event, 8);
 
 /**
  * SinkConfig specifies the receiver of a sink and how to connect to it. Responses show secrets as "***".
@@ -382,7 +440,7 @@ export type SinkConfig = Message<"coffer.v1.SinkConfig"> & {
  * Use `create(SinkConfigSchema)` to create a new message.
  */
 export const SinkConfigSchema: GenMessage<SinkConfig> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 8);
+  messageDesc(file_coffer_v1_event, 9);
 
 /**
  * WebhookSink posts each event to a URL.
@@ -440,7 +498,7 @@ export type WebhookSink = Message<"coffer.v1.WebhookSink"> & {
  * Use `create(WebhookSinkSchema)` to create a new message.
  */
 export const WebhookSinkSchema: GenMessage<WebhookSink> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 9);
+  messageDesc(file_coffer_v1_event, 10);
 
 /**
  * WebhookKey is a signing key in the Standard Webhooks format.
@@ -466,7 +524,7 @@ export type WebhookKey = Message<"coffer.v1.WebhookKey"> & {
  * Use `create(WebhookKeySchema)` to create a new message.
  */
 export const WebhookKeySchema: GenMessage<WebhookKey> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 10);
+  messageDesc(file_coffer_v1_event, 11);
 
 /**
  * WebhookCircuit configures the circuit breaker, which suspends delivery to a failing receiver.
@@ -494,7 +552,7 @@ export type WebhookCircuit = Message<"coffer.v1.WebhookCircuit"> & {
  * Use `create(WebhookCircuitSchema)` to create a new message.
  */
 export const WebhookCircuitSchema: GenMessage<WebhookCircuit> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 11);
+  messageDesc(file_coffer_v1_event, 12);
 
 /**
  * NatsSink publishes events to NATS JetStream. The subjects must belong to a stream.
@@ -554,7 +612,7 @@ export type NatsSink = Message<"coffer.v1.NatsSink"> & {
  * Use `create(NatsSinkSchema)` to create a new message.
  */
 export const NatsSinkSchema: GenMessage<NatsSink> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 12);
+  messageDesc(file_coffer_v1_event, 13);
 
 /**
  * KafkaSink produces one record per event, keyed by the event's key.
@@ -614,7 +672,7 @@ export type KafkaSink = Message<"coffer.v1.KafkaSink"> & {
  * Use `create(KafkaSinkSchema)` to create a new message.
  */
 export const KafkaSinkSchema: GenMessage<KafkaSink> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 13);
+  messageDesc(file_coffer_v1_event, 14);
 
 /**
  * SinkTls configures TLS for connections to the receiver. By default, a sink uses the system's root certificates and no
@@ -655,7 +713,7 @@ export type SinkTls = Message<"coffer.v1.SinkTls"> & {
  * Use `create(SinkTlsSchema)` to create a new message.
  */
 export const SinkTlsSchema: GenMessage<SinkTls> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 14);
+  messageDesc(file_coffer_v1_event, 15);
 
 /**
  * @generated from message coffer.v1.Sink
@@ -711,7 +769,7 @@ export type Sink = Message<"coffer.v1.Sink"> & {
  * Use `create(SinkSchema)` to create a new message.
  */
 export const SinkSchema: GenMessage<Sink> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 15);
+  messageDesc(file_coffer_v1_event, 16);
 
 /**
  * SinkCursor is a sink's progress in one partition.
@@ -774,7 +832,7 @@ export type SinkCursor = Message<"coffer.v1.SinkCursor"> & {
  * Use `create(SinkCursorSchema)` to create a new message.
  */
 export const SinkCursorSchema: GenMessage<SinkCursor> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 16);
+  messageDesc(file_coffer_v1_event, 17);
 
 /**
  * @generated from message coffer.v1.CreateSinkRequest
@@ -806,7 +864,7 @@ export type CreateSinkRequest = Message<"coffer.v1.CreateSinkRequest"> & {
  * Use `create(CreateSinkRequestSchema)` to create a new message.
  */
 export const CreateSinkRequestSchema: GenMessage<CreateSinkRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 17);
+  messageDesc(file_coffer_v1_event, 18);
 
 /**
  * @generated from message coffer.v1.CreateSinkResponse
@@ -830,7 +888,7 @@ export type CreateSinkResponse = Message<"coffer.v1.CreateSinkResponse"> & {
  * Use `create(CreateSinkResponseSchema)` to create a new message.
  */
 export const CreateSinkResponseSchema: GenMessage<CreateSinkResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 18);
+  messageDesc(file_coffer_v1_event, 19);
 
 /**
  * @generated from message coffer.v1.UpdateSinkRequest
@@ -869,7 +927,7 @@ export type UpdateSinkRequest = Message<"coffer.v1.UpdateSinkRequest"> & {
  * Use `create(UpdateSinkRequestSchema)` to create a new message.
  */
 export const UpdateSinkRequestSchema: GenMessage<UpdateSinkRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 19);
+  messageDesc(file_coffer_v1_event, 20);
 
 /**
  * @generated from message coffer.v1.UpdateSinkResponse
@@ -886,7 +944,7 @@ export type UpdateSinkResponse = Message<"coffer.v1.UpdateSinkResponse"> & {
  * Use `create(UpdateSinkResponseSchema)` to create a new message.
  */
 export const UpdateSinkResponseSchema: GenMessage<UpdateSinkResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 20);
+  messageDesc(file_coffer_v1_event, 21);
 
 /**
  * @generated from message coffer.v1.GetSinkRequest
@@ -903,7 +961,7 @@ export type GetSinkRequest = Message<"coffer.v1.GetSinkRequest"> & {
  * Use `create(GetSinkRequestSchema)` to create a new message.
  */
 export const GetSinkRequestSchema: GenMessage<GetSinkRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 21);
+  messageDesc(file_coffer_v1_event, 22);
 
 /**
  * @generated from message coffer.v1.GetSinkResponse
@@ -925,7 +983,7 @@ export type GetSinkResponse = Message<"coffer.v1.GetSinkResponse"> & {
  * Use `create(GetSinkResponseSchema)` to create a new message.
  */
 export const GetSinkResponseSchema: GenMessage<GetSinkResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 22);
+  messageDesc(file_coffer_v1_event, 23);
 
 /**
  * @generated from message coffer.v1.ListSinksRequest
@@ -938,7 +996,7 @@ export type ListSinksRequest = Message<"coffer.v1.ListSinksRequest"> & {
  * Use `create(ListSinksRequestSchema)` to create a new message.
  */
 export const ListSinksRequestSchema: GenMessage<ListSinksRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 23);
+  messageDesc(file_coffer_v1_event, 24);
 
 /**
  * @generated from message coffer.v1.ListSinksResponse
@@ -957,7 +1015,7 @@ export type ListSinksResponse = Message<"coffer.v1.ListSinksResponse"> & {
  * Use `create(ListSinksResponseSchema)` to create a new message.
  */
 export const ListSinksResponseSchema: GenMessage<ListSinksResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 24);
+  messageDesc(file_coffer_v1_event, 25);
 
 /**
  * @generated from message coffer.v1.PauseSinkRequest
@@ -979,7 +1037,7 @@ export type PauseSinkRequest = Message<"coffer.v1.PauseSinkRequest"> & {
  * Use `create(PauseSinkRequestSchema)` to create a new message.
  */
 export const PauseSinkRequestSchema: GenMessage<PauseSinkRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 25);
+  messageDesc(file_coffer_v1_event, 26);
 
 /**
  * @generated from message coffer.v1.PauseSinkResponse
@@ -996,7 +1054,7 @@ export type PauseSinkResponse = Message<"coffer.v1.PauseSinkResponse"> & {
  * Use `create(PauseSinkResponseSchema)` to create a new message.
  */
 export const PauseSinkResponseSchema: GenMessage<PauseSinkResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 26);
+  messageDesc(file_coffer_v1_event, 27);
 
 /**
  * @generated from message coffer.v1.ResumeSinkRequest
@@ -1013,7 +1071,7 @@ export type ResumeSinkRequest = Message<"coffer.v1.ResumeSinkRequest"> & {
  * Use `create(ResumeSinkRequestSchema)` to create a new message.
  */
 export const ResumeSinkRequestSchema: GenMessage<ResumeSinkRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 27);
+  messageDesc(file_coffer_v1_event, 28);
 
 /**
  * @generated from message coffer.v1.ResumeSinkResponse
@@ -1030,7 +1088,7 @@ export type ResumeSinkResponse = Message<"coffer.v1.ResumeSinkResponse"> & {
  * Use `create(ResumeSinkResponseSchema)` to create a new message.
  */
 export const ResumeSinkResponseSchema: GenMessage<ResumeSinkResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 28);
+  messageDesc(file_coffer_v1_event, 29);
 
 /**
  * @generated from message coffer.v1.RewindSinkRequest
@@ -1054,7 +1112,7 @@ export type RewindSinkRequest = Message<"coffer.v1.RewindSinkRequest"> & {
  * Use `create(RewindSinkRequestSchema)` to create a new message.
  */
 export const RewindSinkRequestSchema: GenMessage<RewindSinkRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 29);
+  messageDesc(file_coffer_v1_event, 30);
 
 /**
  * @generated from message coffer.v1.RewindSinkResponse
@@ -1067,7 +1125,7 @@ export type RewindSinkResponse = Message<"coffer.v1.RewindSinkResponse"> & {
  * Use `create(RewindSinkResponseSchema)` to create a new message.
  */
 export const RewindSinkResponseSchema: GenMessage<RewindSinkResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 30);
+  messageDesc(file_coffer_v1_event, 31);
 
 /**
  * @generated from message coffer.v1.PingSinkRequest
@@ -1084,7 +1142,7 @@ export type PingSinkRequest = Message<"coffer.v1.PingSinkRequest"> & {
  * Use `create(PingSinkRequestSchema)` to create a new message.
  */
 export const PingSinkRequestSchema: GenMessage<PingSinkRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 31);
+  messageDesc(file_coffer_v1_event, 32);
 
 /**
  * @generated from message coffer.v1.PingSinkResponse
@@ -1108,7 +1166,7 @@ export type PingSinkResponse = Message<"coffer.v1.PingSinkResponse"> & {
  * Use `create(PingSinkResponseSchema)` to create a new message.
  */
 export const PingSinkResponseSchema: GenMessage<PingSinkResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 32);
+  messageDesc(file_coffer_v1_event, 33);
 
 /**
  * @generated from message coffer.v1.DeleteSinkRequest
@@ -1125,7 +1183,7 @@ export type DeleteSinkRequest = Message<"coffer.v1.DeleteSinkRequest"> & {
  * Use `create(DeleteSinkRequestSchema)` to create a new message.
  */
 export const DeleteSinkRequestSchema: GenMessage<DeleteSinkRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 33);
+  messageDesc(file_coffer_v1_event, 34);
 
 /**
  * @generated from message coffer.v1.DeleteSinkResponse
@@ -1138,7 +1196,7 @@ export type DeleteSinkResponse = Message<"coffer.v1.DeleteSinkResponse"> & {
  * Use `create(DeleteSinkResponseSchema)` to create a new message.
  */
 export const DeleteSinkResponseSchema: GenMessage<DeleteSinkResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 34);
+  messageDesc(file_coffer_v1_event, 35);
 
 /**
  * ParkedKey is a key whose events are set aside after a delivery failure, so that other keys are not blocked.
@@ -1191,7 +1249,7 @@ export type ParkedKey = Message<"coffer.v1.ParkedKey"> & {
  * Use `create(ParkedKeySchema)` to create a new message.
  */
 export const ParkedKeySchema: GenMessage<ParkedKey> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 35);
+  messageDesc(file_coffer_v1_event, 36);
 
 /**
  * @generated from message coffer.v1.ListParkedRequest
@@ -1218,7 +1276,7 @@ export type ListParkedRequest = Message<"coffer.v1.ListParkedRequest"> & {
  * Use `create(ListParkedRequestSchema)` to create a new message.
  */
 export const ListParkedRequestSchema: GenMessage<ListParkedRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 36);
+  messageDesc(file_coffer_v1_event, 37);
 
 /**
  * @generated from message coffer.v1.ListParkedResponse
@@ -1240,7 +1298,7 @@ export type ListParkedResponse = Message<"coffer.v1.ListParkedResponse"> & {
  * Use `create(ListParkedResponseSchema)` to create a new message.
  */
 export const ListParkedResponseSchema: GenMessage<ListParkedResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 37);
+  messageDesc(file_coffer_v1_event, 38);
 
 /**
  * @generated from message coffer.v1.GetParkedRequest
@@ -1262,7 +1320,7 @@ export type GetParkedRequest = Message<"coffer.v1.GetParkedRequest"> & {
  * Use `create(GetParkedRequestSchema)` to create a new message.
  */
 export const GetParkedRequestSchema: GenMessage<GetParkedRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 38);
+  messageDesc(file_coffer_v1_event, 39);
 
 /**
  * @generated from message coffer.v1.GetParkedResponse
@@ -1288,7 +1346,7 @@ export type GetParkedResponse = Message<"coffer.v1.GetParkedResponse"> & {
  * Use `create(GetParkedResponseSchema)` to create a new message.
  */
 export const GetParkedResponseSchema: GenMessage<GetParkedResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 39);
+  messageDesc(file_coffer_v1_event, 40);
 
 /**
  * @generated from message coffer.v1.RetryParkedRequest
@@ -1310,7 +1368,7 @@ export type RetryParkedRequest = Message<"coffer.v1.RetryParkedRequest"> & {
  * Use `create(RetryParkedRequestSchema)` to create a new message.
  */
 export const RetryParkedRequestSchema: GenMessage<RetryParkedRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 40);
+  messageDesc(file_coffer_v1_event, 41);
 
 /**
  * @generated from message coffer.v1.RetryParkedResponse
@@ -1323,7 +1381,7 @@ export type RetryParkedResponse = Message<"coffer.v1.RetryParkedResponse"> & {
  * Use `create(RetryParkedResponseSchema)` to create a new message.
  */
 export const RetryParkedResponseSchema: GenMessage<RetryParkedResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 41);
+  messageDesc(file_coffer_v1_event, 42);
 
 /**
  * @generated from message coffer.v1.SkipParkedRequest
@@ -1364,7 +1422,7 @@ export type SkipParkedRequest = Message<"coffer.v1.SkipParkedRequest"> & {
  * Use `create(SkipParkedRequestSchema)` to create a new message.
  */
 export const SkipParkedRequestSchema: GenMessage<SkipParkedRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 42);
+  messageDesc(file_coffer_v1_event, 43);
 
 /**
  * @generated from message coffer.v1.SkipParkedResponse
@@ -1381,7 +1439,7 @@ export type SkipParkedResponse = Message<"coffer.v1.SkipParkedResponse"> & {
  * Use `create(SkipParkedResponseSchema)` to create a new message.
  */
 export const SkipParkedResponseSchema: GenMessage<SkipParkedResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 43);
+  messageDesc(file_coffer_v1_event, 44);
 
 /**
  * @generated from message coffer.v1.SkippedEvent
@@ -1413,7 +1471,7 @@ export type SkippedEvent = Message<"coffer.v1.SkippedEvent"> & {
  * Use `create(SkippedEventSchema)` to create a new message.
  */
 export const SkippedEventSchema: GenMessage<SkippedEvent> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 44);
+  messageDesc(file_coffer_v1_event, 45);
 
 /**
  * @generated from message coffer.v1.ListSkippedRequest
@@ -1440,7 +1498,7 @@ export type ListSkippedRequest = Message<"coffer.v1.ListSkippedRequest"> & {
  * Use `create(ListSkippedRequestSchema)` to create a new message.
  */
 export const ListSkippedRequestSchema: GenMessage<ListSkippedRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 45);
+  messageDesc(file_coffer_v1_event, 46);
 
 /**
  * @generated from message coffer.v1.ListSkippedResponse
@@ -1462,7 +1520,7 @@ export type ListSkippedResponse = Message<"coffer.v1.ListSkippedResponse"> & {
  * Use `create(ListSkippedResponseSchema)` to create a new message.
  */
 export const ListSkippedResponseSchema: GenMessage<ListSkippedResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_event, 46);
+  messageDesc(file_coffer_v1_event, 47);
 
 /**
  * @generated from enum coffer.v1.SinkState

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/limit.proto.
  */
 export const file_coffer_v1_limit: GenFile = /*@__PURE__*/
-  fileDesc("ChVjb2ZmZXIvdjEvbGltaXQucHJvdG8SCWNvZmZlci52MSKtAwoFTGltaXQSDQoFbGltaXQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSCgoCYnkYAyADKAkSCwoDbWF4GAQgASgDEi0KCmV4Y2VwdGlvbnMYBSADKAsyGS5jb2ZmZXIudjEuTGltaXRFeGNlcHRpb24SIwoDcGVyGAYgASgOMhYuY29mZmVyLnYxLkxpbWl0UGVyaW9kEhEKCXRpbWVfem9uZRgHIAEoCRIuCgpzdGFydF90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgJIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGcGF1c2VkGAogASgIEi8KC2NyZWF0ZV90aW1lGAsgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIPCgd2ZXJzaW9uGAwgASgEEgwKBGZvbGQYDSABKAgSFAoMc2tpcF9taXNzaW5nGA4gASgIEi8KC2FuY2hvcl90aW1lGA8gASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCKPAQoOTGltaXRFeGNlcHRpb24SPQoKYXR0cmlidXRlcxgBIAMoCzIpLmNvZmZlci52MS5MaW1pdEV4Y2VwdGlvbi5BdHRyaWJ1dGVzRW50cnkSCwoDbWF4GAIgASgDGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIjUKEkNyZWF0ZUxpbWl0UmVxdWVzdBIfCgVsaW1pdBgBIAEoCzIQLmNvZmZlci52MS5MaW1pdCJIChNDcmVhdGVMaW1pdFJlc3BvbnNlEh8KBWxpbWl0GAEgASgLMhAuY29mZmVyLnYxLkxpbWl0EhAKCHJlcGxheWVkGAIgASgIIuoBChJVcGRhdGVMaW1pdFJlcXVlc3QSDQoFbGltaXQYASABKAkSEAoDbWF4GAIgASgDSACIAQESEwoGcGF1c2VkGAMgASgISAGIAQESLgoKc3RhcnRfdGltZRgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLAoIZW5kX3RpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEi0KCmV4Y2VwdGlvbnMYBiADKAsyGS5jb2ZmZXIudjEuTGltaXRFeGNlcHRpb25CBgoEX21heEIJCgdfcGF1c2VkImcKE1VwZGF0ZUxpbWl0UmVzcG9uc2USHwoFbGltaXQYASABKAsyEC5jb2ZmZXIudjEuTGltaXQSLwoHcmVnaW9ucxgCIAEoCzIeLmNvZmZlci52MS5SZWdpb25Db25maXJtYXRpb25zIiMKEkRlbGV0ZUxpbWl0UmVxdWVzdBINCgVsaW1pdBgBIAEoCSIVChNEZWxldGVMaW1pdFJlc3BvbnNlIiAKD0dldExpbWl0UmVxdWVzdBINCgVsaW1pdBgBIAEoCSIzChBHZXRMaW1pdFJlc3BvbnNlEh8KBWxpbWl0GAEgASgLMhAuY29mZmVyLnYxLkxpbWl0IjoKEUxpc3RMaW1pdHNSZXF1ZXN0EhEKCXBhZ2Vfc2l6ZRgBIAEoDRISCgpwYWdlX3Rva2VuGAIgASgJIk8KEkxpc3RMaW1pdHNSZXNwb25zZRIgCgZsaW1pdHMYASADKAsyEC5jb2ZmZXIudjEuTGltaXQSFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIscBChRHZXRMaW1pdFVzYWdlUmVxdWVzdBINCgVsaW1pdBgBIAEoCRJDCgphdHRyaWJ1dGVzGAIgAygLMi8uY29mZmVyLnYxLkdldExpbWl0VXNhZ2VSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRIoCgR0aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASI9ChVHZXRMaW1pdFVzYWdlUmVzcG9uc2USJAoFdXNhZ2UYASABKAsyFS5jb2ZmZXIudjEuTGltaXRVc2FnZSqeAQoLTGltaXRQZXJpb2QSHAoYTElNSVRfUEVSSU9EX1VOU1BFQ0lGSUVEEAASFQoRTElNSVRfUEVSSU9EX0hPVVIQARIUChBMSU1JVF9QRVJJT0RfREFZEAISFQoRTElNSVRfUEVSSU9EX1dFRUsQAxIWChJMSU1JVF9QRVJJT0RfTU9OVEgQBBIVChFMSU1JVF9QRVJJT0RfWUVBUhAFMusDCgxMaW1pdFNlcnZpY2USTAoLQ3JlYXRlTGltaXQSHS5jb2ZmZXIudjEuQ3JlYXRlTGltaXRSZXF1ZXN0Gh4uY29mZmVyLnYxLkNyZWF0ZUxpbWl0UmVzcG9uc2USTAoLVXBkYXRlTGltaXQSHS5jb2ZmZXIudjEuVXBkYXRlTGltaXRSZXF1ZXN0Gh4uY29mZmVyLnYxLlVwZGF0ZUxpbWl0UmVzcG9uc2USTAoLRGVsZXRlTGltaXQSHS5jb2ZmZXIudjEuRGVsZXRlTGltaXRSZXF1ZXN0Gh4uY29mZmVyLnYxLkRlbGV0ZUxpbWl0UmVzcG9uc2USSAoIR2V0TGltaXQSGi5jb2ZmZXIudjEuR2V0TGltaXRSZXF1ZXN0GhsuY29mZmVyLnYxLkdldExpbWl0UmVzcG9uc2UiA5ACARJOCgpMaXN0TGltaXRzEhwuY29mZmVyLnYxLkxpc3RMaW1pdHNSZXF1ZXN0Gh0uY29mZmVyLnYxLkxpc3RMaW1pdHNSZXNwb25zZSIDkAIBElcKDUdldExpbWl0VXNhZ2USHy5jb2ZmZXIudjEuR2V0TGltaXRVc2FnZVJlcXVlc3QaIC5jb2ZmZXIudjEuR2V0TGltaXRVc2FnZVJlc3BvbnNlIgOQAgFCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_types, file_google_protobuf_timestamp]);
+  fileDesc("ChVjb2ZmZXIvdjEvbGltaXQucHJvdG8SCWNvZmZlci52MSL2AwoFTGltaXQSDQoFbGltaXQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSCgoCYnkYAyADKAkSCwoDbWF4GAQgASgDEi0KCmV4Y2VwdGlvbnMYBSADKAsyGS5jb2ZmZXIudjEuTGltaXRFeGNlcHRpb24SIwoDcGVyGAYgASgOMhYuY29mZmVyLnYxLkxpbWl0UGVyaW9kEhEKCXRpbWVfem9uZRgHIAEoCRIuCgpzdGFydF90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgJIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGcGF1c2VkGAogASgIEi8KC2NyZWF0ZV90aW1lGAsgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIPCgd2ZXJzaW9uGAwgASgEEgwKBGZvbGQYDSABKAgSFAoMc2tpcF9taXNzaW5nGA4gASgIEi8KC2FuY2hvcl90aW1lGA8gASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIcChRleGNlcHRpb25zX3RydW5jYXRlZBgQIAEoCBIRCglwZXJfY291bnQYESABKA0SFgoOYWxlcnRfcGVyY2VudHMYEiADKA0ivQEKDkxpbWl0RXhjZXB0aW9uEj0KCmF0dHJpYnV0ZXMYASADKAsyKS5jb2ZmZXIudjEuTGltaXRFeGNlcHRpb24uQXR0cmlidXRlc0VudHJ5EgsKA21heBgCIAEoAxIsCghlbmRfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAaMQoPQXR0cmlidXRlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiHwoLTGltaXRBbGVydHMSEAoIcGVyY2VudHMYASADKA0iNQoSQ3JlYXRlTGltaXRSZXF1ZXN0Eh8KBWxpbWl0GAEgASgLMhAuY29mZmVyLnYxLkxpbWl0IkgKE0NyZWF0ZUxpbWl0UmVzcG9uc2USHwoFbGltaXQYASABKAsyEC5jb2ZmZXIudjEuTGltaXQSEAoIcmVwbGF5ZWQYAiABKAgikgIKElVwZGF0ZUxpbWl0UmVxdWVzdBINCgVsaW1pdBgBIAEoCRIQCgNtYXgYAiABKANIAIgBARITCgZwYXVzZWQYAyABKAhIAYgBARIuCgpzdGFydF90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLQoKZXhjZXB0aW9ucxgGIAMoCzIZLmNvZmZlci52MS5MaW1pdEV4Y2VwdGlvbhImCgZhbGVydHMYByABKAsyFi5jb2ZmZXIudjEuTGltaXRBbGVydHNCBgoEX21heEIJCgdfcGF1c2VkImcKE1VwZGF0ZUxpbWl0UmVzcG9uc2USHwoFbGltaXQYASABKAsyEC5jb2ZmZXIudjEuTGltaXQSLwoHcmVnaW9ucxgCIAEoCzIeLmNvZmZlci52MS5SZWdpb25Db25maXJtYXRpb25zIiMKEkRlbGV0ZUxpbWl0UmVxdWVzdBINCgVsaW1pdBgBIAEoCSIVChNEZWxldGVMaW1pdFJlc3BvbnNlIiAKD0dldExpbWl0UmVxdWVzdBINCgVsaW1pdBgBIAEoCSIzChBHZXRMaW1pdFJlc3BvbnNlEh8KBWxpbWl0GAEgASgLMhAuY29mZmVyLnYxLkxpbWl0IjoKEUxpc3RMaW1pdHNSZXF1ZXN0EhEKCXBhZ2Vfc2l6ZRgBIAEoDRISCgpwYWdlX3Rva2VuGAIgASgJIk8KEkxpc3RMaW1pdHNSZXNwb25zZRIgCgZsaW1pdHMYASADKAsyEC5jb2ZmZXIudjEuTGltaXQSFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIlIKGkxpc3RMaW1pdEV4Y2VwdGlvbnNSZXF1ZXN0Eg0KBWxpbWl0GAEgASgJEhEKCXBhZ2Vfc2l6ZRgCIAEoDRISCgpwYWdlX3Rva2VuGAMgASgJImUKG0xpc3RMaW1pdEV4Y2VwdGlvbnNSZXNwb25zZRItCgpleGNlcHRpb25zGAEgAygLMhkuY29mZmVyLnYxLkxpbWl0RXhjZXB0aW9uEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSLHAQoUR2V0TGltaXRVc2FnZVJlcXVlc3QSDQoFbGltaXQYASABKAkSQwoKYXR0cmlidXRlcxgCIAMoCzIvLmNvZmZlci52MS5HZXRMaW1pdFVzYWdlUmVxdWVzdC5BdHRyaWJ1dGVzRW50cnkSKAoEdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAaMQoPQXR0cmlidXRlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiPQoVR2V0TGltaXRVc2FnZVJlc3BvbnNlEiQKBXVzYWdlGAEgASgLMhUuY29mZmVyLnYxLkxpbWl0VXNhZ2UqngEKC0xpbWl0UGVyaW9kEhwKGExJTUlUX1BFUklPRF9VTlNQRUNJRklFRBAAEhUKEUxJTUlUX1BFUklPRF9IT1VSEAESFAoQTElNSVRfUEVSSU9EX0RBWRACEhUKEUxJTUlUX1BFUklPRF9XRUVLEAMSFgoSTElNSVRfUEVSSU9EX01PTlRIEAQSFQoRTElNSVRfUEVSSU9EX1lFQVIQBTLWBAoMTGltaXRTZXJ2aWNlEkwKC0NyZWF0ZUxpbWl0Eh0uY29mZmVyLnYxLkNyZWF0ZUxpbWl0UmVxdWVzdBoeLmNvZmZlci52MS5DcmVhdGVMaW1pdFJlc3BvbnNlEkwKC1VwZGF0ZUxpbWl0Eh0uY29mZmVyLnYxLlVwZGF0ZUxpbWl0UmVxdWVzdBoeLmNvZmZlci52MS5VcGRhdGVMaW1pdFJlc3BvbnNlEkwKC0RlbGV0ZUxpbWl0Eh0uY29mZmVyLnYxLkRlbGV0ZUxpbWl0UmVxdWVzdBoeLmNvZmZlci52MS5EZWxldGVMaW1pdFJlc3BvbnNlEkgKCEdldExpbWl0EhouY29mZmVyLnYxLkdldExpbWl0UmVxdWVzdBobLmNvZmZlci52MS5HZXRMaW1pdFJlc3BvbnNlIgOQAgESTgoKTGlzdExpbWl0cxIcLmNvZmZlci52MS5MaXN0TGltaXRzUmVxdWVzdBodLmNvZmZlci52MS5MaXN0TGltaXRzUmVzcG9uc2UiA5ACARJpChNMaXN0TGltaXRFeGNlcHRpb25zEiUuY29mZmVyLnYxLkxpc3RMaW1pdEV4Y2VwdGlvbnNSZXF1ZXN0GiYuY29mZmVyLnYxLkxpc3RMaW1pdEV4Y2VwdGlvbnNSZXNwb25zZSIDkAIBElcKDUdldExpbWl0VXNhZ2USHy5jb2ZmZXIudjEuR2V0TGltaXRVc2FnZVJlcXVlc3QaIC5jb2ZmZXIudjEuR2V0TGltaXRVc2FnZVJlc3BvbnNlIgOQAgFCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_types, file_google_protobuf_timestamp]);
 
 /**
  * @generated from message coffer.v1.Limit
@@ -48,6 +48,9 @@ export type Limit = Message<"coffer.v1.Limit"> & {
   max: bigint;
 
   /**
+   * The subjects with a maximum of their own. CreateLimit takes up to 1000, and UpdateLimit adds any number. A response
+   * has at most 256; see exceptions_truncated.
+   *
    * @generated from field: repeated coffer.v1.LimitException exceptions = 5;
    */
   exceptions: LimitException[];
@@ -118,6 +121,28 @@ export type Limit = Message<"coffer.v1.Limit"> & {
    * @generated from field: google.protobuf.Timestamp anchor_time = 15;
    */
   anchorTime?: Timestamp | undefined;
+
+  /**
+   * If true, the limit has more exceptions than this response. ListLimitExceptions returns them all.
+   *
+   * @generated from field: bool exceptions_truncated = 16;
+   */
+  exceptionsTruncated: boolean;
+
+  /**
+   * If above 1, a period lasts that many times "per", such as 5 hours, up to a year. It requires anchor_time.
+   *
+   * @generated from field: uint32 per_count = 17;
+   */
+  perCount: number;
+
+  /**
+   * Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event
+   * coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
+   *
+   * @generated from field: repeated uint32 alert_percents = 18;
+   */
+  alertPercents: number[];
 };
 
 /**
@@ -144,6 +169,13 @@ export type LimitException = Message<"coffer.v1.LimitException"> & {
    * @generated from field: int64 max = 2;
    */
   max: bigint;
+
+  /**
+   * When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
+   *
+   * @generated from field: google.protobuf.Timestamp end_time = 3;
+   */
+  endTime?: Timestamp | undefined;
 };
 
 /**
@@ -154,11 +186,30 @@ export const LimitExceptionSchema: GenMessage<LimitException> = /*@__PURE__*/
   messageDesc(file_coffer_v1_limit, 1);
 
 /**
+ * LimitAlerts holds the value of Limit.alert_percents.
+ *
+ * @generated from message coffer.v1.LimitAlerts
+ */
+export type LimitAlerts = Message<"coffer.v1.LimitAlerts"> & {
+  /**
+   * @generated from field: repeated uint32 percents = 1;
+   */
+  percents: number[];
+};
+
+/**
+ * Describes the message coffer.v1.LimitAlerts.
+ * Use `create(LimitAlertsSchema)` to create a new message.
+ */
+export const LimitAlertsSchema: GenMessage<LimitAlerts> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_limit, 2);
+
+/**
  * @generated from message coffer.v1.CreateLimitRequest
  */
 export type CreateLimitRequest = Message<"coffer.v1.CreateLimitRequest"> & {
   /**
-   * The limit to create. Its create_time and version are ignored.
+   * The limit to create. Its create_time, version and exceptions_truncated are ignored.
    *
    * @generated from field: coffer.v1.Limit limit = 1;
    */
@@ -170,7 +221,7 @@ export type CreateLimitRequest = Message<"coffer.v1.CreateLimitRequest"> & {
  * Use `create(CreateLimitRequestSchema)` to create a new message.
  */
 export const CreateLimitRequestSchema: GenMessage<CreateLimitRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 2);
+  messageDesc(file_coffer_v1_limit, 3);
 
 /**
  * @generated from message coffer.v1.CreateLimitResponse
@@ -192,7 +243,7 @@ export type CreateLimitResponse = Message<"coffer.v1.CreateLimitResponse"> & {
  * Use `create(CreateLimitResponseSchema)` to create a new message.
  */
 export const CreateLimitResponseSchema: GenMessage<CreateLimitResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 3);
+  messageDesc(file_coffer_v1_limit, 4);
 
 /**
  * @generated from message coffer.v1.UpdateLimitRequest
@@ -231,6 +282,13 @@ export type UpdateLimitRequest = Message<"coffer.v1.UpdateLimitRequest"> & {
    * @generated from field: repeated coffer.v1.LimitException exceptions = 6;
    */
   exceptions: LimitException[];
+
+  /**
+   * Replaces the limit's alerts in this region. An empty list removes them.
+   *
+   * @generated from field: coffer.v1.LimitAlerts alerts = 7;
+   */
+  alerts?: LimitAlerts | undefined;
 };
 
 /**
@@ -238,7 +296,7 @@ export type UpdateLimitRequest = Message<"coffer.v1.UpdateLimitRequest"> & {
  * Use `create(UpdateLimitRequestSchema)` to create a new message.
  */
 export const UpdateLimitRequestSchema: GenMessage<UpdateLimitRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 4);
+  messageDesc(file_coffer_v1_limit, 5);
 
 /**
  * @generated from message coffer.v1.UpdateLimitResponse
@@ -262,7 +320,7 @@ export type UpdateLimitResponse = Message<"coffer.v1.UpdateLimitResponse"> & {
  * Use `create(UpdateLimitResponseSchema)` to create a new message.
  */
 export const UpdateLimitResponseSchema: GenMessage<UpdateLimitResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 5);
+  messageDesc(file_coffer_v1_limit, 6);
 
 /**
  * @generated from message coffer.v1.DeleteLimitRequest
@@ -279,7 +337,7 @@ export type DeleteLimitRequest = Message<"coffer.v1.DeleteLimitRequest"> & {
  * Use `create(DeleteLimitRequestSchema)` to create a new message.
  */
 export const DeleteLimitRequestSchema: GenMessage<DeleteLimitRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 6);
+  messageDesc(file_coffer_v1_limit, 7);
 
 /**
  * @generated from message coffer.v1.DeleteLimitResponse
@@ -292,7 +350,7 @@ export type DeleteLimitResponse = Message<"coffer.v1.DeleteLimitResponse"> & {
  * Use `create(DeleteLimitResponseSchema)` to create a new message.
  */
 export const DeleteLimitResponseSchema: GenMessage<DeleteLimitResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 7);
+  messageDesc(file_coffer_v1_limit, 8);
 
 /**
  * @generated from message coffer.v1.GetLimitRequest
@@ -309,7 +367,7 @@ export type GetLimitRequest = Message<"coffer.v1.GetLimitRequest"> & {
  * Use `create(GetLimitRequestSchema)` to create a new message.
  */
 export const GetLimitRequestSchema: GenMessage<GetLimitRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 8);
+  messageDesc(file_coffer_v1_limit, 9);
 
 /**
  * @generated from message coffer.v1.GetLimitResponse
@@ -326,7 +384,7 @@ export type GetLimitResponse = Message<"coffer.v1.GetLimitResponse"> & {
  * Use `create(GetLimitResponseSchema)` to create a new message.
  */
 export const GetLimitResponseSchema: GenMessage<GetLimitResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 9);
+  messageDesc(file_coffer_v1_limit, 10);
 
 /**
  * @generated from message coffer.v1.ListLimitsRequest
@@ -350,7 +408,7 @@ export type ListLimitsRequest = Message<"coffer.v1.ListLimitsRequest"> & {
  * Use `create(ListLimitsRequestSchema)` to create a new message.
  */
 export const ListLimitsRequestSchema: GenMessage<ListLimitsRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 10);
+  messageDesc(file_coffer_v1_limit, 11);
 
 /**
  * @generated from message coffer.v1.ListLimitsResponse
@@ -374,7 +432,60 @@ export type ListLimitsResponse = Message<"coffer.v1.ListLimitsResponse"> & {
  * Use `create(ListLimitsResponseSchema)` to create a new message.
  */
 export const ListLimitsResponseSchema: GenMessage<ListLimitsResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 11);
+  messageDesc(file_coffer_v1_limit, 12);
+
+/**
+ * @generated from message coffer.v1.ListLimitExceptionsRequest
+ */
+export type ListLimitExceptionsRequest = Message<"coffer.v1.ListLimitExceptionsRequest"> & {
+  /**
+   * @generated from field: string limit = 1;
+   */
+  limit: string;
+
+  /**
+   * Maximum number of results, up to 1000. Defaults to 100.
+   *
+   * @generated from field: uint32 page_size = 2;
+   */
+  pageSize: number;
+
+  /**
+   * @generated from field: string page_token = 3;
+   */
+  pageToken: string;
+};
+
+/**
+ * Describes the message coffer.v1.ListLimitExceptionsRequest.
+ * Use `create(ListLimitExceptionsRequestSchema)` to create a new message.
+ */
+export const ListLimitExceptionsRequestSchema: GenMessage<ListLimitExceptionsRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_limit, 13);
+
+/**
+ * @generated from message coffer.v1.ListLimitExceptionsResponse
+ */
+export type ListLimitExceptionsResponse = Message<"coffer.v1.ListLimitExceptionsResponse"> & {
+  /**
+   * @generated from field: repeated coffer.v1.LimitException exceptions = 1;
+   */
+  exceptions: LimitException[];
+
+  /**
+   * Empty on the last page.
+   *
+   * @generated from field: string next_page_token = 2;
+   */
+  nextPageToken: string;
+};
+
+/**
+ * Describes the message coffer.v1.ListLimitExceptionsResponse.
+ * Use `create(ListLimitExceptionsResponseSchema)` to create a new message.
+ */
+export const ListLimitExceptionsResponseSchema: GenMessage<ListLimitExceptionsResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_limit, 14);
 
 /**
  * @generated from message coffer.v1.GetLimitUsageRequest
@@ -405,7 +516,7 @@ export type GetLimitUsageRequest = Message<"coffer.v1.GetLimitUsageRequest"> & {
  * Use `create(GetLimitUsageRequestSchema)` to create a new message.
  */
 export const GetLimitUsageRequestSchema: GenMessage<GetLimitUsageRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 12);
+  messageDesc(file_coffer_v1_limit, 15);
 
 /**
  * @generated from message coffer.v1.GetLimitUsageResponse
@@ -422,7 +533,7 @@ export type GetLimitUsageResponse = Message<"coffer.v1.GetLimitUsageResponse"> &
  * Use `create(GetLimitUsageResponseSchema)` to create a new message.
  */
 export const GetLimitUsageResponseSchema: GenMessage<GetLimitUsageResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_limit, 13);
+  messageDesc(file_coffer_v1_limit, 16);
 
 /**
  * LimitPeriod is how often a limit resets.
@@ -527,6 +638,16 @@ export const LimitService: GenService<{
     methodKind: "unary";
     input: typeof ListLimitsRequestSchema;
     output: typeof ListLimitsResponseSchema;
+  },
+  /**
+   * ListLimitExceptions lists all exceptions of a limit, ordered by subject. It includes those that have ended.
+   *
+   * @generated from rpc coffer.v1.LimitService.ListLimitExceptions
+   */
+  listLimitExceptions: {
+    methodKind: "unary";
+    input: typeof ListLimitExceptionsRequestSchema;
+    output: typeof ListLimitExceptionsResponseSchema;
   },
   /**
    * GetLimitUsage returns a subject's usage and remaining allowance in a period.

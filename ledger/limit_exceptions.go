@@ -1,0 +1,191 @@
+package ledger
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Bounds of exceptions.
+const (
+	// MaxExceptions is the number of exceptions that a limit or a code stores with its definition, and MaxExceptionBytes
+	// the total size of their attributes. A limit can have any number more; see [Limit.ExceptionRows].
+	MaxExceptions     = 256
+	MaxExceptionBytes = 64 << 10
+	// MaxExceptionChanges is the number of exceptions that one call can set. MaxExceptionBytes applies to them too.
+	MaxExceptionChanges = 1000
+)
+
+// Exception overrides a limit's maximum for one subject. Subject has the attributes in Limit.By, sorted.
+type Exception struct {
+	Subject []Attribute
+	Max     int64
+	// Ends, if not zero, is when the limit's own maximum applies again. It requires [Limit.ExceptionRows].
+	Ends time.Time
+}
+
+// EncodedSubject returns the subject in the form of [Use.Subject].
+func (e *Exception) EncodedSubject() string {
+	values := make([]string, len(e.Subject))
+	for i, a := range e.Subject {
+		values[i] = a.Value
+	}
+	return strings.Join(values, subjectSeparator)
+}
+
+// Active reports whether the exception applies at the given time.
+func (e *Exception) Active(now time.Time) bool { return e.Ends.IsZero() || now.Before(e.Ends) }
+
+// MaxOf returns the maximum for a subject, according to l.Exceptions.
+func (l *Limit) MaxOf(subject string) int64 {
+	if len(l.Exceptions) == 0 {
+		return l.Max
+	}
+	values := strings.Split(subject, subjectSeparator)
+	for i := range l.Exceptions {
+		if e := &l.Exceptions[i]; slices.EqualFunc(e.Subject, values, func(a Attribute, v string) bool { return a.Value == v }) {
+			return e.Max
+		}
+	}
+	return l.Max
+}
+
+// Folded returns a copy of the exceptions in the form in which l stores them: their ends are whole milliseconds, and if
+// l.Fold is set, their attribute values are folded.
+func (l *Limit) Folded(exceptions []Exception) []Exception {
+	out := slices.Clone(exceptions)
+	for i := range out {
+		e := &out[i]
+		e.Ends = e.Ends.Truncate(time.Millisecond)
+		if !l.Fold {
+			continue
+		}
+
+		e.Subject = slices.Clone(e.Subject)
+		for j, a := range e.Subject {
+			e.Subject[j].Value = fold(a.Value)
+		}
+	}
+	return out
+}
+
+// SetExceptions replaces the exceptions that have the same subjects. A negative maximum removes the exception.
+func (l *Limit) SetExceptions(exceptions []Exception) *Rejection {
+	if r := l.replaceExceptions(exceptions); r != nil {
+		return r
+	}
+	return l.checkExceptions()
+}
+
+// ChangeExceptions is like [Limit.SetExceptions], but sets l.ExceptionRows if the definition cannot store the result.
+func (l *Limit) ChangeExceptions(changes []Exception) *Rejection {
+	if r := l.replaceExceptions(changes); r != nil {
+		return r
+	}
+
+	l.ExceptionRows = l.NeedsExceptionRows()
+	return l.checkExceptions()
+}
+
+func (l *Limit) replaceExceptions(exceptions []Exception) *Rejection {
+	l.Exceptions = slices.Clone(l.Exceptions)
+	for _, e := range l.Folded(exceptions) {
+		if r := l.CheckSubject(e.Subject); r != nil {
+			return r
+		}
+		i := slices.IndexFunc(l.Exceptions, func(old Exception) bool { return slices.Equal(old.Subject, e.Subject) })
+		switch {
+		case i >= 0 && e.Max >= 0:
+			l.Exceptions[i] = e
+		case i >= 0:
+			l.Exceptions = slices.Delete(l.Exceptions, i, i+1)
+		case e.Max >= 0:
+			l.Exceptions = append(l.Exceptions, e)
+		}
+	}
+	return nil
+}
+
+// NeedsExceptionRows reports whether l has [Limit.ExceptionRows] set, or has exceptions that require it.
+func (l *Limit) NeedsExceptionRows() bool { return l.ExceptionRows || checkInline(l.Exceptions) != nil }
+
+// CheckSubject checks that subject has exactly the attributes in l.By, with valid values.
+func (l *Limit) CheckSubject(subject []Attribute) *Rejection {
+	if len(l.By) == 0 || !slices.EqualFunc(subject, l.By, func(a Attribute, name string) bool { return a.Name == name }) {
+		return Invalid("exceptions", Excerpt(canonicalAttributes(subject)), "a value for each of "+cmp.Or(strings.Join(l.By, ", "), "no attributes"), "is not a subject of limit "+l.Name)
+	}
+	return CheckAttributes(subject)
+}
+
+func (l *Limit) checkExceptions() *Rejection {
+	if !l.ExceptionRows {
+		if r := checkInline(l.Exceptions); r != nil {
+			return r
+		}
+	}
+
+	seen := map[string]bool{}
+	for _, e := range l.Exceptions {
+		if r := l.checkException(&e); r != nil {
+			return r
+		}
+
+		subject := canonicalAttributes(e.Subject)
+		if seen[subject] {
+			return Invalid("exceptions", Excerpt(subject), "one maximum for each subject", "is repeated")
+		}
+		seen[subject] = true
+	}
+	return nil
+}
+
+func (l *Limit) checkException(e *Exception) *Rejection {
+	if r := l.CheckSubject(e.Subject); r != nil {
+		return r
+	}
+	if e.Max < 0 || e.Max > MaxSum {
+		return Invalid("exceptions", itoa(e.Max), fmt.Sprintf("0 to %d", int64(MaxSum)), "is out of range")
+	}
+
+	// An end at the epoch would be stored as no end.
+	if !e.Ends.IsZero() && e.Ends.UTC().Year() < minAnchorYear {
+		return Invalid("exceptions.end_time", formatTime(e.Ends), "a time from the year "+itoa(minAnchorYear)+" on", "is out of range")
+	}
+	return nil
+}
+
+// checkInline rejects exceptions that a definition cannot store.
+func checkInline(exceptions []Exception) *Rejection {
+	for _, e := range exceptions {
+		if !e.Ends.IsZero() {
+			return Invalid("exceptions.end_time", formatTime(e.Ends), "unset", "is not supported by the exceptions of a code")
+		}
+	}
+	return checkExceptionsSize(exceptions, MaxExceptions)
+}
+
+// CheckExceptionChanges rejects more exceptions than one call can set.
+func CheckExceptionChanges(changes []Exception) *Rejection {
+	r := checkExceptionsSize(changes, MaxExceptionChanges)
+	if r != nil {
+		r.Instead = "set the exceptions in several calls"
+	}
+	return r
+}
+
+func checkExceptionsSize(exceptions []Exception, maxCount int) *Rejection {
+	if len(exceptions) > maxCount {
+		return Invalid("exceptions", fmt.Sprint(len(exceptions)), fmt.Sprint(maxCount), "exceeds the maximum count")
+	}
+
+	size := 0
+	for _, e := range exceptions {
+		size += len(canonicalAttributes(e.Subject))
+		if size > MaxExceptionBytes {
+			return Invalid("exceptions", fmt.Sprintf("%d bytes", size), fmt.Sprintf("%d bytes of attributes in total", MaxExceptionBytes), "exceeds the maximum size")
+		}
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+package limits
+
+import (
+	"bytes"
+	"context"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/exceptions"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// Change lists the fields for Update to modify. Nil fields are left unchanged.
+type Change struct {
+	Max          *int64
+	Paused       *bool
+	Starts, Ends *time.Time
+	// Exceptions replace existing exceptions with the same subjects. A negative maximum removes the exception.
+	Exceptions []ledger.Exception
+	// AlertPercents replaces all alerts.
+	AlertPercents *[]int
+}
+
+func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
+	if c.Max != nil {
+		l.Max = *c.Max
+	}
+	if c.Paused != nil {
+		l.Paused = *c.Paused
+	}
+	if c.Starts != nil {
+		l.Starts = *c.Starts
+	}
+	if c.Ends != nil {
+		l.Ends = *c.Ends
+	}
+	if c.AlertPercents != nil {
+		l.AlertPercents = *c.AlertPercents
+	}
+	return l.ChangeExceptions(c.Exceptions)
+}
+
+// Update modifies a limit. Existing holds are kept even if they exceed a lowered maximum. If a shared budget lists
+// the limit, the change and the result cover all regions combined; see [Sharing].
+func (s *Limits) Update(ctx context.Context, tenant, name string, c Change, by ledger.Caller) (l *ledger.Limit, err error) {
+	if len(c.Exceptions) > ledger.MaxExceptionChanges { // before they are read
+		return nil, ledger.CheckExceptionChanges(c.Exceptions)
+	}
+	return s.update(ctx, tenant, name, by, c.Exceptions, c.apply)
+}
+
+// update applies the function change to a limit. changes holds the exceptions that it sets.
+func (s *Limits) update(
+	ctx context.Context, tenant, name string, by ledger.Caller, changes []ledger.Exception, change func(*ledger.Limit) *ledger.Rejection,
+) (l *ledger.Limit, err error) {
+	sharedBudget, err := s.sharedBudget(ctx, tenant, name)
+	if err != nil {
+		return nil, err
+	}
+
+	err = s.approvals.Change(ctx, func(tx kv.Tx, _ kv.Attempt) (*approval.Request, func() error, error) {
+		var err error
+		if l, err = Find(tx.Get(s.keys.Limit(tenant, name)), tenant, name); err != nil {
+			return nil, nil, err
+		}
+		folded := l.Folded(changes)
+		if err := exceptions.Load(tx, s.keys, l, folded); err != nil {
+			return nil, nil, err
+		}
+		split, err := s.combineRegions(tx, sharedBudget, l)
+		if err != nil {
+			return nil, nil, err
+		}
+
+		old := *l
+		if r := change(l); r != nil {
+			return nil, nil, r
+		}
+		if err := s.check(tx, l, folded); err != nil {
+			return nil, nil, err
+		}
+		if bytes.Equal(schema.EncodeLimit(l), schema.EncodeLimit(&old)) {
+			return nil, nil, nil // no change
+		}
+		if err := s.checkBacklog(tx, sharedBudget, &old, l); err != nil {
+			return nil, nil, err
+		}
+		l.Version++
+
+		// A request cannot hold all exceptions of such a limit, so it holds those that change, removals included.
+		proposed := *l
+		if l.ExceptionRows {
+			proposed.Exceptions = folded
+		}
+		write := func() error { return exceptions.Put(tx, s.keys, &old, split(*l)) }
+		return changeRequest(tenant, name, by, &old, &proposed), write, nil
+	})
+	if err != nil {
+		return l, err
+	}
+	return s.withFirstExceptions(ctx, l)
+}
+
+// check validates a new or changed limit, and that the store's format allows it. changes holds the exceptions that the
+// call sets.
+func (s *Limits) check(r kv.Reader, l *ledger.Limit, changes []ledger.Exception) error {
+	if rejection := l.Check(); rejection != nil {
+		return rejection
+	}
+	if l.ExceptionRows {
+		if rejection := ledger.CheckExceptionChanges(changes); rejection != nil {
+			return rejection
+		}
+	}
+
+	if feature := l.Format6Feature(); feature != "" {
+		return s.db.Require(r, schema.Format6, feature)
+	}
+	if feature := l.Format3Feature(); feature != "" {
+		return s.db.Require(r, schema.Format3, feature)
+	}
+	return nil
+}
+
+// Redo applies the limit change stored in an approved request.
+func (s *Limits) Redo(ctx context.Context, r *approval.Request) error {
+	name, by := r.Command.ID, r.Command.By
+	if r.Change == nil {
+		return s.Delete(ctx, r.Tenant, name, by)
+	}
+
+	next, err := schema.DecodeLimit(r.Tenant, name, r.Change)
+	if err != nil {
+		return err
+	}
+
+	if r.Subject == 0 { // Subject is the version of the limit to change, and 0 for a new limit
+		_, _, err = s.Create(ctx, next, by)
+		return err
+	}
+	_, err = s.update(ctx, r.Tenant, name, by, next.Exceptions, func(l *ledger.Limit) *ledger.Rejection { return applyProposal(l, next) })
+	return err
+}
+
+// applyProposal changes l to the limit that a request proposes.
+func applyProposal(l, proposed *ledger.Limit) *ledger.Rejection {
+	current := *l
+	*l = *proposed
+	l.Created, l.Version = current.Created, current.Version
+
+	proposesAllExceptions := !proposed.ExceptionRows && !current.ExceptionRows
+	if proposesAllExceptions {
+		return nil
+	}
+
+	l.Exceptions, l.ExceptionRows = current.Exceptions, current.ExceptionRows
+	return l.ChangeExceptions(proposed.Exceptions)
+}

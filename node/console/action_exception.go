@@ -1,0 +1,153 @@
+package console
+
+import (
+	"time"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// subjectFields returns a field for each attribute of a limit, with the given values.
+func subjectFields(l *cofferv1.Limit, values map[string]string) (fields []field) {
+	for _, name := range l.GetBy() {
+		fields = append(fields, field{Name: "by." + name, Label: capitalize(name), Value: values[name], Max: maxIDBytes})
+	}
+	return fields
+}
+
+// subjectArg returns the subject that the form names.
+func (v *visit) subjectArg(l *cofferv1.Limit) (map[string]string, error) {
+	if len(l.GetBy()) == 0 {
+		return nil, formError("Limit " + l.GetLimit() + " counts all orders together, so it has no exceptions.")
+	}
+
+	subject := map[string]string{}
+	for _, name := range l.GetBy() {
+		subject[name] = v.arg("by." + name)
+		if subject[name] == "" {
+			return nil, formError("Enter a value for " + name + ".")
+		}
+	}
+	return subject, nil
+}
+
+// exceptionArg returns the exception that the form sets.
+func (v *visit) exceptionArg(l *cofferv1.Limit) (e *cofferv1.LimitException, err error) {
+	e = &cofferv1.LimitException{}
+	if e.Attributes, err = v.subjectArg(l); err != nil {
+		return nil, err
+	}
+	if e.Max, err = v.maxArg(l.GetCurrency()); err != nil {
+		return nil, err
+	}
+	if e.EndTime, err = v.timeArg("until"); err != nil {
+		return nil, err
+	}
+
+	if e.EndTime != nil && !e.EndTime.AsTime().After(v.now) {
+		return nil, formError("The end is in the past. Enter a later one, or leave it empty.")
+	}
+	return e, nil
+}
+
+// describeException adds to form how a subject's maximum changes to the given one.
+func (v *visit) describeException(form *confirmation, l *cofferv1.Limit, subject map[string]string, maximum int64) error {
+	res, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: l.GetLimit(), Attributes: subject})
+	if err != nil {
+		return err
+	}
+
+	u, currency := res.GetUsage(), l.GetCurrency()
+	used := u.GetMax() - u.GetLeft()
+	form.Summary = []labeledText{{"For", subjectText(l, subject)}}
+	form.Changes = []change{
+		{"Maximum", limitAmount(u.GetMax(), currency), limitAmount(maximum, currency)},
+		{"Left", limitAmount(max(0, u.GetLeft()), currency), limitAmount(max(0, maximum-used), currency)},
+	}
+	return nil
+}
+
+func (v *visit) confirmSetException() (*confirmation, error) {
+	form, l, err := v.limitForm("Set", "update")
+	if err != nil {
+		return nil, err
+	}
+
+	maximum, flag := field{Name: "max", Label: "Maximum number of uses", Max: 30}, " --uses USES"
+	if currency := l.GetCurrency(); currency != "" {
+		maximum.Label, flag = "Maximum in "+currency, " --amount AMOUNT"
+	}
+
+	form.Title, form.Button = "Set an exception to limit "+l.GetLimit(), "Set exception"
+	form.Text += " An exception replaces that maximum in every period, until it ends."
+	form.CLI += flag + " --for NAME=VALUE"
+	form.Fields = append(subjectFields(l, nil), maximum,
+		field{Name: "until", Label: "Ends", Hint: "Time in " + v.Zone() + ". Empty: never", Kind: "datetime-local", Optional: true},
+		field{Name: "zone", Value: v.Zone(), Hidden: true},
+	)
+	v.restoreValues(form.Fields)
+
+	return v.withTwoSteps(form, func() error {
+		e, err := v.exceptionArg(l)
+		if err != nil {
+			return err
+		}
+		if err := v.describeException(form, l, e.GetAttributes(), e.GetMax()); err != nil {
+			return err
+		}
+
+		ends := "never"
+		if e.GetEndTime() != nil {
+			ends = e.GetEndTime().AsTime().In(v.zone).Format(time.DateOnly + " 15:04 MST")
+		}
+		form.Summary = append(form.Summary, labeledText{"Ends", ends})
+		return nil
+	}), nil
+}
+
+func (v *visit) setException() (string, error) {
+	_, l, err := v.limitForm("", "update")
+	if err != nil {
+		return "", err
+	}
+
+	e, err := v.exceptionArg(l)
+	if err != nil {
+		return "", err
+	}
+	return v.updateLimit(&cofferv1.UpdateLimitRequest{Exceptions: []*cofferv1.LimitException{e}}, "limit", l.GetLimit())
+}
+
+func (v *visit) confirmRemoveException() (*confirmation, error) {
+	form, l, err := v.limitForm("Remove", "update")
+	if err != nil {
+		return nil, err
+	}
+
+	form.Title, form.Button = "Remove an exception from limit "+l.GetLimit(), "Remove exception"
+	form.Text += " That maximum applies again at once."
+	form.CLI += " --for NAME=VALUE --remove"
+	form.Fields = subjectFields(l, nil)
+	v.restoreValues(form.Fields)
+
+	return v.withTwoSteps(form, func() error {
+		subject, err := v.subjectArg(l)
+		if err != nil {
+			return err
+		}
+		return v.describeException(form, l, subject, l.GetMax())
+	}), nil
+}
+
+func (v *visit) removeException() (string, error) {
+	_, l, err := v.limitForm("", "update")
+	if err != nil {
+		return "", err
+	}
+
+	subject, err := v.subjectArg(l)
+	if err != nil {
+		return "", err
+	}
+	removal := &cofferv1.LimitException{Attributes: subject, Max: -1}
+	return v.updateLimit(&cofferv1.UpdateLimitRequest{Exceptions: []*cofferv1.LimitException{removal}}, "limit", l.GetLimit())
+}
