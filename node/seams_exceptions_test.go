@@ -16,12 +16,12 @@ import (
 func capsOf(first, end int) *cofferv1.UpdateLimitRequest {
 	req := &cofferv1.UpdateLimitRequest{Limit: "each"}
 	for n := first; n < end; n++ {
-		req.Exceptions = append(req.Exceptions, &cofferv1.LimitException{Attributes: customerNumber(n), Max: int64(1000 + n)})
+		req.Exceptions = append(req.Exceptions, &cofferv1.LimitException{Attributes: cappedCustomer(n), Max: int64(1000 + n)})
 	}
 	return req
 }
 
-func customerNumber(n int) map[string]string {
+func cappedCustomer(n int) map[string]string {
 	return map[string]string{"customer": fmt.Sprint("c", n)}
 }
 
@@ -59,7 +59,7 @@ func TestManyExceptionsReachEveryRegion(t *testing.T) {
 	passes(eu, us)
 	us.wantCaps(900)
 	eu.confirmedBy(eu.changeLimit(capsOf(900, 1200)).GetRegions(), "us", "")
-	if left := us.left("each", customerNumber(1199)); left != 2199 {
+	if left := us.left("each", cappedCustomer(1199)); left != 2199 {
 		t.Errorf("the last customer has %d left, want 2199", left)
 	}
 }
@@ -69,7 +69,7 @@ func TestExceptionEndsInEveryRegion(t *testing.T) {
 	eu, us := regionsWithCaps(t)
 	wantLeft := func(want int64) {
 		t.Helper()
-		if left := us.left("each", customerNumber(0)); left != want {
+		if left := us.left("each", cappedCustomer(0)); left != want {
 			t.Errorf("%d are left, want %d", left, want)
 		}
 	}

@@ -263,7 +263,7 @@ func (b *browser) login(token, to string) *page {
 
 var (
 	asked  = regexp.MustCompile(`(?s)<form class="ask" method="(\w+)" action="([^"]*)">(.*?)</form>`)
-	filled = regexp.MustCompile(`name="(\w+)" value="([^"]*)"`)
+	filled = regexp.MustCompile(`name="([\w.]+)" value="([^"]*)"`)
 )
 
 // fill fills in and submits the page's form, including any preview step.
