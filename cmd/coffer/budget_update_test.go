@@ -73,6 +73,7 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"job reclaim charged":                             "delivered",
 		"job hold new --wallet acme --amount 5":           "held",
 		"job settle held --amount 7":                      "7",
+		"job extend held --ttl 1h":                        "after",
 		"job release held":                                "after",
 		"budget fund SPRING --amount 11":                  "111.00",
 		"budget defund SPRING --amount 11":                "89.00",

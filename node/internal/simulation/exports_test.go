@@ -64,7 +64,7 @@ func (a *agent) checkExportsAt(cutoff time.Time) {
 		spent[r["budget"]] += r.amount("committed") - r.amount("reversed")
 	}
 	for _, r := range export(cofferv1.ExportDataset_EXPORT_DATASET_REPORT) {
-		if closing[r["budget"]] = r.amount("closing"); r.amount("opening")+r.amount("funded")-r.amount("spent")+r.amount("refunded")-r.amount("expired") != r.amount("closing") {
+		if closing[r["budget"]] += r.amount("closing"); r.amount("opening")+r.amount("funded")-r.amount("spent")+r.amount("refunded")-r.amount("expired") != r.amount("closing") {
 			a.fail("exports", "the roll-forward %v does not add up", r)
 		}
 	}

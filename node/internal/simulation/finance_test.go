@@ -17,15 +17,15 @@ func (a *agent) checkFinance(cutoff time.Time, export func(cofferv1.ExportDatase
 	got, want := map[string]int64{}, map[string]int64{}
 	for _, r := range export(cofferv1.ExportDataset_EXPORT_DATASET_REPORT) {
 		name, net := r["budget"], r.amount("spent")-r.amount("refunded")
-		want["shares of "+name] = net
+		want["shares of "+name] += net // a wallet that has become a gift card has two rows
 		if r["kind"] != "PROMOTION" {
-			want["grants of "+name] = net
+			want["grants of "+name] += net
 		}
 		for account, debit := range map[string]int64{
 			"imported": r.amount("imported"), "funded": r.amount("funded"), "spent": -r.amount("spent"),
 			"refunded": r.amount("refunded"), "expired": -r.amount("expired"), "balance": -r.amount("closing"),
 		} {
-			want[account+" of "+name] = debit
+			want[account+" of "+name] += debit
 		}
 	}
 	for _, r := range export(cofferv1.ExportDataset_EXPORT_DATASET_SHARES) {
