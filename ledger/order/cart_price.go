@@ -32,7 +32,7 @@ func (c cart) findRoom() (room int64, _ *ledger.Rejection) {
 		return 0, r
 	}
 
-	received, _ := h.Received(request.Currency, c.order.Benefits)
+	received, known := h.Received(request.Currency, c.order.Benefits)
 	fixed, paidUpTo := c.leastBenefits()
 
 	total := *request.Total
@@ -42,6 +42,11 @@ func (c cart) findRoom() (room int64, _ *ledger.Rejection) {
 			Currency: request.Currency, Requested: total, Available: least,
 			Message: "is " + money.Text(least-total, request.Currency) + " less than the order's benefits and payments",
 		}
+	}
+
+	// A gift card would pay again what a payment of an unknown amount has paid, unless the caller caps it.
+	if !known && request.UpToTotal == 0 {
+		return paidUpTo, nil
 	}
 	return total - received - fixed, nil
 }
