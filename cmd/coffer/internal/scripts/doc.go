@@ -3,8 +3,8 @@
 //
 // A script is a sequence of steps in the format of github.com/cockroachdb/datadriven: command lines, "----", the
 // expected result, and a blank line. The lines go through the real command line to the real API, on a store in memory.
-// Time starts at 2030-01-01T00:00:00Z, and passes only when the script says so. The caller is anonymous, so a script
-// cannot use approvals.
+// Time starts at 2030-01-01T00:00:00Z, and passes only when the script says so. The caller is anonymous, unless
+// a line names a person.
 //
 // # Results
 //
@@ -27,6 +27,7 @@
 //	replay                        starts a step that prints only what it asks for, as explorers write it
 //	quote FILE LINE=MINOR[/UNITS] writes a quote with any number of lines
 //	file FILE 'TEXT'              writes any other file
+//	as ana|ben|cy COMMAND         runs a command as an operator and approver, as approvals require
 //	repeat N COMMAND              runs a command with {n} from 1 to N
 //	meanwhile COMMAND             runs a command after the first transaction of the line above
 //	wait DURATION                 is like "clock advance", but no scanner runs

@@ -43,6 +43,8 @@ type node struct {
 	// result is what the last step has printed, and detail how much it prints.
 	result string
 	detail detail
+	// person sends the current command, unless it is empty.
+	person string
 	// interlude, if not nil, runs after the next transaction.
 	interlude func()
 }

@@ -53,6 +53,9 @@ func describeRejection(d *cofferv1.ErrorDetail) string {
 // describe returns the lines that summarize an accepted response.
 func describe(response proto.Message) []string {
 	switch r := response.(type) {
+	case *cofferv1.ApproveResponse:
+		return marked("request "+short(r.GetApproval().GetState()), r)
+
 	case interface{ GetOrder() *cofferv1.Order }:
 		return marked(describeOrder(r.GetOrder())+describeBill(r.GetOrder()), r.GetOrder(), r.GetOrder().GetRefund())
 

@@ -89,7 +89,8 @@ func (n *node) send(args []string) (exchange, error) {
 
 	others := slices.Delete(calls, i, i+1)
 	standsAlone := !slices.ContainsFunc(others, func(o exchange) bool { return !o.isLookup() })
-	if n == n.script.nodes[0] && standsAlone && x.spec.StreamType == connect.StreamTypeUnary {
+	canResend := standsAlone && n.person == "" && x.spec.StreamType == connect.StreamTypeUnary
+	if n == n.script.nodes[0] && canResend {
 		n.script.sent[key] = x
 	}
 	return x, nil

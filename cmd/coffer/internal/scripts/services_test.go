@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"sync"
 	"time"
 
 	"connectrpc.com/connect/v2"
@@ -40,6 +41,8 @@ type services struct {
 	chain  executors.Chain
 	api    *rpc.Server
 	client *connect.Client
+	// staff returns the server for commands that a person sends, which few scripts need.
+	staff func() (*staff, error)
 
 	work   *scan.Work
 	expiry *scan.Expiry
@@ -70,14 +73,17 @@ func (s *services) openAPI(registered *payments.Payments) (err error) {
 	config := rpc.DefaultConfig()
 	config.DefaultTenant, config.Reflection = tenant, false
 
-	s.api, err = rpc.NewServer(config, rpc.Deps{
+	deps := rpc.Deps{
 		Executor: s.chain.Internal, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
 		Limits: st.Limits, Approvals: st.Approvals, Cases: st.Cases, Orders: st.Reconciler, Reports: st.Reports(),
 		Facts: s.chain.Facts, FactLists: st.Jobs, Payments: registered, PaymentStore: st.Jobs, Queue: st.Jobs,
 		Coupons: st.Coupons, CodeChecker: st, Imports: st, Privacy: st.Privacy,
 		Status:    func(context.Context) rpc.Status { return rpc.Status{} },
 		TestClock: s, Outermost: s.intercept, Log: zerolog.Nop(),
-	})
+	}
+	s.staff = sync.OnceValues(func() (*staff, error) { return openStaff(config, deps) })
+
+	s.api, err = rpc.NewServer(config, deps)
 	if err == nil {
 		s.client = s.api.InProcess()
 	}
@@ -118,7 +124,16 @@ func (s *services) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Re
 // RoundTrip serves a request of the command line without a network.
 func (s *services) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := httptest.NewRecorder()
-	s.api.ServeHTTP(w, r)
+	if s.current.person == "" {
+		s.api.ServeHTTP(w, r)
+		return w.Result(), nil
+	}
+
+	staff, err := s.staff()
+	if err != nil {
+		return nil, err
+	}
+	staff.serve(s.current.person, w, r)
 	return w.Result(), nil
 }
 

@@ -146,7 +146,7 @@ func (n *node) readCost(key ledger.OrderKey) (cost, held int64, _ error) {
 }
 
 // redemptionsArePaid checks that for each accepted redemption, the campaign has paid what the wallet was granted. It
-// leaves out refunds of redemptions, which take no credits back.
+// leaves refunds and voids to the wallet explorer.
 func redemptionsArePaid(n *node, history []exchange) error {
 	for _, x := range history {
 		response, redeemed := x.response.(*cofferv1.RedeemCodeResponse)

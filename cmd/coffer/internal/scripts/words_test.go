@@ -22,6 +22,7 @@ import (
 
 // words holds the commands that only scripts have; see the package comment.
 var words = map[string]func(n *node, args []string) error{
+	"as":       runAs,
 	"balances": showBalances,
 	"cases":    showCases,
 	"events":   showEvents,
