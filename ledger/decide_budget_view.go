@@ -62,6 +62,7 @@ type BudgetReceipt struct {
 	// undo has restored expired credits.
 	Expired int64
 	Voids   GrantVoids
+	Refunds GrantRefunds
 	// Actor is the sender of the command; see [Entry.Actor].
 	Actor string
 }

@@ -58,7 +58,7 @@ func decideOnGrants(v *BudgetView, c *Command) BudgetDecision {
 	case v.Budget.Kind != KindWallet:
 		return BudgetDecision{Rejection: notAWallet(v.Budget)}
 	case c.Op == OpVoidGrant:
-		return v.credits().void(v, c)
+		return voidOrClaim(v, c)
 	case c.Op == OpUndoVoid:
 		return undoVoid(v, c)
 	case v.Budget.State == BudgetClosed:

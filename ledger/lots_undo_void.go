@@ -18,6 +18,10 @@ type GrantVoids struct {
 
 // undoVoid gives back what a grant's whole void took, or an amount of what its partial voids took.
 func undoVoid(v *BudgetView, c *Command) BudgetDecision {
+	if r := checkStillPaid(v, c); r != nil {
+		return BudgetDecision{Rejection: r}
+	}
+
 	w := v.beginWallet(c)
 	target := w.findGrant(v, c.Terms.Name)
 

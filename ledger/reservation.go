@@ -74,7 +74,9 @@ type Attempt struct {
 	// UnpaidParts holds the partial settlements before Unpaid. It requires store format 6.
 	UnpaidParts []UnpaidSettlement
 	// Charge records which of a wallet's credits pay for the attempt, or is nil. It requires store format 5.
-	Charge      *lots.Charge
+	Charge *lots.Charge
+	// Grant is the grant that a redemption has paid for, or nil. It requires store format 6.
+	Grant       *RedeemedGrant
 	Correlation string
 	// Attributes and Uses determine how the attempt counts against limits.
 	Attributes []Attribute

@@ -50,7 +50,7 @@ type batch struct {
 	codeSteps []ledger.Reply
 	// applying is set while a decision is being applied. A failure during that time must abort the attempt.
 	applying bool
-	// owesGrant has the same effect between the payment and the grant of a redemption.
+	// owesGrant has the same effect while only one side of a redemption has moved.
 	owesGrant bool
 	// continuing is set after a decision with [ledger.Decision.Continues], until its command ends.
 	continuing bool
@@ -101,6 +101,8 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 		out.Err = b.leader.StaleTerm(c.Term)
 		return nil
 	}
+	c = b.afterReturn(c)
+
 	switch {
 	case c.Op == ledger.OpFund && c.Replacement() != nil:
 		err = b.runReplacement(c, out)
@@ -108,6 +110,8 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 		err = b.runBudget(c, out)
 	case c.Op.OnOrder():
 		err = b.runWholeOrder(c, out)
+	case c.Grant != nil && c.Op == ledger.OpReverse:
+		err = b.runReturn(c, out)
 	case c.Grant != nil:
 		err = b.runRedemption(c, out)
 	default:

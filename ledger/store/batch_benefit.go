@@ -92,6 +92,7 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 			}
 			if err = b.finalizeDecision(c, v, &d); err == nil {
 				b.write(c, row, bucket, sink, &d, out)
+				err = b.moveCredits(c, &d)
 			}
 			merged.Settle(d.Attempt, b.actor(c))
 			if err == nil && d.Continues {
@@ -117,6 +118,9 @@ func (b *batch) continueCommand(c *ledger.Command, row *rows.Row, fence uint64, 
 // finalizeDecision applies approval rules and format checks to a decision, adds details to its rejection, and updates
 // its cases.
 func (b *batch) finalizeDecision(c *ledger.Command, v *ledger.View, d *ledger.Decision) error {
+	if _, err := b.planCredits(c, d); err != nil {
+		return err
+	}
 	if !b.continuing {
 		if err := b.review.AdmitBenefit(c, v, d); err != nil {
 			return err

@@ -127,6 +127,9 @@ func (b *batch) applyBudget(c *ledger.Command, d *ledger.BudgetDecision) error {
 		d.Receipt.Actor = b.actor(c)
 		b.rows.Receipt(c.Budget.Tenant, c.ID).Set(d.Receipt)
 	}
+	if !d.Result.Replayed {
+		b.linkRedemption(c)
+	}
 	if c.Op == ledger.OpFund || c.Op == ledger.OpDefund {
 		b.s.Regions.RecordTransfer(b.tx, b.now, c, d.Result.Replayed)
 	}

@@ -58,6 +58,10 @@ func (b *batch) loadWorkload(w *workload) (err error) {
 	if b.rows.HasOrders() { // the remembered carts may have been wrong
 		withCodes = b.predictCodes(bucketIDs, withCodes, b.storedCart)
 	}
+	voids, err := b.loadRedeemedGrants(cmds)
+	if err != nil {
+		return err
+	}
 	b.prefetchHeldWallets(cmds)
 	if err := b.takeWallets(); err != nil {
 		return err
@@ -68,7 +72,7 @@ func (b *batch) loadWorkload(w *workload) (err error) {
 	if err := b.prefetchUsage(bucketIDs, cmds, withCodes); err != nil {
 		return err
 	}
-	if err := b.prefetchLots(cmds); err != nil {
+	if err := b.prefetchLots(append(slices.Clip(cmds), voids...)); err != nil {
 		return err
 	}
 	return b.usage.PrefetchDeferred()

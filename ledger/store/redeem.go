@@ -15,11 +15,12 @@ import (
 // Redemption returns the command that uses a coupon code once, has its budget spend the amount of fund, and grants that
 // to a wallet, in one transaction. The command's result is that of the budget's commit.
 //
-// After APPROVAL_REQUIRED the budget has paid, and the grant follows with the approval. A refusal of the code is recorded
-// like that of any reserve. After any other rejection nothing is spent.
+// After APPROVAL_REQUIRED the budget has paid, and the grant follows with the approval. If the request ends without it, the
+// money and the use return. A refusal of the code is recorded like that of any reserve. After any other rejection nothing
+// is spent.
 func (s *Store) Redemption(code string, attributes []ledger.Attribute, fund ledger.Command) (ledger.Command, *ledger.Rejection) {
-	sum, terms := sha256.Sum256([]byte(fund.ID)), *cmp.Or(fund.Terms, &ledger.Terms{})
-	terms.PaidBy = fmt.Sprintf("redemption-%x", sum[:12])
+	terms := *cmp.Or(fund.Terms, &ledger.Terms{})
+	terms.PaidBy = redemptionOrder(fund.ID)
 	fund.Terms = &terms
 	fund = fund.Normalize()
 
@@ -32,6 +33,15 @@ func (s *Store) Redemption(code string, attributes []ledger.Attribute, fund ledg
 	return reserve, cmp.Or(reserve.Validate(), s.checkGuesser(reserve))
 }
 
+// redemptionPrefix begins the ID of each order that pays for a grant.
+const redemptionPrefix = "redemption-"
+
+// redemptionOrder returns the ID of the order that pays for the grant with the given key.
+func redemptionOrder(key string) string {
+	sum := sha256.Sum256([]byte(key))
+	return fmt.Sprintf("%s%x", redemptionPrefix, sum[:12])
+}
+
 // RedeemCode runs a [Store.Redemption] in a batch of its own.
 func (s *Store) RedeemCode(ctx context.Context, code string, attributes []ledger.Attribute, fund ledger.Command) (ledger.Result, error) {
 	c, r := s.Redemption(code, attributes, fund)
@@ -41,10 +51,14 @@ func (s *Store) RedeemCode(ctx context.Context, code string, attributes []ledger
 	if err := s.IdentifyCode(ctx, &c); err != nil {
 		return ledger.Result{}, err
 	}
+	return s.applyAlone(ctx, &c)
+}
 
+// applyAlone runs a command in a batch of its own, in whichever buckets it needs.
+func (s *Store) applyAlone(ctx context.Context, c *ledger.Command) (ledger.Result, error) {
 	var at []ledger.BucketID
 	for { // each turn adds one of the budget's buckets
-		out, err := s.Apply(ctx, at, []*ledger.Command{&c})
+		out, err := s.Apply(ctx, at, []*ledger.Command{c})
 		if err != nil {
 			return ledger.Result{}, err
 		}
@@ -90,6 +104,14 @@ func (b *batch) runRedemption(c *ledger.Command, out *Applied) error {
 	}
 
 	paid := out.Result
+	if res := b.rows.Reservation(c.Key); mayPayAgain(res) {
+		err := b.payAgain(c, standingReturn(res), out)
+		if err != nil || out.Err != nil || out.Reroute != nil {
+			return err
+		}
+		paid.Replayed = false
+	}
+
 	out.Result = ledger.Result{}
 	b.owesGrant = !paid.Replayed
 
@@ -131,5 +153,5 @@ func (b *batch) checkGrant(grant *ledger.Command, payer *ledger.Budget) error {
 		addCurrency(d.Rejection, v.Budget)
 		return d.Rejection
 	}
-	return nil
+	return b.review.CheckBudget(grant, &v, &d)
 }

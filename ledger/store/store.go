@@ -140,6 +140,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	s.Reconciler.UseArchive(s.Views)
 	s.Jobs.UseArchive(s.Views)
 	s.Lists, s.Limits, s.Approvals = lists.New(database, s.Views, s.Outbox, s.Calls), limits.New(database, approvalStore), approvalStore
+	s.Approvals.OnEnd(s.returnRedemptions)
 	s.Regions = regions.New(database, caseStore, s.Views, s.Limits)
 	s.Coupons = coupons.New(database, s.Limits, func() (bool, time.Duration) { return false, s.RoundTrip() })
 	s.Coupons.UseApprovals(approvalStore)

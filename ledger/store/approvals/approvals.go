@@ -7,12 +7,10 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
-	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // Approvals stores the approval requests and policies of all tenants. It is safe for concurrent use.
@@ -20,6 +18,8 @@ type Approvals struct {
 	db    *db.DB
 	keys  *schema.Keys
 	cases *cases.Cases
+	// release is nil until [Approvals.OnEnd] sets it.
+	release func(context.Context, []approval.Request) error
 }
 
 // New returns an Approvals backed by d.
@@ -70,6 +70,9 @@ func (s *Approvals) Put(tx kv.Tx, now time.Time, old, r *approval.Request) error
 		}
 	}
 	schema.Approvals.Put(s.keys, tx, old, r)
+	if err := s.queueRelease(tx, now, old, r); err != nil {
+		return err
+	}
 	if !r.Budget.IsZero() {
 		latestAction := r.Story[len(r.Story)-1]
 		tx.Set(s.keys.Note(&ledger.Noted{Budget: r.Budget, What: noteTypes[latestAction.Act], About: r.ID, At: latestAction.At}), nil)
@@ -194,30 +197,11 @@ func (s *Approvals) Vote(ctx context.Context, tenant, id string, v *approval.Vot
 		request, err = s.find(tx, tenant, id)
 		return err
 	})
-	return request, err
-}
 
-// Expire closes the cases of up to n expired requests of a tenant. It handles due entries of jobs.LaneApprovals.
-func (s *Approvals) Expire(ctx context.Context, tenant string, n int) (expired int, err error) {
-	now := s.db.Now()
-	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		rows, _, err := tx.Range(s.keys.DueBy(schema.LaneApproval, work.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: n}).Wait()
-		if err != nil {
-			return err
-		}
-		requests, err := schema.Approvals.ResolveAll(s.keys, tx, rows)
-		if err != nil {
-			return err
-		}
-		var open []casefile.Case
-		for i, row := range rows {
-			tx.Clear(row.Key)
-			open = append(open, requests[i].Cases()...)
-		}
-		expired = len(rows)
-		return s.cases.Change(tx, now, open, nil, "the request has expired")
-	})
-	return expired, err
+	if err == nil && v.Rejects && payingOrder(request) != "" {
+		_, _ = s.Expire(ctx, tenant, maxReleasedByVote) // the vote stands if this fails, and the scanner tries again
+	}
+	return request, err
 }
 
 // List returns a page of a tenant's requests with status st, ordered by expiry time. If st is zero, it lists all

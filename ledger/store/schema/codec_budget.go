@@ -39,6 +39,7 @@ const budgetBecameCard tag = 10
 const (
 	receiptNextEnds tag = iota + 20
 	receiptVoids
+	receiptRefunds
 )
 
 func (e *enc) alert(t tag, p *ledger.Policy) {
@@ -364,6 +365,7 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 	e.mark(budgetByOrder, r.Epoch.ByOrder)
 	e.nextEnds(receiptNextEnds, r.Plans)
 	e.voids(r)
+	e.grantRefunds(&r.Refunds)
 	return e
 }
 
@@ -409,6 +411,7 @@ func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error)
 	r.Epoch.ByOrder = d.mark(budgetByOrder)
 	d.nextEnds(receiptNextEnds, r.Plans)
 	d.voids(r)
+	d.grantRefunds(&r.Refunds)
 	return r, d.end()
 }
 

@@ -64,6 +64,7 @@ const (
 	reservationUnpaid
 	reservationVoided
 	reservationUnpaidParts
+	reservationGrant
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {

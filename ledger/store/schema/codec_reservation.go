@@ -64,6 +64,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	e.unpaid(r)
 	e.voided(r)
 	e.unpaidParts(r)
+	e.redeemedGrant(r)
 	return e
 }
 
@@ -179,6 +180,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	d.unpaid(r)
 	d.voided(r)
 	d.unpaidParts(r)
+	d.redeemedGrant(r)
 	return d.end()
 }
 

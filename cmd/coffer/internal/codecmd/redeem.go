@@ -31,7 +31,9 @@ func (codeRedeem) Help() string {
 it as a free grant named after --key. A refusal is final for that key.
 
 If the grant needs approval, the budget pays at once and the credits follow with the approval.
-To take a redemption back, void the grant and refund the order.
+If the request is denied or expires, the money and the use return.
+
+To take a redemption back, refund its order. That takes back as many credits.
 
 Example:
   coffer code redeem MEETUP20 --wallet acme --customer c-17 --amount 20 --key meetup-c-17`

@@ -70,7 +70,7 @@ func (s *Desk) putRequest(cur, next *approval.Request) error {
 // AdmitBenefit handles the approval of a command on a benefit. d is the command's decision in the view v. It returns a
 // rejection if approval is missing, or an engine error.
 func (s *Desk) AdmitBenefit(c *ledger.Command, v *ledger.View, d *ledger.Decision) error {
-	if !c.Approvable() || d.Rejection != nil || d.Result.Replayed {
+	if !c.Approvable() || d.Rejection != nil || d.Result.Replayed || c == s.Exempt {
 		return s.closeRequest(c, d.Rejection, d.Result.Void)
 	}
 	outcome := &d.Result.Outcome
@@ -131,6 +131,9 @@ func (s *Desk) admit(c *ledger.Command, budget *ledger.Budget, targetVersion uin
 		return err
 	}
 	next, rej := approval.AdmitValue(s.now, p, cur, proposed, sums.value)
+	if s.probing {
+		return refusal(rej)
+	}
 	if s.DryRun {
 		return s.foresee(cmp.Or(next, cur), rej)
 	}
@@ -152,6 +155,34 @@ func (s *Desk) admit(c *ledger.Command, budget *ledger.Budget, targetVersion uin
 	approved := cur != nil && cur.Status(s.now) == approval.Approved && bytes.Equal(cur.Command.Canonical(), c.Canonical())
 	s.record(&sums, approved)
 	return nil
+}
+
+// CheckBudget returns the rejection of AdmitBudget for an accepted decision, unless the command would only have to wait.
+// It changes nothing.
+func (s *Desk) CheckBudget(c *ledger.Command, v *ledger.BudgetView, d *ledger.BudgetDecision) error {
+	s.probing = true
+	defer func() { s.probing = false }()
+	return s.AdmitBudget(c, v, d)
+}
+
+func refusal(rej *ledger.Rejection) error {
+	if rej == nil || rej.Code == ledger.ApprovalRequired {
+		return nil
+	}
+	return rej
+}
+
+// Waiting returns the command that waits for approval under the key of c, or nil.
+func (s *Desk) Waiting(c *ledger.Command) (*ledger.Command, error) {
+	r, err := s.loadRequest(requestOf(c))
+	if err != nil || r == nil {
+		return nil, err
+	}
+
+	if status := r.Status(s.now); status != approval.Open && status != approval.Approved {
+		return nil, nil
+	}
+	return &r.Command, nil
 }
 
 // foresee lets a dry run continue past missing approvals, and notes how many the request r lacks.

@@ -29,8 +29,10 @@ type Desk struct {
 	Missing int
 	// Applying is set while a request is being written. A panic during that time must abort the attempt.
 	Applying bool
-	// Exempt is the half of a replacement that needs no approval, because the other half makes up for it.
+	// Exempt is a command that needs no approval, because it follows from another, such as the void of a replacement.
 	Exempt *ledger.Command
+	// probing is set during CheckBudget.
+	probing bool
 
 	tx           kv.Tx
 	now          time.Time

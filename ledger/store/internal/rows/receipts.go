@@ -32,6 +32,14 @@ func (s *Rows) prefetchReceipts(c *ledger.Command) {
 	}
 }
 
+// LoadReceipts reads the receipts of budget commands that follow from those of the batch.
+func (s *Rows) LoadReceipts(cmds []*ledger.Command) error {
+	for _, c := range cmds {
+		s.prefetchReceipts(c)
+	}
+	return s.loadReceipts()
+}
+
 func (s *Rows) prefetchReceipt(tenant, id, callerKey string) {
 	s.receipts.Get(receiptID{tenant, id}, func() *Receipt {
 		r := &Receipt{}

@@ -1,0 +1,80 @@
+package ledger
+
+// A redemption is an order with which a campaign pays for a grant. A refund of the order takes back as many credits.
+// Callers may also void the grant, before or after the refund, so the wallet loses the larger of the two amounts.
+
+// RedeemedGrant names the grant that a redemption has paid for.
+type RedeemedGrant struct {
+	Wallet BudgetID
+	Key    string
+}
+
+// GrantRefunds is what the receipt of a redeemed grant records of its order's refunds.
+type GrantRefunds struct {
+	// Refunded is the part of the grant that the campaign has got back.
+	Refunded int64
+	// Taken is the part of [GrantVoids.Reduced] that no caller's void has asked for.
+	Taken int64
+}
+
+// IsPaidBy reports whether r, which may be nil, is the receipt of a grant for which the given reservation has paid.
+func (r *BudgetReceipt) IsPaidBy(order OrderKey) bool {
+	return r != nil && r.Op == OpFund && requestField(OpFund, r.Request, "paid_by_order") == order.Order
+}
+
+// RefundDue returns how many credits a redeemed grant must lose if that much of its order is refunded. The result is
+// negative if it must get some back.
+func (r *BudgetReceipt) RefundDue(refunded int64) int64 {
+	voidedByCallers := r.Voids.Reduced - r.Refunds.Taken
+	due := max(0, refunded-voidedByCallers) - r.Refunds.Taken
+
+	if r.Voided { // nothing is left to take
+		return min(due, 0)
+	}
+	return due
+}
+
+// followsRefund reports whether a void or its undo stems from the refund of a redemption, and not from a caller.
+func (c *Command) followsRefund() bool { return c.terms().PaidBy != "" }
+
+// voidOrClaim voids a grant. A caller's partial void first claims the credits that refunds have taken.
+func voidOrClaim(v *BudgetView, c *Command) BudgetDecision {
+	claims := c.Amount > 0 && !c.followsRefund() && v.Grant != nil && v.Grant.Refunds.Taken > 0
+	if !claims {
+		return v.credits().void(v, c)
+	}
+
+	w := v.beginWallet(c)
+	target := w.findGrant(v, c.Terms.Name)
+	if target.receipt == nil { // the grant is another wallet's
+		return v.credits().void(v, c)
+	}
+
+	claimed := min(c.Amount, v.Grant.Refunds.Taken)
+	rest := *c
+	rest.Amount -= claimed
+
+	var d BudgetDecision
+	if rest.Amount > 0 {
+		d = v.credits().void(v, &rest)
+	} else {
+		w.appendFunds(w.home, Entry{Type: EntryVoid, RefersTo: target.seq, Cause: c.ID}, 0, false)
+		d = w.voidDecision(v, c, &target, 0, 0)
+	}
+
+	if d.Rejection == nil {
+		d.Receipt.Request = c.Canonical()
+		d.Grant.Refunds.Taken -= claimed
+	}
+	return d
+}
+
+// checkStillPaid rejects a caller's undo of a void if the campaign no longer pays for the credits.
+func checkStillPaid(v *BudgetView, c *Command) *Rejection {
+	if c.followsRefund() || v.Grant == nil || v.Grant.Refunds.Refunded == 0 {
+		return nil
+	}
+
+	order := requestField(OpFund, v.Grant.Request, "paid_by_order")
+	return grantStateRejection(c.Terms.Name, "was paid for by order "+order+", which has been refunded", "undo that refund first (coffer order refund --undo)")
+}
