@@ -47,6 +47,8 @@ var solos = map[string]func(*solo){
 	"fundings in parts":      fundInParts,
 	"grants by kind":         spendByKind,
 	"shared credits":         redeemAndShare,
+	"refunded redemptions":   refundRedemption,
+	"withdrawn redemptions":  withdrawRedemption,
 	"held work":              holdForWork,
 	"work beyond a balance":  settleBeyondBalance,
 	"work left unpaid":       settleUnpaidWork,
