@@ -33,6 +33,9 @@ type redeemer struct {
 func redemption(x *table, key string, amount int64) ledger.Command {
 	fund := storetest.OnBudget(ledger.OpFund, wallets[0].Key, key, amount)
 	fund.Terms, fund.TTL, fund.By.Person = &ledger.Terms{Free: true}, 2*day, "ana"
+	if key == smallKey { // the rule adds up one person's amounts
+		fund.By.Person = "dee"
+	}
 
 	c, r := x.Redemption(redeemedCode, []ledger.Attribute{{Name: ledger.CustomerAttribute, Value: "ann"}}, fund)
 	if r != nil {
@@ -121,7 +124,10 @@ func (k *redeemer) refund(x *table, amount int64) {
 }
 
 func (k *redeemer) undoRefund(x *table, number int) {
-	x.send(ledger.Command{Op: ledger.OpReinstate, Key: redemption(x, largeKey, largeAmount).Key, ID: fmt.Sprint("r", number)})
+	// Once the request has ended, an undo would ask the campaign to pay for nothing, as for any order.
+	if k.granted || k.waiting {
+		x.send(ledger.Command{Op: ledger.OpReinstate, Key: redemption(x, largeKey, largeAmount).Key, ID: fmt.Sprint("r", number)})
+	}
 }
 
 // onGrant sends a void or its undo, and reports whether it is accepted.

@@ -53,7 +53,8 @@ func (p *product) script(origin *model.State, format uint64, path events) string
 	return s.String()
 }
 
-// transcribe replays a path on a new store, and writes down what it sends. It leaves out refused events but the last.
+// transcribe replays a path on a new store, and writes down what it sends. It leaves out refused events that change
+// nothing, but the last.
 func (p *product) transcribe(origin *model.State, format uint64, path events) *transcript {
 	s := &transcript{state: origin, now: firstDay}
 	name := fmt.Sprint(format)
@@ -89,6 +90,10 @@ func (p *product) transcribe(origin *model.State, format uint64, path events) *t
 		next, accepted := s.state.Apply(e)
 		switch {
 		case accepted:
+			_ = x.send(s.state, e)
+			s.state = next
+		case next != s.state && i < len(path)-1: // the rejection leaves a record
+			s.linef("----\n\nreplay")
 			_ = x.send(s.state, e)
 			s.state = next
 		case i == len(path)-1:

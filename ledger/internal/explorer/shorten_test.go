@@ -22,7 +22,7 @@ func (w *walk) shorten(path events) (events, error) {
 	s := w.origin
 	for i, e := range path {
 		next, accepted := s.Apply(e)
-		if accepted || i == len(path)-1 {
+		if accepted || next != s || i == len(path)-1 {
 			kept = append(kept, recorded{e, i, s.Today, len(s.Lots), len(s.Charges)})
 		}
 		s = next

@@ -1,5 +1,7 @@
 package model
 
+import "cmp"
+
 func (s *State) policyOf(c *Charge) Policy { return s.Wallets[s.owner(c.Wallet)].Policy }
 
 // debtLimit returns how much a charge's wallet may owe once the charge has taken something back.
@@ -55,7 +57,18 @@ func (s *State) returnAll(e Event) bool {
 func (s *State) reclaim(e Event) bool {
 	c := &s.Charges[e.Charge]
 	c.Phase = Delivered
-	return s.undo(c, 0, len(c.Returns[0].Parts))
+	return s.undo(c, 0, cmp.Or(c.Price, len(c.Returns[0].Parts)))
+}
+
+// afterRefusal returns s itself, unless the refused event is a settlement. That has told the price of the work.
+func (s *State) afterRefusal(e Event) *State {
+	if e.Kind != Settle || s.Charges[e.Charge].Order {
+		return s
+	}
+
+	next := s.clone()
+	next.Charges[e.Charge].Price = e.Amount
+	return next
 }
 
 func (s *State) refund(e Event) bool {

@@ -76,7 +76,7 @@ var rules = map[Kind]func(*State, Event) bool{
 func (s *State) Apply(e Event) (*State, bool) {
 	next := s.clone()
 	if !rules[e.Kind](next, e) {
-		return s, false
+		return s.afterRefusal(e), false
 	}
 
 	next.repay()

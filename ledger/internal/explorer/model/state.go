@@ -117,6 +117,8 @@ type Charge struct {
 	// Special is set if restricted credits may pay.
 	Order, Special bool
 	Units          []Unit
+	// Price is the amount of the last refused settlement, or 0.
+	Price int
 	// Taken counts the units that the charge has ever taken.
 	Taken int
 	// Lapsed is set if the hold has expired.
