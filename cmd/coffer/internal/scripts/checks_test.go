@@ -27,7 +27,8 @@ var checks = []check{
 func purchasesStaySpent(n *node, history []exchange) error {
 	for key, before := range n.before.spent {
 		returned := before - n.seen.spent[key]
-		if returned <= 0 || key.IsJob() {
+		bought := !key.IsJob() && !strings.HasPrefix(key.Order, "redemption-")
+		if returned <= 0 || !bought {
 			continue
 		}
 		if slices.ContainsFunc(history, func(x exchange) bool { return asksForUntoldAmount(x, key.Order) }) {
