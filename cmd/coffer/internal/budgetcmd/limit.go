@@ -57,12 +57,12 @@ type limitCreate struct {
 	Currency    string   `help:"Currency of --amount." placeholder:"BRL"`
 	By          []string `help:"Attribute that identifies a subject, such as customer; repeatable. Without it, the limit is global." placeholder:"NAME"`
 	Per         string   `help:"Period after which usage resets: ${enum}." enum:"ever,hour,day,week,month,year" default:"ever"`
-	Every       uint32   `help:"Number of hours, days, weeks or months in one period; requires --anchor (default: 1)." placeholder:"N"`
+	Every       uint32   `help:"Number of hours, days, weeks or months in one period; requires --anchor (default: 1)." placeholder:"N" range:"1 to 8784"`
 	TimeZone    string   `help:"Time zone in which periods begin (default: UTC)." placeholder:"America/Sao_Paulo"`
 	Anchor      string   `help:"Start of one period: a date or local time in --time-zone, or an RFC 3339 time (default: calendar periods)." placeholder:"2026-01-03"`
 	Fold        bool     `help:"Ignore case, surrounding white space and Unicode form when comparing attribute values."`
 	SkipMissing bool     `help:"Exempt orders that lack an attribute of --by, such as those of guests, instead of rejecting them."`
-	AlertAt     []uint32 `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT"`
+	AlertAt     []uint32 `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT" range:"1 to 100"`
 }
 
 // Help returns the extended help text.
@@ -96,8 +96,6 @@ func (l *limitCreate) Check(given map[string]bool) error {
 		return errors.New("--amount requires --currency; to limit the number of uses, pass --uses")
 	case given["anchor"] && l.Per == "ever":
 		return errors.New("--anchor requires a period; pass --per month, for example")
-	case given["every"] && l.Every == 0:
-		return errors.New("--every is 0 (allowed: 1 or more)")
 	case l.Every > 1 && !given["anchor"]:
 		return errors.New("--every requires the start of one period; pass --per hour --anchor 2026-01-01, for example")
 	case (l.Fold || l.SkipMissing) && len(l.By) == 0:
