@@ -165,11 +165,15 @@ func (d *runner) sellCredits(ctx context.Context) error {
 	if _, err := d.client.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: wallet, Currency: unit, Policy: &cofferv1.WalletPolicy{OverdraftMinor: 500, DebtCapMinor: 1000}}); err != nil {
 		return err
 	}
-	for _, key := range []string{"monthly allowance", "sorry for the outage"} {
-		if _, err := d.client.Grant(ctx, &cofferv1.GrantRequest{Wallet: wallet, AmountMinor: 10_000, Currency: unit, IdempotencyKey: key}); err != nil {
-			return err
-		}
+
+	grant := func(key string) error {
+		_, err := d.client.Grant(ctx, &cofferv1.GrantRequest{Wallet: wallet, AmountMinor: 10_000, Currency: unit, IdempotencyKey: key})
+		return err
 	}
+	if err := grant("monthly allowance"); err != nil {
+		return err
+	}
+
 	for i := range 12 {
 		job := fmt.Sprintf("render-%03d", i+1)
 		if _, err := d.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: job, Wallet: wallet, AmountMinor: int64(120 + 85*i), Currency: unit}); err != nil {
@@ -180,6 +184,10 @@ func (d *runner) sellCredits(ctx context.Context) error {
 				return err
 			}
 		}
+	}
+
+	if err := grant("sorry for the outage"); err != nil {
+		return err
 	}
 	_, err := d.client.Hold(ctx, &cofferv1.HoldRequest{JobId: "film-1", Wallet: wallet, AmountMinor: 2_500, Currency: unit, Ttl: durationpb.New(longTTL)})
 	return err
