@@ -269,7 +269,7 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 func emptyFor(name string) string {
 	_, call, _ := strings.Cut(name, ".")
 	switch {
-	case call == "ListEntries", call == "ListCodes", call == "ListReservations", call == "ListBudgetChanges":
+	case call == "ListEntries", call == "ListCodes", call == "ListReservations", call == "ListBudgetChanges", call == "ListLimitExceptions":
 		return ""
 	case call == "Reconcile", call == "GetReport":
 		return `{"cutoff_time":`

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -75,7 +76,7 @@ func checkSchema(t *testing.T, name string, s schema, typ reflect.Type) {
 	}
 	for f := range typ.Fields() {
 		field, omit, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if !strings.Contains(omit, "omitempty") {
+		if !strings.Contains(omit, "omitempty") && !strings.Contains(omit, "omitzero") {
 			required = append(required, field)
 		}
 		p, ok := s.Properties[field]
@@ -83,7 +84,9 @@ func checkSchema(t *testing.T, name string, s schema, typ reflect.Type) {
 			t.Errorf("%s lacks %s", name, field)
 			continue
 		}
-		want := map[reflect.Kind]string{reflect.String: "string", reflect.Uint16: "integer", reflect.Uint32: "integer", reflect.Map: "object"}[f.Type.Kind()]
+		want := map[reflect.Kind]string{
+			reflect.String: "string", reflect.Int: "integer", reflect.Uint16: "integer", reflect.Uint32: "integer", reflect.Map: "object",
+		}[f.Type.Kind()]
 		if strings.HasSuffix(f.Tag.Get("json"), ",string") {
 			want = "string"
 		}
@@ -93,6 +96,8 @@ func checkSchema(t *testing.T, name string, s schema, typ reflect.Type) {
 			want, ref = "", "Type"
 		case f.Type == reflect.TypeFor[json.RawMessage]():
 			want, ref = "", "Payload"
+		case f.Type == reflect.TypeFor[time.Time]():
+			want = "string"
 		case f.Type.Kind() == reflect.Slice:
 			want = "array"
 		case f.Type.Kind() == reflect.Pointer:

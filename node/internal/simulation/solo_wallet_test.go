@@ -147,8 +147,8 @@ func leavePlansUnused(s *solo) {
 	})
 }
 
-// succeedAfterVoid has work fail, and succeed after the grant that paid for it was voided. The customer pays for it
-// only if the void also takes back spent credits.
+// succeedAfterVoid has work fail, and succeed after the grant that paid for it was voided. What a void has removed
+// pays for nothing later, so the customer's other credits do.
 func succeedAfterVoid(s *solo) {
 	wallet, balance := s.ownWallet(nil), int64(1000)
 	s.give(wallet, "own", &cofferv1.GrantRequest{AmountMinor: balance})
@@ -163,9 +163,7 @@ func succeedAfterVoid(s *solo) {
 		must(s.operator, (*api).VoidGrant, &cofferv1.VoidGrantRequest{Wallet: wallet, IdempotencyKey: s.key("void " + name), Grant: s.key(name), KeepSpent: keepSpent})
 		approved(s.agent, (*api).ReclaimCharge, &cofferv1.CreditServiceReclaimRequest{JobId: j.id})
 		j.received[wallet] = 200
-		if !keepSpent {
-			balance -= 200
-		}
+		balance -= 200
 		s.expectCredits(wallet, balance, nil)
 	}
 }
