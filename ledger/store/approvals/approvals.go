@@ -18,8 +18,8 @@ type Approvals struct {
 	db    *db.DB
 	keys  *schema.Keys
 	cases *cases.Cases
-	// release is nil until [Approvals.OnEnd] sets it.
-	release func(context.Context, []approval.Request) error
+	// release is nil until [Approvals.OnEnd] sets it. It is a pointer, so that Approvals stays comparable.
+	release *func(context.Context, []approval.Request) error
 }
 
 // New returns an Approvals backed by d.

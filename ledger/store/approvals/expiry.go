@@ -20,7 +20,7 @@ const maxReleasedByVote = 32
 // OnEnd sets the function that returns what was paid in advance for requests that may have ended. It must be idempotent.
 // Call OnEnd before any other method.
 func (s *Approvals) OnEnd(release func(context.Context, []approval.Request) error) {
-	s.release = release
+	s.release = &release
 }
 
 // payingOrder returns the ID of the order that pays for the grant that r requests, or "".
@@ -61,7 +61,7 @@ func (s *Approvals) Expire(ctx context.Context, tenant string, n int) (expired i
 	}
 
 	if s.release != nil {
-		if err := s.release(ctx, requests); err != nil {
+		if err := (*s.release)(ctx, requests); err != nil {
 			return 0, err
 		}
 	}
