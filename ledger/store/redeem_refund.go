@@ -79,7 +79,7 @@ func (b *batch) planCredits(c *ledger.Command, d *ledger.Decision) (*ledger.Comm
 	a := d.Attempt
 	change := changeOfCredits(c, a)
 	if change == nil || d.Rejection != nil {
-		return nil, nil
+		return nil, nil //nolint:nilerr // the caller has the rejection in d
 	}
 	if err := b.rows.LoadReceipts([]*ledger.Command{change}); err != nil {
 		return nil, err
