@@ -101,6 +101,7 @@ func TestLargestPagesAtADistance(t *testing.T) {
 		{"ListWallets", ``, n},
 		{"ListImportTargets", ``, n},
 		{"ListLimits", ``, few},
+		{"ListLimitExceptions", `"limit":"l-0"`, 0},
 		{"ListBudgetChanges", `"budget":"b-1"`, few},
 		{"ListEntries", `"budget":"w-0"`, min(n+2, 1000)},
 		{"Statement", `"wallet":"w-0","from_time":"1999-01-01T00:00:00Z"`, min(n+1, 1000)},
