@@ -121,8 +121,14 @@ var canonicalAdded = map[Op][]addedField{
 	},
 	OpRefundOrder: {{name: "payment_id"}, {name: "payment_amount_minor"}, {name: "reversal"}},
 	OpSetPlan:     {{name: "free"}},
-	OpVoidGrant:   {{name: "amount_minor", def: "0"}, {name: "replaced", omitTrailing: true}, {name: "into_debt", omitTrailing: true}},
 	OpClose:       {{name: "merge_into"}},
+	OpUndoVoid:    {{name: "up_to"}},
+	OpVoidGrant: {
+		{name: "amount_minor", def: "0"},
+		{name: "replaced", omitTrailing: true},
+		{name: "into_debt", omitTrailing: true},
+		{name: "up_to", omitTrailing: true},
+	},
 }
 
 // addedValues returns the values of the version 2 fields, or nil if all have their defaults. The values of a reserve
@@ -173,7 +179,9 @@ func (c *Command) addedValues(buf *[8]string) []string {
 	case OpSetPlan:
 		values = []string{flagValue(c.terms().Free)}
 	case OpVoidGrant:
-		values = []string{itoa(c.Amount), flagValue(c.terms().Replaced), flagValue(c.terms().IntoDebt)}
+		values = []string{itoa(c.Amount), flagValue(c.terms().Replaced), flagValue(c.terms().IntoDebt), flagValue(c.terms().UpTo)}
+	case OpUndoVoid:
+		values = []string{flagValue(c.terms().UpTo)}
 	case OpClose:
 		values = []string{c.terms().Name}
 	}

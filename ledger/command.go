@@ -196,6 +196,8 @@ type Result struct {
 	Skipped bool
 	// Refusal is the recorded rejection of Resolve's target command, if there is one.
 	Refusal *Rejection
+	// Region is set if the command has moved nothing, because its order is in that other region.
+	Region string
 	// Order is set by commands on a whole order.
 	Order *Order
 	// Definition and Totals are set by budget commands. Grants is set if the command read a wallet's grants.

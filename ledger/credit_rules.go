@@ -44,7 +44,7 @@ func tooOldToVoid(name string) *Rejection {
 func exceedsGrant(c *Command, available int64) *Rejection {
 	advice := "take less, let spent credits become a debt (coffer wallet void --into-debt), or void the whole grant"
 	if c.Terms.IntoDebt {
-		advice = "take less, or void the whole grant"
+		advice = "take less, or what is left (coffer wallet void --up-to)"
 	}
 
 	return &Rejection{

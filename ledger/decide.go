@@ -55,7 +55,7 @@ func decide(v *View, c *Command) Decision {
 func decideOnAttempt(v *View, c *Command) Decision {
 	a := v.Row.Attempt(c.Attempt)
 	if rc := a.receipt(c.Op, c.ID); rc != nil {
-		return replay(c, rc)
+		return replay(c, a, rc)
 	}
 
 	neverOpened := a == nil || a.State == StateNone || a.State == StateVoid

@@ -17,7 +17,8 @@ type BudgetView struct {
 	Receipt *BudgetReceipt
 	// Grant is the receipt stored under [Command.NamedGrant], or nil.
 	Grant *BudgetReceipt
-	// Payment is the reservation of [Command.PayingOrder], or nil.
+	// Payment is the reservation of [Command.PayingOrder] or, for UndoVoid, the one that may have paid for Grant. It can
+	// be nil.
 	Payment *Reservation
 	// Into is the wallet that [Command.Recipient] names, and IntoBucket its bucket. Both are nil if it is absent.
 	Into       *Budget

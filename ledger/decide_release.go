@@ -10,7 +10,7 @@ import (
 func release(v *View, c *Command) Decision {
 	a := v.Row.Attempt(c.Attempt)
 	if rc := a.receipt(OpRelease, c.ID); rc != nil {
-		return replay(c, rc)
+		return replay(c, a, rc)
 	}
 	if a == nil || a.State == StateNone {
 		return tombstone(v, c, a)

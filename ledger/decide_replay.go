@@ -7,7 +7,7 @@ import (
 )
 
 // replay returns the response to a command that already has a receipt.
-func replay(c *Command, rc *Receipt) Decision {
+func replay(c *Command, a *Attempt, rc *Receipt) Decision {
 	if rc.Void {
 		return reject(&Rejection{
 			Code: Voided, Attempt: c.Attempt, Replayed: true,
@@ -26,7 +26,7 @@ func replay(c *Command, rc *Receipt) Decision {
 	if rc.Rejection != "" {
 		return reject(rc.Refusal(c.Attempt))
 	}
-	return Decision{Result: resultOf(c, rc.Outcome, true)}
+	return Decision{Result: resultOf(c, a.outcomeOf(rc), true)}
 }
 
 // describeOutcome describes the outcome of the receipt's command, for error messages.
@@ -72,7 +72,7 @@ func resolve(v *View, c *Command) Decision {
 		return voidTarget(v, c, a)
 	}
 
-	res := resultOf(c, rc.Outcome, true)
+	res := resultOf(c, a.outcomeOf(rc), true)
 	res.Void = rc.Void
 	if rc.Rejection != "" {
 		res.Refusal = rc.Refusal(c.Attempt)

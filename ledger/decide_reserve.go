@@ -43,7 +43,7 @@ func reserve(v *View, c *Command) Decision {
 // but exists if an earlier Resolve left a receipt on it.
 func checkOpening(v *View, c *Command, a *Attempt) (d Decision, done bool) {
 	if rc := a.receipt(c.Op, ""); rc != nil {
-		return replay(c, rc), true
+		return replay(c, a, rc), true
 	}
 
 	if r := checkRowAdmits(v.Row, c, a); r != nil {

@@ -153,11 +153,39 @@ func collectUnpaid(v *View, c *Command, a *Attempt, owed []UnpaidSettlement) Dec
 	switch {
 	case d.Entry == nil:
 	case isLast:
-		d.Result = addReceiptWithoutEntry(v, c, d.Attempt)
+		d.Result = addCollectingReceipt(v, c, d.Attempt)
 	default:
 		d.Continues = true
 	}
 	return d
+}
+
+// addCollectingReceipt adds the receipt of a ReclaimCharge that has collected settlements, which Late marks.
+func addCollectingReceipt(v *View, c *Command, next *Attempt) Result {
+	addReceiptWithoutEntry(v, c, next)
+
+	rc := &next.Receipts[len(next.Receipts)-1]
+	rc.Outcome.Late = true
+	return resultOf(c, next.outcomeOf(rc), false)
+}
+
+// outcomeOf returns the response to the command of one of the attempt's receipts. A ReclaimCharge reports what it has
+// collected, although the entries belong to the receipts of those settlements.
+func (a *Attempt) outcomeOf(rc *Receipt) Outcome {
+	o := rc.Outcome
+	hasCollected := rc.Op == OpReclaimCharge && o.Seq == 0 && o.Late
+	if !hasCollected {
+		return o
+	}
+
+	for _, s := range a.RejectedSettlements() {
+		settled := a.receipt(OpSettle, s.ID)
+		if settled != nil && settled.Outcome.Late && settled.Outcome.At.Equal(o.At) {
+			o.Amount += settled.Outcome.Amount
+			o.Seq = max(o.Seq, settled.Outcome.Seq)
+		}
+	}
+	return o
 }
 
 // checkCollectable returns a decision unless the wallet can pay for all owed settlements, so that a rejected

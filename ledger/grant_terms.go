@@ -30,6 +30,8 @@ type Terms struct {
 	KeepSpent bool
 	// IntoDebt lets the void of an amount reach expired and spent credits, and those in other wallets.
 	IntoDebt bool
+	// UpTo makes the amount of a void with IntoDebt, or of an undo, a maximum.
+	UpTo bool
 	// Free marks the credits of a grant or plan as not paid for.
 	Free bool
 	// Replaced makes a void take back the grant's expired credits too, because a new grant stands for all of it.
@@ -208,6 +210,10 @@ func (c *Command) checkVoidedAmount() *Rejection {
 		return Invalid("into_debt", "true", "with amount_minor", "needs an amount")
 	case t.IntoDebt && t.KeepSpent:
 		return Invalid("into_debt", "true", "either into_debt or keep_spent", "cannot be combined with keep_spent")
+	case t.UpTo && c.Amount == 0:
+		return Invalid("up_to", "true", "with amount_minor", "needs an amount")
+	case t.UpTo && c.Op == OpVoidGrant && !t.IntoDebt:
+		return Invalid("up_to", "true", "with into_debt", "needs into_debt")
 	}
 	return nil
 }

@@ -57,6 +57,9 @@ type Limit struct {
 	// Starts and Ends bound the time in which the limit is active; zero means unbounded. Paused deactivates it.
 	Starts, Ends time.Time
 	Paused       bool
+	// AllRegions makes the other regions of a budget that lists the limit create a copy, which also has Copied set. They
+	// require store format 6.
+	AllRegions, Copied bool
 	// Version increases with each change.
 	Version uint64
 }

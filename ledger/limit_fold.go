@@ -58,6 +58,8 @@ func (l *Limit) Format6Feature() string {
 		return "a limit with a period of several hours, days, weeks or months"
 	case len(l.AlertPercents) > 0:
 		return "a limit with alerts"
+	case l.AllRegions:
+		return "a limit for all regions"
 	}
 	return ""
 }

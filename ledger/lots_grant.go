@@ -102,9 +102,12 @@ func (lotRules) extend(v *BudgetView, c *Command) BudgetDecision {
 func (lotRules) extendCard(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
 	fixed := func(l *lots.Lot) bool { return l.Plain || l.Void || l.OfPlan || l.Grant == "" }
-	extended := slices.DeleteFunc(w.lots.All(w.home.name), fixed)
+	all := w.lots.All(w.home.name)
+	hasVoid := slices.ContainsFunc(all, func(l *lots.Lot) bool { return l.Void })
+	extended := slices.DeleteFunc(all, fixed)
 
-	// An extension takes nothing away. Only a date before the end of every lot is meant to shorten the card.
+	// An extension takes nothing away. Only a date before the end of every lot is meant to shorten the card, and a void
+	// lot has ended.
 	outlasts := func(l *lots.Lot) bool {
 		return !c.Terms.Ends.IsZero() && (l.Expires.IsZero() || l.Expires.After(c.Terms.Ends))
 	}
@@ -116,6 +119,8 @@ func (lotRules) extendCard(v *BudgetView, c *Command) BudgetDecision {
 		return generalCannotExpire(v)
 	case len(extended) == 0:
 		return nothingToExtend(v)
+	case hasVoid:
+		extended = nil
 	}
 
 	for _, l := range extended {

@@ -10,6 +10,8 @@ import (
 type GrantVoids struct {
 	// Reduced is what partial voids have taken, less what undos have given back.
 	Reduced int64
+	// Whole is what the whole void has taken of the grant's lots, while it stands.
+	Whole int64
 	// Pooled is what the whole void has taken, if the grant has no lot of its own.
 	Pooled int64
 	// Scheduled is the grant, if the void has cancelled it before its start.
@@ -123,7 +125,7 @@ func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, _ *Reject
 		return 0, grantMissing(w.home.budget, g.name)
 	}
 
-	pool := w.poolOf(g)
+	pool, unrecorded := w.poolOf(g), w.unrecordedLoss(g)
 	if pool != nil {
 		reduced, limit = []*lots.Lot{pool}, min(limit, g.receipt.Voids.Reduced)
 	}
@@ -137,12 +139,34 @@ func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, _ *Reject
 		given = w.lots.UndoPart(reduced, limit)
 	}
 
-	if given < c.Amount {
-		return 0, &Rejection{
-			Code: InsufficientBudget, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(given), Requested: c.Amount, Available: given,
-			Message: "exceeds what partial voids have taken of grant " + Excerpt(g.name), Instead: "give back less, or no amount to undo a whole void",
-		}
+	if given < c.Amount && !c.Terms.UpTo {
+		return 0, exceedsVoids(c, given, unrecorded)
 	}
 	g.recordReduction(-given, pool != nil)
 	return given, nil
+}
+
+// unrecordedLoss returns what a grant has lost that no undo can give back.
+func (w *walletTx) unrecordedLoss(g *namedGrant) (lost int64) {
+	if g.root == nil && g.receipt != nil {
+		return max(0, g.receipt.Removed-g.receipt.Voids.Reduced)
+	}
+
+	for _, l := range w.lots.Named(g.wallet.name, g.name) {
+		claims := l.Claims()
+		lost += max(0, l.Removed+lots.Sum(l.Voided)-claims.Partial.Amount-claims.Whole.Amount)
+	}
+	return lost
+}
+
+// exceedsVoids rejects the undo of an amount of which only the given part can return.
+func exceedsVoids(c *Command, given, unrecorded int64) *Rejection {
+	if c.Amount-given <= unrecorded {
+		return grantStateRejection(c.Terms.Name, "lost that amount to a defund, or to a void before store format 6, which cannot be undone", grantAgainAdvice)
+	}
+
+	return &Rejection{
+		Code: InsufficientBudget, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(given), Requested: c.Amount, Available: given,
+		Message: "exceeds what partial voids have taken of grant " + Excerpt(c.Terms.Name), Instead: "give back less, or no amount to undo a whole void",
+	}
 }

@@ -43,12 +43,28 @@ func (lotRules) void(v *BudgetView, c *Command) BudgetDecision {
 // voidDecision completes a void or its undo, whose own entries add up to moved. expired is the part of that which changes
 // the breakage and no balance.
 func (w *walletTx) voidDecision(v *BudgetView, c *Command, g *namedGrant, moved, expired int64) BudgetDecision {
+	w.recordWholeVoid(g)
+
 	d := w.decision(v, c)
 	if d.Rejection == nil {
 		d.Grant, d.Receipt.Removed, d.Receipt.Expired = g.receipt, moved, expired
 		d.Result.Outcome = d.Receipt.outcome()
 	}
 	return d
+}
+
+// recordWholeVoid updates [GrantVoids.Whole], which also grows if a partial void is undone while the grant is void.
+func (w *walletTx) recordWholeVoid(g *namedGrant) {
+	if g.receipt == nil || g.root == nil {
+		return
+	}
+
+	g.receipt.Voids.Whole = 0
+	for _, l := range w.lots.Named(g.wallet.name, g.name) {
+		if l.Root == g.root.ID {
+			g.receipt.Voids.Whole += l.Claims().Whole.Amount
+		}
+	}
 }
 
 // outcome returns by how much a void, its undo or a merge has changed balances, and how much more was expired.

@@ -36,10 +36,16 @@ func (w *walletTx) voidUnspent(g *namedGrant, c *Command) *Rejection {
 	return w.takePart(g, c, []lots.Stake{{Lot: pool, Unspent: pool.Share(left).Unspent}}, true)
 }
 
-// voidPart takes back an amount of all that a whole void would take. The debt may exceed the debt cap.
+// voidPart takes back an amount of all that a whole void would take, or that one has left as spent. The debt may exceed
+// the debt cap.
 func (w *walletTx) voidPart(g *namedGrant, c *Command) *Rejection {
+	keptSpent := g.root != nil && g.root.Void && !g.root.Collected
+	nothingLeft := g.isVoid() && !keptSpent
+
 	switch {
-	case g.isVoid():
+	case nothingLeft && c.Terms.UpTo:
+		return nil
+	case nothingLeft:
 		return alreadyVoid(g.name)
 	case findPlan(w.home.Plans(), g.name, false) >= 0:
 		return grantStateRejection(g.name, "has not started", "void it as a whole, and grant the rest again")
@@ -59,11 +65,12 @@ func (w *walletTx) voidPart(g *namedGrant, c *Command) *Rejection {
 }
 
 func (w *walletTx) takePart(g *namedGrant, c *Command, stakes []lots.Stake, ofPool bool) *Rejection {
-	if taken := w.lots.VoidPart(stakes, c.Amount, g.kind(lots.Partial)); taken < c.Amount {
+	taken := w.lots.VoidPart(stakes, c.Amount, g.kind(lots.Partial))
+	if taken < c.Amount && !c.Terms.UpTo {
 		return exceedsGrant(c, taken)
 	}
 
-	g.recordReduction(c.Amount, ofPool)
+	g.recordReduction(taken, ofPool)
 	return nil
 }
 

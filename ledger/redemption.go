@@ -7,6 +7,11 @@ package ledger
 type RedeemedGrant struct {
 	Wallet BudgetID
 	Key    string
+	// Abandoned is set while the request for the grant's approval has ended without it. The campaign then pays nothing.
+	Abandoned bool
+	// Return is the ID of the refund that gave the campaign its money back at that end. It is empty if earlier refunds
+	// had left nothing.
+	Return string
 }
 
 // GrantRefunds is what the receipt of a redeemed grant records of its order's refunds.
@@ -25,13 +30,13 @@ func (r *BudgetReceipt) IsPaidBy(order OrderKey) bool {
 // RefundDue returns how many credits a redeemed grant must lose if that much of its order is refunded. The result is
 // negative if it must get some back.
 func (r *BudgetReceipt) RefundDue(refunded int64) int64 {
-	voidedByCallers := r.Voids.Reduced - r.Refunds.Taken
-	due := max(0, refunded-voidedByCallers) - r.Refunds.Taken
-
-	if r.Voided { // nothing is left to take
-		return min(due, 0)
+	lost := r.Voids.Reduced + r.Voids.Whole
+	if refunded >= r.Refunds.Refunded {
+		return max(0, refunded-lost)
 	}
-	return due
+
+	// The undo of a refund gives back only what refunds have taken.
+	return -min(max(0, lost-refunded), r.Refunds.Taken)
 }
 
 // followsRefund reports whether a void or its undo stems from the refund of a redemption, and not from a caller.
@@ -71,10 +76,21 @@ func voidOrClaim(v *BudgetView, c *Command) BudgetDecision {
 
 // checkStillPaid rejects a caller's undo of a void if the campaign no longer pays for the credits.
 func checkStillPaid(v *BudgetView, c *Command) *Rejection {
-	if c.followsRefund() || v.Grant == nil || v.Grant.Refunds.Refunded == 0 {
+	if c.followsRefund() || v.Grant == nil || !v.grantIsRefunded() {
 		return nil
 	}
 
 	order := requestField(OpFund, v.Grant.Request, "paid_by_order")
 	return grantStateRejection(c.Terms.Name, "was paid for by order "+order+", which has been refunded", "undo that refund first (coffer order refund --undo)")
+}
+
+// grantIsRefunded reports whether the order that has paid for v.Grant has a refund. The grant's receipt still knows that
+// once the order is archived, but only the order does for a redemption from before store format 6.
+func (v *BudgetView) grantIsRefunded() bool {
+	if v.Grant.Refunds.Refunded > 0 {
+		return true
+	}
+
+	a := v.Payment.Attempt(1)
+	return a != nil && v.Grant.IsPaidBy(v.Payment.Key) && a.Leg.taken() < a.Leg.Amount
 }

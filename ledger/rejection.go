@@ -37,6 +37,8 @@ type Rejection struct {
 	Approval string
 	// Address is the base URL of the order's home region, if known (WRONG_REGION).
 	Address string
+	// Region is the other region that has the order, wallet or code, if known.
+	Region string
 	// RetryAfter suggests when to try again.
 	RetryAfter time.Duration
 	// Replayed is set if this is a repeat of a recorded rejection.

@@ -75,7 +75,7 @@ type Attempt struct {
 	UnpaidParts []UnpaidSettlement
 	// Charge records which of a wallet's credits pay for the attempt, or is nil. It requires store format 5.
 	Charge *lots.Charge
-	// Grant is the grant that a redemption has paid for, or nil. It requires store format 6.
+	// Grant is the grant that a redemption has paid for, or has abandoned, or nil. It requires store format 6.
 	Grant       *RedeemedGrant
 	Correlation string
 	// Attributes and Uses determine how the attempt counts against limits.

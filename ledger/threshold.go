@@ -42,3 +42,53 @@ func ThresholdOf(cause string) string {
 	value, _, _ := strings.Cut(rest, ":")
 	return kind + ":" + value
 }
+
+// The scopes of a shared budget's alerts. An alert's correlation ID holds its scope, a colon and regions: the one whose
+// share it is, or those that are missing from the total.
+const (
+	scopeShare      = "share"
+	scopeAllRegions = "all_regions"
+)
+
+// ShareThresholdCommand is like [ThresholdCommand] for a budget's own funds. If regions share the budget, its entry says
+// that it means this region's share.
+func (b *Budget) ShareThresholdCommand(threshold string, funded int64) Command {
+	c := ThresholdCommand(b.ID, threshold, funded)
+	if b.Policy.Region != "" {
+		c.Correlation = scopeShare + ":" + b.Policy.Region
+	}
+	return c
+}
+
+// TotalThresholdCommand is like [ThresholdCommand] for the funds of all regions. Its entry names as many of the missing
+// regions as fit.
+func (b *Budget) TotalThresholdCommand(threshold string, funded int64, missing []string) Command {
+	c := ThresholdCommand(b.ID, threshold+":"+scopeAllRegions, funded)
+	c.Correlation = scopeAllRegions
+
+	separator := ":"
+	for _, name := range missing {
+		if len(c.Correlation)+len(separator)+len(name) > MaxIDBytes {
+			break
+		}
+		c.Correlation += separator + name
+		separator = ","
+	}
+	return c
+}
+
+// ThresholdScope returns what the THRESHOLD entry of a shared budget covers: the scope "share" and its region, or
+// "all_regions" and a comma-separated list of those that were unreachable. It returns nothing for any other entry.
+func (e *Entry) ThresholdScope() (scope, region, missing string) {
+	if e.Type != EntryThreshold || strings.HasPrefix(e.Cause, CauseLowBalance) {
+		return "", "", ""
+	}
+
+	switch scope, regions, _ := strings.Cut(e.Correlation, ":"); scope {
+	case scopeShare:
+		return scope, regions, ""
+	case scopeAllRegions:
+		return scope, "", regions
+	}
+	return "", "", ""
+}

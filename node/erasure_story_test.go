@@ -156,6 +156,7 @@ func (w shopOfAna) plantTheRest() {
 		}},
 	}}}))
 	w.must(nil, w.client.DeleteLimit(ctx, "gone"))
+	w.plantIndirectLinks()
 
 	w.must(w.client.StartSaga(ctx, &cofferv1.StartSagaRequest{
 		SagaId: "g", Input: map[string]string{"who": ana},
@@ -187,6 +188,32 @@ func (w shopOfAna) plantTheRest() {
 		schema.EncodeSkip(&schema.SkippedEvent{Reason: "the CRM has no " + anasMail}))
 	w.pass(25 * time.Hour) // the request expires, and the undo of the refund becomes a case
 	w.flushCalls(ctx)
+}
+
+// plantIndirectLinks leaves data that has none of the attributes of Ana's orders.
+func (w shopOfAna) plantIndirectLinks() {
+	ctx := w.Context()
+	w.must(w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "contact", By: []string{"contact"}, Max: 5}))
+	w.must(w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "till", By: []string{"till"}, Max: 5}))
+	for customer, contact := range map[string]string{ana: "former." + marker + "@example.com", "bob": "bob@example.com"} {
+		w.must(w.client.ImportRecords(ctx, &cofferv1.ImportRecordsRequest{Records: []*cofferv1.ImportRecord{{
+			Record: &cofferv1.ImportRecord_Usage{Usage: &cofferv1.UsageRecord{
+				UsageId: "use-" + customer[:1], Code: "SAVE20", Limits: []string{"contact", "till"},
+				Attributes: map[string]string{"customer": customer, "contact": contact, "till": "t-1"},
+			}},
+		}}}))
+	}
+
+	w.must(w.client.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "w-9", Currency: "BRL"}))
+	w.must(w.client.RedeemCode(ctx, &cofferv1.RedeemCodeRequest{
+		Wallet: "w-9", Code: "SAVE20", AmountMinor: 7, Currency: "BRL", IdempotencyKey: "redeemed",
+		Attributes: map[string]string{"customer": ana, "device": "d-1"},
+	}))
+	w.must(w.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "all-of-w-9", Wallet: "w-9", AmountMinor: 7, Currency: "BRL"}))
+	w.must(nil, w.store.Privacy.KeepReason(ctx, &schema.Reason{Tenant: "t1", ID: "redeemed", Text: "lives in " + marker + " road", Budgets: []string{"w-9"}}))
+
+	w.must(w.client.SellGiftCard(ctx, &cofferv1.SellGiftCardRequest{Wallet: "sold", IdempotencyKey: "sold", AmountMinor: 3, Currency: "BRL", Customer: ana}))
+	w.must(w.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "all-of-sold", Wallet: "sold", AmountMinor: 3, Currency: "BRL"}))
 }
 
 // placesWith returns the tables, exports and archive files that contain a text, whatever its case.

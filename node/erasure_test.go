@@ -142,7 +142,7 @@ func TestErasureLeavesNoMarker(t *testing.T) {
 			w.eraseAna(false)
 			e, deaths := w.runErasure()
 			t.Logf("%d deaths, %d records", deaths, e.GetChangedRecords())
-			if e.GetEndTime() == nil || deaths < 10 || e.GetNotReached()[0] != "other orders with the same device" {
+			if e.GetEndTime() == nil || deaths < 10 || e.GetNotReached()[0] != "other orders with the same device or till" {
 				t.Errorf("after %d deaths: %v", deaths, e)
 			}
 			w.followIndex()
@@ -159,6 +159,9 @@ func TestErasureLeavesNoMarker(t *testing.T) {
 			}
 			if after := w.books(); after != before {
 				t.Errorf("the books have changed:\n%s\n%s", before, after)
+			}
+			if left := w.left("till", map[string]string{"till": "t-1"}); left != 3 {
+				t.Errorf("the till that Bob has used too has %d uses left, want 3", left)
 			}
 			w.expectAttributes("bobs", "customer:bob device:d-1 store:rio")
 			w.expectAttributes("paid", "erased:e-1 store:rio")

@@ -85,6 +85,7 @@ func (n *Node) handler(p *components, exec rpc.Executor, reg *prometheus.Registr
 		Queue: p.ledger.Jobs, Facts: p.facts, FactLists: p.ledger.Jobs, Coupons: p.ledger.Coupons, CodeChecker: p.ledger, Imports: p.ledger, Sagas: p.sagas, SagaLists: p.ledger.Jobs, Approvals: p.ledger.Approvals,
 		RefusedCheck: p.record.RefusedCheck,
 		Distance:     p.ledger.Distance,
+		Locator:      p.locator,
 		Payments:     p.payments, PaymentStore: p.ledger.Jobs, Reports: p.ledger.Reports(), Refusals: p.ledger.Calls, FlushCalls: p.record.FlushOrder, Leaving: n.drainStarted,
 		Cluster: clusterView{n, p}, Snapshot: n.snapshot(p.engine), Peers: n.peerService(p), Tokens: p.tokenSource(), Sessions: p.ledger.Cluster,
 		Events: p.ledger.Outbox, EventSignals: p.signals, EventAttributes: p.ledger.Outbox.AddAttributes, Sinks: p.ledger.Outbox, SinkDrivers: p.drivers,

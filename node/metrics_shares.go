@@ -19,6 +19,8 @@ var shareStats = stats[region.Share]{
 
 var inTransit = prometheus.NewDesc("coffer_share_in_transit_minor", "Funds of a shared budget in transit between two regions, in minor units.", []string{"tenant", "budget", "currency", "from", "to"}, nil)
 
+var regionUnreachable = prometheus.NewDesc("coffer_region_unreachable", "1 while another region that is not drained does not respond to polls of shared budgets.", []string{"region"}, nil)
+
 // shareCollector exports the leader's metrics for shared budgets.
 type shareCollector struct{ *scan.Shares }
 
@@ -26,10 +28,19 @@ type shareCollector struct{ *scan.Shares }
 func (shareCollector) Describe(ch chan<- *prometheus.Desc) {
 	shareStats.describe(ch)
 	ch <- inTransit
+	ch <- regionUnreachable
 }
 
 // Collect implements prometheus.Collector.
 func (c shareCollector) Collect(ch chan<- prometheus.Metric) {
+	for name, peer := range c.Peers() {
+		unreachable := 0.0
+		if peer.Error != "" && !peer.Drained {
+			unreachable = 1
+		}
+		ch <- prometheus.MustNewConstMetric(regionUnreachable, prometheus.GaugeValue, unreachable, name)
+	}
+
 	for id, summary := range c.Status() {
 		for _, s := range summary.Shares {
 			shareStats.collect(ch, s, id.Tenant, id.String(), s.Currency, s.Region)

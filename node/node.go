@@ -24,6 +24,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/assign"
 	"github.com/coffer-ledger/coffer/node/internal/backup"
 	"github.com/coffer-ledger/coffer/node/internal/health"
+	"github.com/coffer-ledger/coffer/node/internal/locate"
 	"github.com/coffer-ledger/coffer/node/internal/oidc"
 	"github.com/coffer-ledger/coffer/node/members"
 	"github.com/coffer-ledger/coffer/node/relay"
@@ -133,6 +134,8 @@ type components struct {
 	privacy          scan.Scanner
 	shares           *scan.Shares // balances budgets that are shared with other regions
 	transferScanner  *scan.Work   // sends funds to other regions
+	locator          *locate.Locator
+	locateScanner    scan.Scanner // repeats questions to other regions
 	leader           election.Elector
 	relay            *relay.Relay
 	signals          *relay.Signals

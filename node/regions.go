@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/node/internal/locate"
 	"github.com/coffer-ledger/coffer/node/regions"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc"
@@ -26,6 +27,9 @@ type Regions struct {
 	Floor int `yaml:"floor"`
 	// Slack is how far, in percent, a region must fall below its target share before it receives funds.
 	Slack int `yaml:"slack"`
+	// TotalAlerts makes a shared budget's alerts also fire for all regions together. It is off by default, because a
+	// receiver that funds the budget on each alert would then fund it twice.
+	TotalAlerts bool `yaml:"total_alerts"`
 }
 
 func defaultRegions() Regions {
@@ -61,6 +65,10 @@ func (n *Node) newRegionScanners(p *components, exec rpc.Executor) (err error) {
 	if p.transferScanner, err = scan.NewTransfers(n.cfg.Work, p.ledger.Jobs, p.ledger.Regions, remote, log); err != nil {
 		return err
 	}
+
+	p.locator = locate.New(p.ledger, remote)
+	p.locateScanner = scan.NewPeriodic("locate", n.cfg.Regions.Interval, locate.NewFollowUp(p.locator).Pass, log)
+
 	p.shares, err = scan.NewShares(n.cfg.Regions.shares(), p.ledger, p.ledger.Regions, remote, exec, log)
 	return err
 }

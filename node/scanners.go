@@ -47,6 +47,9 @@ func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
 	if p.spendingScanner, err = scan.NewSpending(n.cfg.Spending, p.ledger, exec, n.log.With().Str("part", "spending").Logger()); err != nil {
 		return err
 	}
+	if n.cfg.Regions.TotalAlerts {
+		p.spendingScanner.UseRegions(p.ledger.Regions)
+	}
 	followers := archiver.Followers{Lists: n.cfg.Lists.Enabled, Reconciler: n.cfg.Reconcile.Enabled}
 	if p.archive, err = scan.NewArchive(n.cfg.Archive, n.cfg.Relay.Retention, followers, p.ledger.Archiver(), exec, n.log.With().Str("part", "archive").Logger()); err != nil {
 		return err
@@ -61,7 +64,7 @@ func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
 
 // scanners returns all scanners. Readiness checks and metrics use the same list.
 func (p *components) scanners() []scan.Scanner {
-	return []scan.Scanner{p.expiry, p.work, p.paymentScanner, p.transferScanner, p.shares, p.rebalancer, p.integrityScanner, p.reconciler, p.lists, p.spendingScanner, p.archive, p.privacy}
+	return []scan.Scanner{p.expiry, p.work, p.paymentScanner, p.transferScanner, p.shares, p.locateScanner, p.rebalancer, p.integrityScanner, p.reconciler, p.lists, p.spendingScanner, p.archive, p.privacy}
 }
 
 // Scanners holds the settings that apply to every scanner.

@@ -78,8 +78,8 @@ func TestFailingScannerShowsInReadinessAndMetrics(t *testing.T) {
 			if !strings.Contains(metrics, "coffer_scanner_passes_total"+label) || strings.Contains(metrics, "coffer_scanner_failed_passes_total"+label) {
 				t.Errorf("the metrics do not show that all passes failed:\n%s", metrics)
 			}
-			if n := strings.Count(metrics, "\ncoffer_scanner_last_pass_seconds{"); n != 12 {
-				t.Errorf("%d scanners have metrics, want 12", n)
+			if n := strings.Count(metrics, "\ncoffer_scanner_last_pass_seconds{"); n != 13 {
+				t.Errorf("%d scanners have metrics, want 13", n)
 			}
 		})
 	}
@@ -150,7 +150,7 @@ func TestEveryScannerReactsToTimeouts(t *testing.T) {
 			failing string
 		}{
 			{int64(kv.PriorityBatch), "[integrity reconcile lists archive privacy]"},
-			{int64(kv.PriorityDefault), "[expiry work payments transfers shares rebalance integrity reconcile lists spending archive privacy]"},
+			{int64(kv.PriorityDefault), "[expiry work payments transfers shares locate rebalance integrity reconcile lists spending archive privacy]"},
 			{none, "[]"},
 		} {
 			engine.from.Store(step.from)

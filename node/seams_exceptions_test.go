@@ -42,25 +42,92 @@ func (l *testRegion) wantCaps(want int) {
 	}
 }
 
-// Regions exchange about 500 settings of a limit, so a change is refused while it would displace an unconfirmed one.
+// Regions exchange 500 changes of a limit's exceptions, so each of two may have 250 that are unconfirmed.
 func TestManyExceptionsReachEveryRegion(t *testing.T) {
 	t.Parallel()
 	eu, us := regionsWithCaps(t)
-	for first := 0; first < 600; first += 300 {
-		eu.confirmedBy(eu.changeLimit(capsOf(first, first+300)).GetRegions(), "us", "")
+	for first := 0; first < 750; first += 250 {
+		eu.confirmedBy(eu.changeLimit(capsOf(first, first+250)).GetRegions(), "us", "")
 	}
-	us.wantCaps(600)
+	us.wantCaps(750)
 
 	cutOff(true, eu, us)
-	eu.confirmedBy(eu.changeLimit(capsOf(600, 900)).GetRegions(), "", "us")
-	eu.refused(lastError(eu.client.UpdateLimit(t.Context(), capsOf(900, 1200))), ledger.OperationLimit)
+	eu.confirmedBy(eu.changeLimit(capsOf(750, 950)).GetRegions(), "", "us")
+	eu.refused(lastError(eu.client.UpdateLimit(t.Context(), capsOf(950, 1001))), ledger.OperationLimit)
+	eu.changeLimit(&cofferv1.UpdateLimitRequest{Limit: "each", Max: new(int64(2))})
 
 	cutOff(false, eu, us)
 	passes(eu, us)
-	us.wantCaps(900)
-	eu.confirmedBy(eu.changeLimit(capsOf(900, 1200)).GetRegions(), "us", "")
+	us.wantCaps(950)
+	eu.confirmedBy(eu.changeLimit(capsOf(950, 1200)).GetRegions(), "us", "")
 	if left := us.left("each", cappedCustomer(1199)); left != 2199 {
 		t.Errorf("the last customer has %d left, want 2199", left)
+	}
+}
+
+func TestExceptionsOfRegionsThatWereCutOffAllArrive(t *testing.T) {
+	t.Parallel()
+	eu, us := regionsWithCaps(t)
+	eu.changeLimit(capsOf(0, 250))
+	eu.changeLimit(capsOf(250, 300))
+	passes(eu, us)
+
+	cutOff(true, eu, us)
+	total := 300
+	for _, l := range []*testRegion{eu, us, eu, us, eu, us} {
+		_, err := l.client.UpdateLimit(t.Context(), capsOf(total, total+100))
+		if err != nil {
+			l.refused(err, ledger.OperationLimit)
+			continue
+		}
+		total += 100
+	}
+	if total != 700 {
+		t.Errorf("the regions have accepted %d exceptions, want 700", total)
+	}
+
+	cutOff(false, eu, us)
+	passes(eu, us)
+	eu.wantCaps(total)
+	us.wantCaps(total)
+}
+
+// The store of a test fails a transaction that reads the limits one after another.
+func TestRegionAdoptsTheChangesOfAllLimitsTogether(t *testing.T) {
+	t.Parallel()
+	regions := openRegionsAt(t, schema.Format6, 1000, "eu", "us")
+	eu, us := regions[0], regions[1]
+	ending := &cofferv1.LimitException{Attributes: cappedCustomer(0), Max: 5, EndTime: timestamppb.New(eu.clock.Now().Add(time.Hour))}
+
+	var names []string
+	for n := range ledger.MaxLimits {
+		names = append(names, fmt.Sprint("limit-", n))
+	}
+	for _, l := range regions {
+		for _, name := range names {
+			limit := &cofferv1.Limit{Limit: name, By: []string{"customer"}, Exceptions: []*cofferv1.LimitException{ending}}
+			if _, err := l.client.CreateLimit(t.Context(), limit); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		attach := &cofferv1.UpdateBudgetRequest{Budget: "SPRING", IdempotencyKey: "all", Limits: &cofferv1.BudgetLimits{Names: names}}
+		if _, err := l.client.UpdateBudget(t.Context(), attach); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	cutOff(true, eu, us)
+	for _, name := range names {
+		eu.changeLimit(&cofferv1.UpdateLimitRequest{Limit: name, Exceptions: capsOf(1, 2).GetExceptions()})
+	}
+	cutOff(false, eu, us)
+	passes(eu, us)
+
+	for _, name := range names {
+		if left := us.left(name, cappedCustomer(1)); left != 1001 {
+			t.Errorf("%d of %s are left, want 1001", left, name)
+		}
 	}
 }
 

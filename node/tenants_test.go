@@ -225,6 +225,8 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 		delete(out, "idempotency_key") // it would generate the code
 	case "ExecuteBulk":
 		out["template"], out["order_ids"] = map[string]any{"commit": map[string]any{"benefit_key": "c"}}, []any{"o-1"}
+	case "Locate":
+		out["wallets"] = []any{"acme"}
 	case "FindGiftCards":
 		out["suffix"] = "7123"
 	case "CheckCodes":
@@ -268,6 +270,10 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 // emptyFor returns the expected response of a call that finds nothing, or "" if the call must be rejected.
 func emptyFor(name string) string {
 	_, call, _ := strings.Cut(name, ".")
+	if call == "Locate" {
+		return `"wallets":[false]`
+	}
+
 	switch {
 	case call == "ListEntries", call == "ListCodes", call == "ListReservations", call == "ListBudgetChanges", call == "ListLimitExceptions":
 		return ""

@@ -71,9 +71,12 @@ func newMall(t *testing.T, base *storetest.Store, minEntries int) *mall {
 	return m
 }
 
-func (m *mall) configure(minEntries int, smallWallets bool) {
+func (m *mall) configure(minEntries int, smallWallets bool, changes ...func(*scan.ArchiveConfig)) {
 	cfg := scan.DefaultArchiveConfig()
 	cfg.MinEntries, cfg.SmallWallets, cfg.Rate = minEntries, smallWallets, 1<<20
+	for _, change := range changes {
+		change(&cfg)
+	}
 
 	scanner, err := scan.NewArchive(cfg, 0, archiver.Followers{Lists: true}, m.Archiver(), storeExecutor{m.Store}, zerolog.Nop())
 	m.check(err)

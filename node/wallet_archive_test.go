@@ -83,6 +83,23 @@ func TestUpgradedStoreKeepsSmallWallets(t *testing.T) {
 	m.Audit()
 }
 
+func TestSettingKeepsSmallWallets(t *testing.T) {
+	t.Parallel()
+	const minEntries = 20
+	m := newMall(t, storetest.New(t), minEntries)
+	m.openWallets(0, 30)
+	m.checkOut(0, 2)
+
+	m.configure(minEntries, false, func(c *scan.ArchiveConfig) { c.KeepSmallWallets = true })
+	m.archiveAfter(pastRetention)
+	m.expect("the archived ledgers", len(m.Rows(m.Keys.BeginPrefix().All())), 0)
+
+	m.configure(minEntries, false)
+	m.archiveAfter(0)
+	m.expect("the files", m.contents(), "(30 wallets) 2 orders")
+	m.Audit()
+}
+
 // A wallet's chain runs from its own file of format 4 through shared files.
 func TestWalletChainsCrossFiles(t *testing.T) {
 	t.Parallel()

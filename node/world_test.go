@@ -16,6 +16,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/asker"
+	"github.com/coffer-ledger/coffer/node/internal/locate"
+	"github.com/coffer-ledger/coffer/node/regions"
 	"github.com/coffer-ledger/coffer/node/relay"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 	"github.com/coffer-ledger/coffer/node/sagas"
@@ -92,7 +94,7 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) *wor
 		Queue: w.store.Jobs, Facts: w.facts, FactLists: w.store.Jobs, Sagas: w.sagas, SagaLists: w.store.Jobs, Approvals: w.store.Approvals,
 		Coupons: w.store.Coupons, CodeChecker: w.store, Imports: w.store.Store, Payments: pays, PaymentStore: w.store.Jobs, Reports: w.store.Reports(), Leaving: leaving,
 		Events: w.store.Outbox, EventSignals: w.signals, EventAttributes: w.store.Outbox.AddAttributes, Sinks: w.store.Outbox, SinkDrivers: w.drivers, Privacy: w.store.Privacy,
-		Keys:   w.store.DB(),
+		Keys: w.store.DB(), Locator: locate.New(st.Store, regions.New("", nil, false)),
 		Status: func(context.Context) rpc.Status { return rpc.Status{} },
 	}
 	for _, c := range change {

@@ -374,6 +374,15 @@ components:
         reached_by:
           description: For a wallet's low balance, "holds" if releasing its holds would end it, and otherwise "spending". Each is sent at most once between two grants.
           type: string
+        scope:
+          description: For the threshold of a shared budget, "share" if one region's share has reached it, and "all_regions" if their total has.
+          type: string
+        region:
+          description: The region of the scope "share".
+          type: string
+        missing_regions:
+          description: For the scope "all_regions", the unreachable regions, separated by commas. They count with their last reported shares.
+          type: string
         note:
           description: The kind of note, such as "case.opened". correlation_id identifies its subject.
           type: string

@@ -235,9 +235,15 @@ func (s *approvalService) applyApproved(ctx context.Context, r *approval.Request
 // the approval request has ended or that it can be approved again.
 func explainRejection(err error) error {
 	r := *convert.RejectionOf(err)
-	if reason := approval.TerminalReason(&r); reason != "" {
+	reason := approval.TerminalReason(&r)
+	refundedRedemption := r.Code == ledger.GrantIllegalState && r.Field == "order_id"
+
+	switch {
+	case reason != "":
 		r.Instead = "the request has ended: " + reason
-	} else if r.Code.Info().Class == ledger.ClassState && r.Code != ledger.CaseIllegalState {
+	case refundedRedemption: // its own advice is for whoever redeems the code
+		r.Instead = "reject the request (coffer approval reject), or undo the refund and approve it again"
+	case r.Code.Info().Class == ledger.ClassState && r.Code != ledger.CaseIllegalState:
 		r.Instead = r.Advice() + "; your approval remains valid, so approve the request again afterwards"
 	}
 	return &r

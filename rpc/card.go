@@ -42,6 +42,9 @@ func (s *creditService) SellGiftCard(ctx context.Context, m *cofferv1.SellGiftCa
 	if r = cmp.Or(r, fund.AcceptCallerKey()); r != nil {
 		return nil, r
 	}
+	if err := s.regions.checkSale(ctx, m.GetCode()); err != nil {
+		return nil, err
+	}
 	card, err := s.cards.SellCard(withAliases(ctx), req, fund, m.GetCustomer())
 	if err != nil {
 		return nil, err

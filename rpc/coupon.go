@@ -21,6 +21,7 @@ type couponService struct {
 	rules   rules
 	carts   *cartGates
 	sharing sharing
+	regions locator
 	refused func(store.CodeQuery, *ledger.Rejection) // may be nil
 }
 
@@ -54,7 +55,15 @@ func (s *couponService) CreateCode(ctx context.Context, m *cofferv1.CreateCodeRe
 		return nil, err
 	}
 	addCodeToActivity(ctx, v.ID)
-	return &cofferv1.CreateCodeResponse{Coupon: convert.CouponMessage(v, true), Replayed: replayed}, nil
+
+	res := &cofferv1.CreateCodeResponse{Coupon: convert.CouponMessage(v, true), Replayed: replayed}
+	if v.AllRegions || v.Kind == coupon.Shared && v.Uses == 0 {
+		err = s.shareNewCode(ctx, &v.Code, res)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return res, nil
 }
 
 func roleDenied(ctx context.Context, message string, allowed access.Roles) *ledger.Rejection {

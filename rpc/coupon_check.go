@@ -82,6 +82,8 @@ func (s *couponService) admitChecks(ctx context.Context, queries []store.CodeQue
 	if r != nil {
 		return nil, slices.Repeat([]error{r}, len(queries))
 	}
+
+	s.regions.redirectChecks(ctx, queries, checks)
 	return checks, errs
 }
 

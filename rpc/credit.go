@@ -20,6 +20,7 @@ type creditService struct {
 	charges reservationService // runs the commands on charges
 	cards   *store.Store       // nil if the server sells no gift cards
 	privacy *privacy.Store     // may be nil
+	regions locator
 }
 
 // runWalletCommand runs a wallet command. It returns the updated wallet and the command's result.

@@ -55,6 +55,12 @@ func parseStatementRequest(tenant string, m *cofferv1.StatementRequest) (stateme
 	req.ByJob, req.NewestFirst = m.GetByJob(), m.GetNewestFirst()
 	req.WithArchive = m.GetIncludeArchive() || m.GetNewestFirst() || m.GetByDay()
 
+	req.WithExpired = m.GetIncludeExpired()
+	listsDays := m.GetByDay() && m.GetTotalBy() == ""
+	if req.WithExpired && !listsDays {
+		return req, ledger.Invalid("include_expired", "true", "only with by_day, and without total_by", "has no effect on rows or totals")
+	}
+
 	var badFrom, badCutoff, badZone *ledger.Rejection
 	req.From, badFrom = convert.TimeOf("from_time", m.GetFromTime())
 	req.Cutoff, badCutoff = convert.TimeOf("cutoff_time", m.GetCutoffTime())

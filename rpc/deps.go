@@ -100,6 +100,8 @@ type Deps struct {
 	Hear func(ctx context.Context, id ledger.BudgetID, region string) error
 	// Sharing pushes changes to other regions. If nil, responses contain no region confirmations.
 	Sharing Sharing
+	// Locator tells misdirected calls their region, and serves Locate. It may be nil.
+	Locator Locator
 	// Loads provides bucket loads for GetBuckets. It may be nil.
 	Loads Loads
 	// Distance returns the round trip to the store without load. If it is nil, the store counts as near.

@@ -31,6 +31,7 @@ type factService struct {
 	facts   Facts
 	lists   FactLists
 	metrics *metrics
+	regions locator
 }
 
 func factIDOf(ctx context.Context, m interface {
@@ -52,8 +53,10 @@ func (s *factService) SubmitFacts(ctx context.Context, m *cofferv1.SubmitFactsRe
 		return nil, err
 	}
 	res := &cofferv1.SubmitFactsResponse{Results: make([]*cofferv1.SubmitFactsResult, len(submitted))}
+	regions := s.regions.ofFacts(ctx, submitted)
 	for i := range submitted {
 		res.Results[i] = convert.SubmittedOf(&submitted[i])
+		res.Results[i].Region = regions[i]
 		if d := res.Results[i].GetError(); d != nil {
 			s.metrics.rejected(convert.RejectionOf(submitted[i].Err))
 			if d.Field != "" {

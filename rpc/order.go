@@ -90,5 +90,8 @@ func (s *reservationService) GetOrder(
 	if err != nil {
 		return nil, err
 	}
+	if err := s.regions.checkOrder(ctx, m.GetOrderId(), summary); err != nil {
+		return nil, err
+	}
 	return convert.OrderSummaryOf(m.GetOrderId(), summary), nil
 }

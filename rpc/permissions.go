@@ -49,7 +49,7 @@ const (
 //     sinks and channels, which contain addresses and secrets.
 //   - Auditors read everything and change nothing.
 //   - Monitors see node status but no tenant data.
-//   - Regions deliver transfers of shared budgets and read their shares.
+//   - Regions deliver transfers of shared budgets, read their shares, and ask where an order, wallet or code is.
 //   - Proposers may send the commands that support approval, and each command that they send waits for an approver.
 //     Proposers and approvers can read everything that services can read.
 //   - The job roles (checkout, limiter, marketing, support and finance) have only the calls that their work needs.
@@ -229,6 +229,7 @@ var permissions = map[string]permission{
 	cofferv1connect.LedgerServiceListEntriesProcedure:  {auditorRole | financeRole, false},
 	cofferv1connect.LedgerServiceReplayProcedure:       {auditorRole | financeRole, false},
 	cofferv1connect.LedgerServiceExplainOrderProcedure: {readerRoles | orderStaff, false},
+	cofferv1connect.LedgerServiceLocateProcedure:       {regionRole, false},
 	cofferv1connect.LedgerServiceListRefusalsProcedure: {readerRoles | staffRoles, false},
 	cofferv1connect.LedgerServiceVerifyChainProcedure:  {auditorRole | financeRole, false},
 	cofferv1connect.LedgerServiceListCasesProcedure:    {reviewerRoles | financeRole, false},

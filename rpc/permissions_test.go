@@ -152,6 +152,7 @@ ApprovalService Reject approver proposer
 BudgetService FundBudget proposer
 BudgetService GetShares service auditor approver proposer region
 BudgetService ReceiveShare region
+LedgerService Locate region
 BudgetService RecoverShare proposer
 OperatorService ListRegions auditor monitor
 OperatorService PlanArchive auditor

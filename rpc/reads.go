@@ -14,8 +14,9 @@ import (
 )
 
 type ledgerService struct {
-	reads  Reader
-	orders Orders
+	regions locator
+	reads   Reader
+	orders  Orders
 	// cases is nil if the node does not store cases.
 	cases Cases
 	// refusals reads the log of rejected orders. It is nil if the node keeps no such log.

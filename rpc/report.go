@@ -16,6 +16,7 @@ type reportService struct {
 	reports  *reports.Reports
 	activity *activityLog   // nil if authentication is off
 	privacy  *privacy.Store // may be nil
+	sharing  sharing
 }
 
 // query validates a report's scope and returns it as a query. If the cutoff is too recent to be final, it first waits
@@ -63,11 +64,19 @@ func (s *reportService) GetReport(ctx context.Context, m *cofferv1.GetReportRequ
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetReportResponse{
+
+	res := &cofferv1.GetReportResponse{
 		CutoffTime: convert.Timestamp(q.Cutoff), TimeZone: q.Zone.String(),
 		Budgets: reportRows(rep.Budgets), Funders: reportRows(rep.Funders), Liabilities: reportRows(rep.Liabilities),
 		Shares: reportRows(rep.Shares), Origins: reportRows(rep.Origins),
-	}, nil
+	}
+	if m.GetAllRegions() {
+		err = s.addAllRegions(ctx, q, res)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return res, nil
 }
 
 func reportRows(rows []report.Row) []*cofferv1.ReportRow {

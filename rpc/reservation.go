@@ -25,6 +25,7 @@ type reservationService struct {
 	// approvals holds the commands that await approval. It may be nil.
 	approvals Approvals
 	metrics   *metrics
+	regions   locator
 }
 
 // runCommand runs a command on one benefit or charge and returns its outcome.
@@ -174,6 +175,8 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 	if err != nil {
 		return nil, err
 	}
+
+	s.regions.redirectPreview(ctx, c, &p)
 
 	// The checkout role reads no budgets, so it learns only what the command itself would tell it.
 	res := convert.PreviewResponseOf(c.Op, &p)

@@ -57,13 +57,14 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	s.rpc = connect.NewServer(newInterceptors(cfg, &deps, s.gate, m, rules)...)
 	s.carts = newCartGates(cfg, &deps)
 	s.registerApprovalsAndWrapExecutor(&deps)
+	regions := locator{deps.Locator}
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, refreshShare: deps.Hear, sharing: sharing{deps.Sharing}})
-	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: gatedExecutor{deps.Executor, s.carts}, reads: deps.Reader, lists: deps.Lists, facts: deps.FactLists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
+	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: regions.wrap(gatedExecutor{deps.Executor, s.carts}), regions: regions, reads: deps.Reader, lists: deps.Lists, facts: deps.FactLists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, &creditService{
-		exec: deps.Executor, reads: deps.Reader, cards: deps.Imports, privacy: deps.Privacy,
-		charges: reservationService{exec: deps.Executor, reads: deps.Reader, metrics: m},
+		exec: regions.wrap(deps.Executor), reads: deps.Reader, cards: deps.Imports, privacy: deps.Privacy, regions: regions,
+		charges: reservationService{exec: regions.wrap(deps.Executor), reads: deps.Reader, metrics: m},
 	})
-	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{reads: deps.Reader, orders: deps.Orders, cases: deps.Cases, refusals: deps.Refusals, flushCalls: deps.FlushCalls})
+	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{reads: deps.Reader, orders: deps.Orders, cases: deps.Cases, refusals: deps.Refusals, flushCalls: deps.FlushCalls, regions: regions})
 	s.clock, s.codes, s.privacy = deps.TestClock, deps.Coupons, deps.Privacy
 	cofferv1connect.RegisterOperatorServiceHandler(s.rpc, &operatorService{maintain: deps.Maintainer, status: deps.Status, cluster: deps.Cluster, snapshot: deps.Snapshot, archive: deps.Archive, regions: deps.Regions, clock: s.clock})
 	if deps.Limits != nil {
@@ -122,6 +123,9 @@ func newInterceptors(cfg Config, deps *Deps, g *gate, m *metrics, rules rules) [
 	if deps.Privacy != nil {
 		interceptors = append(interceptors, reasonInterceptor(deps.Privacy))
 	}
+	if deps.Locator != nil {
+		interceptors = append(interceptors, locator{deps.Locator}.interceptor)
+	}
 	if deps.Tracer != nil {
 		interceptors = slices.Insert(interceptors, 0, traceInterceptor(deps.Tracer, isTrusted))
 	}
@@ -137,13 +141,13 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics, rules rules) {
 		cofferv1connect.RegisterQueueServiceHandler(s.rpc, &queueService{queue: deps.Queue, metrics: m, draining: deps.Leaving})
 	}
 	if deps.Facts != nil && deps.FactLists != nil {
-		cofferv1connect.RegisterFactServiceHandler(s.rpc, &factService{facts: deps.Facts, lists: deps.FactLists, metrics: m})
+		cofferv1connect.RegisterFactServiceHandler(s.rpc, &factService{facts: deps.Facts, lists: deps.FactLists, metrics: m, regions: locator{deps.Locator}})
 	}
 	if deps.Payments != nil && deps.PaymentStore != nil {
 		cofferv1connect.RegisterPaymentServiceHandler(s.rpc, &paymentService{deps.Payments, deps.PaymentStore})
 	}
 	if deps.Reports != nil {
-		cofferv1connect.RegisterReportServiceHandler(s.rpc, &reportService{deps.Reports, s.gate.activity, deps.Privacy})
+		cofferv1connect.RegisterReportServiceHandler(s.rpc, &reportService{deps.Reports, s.gate.activity, deps.Privacy, sharing{deps.Sharing}})
 	}
 	if deps.Keys != nil {
 		cofferv1connect.RegisterKeyServiceHandler(s.rpc, &keyService{s.gate.keys})
@@ -157,7 +161,7 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics, rules rules) {
 	if deps.Coupons != nil {
 		cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{
 			metrics: m, codes: deps.Coupons, checker: deps.CodeChecker, refused: deps.RefusedCheck, sharing: sharing{deps.Sharing},
-			rules: rules, carts: s.carts,
+			rules: rules, carts: s.carts, regions: locator{deps.Locator},
 		})
 	}
 	if deps.Sagas != nil && deps.SagaLists != nil {

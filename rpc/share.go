@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/redact"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/store/regions"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -48,7 +47,17 @@ func (s *budgetService) GetShares(ctx context.Context, m *cofferv1.GetSharesRequ
 	if err != nil {
 		return nil, err
 	}
-	return convert.SharesOf(shares), nil
+	peers, err := s.regions.All(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	res := convert.SharesOf(shares)
+	res.MissingRegions = region.Missing(peers)
+	if res.History, err = s.history(ctx, id, m.GetCutoffTimes()); err != nil {
+		return nil, err
+	}
+	return res, nil
 }
 
 // remoteShare returns the named region and its share. It rejects unknown regions and regions that have not reported a
@@ -174,50 +183,6 @@ func (s *budgetService) refreshAndReceive(ctx context.Context, c ledger.Command,
 		return false, retryErr
 	}
 	return false, err
-}
-
-// RecoverShare takes over a lost region's available balance and the transfers in transit to it.
-func (s *budgetService) RecoverShare(ctx context.Context, m *cofferv1.RecoverShareRequest) (*cofferv1.RecoverShareResponse, error) {
-	id, shares, err := s.shares(ctx, m.GetBudget())
-	if err != nil {
-		return nil, err
-	}
-	lost, _, err := s.remoteShare(ctx, "from_region", m.GetFromRegion(), shares)
-	if err != nil {
-		return nil, err
-	}
-	if !lost.Drained {
-		return nil, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: "from_region", Value: lost.Name, Message: "is not drained",
-			Instead: "wait for the region; if it is permanently lost, drain it first (coffer region drain " + lost.Name + ")",
-		}
-	}
-	if lost.Error == "" {
-		return nil, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: "from_region", Value: lost.Name, Message: "is reachable and still spends its share",
-			Instead: "wait until it has sent its share (coffer region status); an unreachable region is detected within seconds (coffer region list)",
-		}
-	}
-	if successor := region.Heir(shares); successor != shares[0].Region {
-		heir, _, err := s.remoteShare(ctx, "from_region", successor, shares)
-		if err != nil {
-			return nil, err
-		}
-		return nil, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: "from_region", Value: lost.Name, Limit: successor, Address: redact.URL(heir.Address), Message: "can be recovered by only one region",
-			Instead: "recover it in region " + successor + "; if that region is lost too, drain it first (coffer region drain " + successor + ")",
-		}
-	}
-	amount := region.Add(shares).Left(lost.Name)
-	if amount <= 0 {
-		return nil, &ledger.Rejection{Code: ledger.InsufficientBudget, Field: "from_region", Value: lost.Name, Message: "had no funds left at its last report", Instead: "check the shares (coffer region status)"}
-	}
-	t := ledger.Recovery(id, lost.Name, shares[0].Region, shares[0].Received[lost.Name])
-	b, _, err := s.run(ctx, ledger.Command{Op: ledger.OpFund, Budget: id, ID: t.Key(), Amount: amount, Currency: shares[0].Currency})
-	if err != nil {
-		return nil, err
-	}
-	return &cofferv1.RecoverShareResponse{Budget: b, AmountMinor: amount}, nil
 }
 
 func (s *operatorService) SetRegion(ctx context.Context, m *cofferv1.SetRegionRequest) (*cofferv1.SetRegionResponse, error) {

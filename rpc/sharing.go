@@ -96,7 +96,7 @@ func confirmations(confirmed, unconfirmed []string, err error) (*cofferv1.Region
 
 // sync fetches a region's changes. It makes an outbound call, so the caller must have the region or operator role.
 func (s sharing) sync(ctx context.Context, id ledger.BudgetID, name string) error {
-	if roles := callerFrom(ctx).roles; roles != 0 && roles&(access.Region|access.Operator) == 0 {
+	if !hasRoleOrIsOperator(ctx, access.Region) {
 		return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "sync_region", Value: name, Message: "requires the role region or operator"}
 	}
 	if s.Sharing == nil {

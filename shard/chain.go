@@ -13,8 +13,8 @@ type task struct {
 	index    int             // position of the command in its call
 	bucket   ledger.BucketID // the bucket whose queue the command uses
 	routeErr error           // non-nil if routing failed
+	hops     int32           // number of times the store rerouted the command
 	placed   bool            // the command is on a whole order, and arrived with its route
-	hops     int             // number of times the store rerouted the command
 	leftOut  bool            // the store has left the command out of a lane
 	// others lists further buckets that the command's transaction should have, and claimed those that its batch got.
 	others, claimed []ledger.BucketID
@@ -50,15 +50,16 @@ type chain struct {
 
 	mu            sync.Mutex
 	done, started int
-	abandoned     bool // the caller has returned; a late reply only releases its slot
 	// retryErr is the last reply if it was a retryable rejection. The rest of the chain is then rejected too, so that
 	// no later command takes effect before the rejected one is retried.
 	retryErr *ledger.Rejection
 	// admitted is the number of commands that have already passed a queue limit. They bypass the limit when they are
 	// requeued after a full batch or a reroute.
 	admitted int
-	queued   bool // the chain is in a queue; used only for invariant checks
-	apart    bool // the chain is queued for a batch of its own budget
+
+	abandoned bool // the caller has returned; a late reply only releases its slot
+	queued    bool // the chain is in a queue; used only for invariant checks
+	apart     bool // the chain is queued for a batch of its own budget
 }
 
 // segment is the portion of a chain in one batch: started commands that belong to the same queue.

@@ -122,14 +122,15 @@ func (healthyPostgres) Blocked() error    { return nil }
 
 // A node exports every metric and label that the alerts and the dashboard use.
 func TestDeployQueries(t *testing.T) {
-	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true"})
+	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_REGIONS_INTERVAL=100ms"})
 	s.cli(t, "budget", "create", "B", "--currency", "BRL")
+	s.cli(t, "region", "add", "us", "--address", "http://"+nowhere())
 	s.cli(t, "payment", "start", "p-1", "--order", "o-1", "--amount", "1.00", "--currency", "BRL", "--channel", "acme")
 	s.cli(t, "events", "sinks", "create", "shop", "--webhook", "http://"+nowhere()+"/")
 	var metrics map[string]map[string]bool
-	until(t, "the node tells of its sink", func() bool {
+	until(t, "the node tells of its sink and the other region", func() bool {
 		metrics = exposed(t, s.url)
-		return metrics["coffer_sink_lag_seconds"] != nil
+		return metrics["coffer_sink_lag_seconds"] != nil && metrics["coffer_region_unreachable"] != nil
 	})
 	// A node on FoundationDB or PostgreSQL also exports the database's health.
 	for _, engine := range []kv.Store{healthyCluster{}, healthyPostgres{}} {

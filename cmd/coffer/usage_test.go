@@ -30,6 +30,51 @@ func TestStatementNamesTransfersAndSumsDays(t *testing.T) {
 	fails(t, exitUsage, "--time-zone requires --by-day", "wallet", "statement", "acme", "--time-zone", "Asia/Seoul", "--server", s.url)
 }
 
+func TestStatementShowsExpiriesAndKeys(t *testing.T) {
+	t.Parallel()
+	s := dev(t, io.Discard, "--temp")
+	for _, args := range []string{
+		"wallet create acme --currency CREDIT", "wallet grant acme --amount 70 --expires-in 48h --key trial",
+		"wallet grant acme --amount 9 --key pack-1", "wallet void acme pack-1 --key chargeback", "clock advance 72h",
+		"wallet grant acme --amount 1 --key pack-2", "clock advance 72h",
+	} {
+		s.cli(t, strings.Fields(args)...)
+	}
+
+	contains(t, s.cli(t, "wallet", "statement", "acme", "--by-job"), "pack-1", "chargeback")
+
+	days := s.cli(t, "wallet", "statement", "acme", "--by-day")
+	contains(t, days, "expired", "+70")
+	if cells := strings.Join(strings.Fields(days), " "); strings.Contains(cells, " -70") || strings.Contains(cells, "0 0 0 0 ") {
+		t.Errorf("the statement has an expiry as funding, or an idle day:\n%s", days)
+	}
+}
+
+func TestErasureReachesTheSpellingsThatALimitFolds(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	for _, args := range []string{
+		"limit create mail --by email --uses 5 --fold", "wallet create acme --currency CREDIT --limit mail", "wallet grant acme --amount 9 --key pack",
+		"job charge j-1 --wallet acme --amount 1 --attribute email=Ann@x.com", "job charge j-2 --wallet acme --amount 1 --attribute email=ann@x.com",
+		"job charge j-3 --wallet acme --amount 1 --attribute email=Bob@x.com", "job charge j-4 --wallet acme --amount 1 --attribute email=cy@x.com",
+		"job charge j-5 --wallet acme --amount 1 --attribute email=dee@x.com",
+	} {
+		s.cli(t, strings.Fields(args)...)
+	}
+
+	for id, email := range map[string]string{"both": "ann@x.com", "folded": "bob@x.com", "unfolded": "CY@x.com"} {
+		contains(t, s.cli(t, "customer", "erase", email, "--by", "email", "--id", id, "--ignore-balances"), "COMPLETED")
+	}
+
+	left := strings.ToLower(s.cli(t, "export", "usage") + s.cli(t, "job", "list", "acme"))
+	contains(t, left, "dee@x.com")
+	for _, name := range []string{"ann@", "bob@", "cy@"} {
+		if strings.Contains(left, name) {
+			t.Errorf("%s is left in:\n%s", name, left)
+		}
+	}
+}
+
 func TestCardGet(t *testing.T) {
 	t.Parallel()
 	const lost, found = "GIFT-3C5V-8W2Z-K7PA", "GIFT-9D4X-2M6T-R8QB"
@@ -63,6 +108,9 @@ func TestJobListAndExtend(t *testing.T) {
 	contains(t, s.cli(t, "job", "extend", "long", "--ttl", "2h"), "this is a duplicate extension")
 	fails(t, exitFailed, "give each its own --operation", "job", "extend", "long", "--ttl", "3h", "--server", s.url)
 	fails(t, exitFailed, "RESERVATION_NOT_FOUND", "job", "extend", "nobody", "--ttl", "1h", "--server", s.url)
+	if out := s.cli(t, "job", "extend", "long", "--ttl", "2h"); strings.Contains(out, "lasts until") {
+		t.Errorf("a replay says how long the hold lasts:\n%s", out)
+	}
 	s.cli(t, "clock", "advance", "1h")
 
 	for args, want := range map[string]string{

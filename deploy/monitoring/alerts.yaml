@@ -218,6 +218,14 @@ groups:
           summary: No FoundationDB backup can restore a point within the last ten minutes.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferbackupold
 
+      - alert: CofferRegionUnreachable
+        expr: max by (job, region) (coffer_region_unreachable) == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: Region {{ $labels.region }} does not respond, so freezes, revocations and funds do not reach it.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferregionunreachable
+
       - alert: CofferRegionBehind
         expr: max by (job) (coffer_kv_region_lag_seconds) > 5
         for: 5m

@@ -25,6 +25,12 @@ func AdmitValue(now time.Time, p *Policy, cur *Request, incoming Request, v Valu
 		return nil, r
 	}
 	rule := p.ruleForValue(&incoming, v)
+
+	changesCurrent := cur != nil && (rule != nil || cur.State == Open && cur.Expires.After(now))
+	if changesCurrent && cur.isForeignTo(&incoming.Command) {
+		return nil, keyTaken(incoming.Command.ID)
+	}
+
 	if rule == nil {
 		if cur == nil || cur.State != Open {
 			return nil, nil
@@ -49,6 +55,20 @@ func AdmitValue(now time.Time, p *Policy, cur *Request, incoming Request, v Valu
 		}
 	}
 	return incoming.submit(now, cur)
+}
+
+// isForeignTo reports whether somebody else has used the key of c for another budget. A tenant's brands share its keys.
+func (r *Request) isForeignTo(c *ledger.Command) bool {
+	sameKeySpace := c.Op.OnBudget() && r.Command.Op.OnBudget()
+	return sameKeySpace && c.Budget != r.Command.Budget && c.By.Person != "" && !slices.Contains(r.Proposers, c.By.Person)
+}
+
+// keyTaken says nothing of the request, which the caller may not be allowed to read.
+func keyTaken(key string) *ledger.Rejection {
+	return &ledger.Rejection{
+		Code: ledger.IdempotencyConflict, Field: "idempotency_key", Value: ledger.Excerpt(key), Fields: []string{"budget"},
+		Message: "was first used for another budget", Instead: "send the command with another key",
+	}
 }
 
 // submit opens r as a new request, or as a new version of cur.

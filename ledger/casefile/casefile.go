@@ -82,6 +82,10 @@ const RegionOverspent Kind = 96
 // StoreRestored is the kind of case in which the engine may have lost acknowledged commits. It requires store format 4.
 const StoreRestored Kind = 97
 
+// CardSoldTwice is the kind of case in which two regions have each sold a gift card with the same code. Its subject is
+// the code's ID. It requires store format 6.
+const CardSoldTwice Kind = 98
+
 // PaidTwice is the kind of case in which a second payment has paid for one cart. Its subject is a fact, like that of a
 // FactException. It requires store format 5.
 const PaidTwice Kind = 104
@@ -153,8 +157,10 @@ var kinds = map[Kind]struct {
 	TransferLate:  {"TRANSFER_LATE", Warning, ""},
 
 	RegionOverspent: {"REGION_OVERSPENT", Critical, ""},
+	CardSoldTwice:   {"CARD_SOLD_TWICE", Critical, ""},
 	StoreRestored:   {"STORE_RESTORED", Critical, ""},
 	WalletHistory:   {"WALLET_HISTORY", Warning, ""},
+	TermsDiffer:     {"TERMS_DIFFER", Warning, ""},
 }
 
 // Kinds lists all kinds, most severe first.

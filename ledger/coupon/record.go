@@ -139,7 +139,7 @@ func (c *Code) succeed(old *Code) *ledger.Rejection {
 		c.Uses = max(0, c.Uses+old.Uses-old.Origin.Uses)
 	}
 	c.Text, c.Batch, c.Line, c.Created, c.Version = old.Text, old.Batch, old.Line, old.Created, old.Version+1
-	c.BatchPaused = old.BatchPaused
+	c.BatchPaused, c.AllRegions, c.Copied = old.BatchPaused, old.AllRegions, old.Copied
 	if old.pausedHere() {
 		c.Paused, c.Origin.Paused = true, false
 	}

@@ -124,6 +124,8 @@ type Request struct {
 	// Creator names a caller who must not learn the codes of others. It scopes Key, and allows a wallet's further
 	// codes only to the wallet's creator.
 	Creator string
+	// AllRegions and Copied are as in [Code]. Paused creates the code paused, as the copy of a paused code must be.
+	AllRegions, Copied, Paused bool
 }
 
 // codeText returns the text of the requested code. A generated text is a deterministic function of the secret and the
@@ -174,7 +176,8 @@ func Create(now time.Time, r *Request, id, text string, b *ledger.Budget, existi
 		kind = Shared
 	}
 	c = &Code{Budget: r.Budget, ID: id, Text: text, Kind: kind, State: Active, Terms: r.Terms.withDefaults(kind), Holder: r.Holder, Created: now, Version: 1}
-	if rej = cmp.Or(ledger.CheckOptionalID("customer", r.Holder), c.check()); rej != nil {
+	c.AllRegions, c.Copied, c.Paused = r.AllRegions, r.Copied, r.Paused
+	if rej = cmp.Or(ledger.CheckOptionalID("customer", r.Holder), c.check(), c.checkRegions(b)); rej != nil {
 		return nil, false, rej
 	}
 	switch e := existing; {
@@ -183,6 +186,10 @@ func Create(now time.Time, r *Request, id, text string, b *ledger.Budget, existi
 	case r.Holder == "" && c.ValidFor > 0:
 		return nil, false, ledger.Invalid("terms.valid_for", c.ValidFor.String(), "end_time, or valid_for with a customer", "is set for a code that never gets a holder")
 	case e == nil:
+	case c.AllRegions && !e.AllRegions && !e.yieldsTo(c, now):
+		rej = Exists("code", e)
+		rej.Instead = "an existing code stays in its region; create it in each other region too, with --uses 0"
+		return nil, false, rej
 	case e.Batch == "" && e.Budget == c.Budget && e.Text == text && e.Kind == kind && e.Holder == c.Holder && e.createdWith(c.Terms):
 		return e, true, nil
 	case e.yieldsTo(c, now):
@@ -195,6 +202,21 @@ func Create(now time.Time, r *Request, id, text string, b *ledger.Budget, existi
 		c.Assigned = now
 	}
 	return c, false, cmp.Or(c.checkNew(now), checkBudget(now, b, kind))
+}
+
+// checkRegions rejects a code for all regions that only one region could have.
+func (c *Code) checkRegions(b *ledger.Budget) *ledger.Rejection {
+	switch {
+	case !c.AllRegions:
+		return nil
+	case c.Kind != Shared:
+		return ledger.Invalid("all_regions", "true", "a shared code", "is set for a unique code or a gift card, which stays in one region")
+	case b.Policy.Region == "":
+		r := ledger.Invalid("all_regions", "true", "a code of a shared budget", "is set, but no other region shares budget "+b.ID.String())
+		r.Instead = "set the budget's region first (coffer budget update --region)"
+		return r
+	}
+	return nil
 }
 
 // yieldsTo reports whether the new code next may take the text of c. It must differ in more than its spelling, so that

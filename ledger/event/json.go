@@ -72,6 +72,11 @@ type Data struct {
 	Threshold string `json:"threshold,omitempty"`
 	// ReachedBy says whether "holds" or "spending" have taken a wallet below its Threshold.
 	ReachedBy string `json:"reached_by,omitempty"`
+	// Scope says what has reached the Threshold of a shared budget: the "share" of Region, or "all_regions" together.
+	Scope  string `json:"scope,omitempty"`
+	Region string `json:"region,omitempty"`
+	// MissingRegions lists, with commas, the regions that "all_regions" covers only with their last reported shares.
+	MissingRegions string `json:"missing_regions,omitempty"`
 	// Note is set for a budget.noted event. It says what happened, such as "case.opened", and is derived from Cause.
 	// CorrelationID then identifies the case, code or other object that the note is about.
 	Note string `json:"note,omitempty"`
@@ -114,6 +119,7 @@ func (e *Event) Data() *Data {
 	switch en.Type {
 	case ledger.EntryThreshold:
 		d.Threshold, d.ReachedBy = ledger.ThresholdOf(en.Cause), en.ReachedBy()
+		d.Scope, d.Region, d.MissingRegions = en.ThresholdScope()
 	case ledger.EntryNote:
 		d.Note = ledger.NoteOf(en.Cause)
 	}

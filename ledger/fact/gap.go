@@ -15,7 +15,7 @@ var (
 		ledger.VerdictUnderpaid: ledger.PaymentTooLow, ledger.VerdictOverpaid: ledger.TotalTooLow,
 	}
 	gapKinds = map[ledger.Code]casefile.Kind{
-		ledger.PaymentTooLow: casefile.Underpaid, ledger.TotalTooLow: casefile.Overpaid, "": casefile.OrderUnclear,
+		ledger.PaymentTooLow: casefile.Underpaid, ledger.TotalTooLow: casefile.Overpaid,
 	}
 )
 

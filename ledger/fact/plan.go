@@ -179,6 +179,9 @@ func (p *planner) plan(f *Row) Verdict {
 	if f.Kind == OrderUnbalanced {
 		return p.planGap(f)
 	}
+	if f.isMisdirected() {
+		return p.planMisdirected(f)
+	}
 	if f.givesBack() {
 		return p.planGivingBack(f)
 	}

@@ -89,7 +89,7 @@ func (r *Row) Cases() []casefile.Case {
 	}
 	switch {
 	case r.Kind == OrderUnbalanced:
-		c.Kind = gapKinds[r.Code]
+		c.Kind = cmp.Or(gapKinds[r.Code], casefile.OrderUnclear)
 		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)
 	case r.Code == revision.CodePaidTwice:
 		c.Kind = casefile.PaidTwice
@@ -164,6 +164,11 @@ func Mark(now time.Time, r Row, v *Verdict, s Schedule) (Row, bool) {
 	}
 	if r.State == Exception && v.State == Pending {
 		return r, false // EXCEPTION never returns to PENDING, because an operator has been notified
+	}
+
+	// Only the other regions know more about an order that is theirs.
+	if r.Code == ledger.WrongRegion && v.Code != ledger.WrongRegion && v.State != Applied {
+		return r, false
 	}
 
 	// A plan that finds nothing new counts as a try only if a retry was due.

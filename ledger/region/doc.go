@@ -21,6 +21,10 @@
 //   - A budget's state and the changes to its limits are last-writer-wins registers ([Settings]). Each region fetches
 //     them from its peers when it fetches their shares. It therefore accepts settings only from the addresses that are
 //     configured for those peers.
+//   - A code or limit for all regions travels the same way ([Definitions]). Only the region where it was created offers
+//     it, so a region that has missed a revocation cannot spread the code. A copy starts with no part of the maximum.
+//   - A refused order writes one row and reads nothing ([Refusal]). Every region plans from the same reports of them, and
+//     sends only its own surplus.
 //   - Each order names its home region, where the customer's limits are counted. The caller chooses the home region,
 //     because the caller routes the requests. If the regions had to infer it, two of them could disagree.
 package region

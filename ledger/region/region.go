@@ -3,6 +3,7 @@ package region
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -28,6 +29,17 @@ type Region struct {
 	// Seen is the time of the last successful contact, or zero. Error is the current connection error, if any.
 	Seen  time.Time
 	Error string
+}
+
+// Missing returns the sorted names of the regions that did not respond to the last call.
+func Missing(all map[string]Region) (names []string) {
+	for name, r := range all {
+		if r.Error != "" {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // Check validates the region's name and address.

@@ -38,6 +38,9 @@ const (
 	settingOverhead = 96
 )
 
+// maxUnconfirmed is how many unconfirmed changes of a limit's exceptions all regions together may have.
+const maxUnconfirmed = 500
+
 // Setting is a last-writer-wins register: every region keeps the value with the latest timestamp.
 type Setting struct {
 	// Limit is empty for a setting of the budget.
@@ -73,6 +76,15 @@ func (s *Setting) Valid() bool {
 
 func (s *Setting) isException() bool {
 	return s.Name == SettingException || s.Name == SettingEndingException
+}
+
+// size returns what the setting of an exception counts towards maxSettingBytes.
+func (s *Setting) size() int {
+	size := settingOverhead
+	for _, a := range s.Subject {
+		size += len(a.Name) + len(a.Value)
+	}
+	return size
 }
 
 func (s *Setting) closes() bool {
@@ -138,22 +150,27 @@ func (settings Settings) Merge(other Settings) Settings {
 			merged[i] = s
 		}
 	}
-	slices.SortStableFunc(merged, func(a, b Setting) int { return b.At.Compare(a.At) })
+	slices.SortStableFunc(merged, newestFirst)
 	count, size := 0, 0
 	return slices.DeleteFunc(merged, func(s Setting) bool {
 		if !s.isException() {
 			return false
 		}
-		count, size = count+1, size+settingOverhead
-		for _, a := range s.Subject {
-			size += len(a.Name) + len(a.Value)
-		}
+		count, size = count+1, size+s.size()
 		others := 4 // leave room for the other settings
 		if strings.HasPrefix(s.Limit, CodePrefix) {
 			others = 6
 		}
 		return count > MaxSettings-others || size > maxSettingBytes
 	})
+}
+
+// newestFirst orders the changes of one call by subject, so that every region drops the same ones.
+func newestFirst(a, b Setting) int {
+	if byTime := b.At.Compare(a.At); byTime != 0 {
+		return byTime
+	}
+	return slices.CompareFunc(a.Subject, b.Subject, func(x, y ledger.Attribute) int { return cmp.Compare(x.Value, y.Value) })
 }
 
 // Set records changes made in a region. Each gets a later timestamp than the value that it replaces, even if the
@@ -178,12 +195,31 @@ func (settings Settings) Latest() (at time.Time) {
 	return at
 }
 
-// HasRoom reports whether changes can be recorded without dropping a setting that another region may lack. All regions
-// have those up to the time confirmed.
-func (settings Settings) HasRoom(changes Settings, confirmed time.Time) bool {
-	after := settings.Set(settings.Latest().Add(time.Millisecond), "", changes...)
+// Backlog is the changes of a limit's exceptions that one region has made, and that another may lack.
+type Backlog struct {
+	// Region has made the changes. Regions is the number of all regions.
+	Region  string
+	Regions int
+	// Confirmed is the time up to which all regions have the same settings.
+	Confirmed time.Time
+}
 
-	dropped := func(s Setting) bool { return after.index(&s) < 0 }
-	lost := func(s Setting) bool { return s.At.After(confirmed) && dropped(s) }
-	return !slices.ContainsFunc(changes, dropped) && !slices.ContainsFunc(settings, lost)
+// Max returns the most changes that the backlog may have; fewer fit if their subjects are long. Each region has an equal
+// part of the settings that are kept, so that all backlogs fit together after a partition.
+func (b Backlog) Max() int { return maxUnconfirmed / b.Regions }
+
+// Admits reports whether the region may add changes to its settings.
+func (b Backlog) Admits(settings, changes Settings) bool {
+	if !slices.ContainsFunc(changes, func(s Setting) bool { return s.isException() }) {
+		return true
+	}
+
+	count, size := 0, 0
+	for _, s := range settings.Set(settings.Latest().Add(time.Millisecond), b.Region, changes...) {
+		if s.isException() && s.Region == b.Region && s.At.After(b.Confirmed) {
+			count++
+			size += s.size()
+		}
+	}
+	return count <= b.Max() && size <= maxSettingBytes/b.Regions
 }

@@ -34,10 +34,18 @@ type Share struct {
 	// Codes lists the budget's shared coupon codes. It is nil if the region's release does not report them, and in a
 	// stored copy.
 	Codes *Codes
+	// Demand lists the orders that the share could not pay for. It is nil if the region's release or store format records
+	// none, and in a stored copy. In a part of a limit, Rate is set only if Demand is.
+	Demand *Demand
+	// Definitions is nil if the region's release does not report them, and in a stored copy.
+	Definitions *Definitions
 }
 
 // MaxCodes is the maximum number of shared coupon codes per budget whose uses are rebalanced between regions.
 const MaxCodes = 64
+
+// MaxReportedCodes is the maximum number of a budget's shared codes, including ended ones, that a region reports.
+const MaxReportedCodes = 1000
 
 // Move is a planned or in-transit transfer between regions.
 type Move struct {
@@ -56,15 +64,44 @@ type Sum struct {
 }
 
 // Limit returns each region's part of the named limit, as a Share. It skips the regions that do not have the limit.
+//
+// The parts have the limit's own rates only if all regions report them, and otherwise the budget's. Regions that planned
+// with different figures would move the same uses back and forth.
 func Limit(shares []Share, name string) (parts []Share) {
+	lacksRate := func(s Share) bool {
+		l, ok := s.Limits[name]
+		isCurrent := s.Codes != nil // a stored copy has no rates either
+		return ok && isCurrent && l.Demand == nil
+	}
+	ownRates := len(shares) > 0 && shares[0].Demand != nil && !slices.ContainsFunc(shares, lacksRate)
+
 	for i := range shares {
 		s := shares[i]
-		if l, ok := s.Limits[name]; ok {
-			s.Balances, s.Sent, s.Received, s.Limits = l.Balances, l.Sent, l.Received, nil
-			parts = append(parts, s)
+		l, ok := s.Limits[name]
+		if !ok {
+			continue
 		}
+
+		s.Balances, s.Sent, s.Received, s.Demand, s.Limits = l.Balances, l.Sent, l.Received, l.Demand, nil
+		if ownRates {
+			s.Rate = l.Rate
+		}
+		parts = append(parts, s)
 	}
 	return parts
+}
+
+// Complete adds to the stored copy s what only a current report of the same region has. It moves the times of the
+// report's refusals to the local clock.
+func (s *Share) Complete(report *Share) {
+	offset := s.At.Sub(report.At)
+	s.Settings, s.Codes, s.Definitions = report.Settings, report.Codes, report.Definitions
+	s.Demand = report.Demand.shifted(offset)
+
+	for name, part := range s.Limits {
+		part.Rate, part.Demand = report.Limits[name].Rate, report.Limits[name].Demand.shifted(offset)
+		s.Limits[name] = part
+	}
 }
 
 // Add totals the shares of a budget, which may have been read at different times. If a receiver's snapshot shows more
@@ -111,6 +148,55 @@ func (s *Sum) settleInTransit(to *Share, sentSince int64) {
 		}
 	}
 	s.InTransit = slices.DeleteFunc(s.InTransit, func(move Move) bool { return move.Amount == 0 })
+}
+
+// Total returns the balances of all regions together. Funds in transit count as available.
+func (s Sum) Total() (total ledger.Balances) {
+	for i := range s.Shares {
+		b := &s.Shares[i].Balances
+		total.Available += b.Available
+		total.Reserved += b.Reserved
+		total.Committed += b.Committed
+		total.Reversed += b.Reversed
+	}
+
+	total.Funded = s.Funded
+	total.Available += s.Moving()
+	return total
+}
+
+// Moving returns the funds in transit between all regions.
+func (s Sum) Moving() (amount int64) {
+	for _, move := range s.InTransit {
+		amount += move.Amount
+	}
+	return amount
+}
+
+// Stored returns the named region's share as it was before [Add] reconciled it with the others. A region that adds up
+// the reports of its peers needs that, or it would deduct a takeover twice.
+func (s Sum) Stored(name string) (own Share, ok bool) {
+	i := slices.IndexFunc(s.Shares, func(share Share) bool { return share.Region == name })
+	if i < 0 {
+		return own, false
+	}
+	own = s.Shares[i]
+
+	deducted := int64(0)
+	for j := range s.Shares {
+		other := &s.Shares[j]
+		deducted += max(0, other.Received[name]-own.Sent[other.Region])
+		deducted -= max(0, other.Sent[name]-own.Received[other.Region])
+	}
+	for _, move := range s.InTransit {
+		if move.To == name {
+			deducted += move.Amount // the rest of what was sent to the region has counted as arrived
+		}
+	}
+
+	own.Balances.Funded += deducted
+	own.Balances.Available += deducted
+	return own, true
 }
 
 // Left returns a region's available balance, including inbound transfers.

@@ -2,6 +2,8 @@ package region
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -32,7 +34,12 @@ func Overspent(id ledger.BudgetID, shares []Share) []casefile.Case {
 		if i == 0 {
 			takenOver = TakenOver(shares)
 		}
-		if missing := min(takenOver, -sum.Left(s.Region)); missing > 0 {
+		left := sum.Left(s.Region)
+		if i > 0 && s.State == ledger.BudgetOpen {
+			// A takeover may include the holds of a lost region. If it returns with them, it freezes its share.
+			left += s.Balances.Reserved
+		}
+		if missing := min(takenOver, -left); missing > 0 {
 			c.Amount += missing
 			evidence = append(evidence, fmt.Sprintf("region %s has spent or holds %s that another region took over", s.Region, money.Text(missing, own.Currency)))
 		}
@@ -42,4 +49,21 @@ func Overspent(id ledger.BudgetID, shares []Share) []casefile.Case {
 	}
 	c.Evidence = strings.Join(evidence, "; ") + "; send that amount back (coffer region send), or fund the budget there"
 	return []casefile.Case{c}
+}
+
+// Remainder is what a lost region had left of a global limit or of a code's uses.
+type Remainder struct {
+	// Name is the key in [Share.Limits].
+	Name   string
+	Amount int64
+}
+
+// Remainders returns what the lost region had left of each limit and code, in name order.
+func Remainders(shares []Share, lost *Share) (all []Remainder) {
+	for _, name := range slices.Sorted(maps.Keys(lost.Limits)) {
+		if left := Add(Limit(shares, name)).Left(lost.Region); left > 0 {
+			all = append(all, Remainder{name, left})
+		}
+	}
+	return all
 }

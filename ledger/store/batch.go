@@ -48,6 +48,8 @@ type batch struct {
 	rerouted map[ledger.OrderKey]*Applied
 	// codeSteps holds the replies to cart steps that had a code, for [Store.CodeResults].
 	codeSteps []ledger.Reply
+	// demand holds the rows for the orders that a region's share could not pay for.
+	demand []kv.KeyValue
 	// applying is set while a decision is being applied. A failure during that time must abort the attempt.
 	applying bool
 	// owesGrant has the same effect while only one side of a redemption has moved.
@@ -108,6 +110,8 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 		err = b.runReplacement(c, out)
 	case c.Op.OnBudget():
 		err = b.runBudget(c, out)
+	case b.undoesAbandoned(c):
+		err = neverGranted(b.rows.Reservation(payingKey(c.Key.Tenant, c.Key.Order)).Attempt(1).Grant)
 	case c.Op.OnOrder():
 		err = b.runWholeOrder(c, out)
 	case c.Grant != nil && c.Op == ledger.OpReverse:
@@ -133,6 +137,7 @@ func (b *batch) flush() (writes attemptWrites) {
 		b.usage.FlushHints()
 	}
 	b.codes.Flush()
+	writeDemand(b.tx, b.demand)
 	writes.blocks = b.books.Flush(b.incarnation, b.format)
 	b.s.keys.PutMilestones(b.tx, b.incarnation, len(writes.blocks), b.now, b.usage.FlushAlerts(b.rows.Milestones()))
 	return writes

@@ -90,10 +90,16 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 			if merged != nil && merged.Fetch(&d, v.Row.Attempt(c.Attempt), b.actor(c)) {
 				continue
 			}
-			if err = b.finalizeDecision(c, v, &d); err == nil {
+
+			var credits *ledger.Command
+			credits, err = b.finalizeDecision(c, v, &d)
+			if err == nil {
 				b.write(c, row, bucket, sink, &d, out)
-				err = b.moveCredits(c, &d)
 			}
+			if err == nil && credits != nil && d.Rejection == nil {
+				err = b.moveCredits(credits, refundedOf(d.Attempt))
+			}
+
 			merged.Settle(d.Attempt, b.actor(c))
 			if err == nil && d.Continues {
 				return b.continueCommand(c, row, fence, out)
@@ -116,35 +122,39 @@ func (b *batch) continueCommand(c *ledger.Command, row *rows.Row, fence uint64, 
 }
 
 // finalizeDecision applies approval rules and format checks to a decision, adds details to its rejection, and updates
-// its cases.
-func (b *batch) finalizeDecision(c *ledger.Command, v *ledger.View, d *ledger.Decision) error {
-	if _, err := b.planCredits(c, d); err != nil {
-		return err
+// its cases. It returns the result of [batch.planCredits].
+func (b *batch) finalizeDecision(c *ledger.Command, v *ledger.View, d *ledger.Decision) (credits *ledger.Command, err error) {
+	credits, err = b.planCredits(c, d)
+	if err != nil {
+		return nil, err
 	}
+
 	if !b.continuing {
 		if err := b.review.AdmitBenefit(c, v, d); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	addCurrency(d.Rejection, v.Budget)
 	b.clarifyRejection(d.Rejection, c, v)
+	if err := b.noteDemand(c, v.Budget, d.Rejection); err != nil {
+		return nil, err
+	}
 	if r := d.Rejection; r != nil && r.Code == ledger.WrongRegion {
-		var err error
 		if d.Rejection, err = b.s.Regions.Redirect(b.tx.Snapshot(), r); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if c.Op == ledger.OpCommit && d.Allocation != nil { // older releases cannot audit such a commit
 		if err := b.require(schema.Format3, "a commit with a quote"); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if c.Grant != nil && d.Rejection == nil && !d.Result.Replayed {
 		if err := b.checkGrant(c.Grant, v.Budget); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return b.review.ChangeCases(v, d)
+	return credits, b.review.ChangeCases(v, d)
 }
 
 // findBucket sets v.Budget and returns the command's bucket, or the ID to reroute to if that bucket is not part of the

@@ -84,7 +84,11 @@ func (b *batch) loadBudgetView(c *ledger.Command, v *ledger.BudgetView) (err err
 	if v.Buckets, err = b.books.BucketsFor(c, v.Budget); err != nil {
 		return err
 	}
-	if order, redeemed := c.PayingOrder(); redeemed {
+	paid := c
+	if c.Op == ledger.OpUndoVoid {
+		paid = possibleRedemption(c.Budget, c.NamedGrant())
+	}
+	if order, redeemed := paid.PayingOrder(); redeemed {
 		v.Payment = b.rows.Reservation(order)
 	}
 	v.Wallets = b.books.WalletsFor(v.Budget, b.format)

@@ -77,6 +77,11 @@ func (s *Store) SellCard(ctx context.Context, req CardRequest, fund ledger.Comma
 		if exists && b.soldOtherwise(&fund) {
 			return coupon.Exists("code", code)
 		}
+		if !exists && req.Text != "" {
+			if err := b.awaitOtherRegions(code); err != nil {
+				return err
+			}
+		}
 		if funded, _, err = b.runInTurn(cmds...); err != nil || awaitsApproval(funded.Err) {
 			return err
 		}
@@ -86,6 +91,19 @@ func (s *Store) SellCard(ctx context.Context, req CardRequest, fund ledger.Comma
 		return Card{}, err
 	}
 	return card, nil
+}
+
+// awaitOtherRegions lists the sale of a card as unconfirmed if there are other regions, to which its retry may have gone.
+func (b *batch) awaitOtherRegions(code *coupon.Code) error {
+	if b.format < schema.Format6 {
+		return nil
+	}
+
+	others, _, err := b.tx.Snapshot().Range(b.s.keys.Regions().All(), kv.RangeOptions{Limit: 1}).Wait()
+	if len(others) > 0 {
+		b.tx.Set(b.s.keys.UnconfirmedSale(code.Budget.Tenant, code.ID), nil)
+	}
+	return err
 }
 
 // soldOtherwise reports whether a wallet has had funds, but not through fund.

@@ -37,6 +37,8 @@ type check struct {
 	// guessed is set if the result depends on the code, and refused lists the code if it was wrong.
 	guessed bool
 	refused []string
+	// demand is as in a batch. A shopper whose code is refused sends no order.
+	demand []kv.KeyValue
 }
 
 // runChecks gives each check its result. If one of them may have failed the transaction, it runs each half again.
@@ -90,6 +92,10 @@ func (s *Store) transactChecks(ctx context.Context, checks []*check) (err error)
 		})
 		if err != nil {
 			return err
+		}
+
+		for _, c := range checks {
+			writeDemand(tx, c.demand)
 		}
 		return g.countGuesses(checks)
 	})
@@ -154,6 +160,7 @@ func (g *checkGroup) try(c *check, withOrder bool) (err error) {
 	}
 
 	c.guessed, c.refused = b.codes.Evaluated, b.codes.Refused
+	c.demand = b.demand
 	b.saveHints()
 	return nil
 }

@@ -48,6 +48,8 @@ type balanceImport struct {
 	endChanged bool
 	// previous is the last record, or nil.
 	previous *schema.Opening
+	// inferred is set if that record is from before format 5.
+	inferred bool
 }
 
 func (o *OpeningBalance) key(version int) string {
@@ -168,6 +170,16 @@ func (m *importer) newFund(w *balanceImport) ledger.Command {
 
 func (m *importer) importBalance(w *balanceImport, out *Imported) error {
 	out.Wallet, out.RecordID = w.Wallet, ledger.OpeningKey(w.Wallet, w.Grant, "")
+
+	isRepeat, err := m.repeatsOldFreeze(w)
+	if err != nil {
+		return err
+	}
+	if isRepeat {
+		out.warn("an earlier import has frozen this balance; import it as an update (--update) to remove its funds")
+		return nil
+	}
+
 	if err := m.decideBalance(w, out); err != nil {
 		return err
 	}

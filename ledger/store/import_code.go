@@ -1,6 +1,8 @@
 package store
 
 import (
+	"time"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -138,8 +140,32 @@ func (m *importer) keptOfCode(c *codeImport) []string {
 	return c.stated.Differences(m.now, c.next, max(c.Used, c.total.Value.Listed))
 }
 
+// repeatsRevocation reports whether the code was last imported as revoked, from a record that differs in nothing but
+// another way of being unusable. Release 0.4.0 revoked every code that was inactive or disabled.
+func (c *codeImport) repeatsRevocation(now time.Time, budget *ledger.Budget) bool {
+	isUnusable := c.stated.Paused || c.stated.UsedUp || c.stated.State == coupon.Expired
+	if c.old == nil || c.old.State != coupon.Revoked || !isUnusable {
+		return false
+	}
+
+	record := c.stated
+	record.Budget, record.Kind = c.Budget, c.Kind
+	record.State, record.Paused, record.UsedUp = coupon.Revoked, false, false
+	if record.Normalize() != nil {
+		return false
+	}
+
+	next, _ := record.Apply(now, c.id, budget, c.old)
+	return next == c.old
+}
+
 // decideCode sets c.next. It writes nothing.
 func (m *importer) decideCode(c *codeImport, budget *ledger.Budget) error {
+	if c.repeatsRevocation(m.now, budget) {
+		c.next = c.old
+		return nil
+	}
+
 	var rej *ledger.Rejection
 	c.next, rej = c.Apply(m.now, c.id, budget, c.old)
 	switch {

@@ -20,6 +20,7 @@ func (w *balanceImport) awaitPrevious(read kv.Value) error {
 		w.previous, err = schema.DecodeOpening(raw)
 	default:
 		w.previous = w.inferPrevious()
+		w.inferred = w.previous != nil
 	}
 	return err
 }
@@ -93,6 +94,13 @@ func (m *importer) keepTerms(w *balanceImport, out *Imported) error {
 		}
 	}
 
+	// Release 0.4.0 revoked an inactive card, and gave it no funds. A revoked code cannot be resumed, so they would be owed to nobody.
+	staysRevoked := w.code != nil && w.code.old != nil && w.code.old.State == coupon.Revoked && w.code.stated.Paused
+	if staysRevoked && p.Disabled && !w.Disabled {
+		w.Disabled = true
+		out.warn("the card was imported without funds and its code is revoked, so it stays empty")
+	}
+
 	// A default priority follows the end that the record states.
 	wasChosen := p.Priority != defaultPriority(w.previous.Expires)
 	if m.keeps("priority") && (wasChosen || m.keeps("ends")) {
@@ -146,6 +154,18 @@ func (w *balanceImport) storedCard() *coupon.Code {
 		card.Ends = w.Expires
 	}
 	return &card
+}
+
+// repeatsOldFreeze reports whether w is store credit that has ended, which release 0.4.0 granted and froze. Only an update
+// removes those funds.
+func (m *importer) repeatsOldFreeze(w *balanceImport) (bool, error) {
+	hasEnded := w.Disabled || w.Expired
+	if m.req.Update || !w.inferred || w.code != nil || !hasEnded || w.last.Voided {
+		return false, nil
+	}
+
+	wallet, err := m.books.Budget(w.Wallet)
+	return wallet != nil && wallet.Currency == w.Currency && w.hasFrozen(wallet), err
 }
 
 // freezeKey returns the idempotency key of the wallet's present or next freeze.

@@ -42,6 +42,11 @@ func redemptionOrder(key string) string {
 	return fmt.Sprintf("%s%x", redemptionPrefix, sum[:12])
 }
 
+// possibleRedemption returns the grant, without its amount and terms, that a redemption with the given key would make.
+func possibleRedemption(wallet ledger.BudgetID, key string) *ledger.Command {
+	return &ledger.Command{Op: ledger.OpFund, Budget: wallet, ID: key, Terms: &ledger.Terms{PaidBy: redemptionOrder(key)}}
+}
+
 // RedeemCode runs a [Store.Redemption] in a batch of its own.
 func (s *Store) RedeemCode(ctx context.Context, code string, attributes []ledger.Attribute, fund ledger.Command) (ledger.Result, error) {
 	c, r := s.Redemption(code, attributes, fund)
@@ -51,21 +56,37 @@ func (s *Store) RedeemCode(ctx context.Context, code string, attributes []ledger
 	if err := s.IdentifyCode(ctx, &c); err != nil {
 		return ledger.Result{}, err
 	}
-	return s.applyAlone(ctx, &c)
+
+	out, err := s.applyAnywhere(ctx, []*ledger.Command{&c})
+	if err != nil {
+		return ledger.Result{}, err
+	}
+	return out[0].Result, out[0].Err
 }
 
-// applyAlone runs a command in a batch of its own, in whichever buckets it needs.
-func (s *Store) applyAlone(ctx context.Context, c *ledger.Command) (ledger.Result, error) {
+// applyAnywhere runs idempotent commands in a batch of their own, in whichever buckets they need.
+func (s *Store) applyAnywhere(ctx context.Context, cmds []*ledger.Command) ([]Applied, error) {
 	var at []ledger.BucketID
-	for { // each turn adds one of the budget's buckets
-		out, err := s.Apply(ctx, at, []*ledger.Command{c})
+	for { // each turn adds a bucket
+		out, err := s.Apply(ctx, at, cmds)
 		if err != nil {
-			return ledger.Result{}, err
+			return nil, err
 		}
-		if out[0].Reroute == nil {
-			return out[0].Result, out[0].Err
+
+		rerouted := false
+		for i := range out {
+			if out[i].Reroute == nil {
+				continue
+			}
+
+			rerouted = true
+			if !slices.Contains(at, *out[i].Reroute) {
+				at = append(at, *out[i].Reroute)
+			}
 		}
-		at = append(at, *out[0].Reroute)
+		if !rerouted {
+			return out, nil
+		}
 	}
 }
 
@@ -84,6 +105,9 @@ func withGrants(cmds []*ledger.Command) []*ledger.Command {
 	for _, c := range cmds {
 		if c.Grant != nil {
 			all = append(all, c.Grant)
+		}
+		if c.Op == ledger.OpUndoVoid { // which a refund of the redemption rules out
+			all = append(all, possibleRedemption(c.Budget, c.NamedGrant()))
 		}
 	}
 	return all

@@ -18,15 +18,19 @@ func (b *batch) linkRedemption(c *ledger.Command) {
 		return
 	}
 
+	b.setGrant(order, &ledger.RedeemedGrant{Wallet: c.Budget, Key: c.ID})
+}
+
+func (b *batch) setGrant(order ledger.OrderKey, grant *ledger.RedeemedGrant) {
 	row := b.rows.Row(order)
-	row.Value.Attempt(1).Grant = &ledger.RedeemedGrant{Wallet: c.Budget, Key: c.ID}
+	row.Value.Attempt(1).Grant = grant
 	row.Dirty = true
 }
 
 // changeOfCredits returns the void, still without an amount, that follows a refund or undo c of the attempt a. It returns
 // nil for any other command, and if a is nil or has paid for no grant.
 func changeOfCredits(c *ledger.Command, a *ledger.Attempt) *ledger.Command {
-	if a == nil || a.Grant == nil {
+	if a == nil || a.Grant == nil || a.Grant.Abandoned {
 		return nil
 	}
 
@@ -42,7 +46,7 @@ func changeOfCredits(c *ledger.Command, a *ledger.Attempt) *ledger.Command {
 
 	return &ledger.Command{
 		Op: ledger.OpVoidGrant, Budget: a.Grant.Wallet, ID: fmt.Sprintf("%s/%s-%016x", c.Key.Order, kind, ledger.Hash64(0, c.ID)),
-		Terms: &ledger.Terms{Name: a.Grant.Key, IntoDebt: true, PaidBy: c.Key.Order}, Correlation: c.Correlation, By: c.By,
+		Terms: &ledger.Terms{Name: a.Grant.Key, IntoDebt: true, UpTo: true, PaidBy: c.Key.Order}, Correlation: c.Correlation, By: c.By,
 	}
 }
 
@@ -50,7 +54,7 @@ func changeOfCredits(c *ledger.Command, a *ledger.Attempt) *ledger.Command {
 // the voids that may follow.
 func (b *batch) loadRedeemedGrants(cmds []*ledger.Command) (voids []*ledger.Command, _ error) {
 	for _, c := range cmds {
-		if !strings.HasPrefix(c.Key.Order, redemptionPrefix) {
+		if !strings.HasPrefix(c.Key.Order, redemptionPrefix) { // saves other orders a lookup
 			continue
 		}
 
@@ -76,6 +80,10 @@ func refundedOf(a *ledger.Attempt) int64 {
 // planCredits returns the void or undo that follows the decision d on c, or its rejection. The amount is 0 if the wallet
 // stays as it is. The command is nil if d does not concern a grant.
 func (b *batch) planCredits(c *ledger.Command, d *ledger.Decision) (*ledger.Command, error) {
+	if err := checkNotAbandoned(c, d); err != nil {
+		return nil, err
+	}
+
 	a := d.Attempt
 	change := changeOfCredits(c, a)
 	if change == nil || d.Rejection != nil {
@@ -98,31 +106,18 @@ func (b *batch) planCredits(c *ledger.Command, d *ledger.Decision) (*ledger.Comm
 		change.Op, change.Amount, change.Terms.IntoDebt = ledger.OpUndoVoid, -change.Amount, false
 	}
 
-	// Credits that were defunded are not taken again.
+	// Finding a rejection after the refund is applied would abort the whole batch.
 	_, err := b.lossBy(change)
-	if r, rejected := errors.AsType[*ledger.Rejection](err); rejected && r.Code == ledger.InsufficientBudget {
-		change.Amount = r.Available
-		return change, nil
-	}
 	return change, err
 }
 
-// moveCredits makes the grant of a redemption follow the decision d on c, which has just been applied.
-func (b *batch) moveCredits(c *ledger.Command, d *ledger.Decision) error {
-	change, err := b.planCredits(c, d)
-	if change == nil && err == nil {
-		return nil
-	}
-
+// moveCredits applies a change of [batch.planCredits], once the campaign has got back the given part of the grant.
+func (b *batch) moveCredits(change *ledger.Command, refunded int64) error {
 	b.owesGrant = true
-	if err == nil {
-		err = b.applyCredits(change, refundedOf(d.Attempt))
-	}
-	b.owesGrant = err != nil
-	return err
-}
 
-func (b *batch) applyCredits(change *ledger.Command, refunded int64) error {
+	row := b.rows.Receipt(change.Budget.Tenant, change.Terms.Name)
+	reducedBefore := row.Value.Voids.Reduced
+
 	if change.Amount > 0 {
 		b.review.Exempt = change // the refund has had its approval
 		if err := b.runBudget(change, new(Applied)); err != nil {
@@ -130,14 +125,12 @@ func (b *batch) applyCredits(change *ledger.Command, refunded int64) error {
 		}
 	}
 
-	taken := change.Amount
-	if change.Op == ledger.OpUndoVoid {
-		taken = -taken
-	}
-
-	row := b.rows.Receipt(change.Budget.Tenant, change.Terms.Name)
+	// That may be less than the amount, since credits that were defunded are not taken again.
 	grant := *row.Value
+	taken := grant.Voids.Reduced - reducedBefore
 	grant.Refunds = ledger.GrantRefunds{Refunded: refunded, Taken: grant.Refunds.Taken + taken}
 	row.Set(&grant)
+
+	b.owesGrant = false
 	return nil
 }

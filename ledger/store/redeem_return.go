@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
@@ -14,11 +13,9 @@ import (
 // A campaign pays for a redemption before its grant is approved. If the request ends without the grant, a refund
 // returns the money and the code's use. This file calls that refund the return. A reopened request undoes it.
 
-// returnPrefix begins the refund ID of a return.
-const returnPrefix = "request ended "
-
 // returnRedemptions returns the redemptions that no longer wait under the keys of the given requests.
 func (s *Store) returnRedemptions(ctx context.Context, requests []approval.Request) error {
+	var returns []*ledger.Command
 	for i := range requests {
 		// Any budget command may have taken the key of a redemption.
 		asked := &requests[i].Command
@@ -26,13 +23,24 @@ func (s *Store) returnRedemptions(ctx context.Context, requests []approval.Reque
 			continue
 		}
 
-		grant := &ledger.Command{Op: ledger.OpFund, Budget: asked.Budget, ID: asked.ID, Terms: &ledger.Terms{PaidBy: redemptionOrder(asked.ID)}}
+		grant := possibleRedemption(asked.Budget, asked.ID)
 		order, _ := grant.PayingOrder()
+		returns = append(returns, &ledger.Command{Op: ledger.OpReverse, Key: order, Attempt: 1, Grant: grant})
+	}
+	if len(returns) == 0 {
+		return nil
+	}
 
-		// A final rejection, as of an archived order, must not hold up the tenant's other requests.
-		_, err := s.applyAlone(ctx, &ledger.Command{Op: ledger.OpReverse, Key: order, Attempt: 1, Grant: grant})
+	results, err := s.applyAnywhere(ctx, returns)
+	if err != nil {
+		return fmt.Errorf("return redemptions: %w", err)
+	}
+
+	// A final rejection, as of an archived order, must not hold up the tenant's other requests.
+	for i := range results {
+		err := results[i].Err
 		if r, rejected := errors.AsType[*ledger.Rejection](err); err != nil && (!rejected || r.Code.Retryable()) {
-			return fmt.Errorf("return the redemption %s: %w", order.Order, err)
+			return fmt.Errorf("return the redemption %s: %w", returns[i].Key.Order, err)
 		}
 	}
 	return nil
@@ -41,22 +49,31 @@ func (s *Store) returnRedemptions(ctx context.Context, requests []approval.Reque
 // runReturn refunds what the order of c has paid, unless its grant exists or still waits.
 func (b *batch) runReturn(c *ledger.Command, out *Applied) error {
 	a := b.rows.Reservation(c.Key).Attempt(c.Attempt)
-	if a == nil || a.Leg.Committed == a.Leg.Reversed || b.format < schema.Format6 {
+	if a == nil || a.Leg.Committed == 0 || a.Grant != nil || b.format < schema.Format6 {
 		return nil
 	}
 
+	// A grant from before format 6 is not linked to its order.
 	granted := b.rows.Receipt(c.Key.Tenant, c.Grant.ID).Value.IsPaidBy(c.Key)
 	waiting, err := b.review.Waiting(c.Grant)
 	if err != nil || granted || waiting != nil && isPaidBy(waiting, c.Key) {
 		return err
 	}
 
-	refund := &ledger.Command{
-		Op: ledger.OpReverse, Key: c.Key, Attempt: c.Attempt,
-		ID: fmt.Sprint(returnPrefix, len(a.Receipts)), Amount: a.Leg.Committed - a.Leg.Reversed,
+	abandoned := &ledger.RedeemedGrant{Wallet: c.Grant.Budget, Key: c.Grant.ID, Abandoned: true}
+	if paid := a.Leg.Committed - a.Leg.Reversed; paid > 0 {
+		abandoned.Return = fmt.Sprint("request ended ", len(a.Receipts))
+		refund := &ledger.Command{Op: ledger.OpReverse, Key: c.Key, Attempt: c.Attempt, ID: abandoned.Return, Amount: paid}
+		b.review.Exempt = refund
+
+		err := b.runBenefit(refund, out)
+		if err != nil || out.Err != nil || out.Reroute != nil {
+			return err
+		}
 	}
-	b.review.Exempt = refund
-	return b.runBenefit(refund, out)
+
+	b.setGrant(c.Key, abandoned)
+	return nil
 }
 
 // payingKey returns the key of the reservation of a redemption's order.
@@ -74,18 +91,10 @@ func isPaidBy(grant *ledger.Command, order ledger.OrderKey) bool {
 // standingReturn returns the receipt of a reservation's return, or nil if it has none or has paid again. res may be nil.
 func standingReturn(res *ledger.Reservation) *ledger.Receipt {
 	a := res.Attempt(1)
-	if a == nil || a.State != ledger.StateReversed {
+	if a == nil || a.Grant == nil || a.Grant.Return == "" {
 		return nil
 	}
-
-	for i := range a.Receipts {
-		rc := &a.Receipts[i]
-		isReturn := rc.Op == ledger.OpReverse && !rc.Void && strings.HasPrefix(rc.ID, returnPrefix)
-		if isReturn && schema.ReceiptOf(a, ledger.OpReinstate, rc.ID) == nil {
-			return rc
-		}
-	}
-	return nil
+	return schema.ReceiptOf(a, ledger.OpReverse, a.Grant.Return)
 }
 
 // mayPayAgain reports whether a redemption was returned, and nobody has refunded it. A person's refund is final.
@@ -100,18 +109,58 @@ func (b *batch) payAgain(c *ledger.Command, returned *ledger.Receipt, out *Appli
 	b.review.Exempt = undo
 
 	out.Result = ledger.Result{}
-	return b.runBenefit(undo, out)
+	err := b.runBenefit(undo, out)
+	if err == nil && out.Err == nil && out.Reroute == nil {
+		b.setGrant(c.Key, nil)
+	}
+	return err
+}
+
+// checkNotAbandoned rejects a caller's undo of a refund if the campaign would then pay for no grant. d is the decision on c.
+func checkNotAbandoned(c *ledger.Command, d *ledger.Decision) error {
+	paysAgain := c.Op.ApprovedAs() == ledger.OpReinstate && d.Rejection == nil && d.Entry != nil
+	if !paysAgain || c.Grant != nil {
+		return nil
+	}
+
+	grant := d.Attempt.Grant
+	if grant == nil || !grant.Abandoned {
+		return nil
+	}
+	return neverGranted(grant)
+}
+
+// undoesAbandoned is [checkNotAbandoned] for the undo of a whole order's refund, which is accepted before its steps run.
+func (b *batch) undoesAbandoned(c *ledger.Command) bool {
+	if c.Op != ledger.OpUndoRefund {
+		return false
+	}
+
+	a := b.rows.Reservation(payingKey(c.Key.Tenant, c.Key.Order)).Attempt(1)
+	if a == nil || a.Grant == nil || !a.Grant.Abandoned {
+		return false
+	}
+	return schema.ReceiptOf(a, ledger.OpReverse, c.ID) != nil && schema.ReceiptOf(a, ledger.OpReinstate, c.ID) == nil
+}
+
+func neverGranted(grant *ledger.RedeemedGrant) error {
+	return &ledger.Rejection{
+		Code: ledger.GrantIllegalState, Field: "grant", Value: ledger.Excerpt(grant.Key),
+		Message: "was never made, because its request for approval has ended", Instead: "leave the refund, and redeem the code with a new key",
+	}
 }
 
 // afterReturn returns c or, if c refunds a redemption that has been returned, a command that succeeds and moves nothing.
 // Programs that refund a denied redemption themselves therefore keep working.
 func (b *batch) afterReturn(c *ledger.Command) *ledger.Command {
-	refunds := c.Op == ledger.OpReverse && c.Grant == nil || c.Op == ledger.OpRefundOrder
-	if !refunds || !strings.HasPrefix(c.Key.Order, redemptionPrefix) {
-		return c
+	var res *ledger.Reservation
+	switch {
+	case c.Op == ledger.OpReverse && c.Grant == nil:
+		res = b.rows.Reservation(c.Key)
+	case c.Op == ledger.OpRefundOrder:
+		res = b.rows.Reservation(payingKey(c.Key.Tenant, c.Key.Order))
 	}
 
-	res := b.rows.Reservation(payingKey(c.Key.Tenant, c.Key.Order))
 	returned := standingReturn(res)
 	if returned == nil || schema.ReceiptOf(res.Attempt(1), ledger.OpReverse, c.ID) != nil {
 		return c

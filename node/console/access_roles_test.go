@@ -244,9 +244,17 @@ func TestConflictsNameNoOtherBrand(t *testing.T) {
 		o.wantHidden(line, o.refused(reason, "acme", line), "rival", "987654321", "different values")
 	}
 
-	o.refused(ledger.ApprovalRequired, "operator", `BudgetService/FundBudget `+funding("rival/B", "june", 987654321))
-	id := o.valueOf("approval_id", o.try("acme", `BudgetService/FundBudget `+funding("acme/A", "june", 1)))
-	o.wantHidden("the request", o.do("acme", `ApprovalService/GetApproval {"approval_id":"`+id+`"}`), "rival", "987654321")
+	// The key of a request for approval is taken too.
+	id := o.valueOf("approval_id", o.try("operator", `BudgetService/FundBudget `+funding("rival/B", "june", 987654321)))
+	request := `ApprovalService/GetApproval {"approval_id":"` + id + `"}`
+	before := o.do("operator", request)
+
+	conflict := o.refused(ledger.IdempotencyConflict, "acme", `BudgetService/FundBudget `+funding("acme/A", "june", 1))
+	o.wantHidden("the conflict", conflict, "rival", "987654321", id)
+	o.wantHidden("the request", o.refused(ledger.PermissionDenied, "acme", request), "rival", "987654321")
+	if after := o.do("operator", request); after != before {
+		t.Errorf("the request has changed from %s to %s", before, after)
+	}
 
 	// A conflict within the brand keeps its details.
 	o.refused("123456789", "acme", `BudgetService/FundBudget `+funding("acme/A", "own", 1))

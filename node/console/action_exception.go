@@ -31,22 +31,24 @@ func (v *visit) subjectArg(l *cofferv1.Limit) (map[string]string, error) {
 }
 
 // exceptionArg returns the exception that the form sets.
-func (v *visit) exceptionArg(l *cofferv1.Limit) (e *cofferv1.LimitException, err error) {
-	e = &cofferv1.LimitException{}
-	if e.Attributes, err = v.subjectArg(l); err != nil {
+func (v *visit) exceptionArg(l *cofferv1.Limit) (*cofferv1.LimitException, error) {
+	subject, err := v.subjectArg(l)
+	if err != nil {
 		return nil, err
 	}
-	if e.Max, err = v.maxArg(l.GetCurrency()); err != nil {
+	maximum, err := v.maxArg(l.GetCurrency())
+	if err != nil {
 		return nil, err
 	}
-	if e.EndTime, err = v.timeArg("until"); err != nil {
+	end, err := v.timeArg("until")
+	if err != nil {
 		return nil, err
 	}
 
-	if e.EndTime != nil && !e.EndTime.AsTime().After(v.now) {
+	if end != nil && !end.AsTime().After(v.now) {
 		return nil, formError("The end is in the past. Enter a later one, or leave it empty.")
 	}
-	return e, nil
+	return &cofferv1.LimitException{Attributes: subject, Max: maximum, EndTime: end}, nil
 }
 
 // describeException adds to form how a subject's maximum changes to the given one.
@@ -72,11 +74,7 @@ func (v *visit) confirmSetException() (*confirmation, error) {
 		return nil, err
 	}
 
-	maximum, flag := field{Name: "max", Label: "Maximum number of uses", Max: 30}, " --uses USES"
-	if currency := l.GetCurrency(); currency != "" {
-		maximum.Label, flag = "Maximum in "+currency, " --amount AMOUNT"
-	}
-
+	maximum, flag := v.maxField(l)
 	form.Title, form.Button = "Set an exception to limit "+l.GetLimit(), "Set exception"
 	form.Text += " An exception replaces that maximum in every period, until it ends."
 	form.CLI += flag + " --for NAME=VALUE"

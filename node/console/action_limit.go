@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -36,16 +38,18 @@ func (v *visit) confirmCreateLimit() (*confirmation, error) {
 	v.restoreValues(form.Fields)
 	return v.withTwoSteps(form, func() error {
 		l, err := v.parseLimit()
-		if err == nil {
-			err = v.checkLimitID(l)
+		if err != nil {
+			return err
 		}
-		if err == nil {
-			form.Summary = []labeledText{{"Limit", l.GetLimit()}, {"Allows", limitText(l)}, {"Time zone", l.GetTimeZone()}}
+		if err := v.checkLimitID(l); err != nil {
+			return err
 		}
-		if err == nil && len(l.GetAlertPercents()) > 0 {
-			form.Summary = append(form.Summary, labeledText{"Alerts at", percentsText(l.GetAlertPercents())})
+
+		form.Summary = []labeledText{{"Limit", l.GetLimit()}, {"Allows", limitText(l)}, {"Time zone", l.GetTimeZone()}}
+		if percents := l.GetAlertPercents(); len(percents) > 0 {
+			form.Summary = append(form.Summary, labeledText{"Alerts at", percentsText(percents)})
 		}
-		return err
+		return nil
 	}), nil
 }
 
@@ -59,17 +63,22 @@ func (v *visit) checkLimitID(l *cofferv1.Limit) error {
 }
 
 // parseLimit builds a limit from the form.
-func (v *visit) parseLimit() (l *cofferv1.Limit, err error) {
-	l = &cofferv1.Limit{
-		Limit: v.arg("id"), Currency: strings.ToUpper(v.arg("currency")), By: slices.Sorted(slices.Values(splitList(strings.ToLower(v.arg("by"))))),
-		Per: cofferv1.LimitPeriod(max(0, slices.Index(resetLabels, v.arg("per")))), //nolint:gosec // an index into six labels
-	}
-	if l.Max, err = v.maxArg(l.GetCurrency()); err != nil {
+func (v *visit) parseLimit() (*cofferv1.Limit, error) {
+	currency := strings.ToUpper(v.arg("currency"))
+	maximum, err := v.maxArg(currency)
+	if err != nil {
 		return nil, err
 	}
-	if l.AlertPercents, err = v.percentsArg(); err != nil {
+	percents, err := v.percentsArg()
+	if err != nil {
 		return nil, err
 	}
+
+	by := splitList(strings.ToLower(v.arg("by")))
+	slices.Sort(by)
+	per := cofferv1.LimitPeriod(max(0, slices.Index(resetLabels, v.arg("per")))) //nolint:gosec // an index into six labels
+
+	l := &cofferv1.Limit{Limit: v.arg("id"), Currency: currency, By: by, Per: per, Max: maximum, AlertPercents: percents}
 	return l, v.parsePeriod(l)
 }
 
@@ -79,23 +88,28 @@ func (v *visit) parsePeriod(l *cofferv1.Limit) error {
 	if err != nil || every == 0 {
 		return formError(fmt.Sprintf("The length of a period is %q (allowed: a whole number from 1).", v.arg("every")))
 	}
-	if l.AnchorTime, err = v.timeArg("anchor"); err != nil {
+	anchor, err := v.timeArg("anchor")
+	if err != nil {
 		return err
 	}
 
 	resets := l.GetPer() != cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED
 	switch {
-	case !resets && (every > 1 || l.AnchorTime != nil):
+	case !resets && (every > 1 || anchor != nil):
 		return formError("A limit that never resets has no period. Choose when it resets.")
 	case !resets:
 		return nil
-	case every > 1 && l.AnchorTime == nil:
+	case every > 1 && anchor == nil:
 		return formError("A period of several hours, days, weeks or months needs the start of one period.")
 	}
 
 	zone, err := v.formZone()
-	l.TimeZone, l.PerCount = zone.String(), uint32(every)
-	return err
+	if err != nil {
+		return err
+	}
+
+	l.TimeZone, l.AnchorTime, l.PerCount = zone.String(), anchor, uint32(every)
+	return nil
 }
 
 // splitList returns the elements of a comma-separated list.
@@ -106,6 +120,17 @@ func splitList(s string) (out []string) {
 		}
 	}
 	return out
+}
+
+// maxField returns the field for a maximum of l, and the command line's flag for it.
+func (v *visit) maxField(l *cofferv1.Limit) (f field, flag string) {
+	f = field{Name: "max", Label: "Maximum number of uses", Value: v.arg("max"), Max: 30}
+	if l.GetCurrency() == "" {
+		return f, " --uses USES"
+	}
+
+	f.Label = "Maximum in " + l.GetCurrency()
+	return f, " --amount AMOUNT"
 }
 
 // maxArg parses a limit's maximum: an amount, or a number of uses if currency is empty.
@@ -156,11 +181,8 @@ func (v *visit) confirmChangeLimit() (*confirmation, error) {
 		return nil, err
 	}
 	form.Text += " The new maximum applies to new orders at once."
-	form.Fields = []field{{Name: "max", Label: "Maximum number of uses", Value: v.arg("max"), Max: 30}}
-	flag := " --uses USES"
-	if cur := l.GetCurrency(); cur != "" {
-		form.Fields[0].Label, flag = "Maximum in "+cur, " --amount AMOUNT"
-	}
+	maximum, flag := v.maxField(l)
+	form.Fields = []field{maximum}
 	form.CLI += flag
 	return v.withTwoSteps(form, func() error {
 		n, err := v.maxArg(l.GetCurrency())
@@ -255,7 +277,27 @@ func (v *visit) allowanceOf(id, customer string) (a allowance, err error) {
 	if l := res.GetLimit(); l.GetCurrency() != "" || !isPerCustomer(l) {
 		return a, formError("Limit " + id + " does not count uses per customer.")
 	}
-	return v.limitAllowance(res.GetLimit(), customer)
+
+	if a, err = v.limitAllowance(res.GetLimit(), customer); err != nil {
+		return a, err
+	}
+	return a, v.checkMaximumLasts(a, customer)
+}
+
+// checkMaximumLasts returns an error if the customer has an exception that ends, which one more use would make permanent.
+// A limit need not list that exception, so it compares the maximum with that of a much later time.
+func (v *visit) checkMaximumLasts(a allowance, customer string) error {
+	later, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{
+		Limit: a.GetLimit(), Attributes: map[string]string{customerAttribute: customer}, Time: timestamppb.New(v.now.AddDate(100, 0, 0)),
+	})
+	if err != nil {
+		return err
+	}
+
+	if later.GetUsage().GetMax() != a.Usage.GetMax() {
+		return formError("This customer has an exception that ends. Set its new maximum and its end on the page of limit " + a.GetLimit() + ".")
+	}
+	return nil
 }
 
 func (v *visit) extraUse() (string, error) {

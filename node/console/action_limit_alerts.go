@@ -52,11 +52,13 @@ func (v *visit) confirmLimitAlerts() (*confirmation, error) {
 
 	return v.withTwoSteps(form, func() error {
 		percents, err := v.percentsArg()
-		before, after := cmp.Or(percentsText(l.GetAlertPercents()), "none"), cmp.Or(percentsText(percents), "none")
-		if err == nil {
-			form.Changes = []change{{"Alerts at", before, after}}
+		if err != nil {
+			return err
 		}
-		return err
+
+		before, after := percentsText(l.GetAlertPercents()), percentsText(percents)
+		form.Changes = []change{{"Alerts at", cmp.Or(before, "none"), cmp.Or(after, "none")}}
+		return nil
 	}), nil
 }
 

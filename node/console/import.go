@@ -79,6 +79,7 @@ func importFields(codes bool) []field {
 		}
 	}
 	return append(first, []field{
+		{Name: "sheet", Label: "Sheet", Hint: "If a workbook has several; choose the file again with it (--sheet)."},
 		{Name: "columns", Label: "Columns", Hint: "For other headings, such as code=Voucher, ends=Last day (--column)."},
 		{Name: "ignore", Label: "Columns to leave out", Hint: "Headings, separated by commas (--ignore-column)."},
 		{Name: "dates", Label: "Order of day and month", Hint: "dmy or mdy, if the file does not show it (--date-order)."},
@@ -139,7 +140,7 @@ func (v *visit) uploadedFile() ([]byte, error) {
 	case !errors.Is(err, http.ErrMissingFile) && !errors.Is(err, http.ErrNotMultipart):
 		return nil, unreadable(err)
 	}
-	unpacked, err := table.Format{WorkbookBytes: maxWorkbookBytes}.Unpack(in)
+	unpacked, err := table.Format{WorkbookBytes: maxWorkbookBytes, Sheet: v.arg("sheet")}.Unpack(in)
 	if err != nil {
 		return nil, unreadable(err)
 	}

@@ -59,3 +59,14 @@ func TestLimiterSetsOnlyExceptions(t *testing.T) {
 		t.Errorf("the list is %s, want the exception with its end", got)
 	}
 }
+
+func TestExtraUseKeepsAnExceptionFromBecomingPermanent(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	b := newBrowser(t, serve(t, w.node(t)))
+	b.fill(b.open("create-limit"), "id", "once", "max", "1", "by", "customer")
+	b.fill(b.open("set-exception?id=once"), "by.customer", "ann", "max", "90", "until", "2031-01-01T00:00")
+
+	b.open("extra-use?id=once&customer=ann").has(t, "has an exception that ends")
+	b.fill(b.open("extra-use?id=once&customer=bob")).has(t, "The customer has one more use")
+}

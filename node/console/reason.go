@@ -41,7 +41,9 @@ func (v *visit) reason() *schema.Reason {
 	if v.arg("benefit") != "" || v.Path() == refundOrderPath {
 		r.Order = id
 	} else {
-		r.Budgets = []string{id, ledger.Truncate(v.arg("into"), maxBudgetBytes)}
+		// An erasure also looks for a wallet with the customer's ID as its name. No form has both fields.
+		other := cmp.Or(v.arg("into"), v.arg("customer"))
+		r.Budgets = []string{id, ledger.Truncate(other, maxBudgetBytes)}
 	}
 
 	// Another text is another reason. The session's secret keeps the ID from confirming a guess of an erased text.

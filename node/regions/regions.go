@@ -14,6 +14,9 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/redact"
@@ -95,6 +98,28 @@ func (r *Regions) Take(ctx context.Context, to region.Region, transfer *region.P
 		Budget: transfer.Budget.String(), FromRegion: transfer.From, ToRegion: transfer.To, AmountMinor: transfer.Amount, Currency: transfer.Currency, IdempotencyKey: transfer.ID,
 	})
 	return redact.Error(err)
+}
+
+// History fetches a region's share of a budget at each of the given times. It implements scan.RegionHistorian.
+func (r *Regions) History(ctx context.Context, target region.Region, id ledger.BudgetID, times []time.Time) (region.History, error) {
+	c, err := r.clientFor(target)
+	if err != nil {
+		return nil, err
+	}
+
+	req := &cofferv1.GetSharesRequest{Budget: id.String()}
+	for _, at := range times {
+		req.CutoffTimes = append(req.CutoffTimes, timestamppb.New(at))
+	}
+	res, err := c.ForTenant(id.Tenant).GetSharesWith(ctx, req)
+	if err != nil {
+		return nil, redact.Error(err)
+	}
+
+	if res.GetRegion() != target.Name || len(res.GetHistory()) != len(times) {
+		return nil, fmt.Errorf("the server at %s reports no history of region %s", redact.URL(target.Address), target.Name)
+	}
+	return convert.HistoryOf(res), nil
 }
 
 // Share fetches a region's share of a budget. It fails if a different region responds. It implements

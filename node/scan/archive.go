@@ -28,8 +28,10 @@ type ArchiveConfig struct {
 	// MinEntries is the minimum number of entries per file.
 	MinEntries int `yaml:"min_entries"`
 	// SmallWallets archives wallets with fewer than MinEntries entries in a store that a release before 0.5.0 created.
-	// Later stores always do.
+	// Later stores do, unless KeepSmallWallets is set.
 	SmallWallets bool `yaml:"small_wallets"`
+	// KeepSmallWallets leaves such wallets in any store, so that what they have paid can still be refunded.
+	KeepSmallWallets bool `yaml:"keep_small_wallets"`
 	// Interval is the time between passes. Rate is the maximum number of orders scanned per second.
 	Interval time.Duration `yaml:"interval"`
 	Rate     int           `yaml:"rate"`
@@ -42,7 +44,13 @@ func DefaultArchiveConfig() ArchiveConfig {
 
 // Validate reports every field that is out of range.
 func (c ArchiveConfig) Validate() error {
+	var contradiction error
+	if c.SmallWallets && c.KeepSmallWallets {
+		contradiction = errors.New("keep_small_wallets is true (allowed: false while small_wallets is true)")
+	}
+
 	return errors.Join(
+		contradiction,
 		bounds.Check("retention", c.Retention, ledger.MinRetention, ledger.MaxRetention),
 		bounds.Check("min_entries", c.MinEntries, 2, archiver.MaxEntries/2),
 		bounds.Check("interval", c.Interval, 10*time.Millisecond, 24*time.Hour),

@@ -15,6 +15,10 @@ import (
 // sharesFiles reports whether wallets are archived together. An archived order cannot be refunded, so a store whose small
 // wallets used to stay keeps them until its operator decides otherwise.
 func (a *Archive) sharesFiles(ctx context.Context) (bool, error) {
+	if a.cfg.KeepSmallWallets {
+		return false, nil
+	}
+
 	possible, err := a.archiver.SharesFiles(ctx)
 	if err != nil || !possible {
 		return false, err

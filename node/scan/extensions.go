@@ -41,4 +41,6 @@ var (
 	_ pageVerifier     = (*audit.Auditor)(nil)
 	_ indexedBudgets   = (*views.Views)(nil)
 	_ settingStore     = (*regions.Regions)(nil)
+	_ demandStore      = (*regions.Regions)(nil)
+	_ definitionStore  = (*regions.Regions)(nil)
 )

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -40,10 +41,12 @@ const (
 	sharesPassLimit, sharesRate = 4096, 1000
 	// staleAfter is the age of a region's last report beyond which the region receives no more funds.
 	staleAfter = time.Minute
+	// passesPerTurn is how long after its last refusal a region keeps scarce funds that another region lacks too.
+	passesPerTurn = 2
 )
 
 // Shares is the scanner that polls other regions for their shares, applies their changes to budgets and limits, and
-// transfers funds to regions that spend faster. Call Run on the leader. Concurrent scanners derive the same
+// transfers funds to regions that spend faster or refuse orders. Call Run on the leader. Concurrent scanners derive the same
 // idempotency keys, so each transfer happens once.
 type Shares struct {
 	cfg    SharesConfig
@@ -55,10 +58,12 @@ type Shares struct {
 	log    zerolog.Logger
 
 	rates       capped.Map[ledger.BudgetID, *spendRate]
+	limitRates  capped.Map[ledger.BudgetID, map[string]*spendRate]
 	unreachable []string // regions that did not respond in this pass
 
 	mu     sync.Mutex
 	totals map[ledger.BudgetID]region.Sum // each budget's totals as of the last pass
+	peers  map[string]region.Region       // the other regions as of the start of the last pass
 }
 
 // NewShares returns a scanner for shared budgets.
@@ -100,11 +105,25 @@ func (s *Shares) Status() map[ledger.BudgetID]region.Sum {
 	return out
 }
 
+// Peers returns the other regions as of the last pass, or nil when not running.
+func (s *Shares) Peers() map[string]region.Region {
+	if !s.loop.status().running {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.peers)
+}
+
 func (s *Shares) pass(ctx context.Context) (more bool, err error) {
 	otherRegions, err := s.store.All(ctx)
 	if err != nil || len(otherRegions) == 0 {
 		return false, err // no other regions, so skip reading the budgets
 	}
+	s.mu.Lock()
+	s.peers = otherRegions
+	s.mu.Unlock()
+
 	s.unreachable = nil
 	isShared := func(b *ledger.Budget) bool { return b.Policy.Region != "" }
 	visit := func(ctx context.Context, v *views.Budget) (int, error) { return s.syncBudget(ctx, v, otherRegions) }
@@ -135,7 +154,11 @@ func (s *Shares) syncBudget(ctx context.Context, v *views.Budget, otherRegions m
 	if shares, err = s.collectInTransit(ctx, v.ID, shares); err != nil {
 		return 0, err
 	}
+	polled.addTo(shares)
 	if err := s.publishRate(ctx, v.ID, &shares[0]); err != nil {
+		return 0, err
+	}
+	if err := s.publishDemand(ctx, v.ID, &shares[0]); err != nil {
 		return 0, err
 	}
 	sum := region.Add(shares)
@@ -153,7 +176,9 @@ func (s *Shares) syncBudget(ctx context.Context, v *views.Budget, otherRegions m
 	if store, ok := s.store.(settingStore); ok {
 		err = errors.Join(err, store.ReportOverspending(ctx, v.ID, shares))
 	}
-	return len(cmds), err
+
+	// This comes last, so that a code that cannot be copied holds up no funds.
+	return len(cmds), errors.Join(err, s.adoptDefinitions(ctx, v.ID, shares, polled.complete(shares)))
 }
 
 // runTransfers runs the commands from planSurrender or planTransfers.
@@ -206,15 +231,10 @@ func (s *Shares) collectInTransit(ctx context.Context, id ledger.BudgetID, share
 func (s *Shares) publishRate(ctx context.Context, id ledger.BudgetID, local *region.Share) error {
 	average := s.rates[id]
 	if average == nil {
-		average = &spendRate{}
-		// Start from the stored rate, which an earlier leader may have measured.
-		if local.Rate > 0 {
-			average.rate, average.weight = float64(local.Rate)/time.Hour.Seconds(), 1
-		}
+		average = resumeRate(local.Rate)
 		s.rates.Put(id, average, maxCachedBudgets)
 	}
-	average.observe(local.At, local.Balances.Funded-local.Balances.Available)
-	rate := int64(average.perSecond() * time.Hour.Seconds())
+	rate := average.observeHourly(local.At, local.Balances)
 	if rate == local.Rate {
 		return nil
 	}
@@ -276,10 +296,10 @@ func (s *Shares) plan(shares []region.Share) []region.Move {
 		v := &shares[i]
 		parts[i] = region.Part{
 			Region: v.Region, Left: sum.Left(v.Region), Rate: v.Rate, Away: local.At.Sub(v.At) > staleAfter || v.State != ledger.BudgetOpen,
-			Drained: region.Drained(shares, v.Region),
+			Drained: region.Drained(shares, v.Region), Demand: v.Demand,
 		}
 	}
-	return s.cfg.Sizing.Plan(local.Region, parts)
+	return s.cfg.Sizing.PlanDemand(local.Region, parts, passesPerTurn*s.cfg.Interval)
 }
 
 // rebalanceLimits accepts the capacity of global limits that other regions have sent, and sends surplus capacity to

@@ -24,6 +24,16 @@ func (p poll) complete(shares []region.Share) bool {
 	return !slices.ContainsFunc(p.unreachable, func(name string) bool { return !region.Drained(shares, name) })
 }
 
+// addTo completes the stored copies among shares with what only the responses have.
+func (p poll) addTo(shares []region.Share) {
+	for i := range p.responses {
+		report := &p.responses[i]
+		if j := slices.IndexFunc(shares, func(s region.Share) bool { return s.Region == report.Region }); j > 0 {
+			shares[j].Complete(report)
+		}
+	}
+}
+
 type fetchShare func(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error)
 
 // pollAll polls all regions except those that have already failed to respond in this pass.
@@ -90,8 +100,13 @@ func (s *Shares) queryRegion(ctx context.Context, id ledger.BudgetID, r region.R
 			share, err = nil, nil // ignore it: the currency shows that it is an unrelated budget with the same name
 		}
 		return share, err == nil, errors.Join(err, s.store.Answered(ctx, r.Name, ""))
-	case errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}), errors.Is(err, &ledger.Rejection{Code: ledger.WrongRegion}):
+	case hasNoShare(err):
 		return nil, true, s.store.Answered(ctx, r.Name, "")
 	}
 	return nil, false, s.store.Answered(ctx, r.Name, err.Error())
+}
+
+// hasNoShare reports whether err is the response of a region that does not share the budget.
+func hasNoShare(err error) bool {
+	return errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) || errors.Is(err, &ledger.Rejection{Code: ledger.WrongRegion})
 }

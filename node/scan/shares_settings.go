@@ -68,7 +68,15 @@ func (s *Shares) Sync(ctx context.Context, id ledger.BudgetID, regionName string
 	if err != nil {
 		return err
 	}
-	return s.applySettings(ctx, id, p, false)
+	if err := s.applySettings(ctx, id, p, false); err != nil {
+		return err
+	}
+
+	// A copy that fails must not make a freeze look unconfirmed. The next pass tries again.
+	if err := s.adoptPolled(ctx, id, p); err != nil {
+		s.log.Warn().Err(err).Str("tenant", id.Tenant).Str("budget", id.String()).Msg("cannot copy the codes and limits of another region")
+	}
+	return nil
 }
 
 // ConfirmState makes the other regions fetch the state of a shared budget, and reports which regions now have that

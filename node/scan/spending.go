@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/capped"
+	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -89,8 +90,8 @@ type BudgetSpending struct {
 type spendingState struct {
 	BudgetSpending
 	spendRate spendRate
-	// reported maps each threshold already written to the ledger to the budget's funded amount at that time.
-	reported map[string]int64
+	// reported maps each alert that is already in the ledger to its latest idempotency key.
+	reported map[string]string
 }
 
 // Spending is the scanner that measures spend rates and writes a THRESHOLD entry when a budget reaches an alert
@@ -101,6 +102,7 @@ type Spending struct {
 	// Wallets have their own walker, so that each pass starts with the campaigns however many wallets have alerts.
 	walker, wallets budgetWalker
 	exec            Executor
+	regions         RegionStore // may be nil
 	loop            loop
 
 	mu      sync.Mutex
@@ -189,25 +191,69 @@ func (s *Spending) pass(ctx context.Context) (more bool, err error) {
 // again only after the budget's funded amount has changed.
 func (s *Spending) checkThresholds(ctx context.Context, v *views.Budget) (int, error) {
 	b := s.observe(v, time.Now())
-	sent := 0
+
+	var alerts []alert
 	for _, threshold := range v.Reached(v.Total, b.Rate) {
-		if funds, ok := b.reported[threshold]; ok && funds == v.Total.Funded {
+		alerts = append(alerts, alert{threshold, v.ShareThresholdCommand(threshold, v.Total.Funded)})
+	}
+	ofAllRegions, totalErr := s.totalAlerts(ctx, v)
+
+	sent := 0
+	for _, a := range append(alerts, ofAllRegions...) {
+		if b.reported[a.name] == a.command.ID {
 			continue
 		}
 		sent++
-		reply := s.exec.DoAll(ctx, []ledger.Command{ledger.ThresholdCommand(v.ID, threshold, v.Total.Funded)})[0]
+		reply := s.exec.DoAll(ctx, []ledger.Command{a.command})[0]
 		// Ignore the rejection of a budget that has been closed since it was read.
 		if reply.Err != nil && !errors.Is(reply.Err, &ledger.Rejection{Code: ledger.BudgetIllegalState}) {
 			return sent, reply.Err
 		}
-		b.reported[threshold] = v.Total.Funded
+		b.reported[a.name] = a.command.ID
 		if reply.Err == nil && !reply.Result.Replayed {
 			s.mu.Lock()
 			s.reached++
 			s.mu.Unlock()
 		}
 	}
-	return sent, nil
+	return sent, totalErr
+}
+
+// alert is a threshold that a budget has reached, and the command that records it.
+type alert struct {
+	name    string
+	command ledger.Command
+}
+
+// UseRegions makes the alerts of a shared budget fire for all regions together too. Call it before Run.
+func (s *Spending) UseRegions(regions RegionStore) { s.regions = regions }
+
+// totalAlerts returns the alerts that all regions of a budget have reached together, as last reported.
+func (s *Spending) totalAlerts(ctx context.Context, v *views.Budget) (alerts []alert, err error) {
+	if s.regions == nil || v.Policy.Region == "" || !schema.HasAlerts(&v.Budget) {
+		return nil, nil
+	}
+
+	shares, err := s.regions.Shares(ctx, v.ID)
+	if err != nil || len(shares) == 1 {
+		return nil, err
+	}
+	peers, err := s.regions.All(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	total, perSecond := region.Add(shares).Total(), 0.0
+	for i := range shares {
+		if peers[shares[i].Region].Error == "" { // the rate of a region that is down would never fall
+			perSecond += float64(shares[i].Rate) / time.Hour.Seconds()
+		}
+	}
+
+	for _, threshold := range v.Reached(total, perSecond) {
+		alerts = append(alerts, alert{"total " + threshold, v.TotalThresholdCommand(threshold, total.Funded, region.Missing(peers))})
+	}
+	return alerts, nil
 }
 
 // observe updates a budget's spend rate from its current balances.
@@ -216,7 +262,7 @@ func (s *Spending) observe(v *views.Budget, now time.Time) *spendingState {
 	defer s.mu.Unlock()
 	b := s.budgets[v.ID]
 	if b == nil {
-		b = &spendingState{reported: map[string]int64{}}
+		b = &spendingState{reported: map[string]string{}}
 		s.budgets.Put(v.ID, b, maxCachedBudgets)
 	}
 	b.spendRate.observe(now, v.Total.Funded-v.Total.Available)

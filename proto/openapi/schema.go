@@ -147,6 +147,7 @@ func errorSchema() *openapi3.Schema {
 	addString("state", "The state of the reservation or budget, if it caused the error.")
 	addString("approval_id", "The approval request that is pending (APPROVAL_REQUIRED) or was rejected.")
 	addString("address", "The base URL of the region where the order belongs (WRONG_REGION).")
+	addString("region", "The other region that has the order, wallet or code. With WRONG_REGION, send the call there.")
 	addString("currency", "The currency of the amounts in this error, if known.")
 	limits := openapi3.NewArraySchema().WithItems(openapi3.NewObjectSchema())
 	limits.Description = "The limits that the command would exceed (LIMIT_REACHED), each a LimitUsage."

@@ -16,8 +16,20 @@ const (
 	kindCommand             // takes effect once per key
 )
 
-// call sends req and retries until it succeeds, fails permanently, or runs out of attempts or time.
+// call sends req and retries until it succeeds, fails permanently, or runs out of attempts or time. It follows a
+// redirect to another region.
 func call[Req, Res any](
+	ctx context.Context, c *Client, k kind, send func(context.Context, Req) (*Res, error), req Req,
+) (*Res, error) {
+	res, err := callInRegion(ctx, c, k, send, req)
+	if there, follows := c.redirect(ctx, res, err); follows {
+		return callInRegion(there, c, k, send, req)
+	}
+	return res, err
+}
+
+// callInRegion is like call, but does not follow a redirect.
+func callInRegion[Req, Res any](
 	ctx context.Context, c *Client, k kind, send func(context.Context, Req) (*Res, error), req Req,
 ) (*Res, error) {
 	res, _, err := callWithAttempts(ctx, c, k, withTimeout(c.opt.attemptTimeout, send), req, new(int))

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect/v2"
@@ -88,6 +89,7 @@ type clientOptions struct {
 	firstDelay     time.Duration // backoff before the first retry
 	maxMessage     int           // maximum size of a response, in bytes
 	noBatching     bool
+	regions        *regionList // a pointer keeps the options comparable
 }
 
 // Option configures a Client.
@@ -134,13 +136,14 @@ func New(baseURL string, opts ...Option) *Client {
 	if o.http == nil {
 		o.http = newHTTPClient(o.protocol, o.tls)
 	}
-	if o.token != "" {
+	if o.token != "" || o.regions != nil {
 		o.http = withoutRedirects(o.http)
 	}
 	return newClient(baseURL, o)
 }
 
-func newClient(baseURL string, o clientOptions) *Client {
+// connection returns the transport to a server, and the interceptors of each call.
+func connection(baseURL string, o *clientOptions) (connect.Transport, []connect.ClientInterceptor) {
 	transportOpts := []connecthttp.Option{connecthttp.WithReadMaxBytes(o.maxMessage)}
 	switch o.protocol {
 	case ProtocolGRPC:
@@ -151,9 +154,18 @@ func newClient(baseURL string, o clientOptions) *Client {
 	}
 	interceptors := []connect.ClientInterceptor{validateBaseURL(baseURL), stopUnsendable, sendTenant(o.tenant)}
 	if o.token != "" {
-		interceptors = append(interceptors, sendToken(&o, baseURL))
+		interceptors = append(interceptors, sendToken(o, baseURL))
 	}
-	c := connect.NewClient(connecthttp.NewTransport(o.http, baseURL, transportOpts...), interceptors...)
+	return connecthttp.NewTransport(o.http, baseURL, transportOpts...), interceptors
+}
+
+func newClient(baseURL string, o clientOptions) *Client {
+	transport, interceptors := connection(baseURL, &o)
+	if o.regions != nil {
+		interceptors = slices.Insert(interceptors, 0, routeToRegions(o))
+	}
+
+	c := connect.NewClient(transport, interceptors...)
 	client := &Client{
 		budgets:      cofferv1connect.NewBudgetServiceClient(c),
 		reservations: cofferv1connect.NewReservationServiceClient(c),

@@ -154,22 +154,28 @@ func command[Req proto.Message, Res interface{ GetOutcome() *cofferv1.Outcome }]
 func sendCommand[Req proto.Message, Res, Out any](
 	ctx context.Context, c *Client, unary func(context.Context, Req) (Res, error), req Req, fromBatch func(*cofferv1.CommandResult) *Out, fromUnary func(Res) *Out,
 ) (*Out, error) {
-	if c.canBatch(ctx) {
-		if p := encodeCommands(commandOf(req)); p != nil {
-			res, _, err := callWithAttempts(ctx, c, kindCommand, c.sendInLane, p, new(int))
-			if err != nil {
-				return nil, err
-			}
-			return fromBatch(res), nil
-		}
-	}
-	send := func(ctx context.Context, req Req) (*Res, error) {
+	sendAlone := func(ctx context.Context, req Req) (*Out, error) {
 		res, err := unary(ctx, req)
-		return &res, err
+		if err != nil {
+			return nil, err
+		}
+		return fromUnary(res), nil
 	}
-	res, err := call(ctx, c, kindCommand, send, req)
+
+	var encoded *encodedCommands
+	if c.canBatch(ctx) {
+		encoded = encodeCommands(commandOf(req))
+	}
+	if encoded == nil {
+		return call(ctx, c, kindCommand, sendAlone, req)
+	}
+
+	res, _, err := callWithAttempts(ctx, c, kindCommand, c.sendInLane, encoded, new(int))
+	if there, follows := c.redirect(ctx, fromBatch(res), err); follows {
+		return callInRegion(there, c, kindCommand, sendAlone, req)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return fromUnary(*res), nil
+	return fromBatch(res), nil
 }

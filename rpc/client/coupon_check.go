@@ -28,6 +28,9 @@ func (c *Client) CheckCode(ctx context.Context, req *cofferv1.CheckCodeRequest) 
 	}
 
 	res, _, err := callWithAttempts(ctx, c, kindRead, c.checks.send, req, new(int))
+	if there, follows := c.redirect(ctx, res, err); follows {
+		return callInRegion(there, c, kindRead, c.coupons.CheckCode, req)
+	}
 	return res, err
 }
 

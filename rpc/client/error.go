@@ -97,6 +97,9 @@ func (e *Error) ApprovalID() string { return e.Detail.GetApprovalId() }
 // Address returns the base URL of the order's region if the reason is WRONG_REGION, and "" otherwise.
 func (e *Error) Address() string { return e.Detail.GetAddress() }
 
+// Region returns the name of the other region that has the call's order, wallet or code, or "".
+func (e *Error) Region() string { return e.Detail.GetRegion() }
+
 // Limits returns the limits that the command would exceed, if the reason is LIMIT_REACHED.
 func (e *Error) Limits() []*cofferv1.LimitUsage { return e.Detail.GetLimits() }
 

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -12,6 +13,11 @@ import (
 // unchanged. [Error.Detail] then lists the rejected benefits. Give each change of the cart a higher
 // revision, so that a delayed call cannot undo a later one.
 func (c *Client) HoldOrder(ctx context.Context, req *cofferv1.HoldOrderRequest) (*cofferv1.Order, error) {
+	// A cart without benefits would succeed in any region, and leave a second order behind.
+	if home, elsewhere := c.toRegion(ctx, req.GetAttributes()[ledger.HomeAttribute]); elsewhere {
+		res, err := callInRegion(home, c, kindCommand, c.reservations.HoldOrder, req)
+		return res.GetOrder(), err
+	}
 	return wholeOrder(ctx, c, c.reservations.HoldOrder, req)
 }
 

@@ -87,7 +87,7 @@ func (c *Client) SubmitFacts(ctx context.Context, facts ...*cofferv1.NewFact) ([
 	if err != nil {
 		return nil, err
 	}
-	return res.GetResults(), nil
+	return c.followFacts(ctx, facts, res.GetResults())
 }
 
 // GetFact returns one fact.

@@ -34,6 +34,7 @@ type jsonReason struct {
 	DifferingFields []string `json:"differing_fields"`
 	ApprovalID      string   `json:"approval_id"`
 	Address         string   `json:"address"`
+	Region          string   `json:"region"`
 	Currency        string   `json:"currency"`
 	// Limits holds a coffer.v1.LimitUsage for each limit that was reached.
 	Limits []json.RawMessage `json:"limits"`

@@ -48,7 +48,7 @@ func CodeRequestOf(tenant string, m *cofferv1.CreateCodeRequest) (coupon.Request
 	terms, r := CodeTermsOf(m.GetTerms())
 	return coupon.Request{
 		Budget: ledger.ParseBudget(tenant, m.GetBudget()), Text: m.GetCode(), Key: m.GetIdempotencyKey(), Pattern: m.GetPattern(),
-		Kind: codeKinds.From(m.GetKind()), Holder: m.GetCustomer(), Terms: terms,
+		Kind: codeKinds.From(m.GetKind()), Holder: m.GetCustomer(), Terms: terms, AllRegions: m.GetAllRegions(),
 	}, r
 }
 
@@ -120,7 +120,7 @@ func CouponMessage(v *coupons.View, reveal bool) *cofferv1.Coupon {
 		CodeId: v.ID, Code: v.Text, Budget: v.Budget.String(), Kind: codeKinds.To(v.Kind), State: CodeState(v), Terms: codeTermsMessage(&v.Terms), Used: v.Used,
 		Customer: v.Holder, AssignTime: Timestamp(v.Assigned), ClaimKey: v.Claim.Key, ExpireTime: Timestamp(v.End()), BatchId: v.Batch,
 		CreateTime: Timestamp(v.Created), Reason: v.Reason,
-		Paused: v.Paused, BatchPaused: v.BatchPaused, SuccessorId: v.Successor,
+		Paused: v.Paused, BatchPaused: v.BatchPaused, SuccessorId: v.Successor, AllRegions: v.AllRegions, Copied: v.Copied,
 		Exceptions: ExceptionMessages(v.CustomerLimit().Exceptions),
 	}
 	if !reveal {

@@ -48,7 +48,7 @@ func DetailOf(r *ledger.Rejection) *cofferv1.ErrorDetail {
 		Field: Text(r.Field), Value: Text(r.Value), Limit: Text(r.Limit),
 		DifferingFields: r.Fields, State: r.State, Attempt: r.Attempt,
 		RequestedMinor: r.Requested, AvailableMinor: r.Available, Replayed: r.Replayed, RetryAfterMs: milliseconds(r.RetryAfter),
-		Limits: limitUsages(r.Limits), ApprovalId: r.Approval, Address: r.Address, Currency: r.Currency,
+		Limits: limitUsages(r.Limits), ApprovalId: r.Approval, Address: r.Address, Region: r.Region, Currency: r.Currency,
 	}
 	d.Benefits = refusalMessages(r.Refusals)
 	if r.RetryAfter > 0 {

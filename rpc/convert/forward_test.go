@@ -78,7 +78,10 @@ var domain = rapid.MakeConfig{
 	},
 	Fields: map[reflect.Type]map[string]*rapid.Generator[any]{
 		// Budget commands and error causes are not forwarded. TestForwardWholeOrder and TestGrantIsForwarded cover the recursive types.
-		reflect.TypeFor[ledger.Result]():    {"Definition": none, "Totals": none, "Grants": none, "Wallet": none, "Refusal": none, "Order": none},
+		// The node that took the call sets Region, after any forwarding.
+		reflect.TypeFor[ledger.Result](): {
+			"Definition": none, "Totals": none, "Grants": none, "Wallet": none, "Refusal": none, "Order": none, "Region": none,
+		},
 		reflect.TypeFor[ledger.Rejection](): {"Cause": none, "Refusals": none},
 		reflect.TypeFor[ledger.Command]():   {"Cart": none, "Step": none, "Grant": none, "BudgetGuessed": none}, // the receiver routes again
 	},

@@ -36,14 +36,15 @@ func grantKey(key string) string {
 
 // VoidGrantOf converts a VoidGrant request to a command.
 func VoidGrantOf(tenant string, m *cofferv1.VoidGrantRequest) (ledger.Command, *ledger.Rejection) {
-	c := walletCommand(ledger.OpVoidGrant, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant()), KeepSpent: m.GetKeepSpent(), IntoDebt: m.GetIntoDebt()})
+	terms := &ledger.Terms{Name: grantKey(m.GetGrant()), KeepSpent: m.GetKeepSpent(), IntoDebt: m.GetIntoDebt(), UpTo: m.GetUpTo()}
+	c := walletCommand(ledger.OpVoidGrant, tenant, m, terms)
 	c.Amount = m.GetAmountMinor()
 	return c, nil
 }
 
 // UndoVoidOf converts an UndoVoid request to a command.
 func UndoVoidOf(tenant string, m *cofferv1.UndoVoidRequest) (ledger.Command, *ledger.Rejection) {
-	c := walletCommand(ledger.OpUndoVoid, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant())})
+	c := walletCommand(ledger.OpUndoVoid, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant()), UpTo: m.GetUpTo()})
 	c.Amount = m.GetAmountMinor()
 	return c, nil
 }

@@ -109,7 +109,7 @@ func wholeOrderMessage(c *ledger.Command) *cofferv1.Command {
 
 // OrderOf converts the result of a command on a whole order.
 func OrderOf(r *ledger.Result) *cofferv1.Order {
-	m := &cofferv1.Order{OrderId: r.Key.Order, Revision: r.Order.Revision, Replayed: r.Replayed, Note: Text(r.Order.Note)}
+	m := &cofferv1.Order{OrderId: r.Key.Order, Revision: r.Order.Revision, Replayed: r.Replayed, Note: Text(r.Order.Note), Region: r.Region}
 	m.Refund = orderRefundMessage(r.Order.Refund)
 
 	bill := &r.Order.Bill

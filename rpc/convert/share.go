@@ -14,7 +14,7 @@ import (
 // SharesOf converts a budget's shares to a response. shares[0] must be the local share.
 func SharesOf(shares []region.Share) *cofferv1.GetSharesResponse {
 	sum := region.Add(shares)
-	m := &cofferv1.GetSharesResponse{Region: shares[0].Region, Currency: shares[0].Currency, FundedMinor: sum.Funded}
+	m := &cofferv1.GetSharesResponse{Region: shares[0].Region, Currency: shares[0].Currency, FundedMinor: sum.Funded, Total: BalancesOf(sum.Total())}
 	for i := range sum.Shares {
 		m.Shares = append(m.Shares, shareOf(&sum.Shares[i]))
 	}
@@ -28,10 +28,14 @@ func shareOf(s *region.Share) *cofferv1.Share {
 	m := &cofferv1.Share{
 		Region: s.Region, State: budgetStates.To(s.State), Balances: BalancesOf(s.Balances), Time: Timestamp(s.At),
 		SentMinor: s.Sent, ReceivedMinor: s.Received, Drained: s.Drained, SpentPerHourMinor: s.Rate,
+		Demand: demandMessage(s.Demand), Definitions: definitionsMessage(s.Definitions),
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Limits)) {
 		l := s.Limits[name]
-		m.Limits = append(m.Limits, &cofferv1.LimitShare{Limit: name, Max: l.Balances.Funded, Left: l.Balances.Available, Given: l.Sent, Got: l.Received})
+		m.Limits = append(m.Limits, &cofferv1.LimitShare{
+			Limit: name, Max: l.Balances.Funded, Left: l.Balances.Available, Given: l.Sent, Got: l.Received,
+			UsedPerHour: l.Rate, Demand: demandMessage(l.Demand),
+		})
 	}
 	if c := s.Codes; c != nil {
 		m.Codes = &cofferv1.SharedCodes{Usable: c.Usable, Revoked: c.Revoked, Expired: c.Expired, Partial: c.Partial}
@@ -45,27 +49,75 @@ func shareOf(s *region.Share) *cofferv1.Share {
 	return m
 }
 
-// OwnShare returns the share of the region that sent m.
+// OwnShare returns the share of the region that sent m, as that region stores it.
 func OwnShare(m *cofferv1.GetSharesResponse) (s region.Share, ok bool) {
+	var sum region.Sum
 	for _, v := range m.GetShares() {
-		if v.GetRegion() != m.GetRegion() {
-			continue
-		}
-		s = region.Share{
-			Region: v.GetRegion(), Currency: m.GetCurrency(), State: budgetStates.From(v.GetState()), Balances: balancesFrom(v.GetBalances()),
-			Sent: v.GetSentMinor(), Received: v.GetReceivedMinor(), Drained: v.GetDrained(), Rate: v.GetSpentPerHourMinor(),
-		}
-		s.Limits = map[string]region.Share{}
-		for _, l := range v.GetLimits() {
-			s.Limits[l.GetLimit()] = region.Share{Balances: ledger.Balances{Funded: l.GetMax(), Available: l.GetLeft()}, Sent: l.GetGiven(), Received: l.GetGot()}
-		}
-		s.Settings = settingsOf(v.GetSettings())
-		if c := v.GetCodes(); c != nil {
-			s.Codes = &region.Codes{Usable: c.GetUsable(), Revoked: c.GetRevoked(), Expired: c.GetExpired(), Partial: c.GetPartial()}
-		}
-		return s, true
+		sum.Shares = append(sum.Shares, shareFrom(v, m.GetCurrency()))
 	}
-	return s, false
+	for _, v := range m.GetInTransit() {
+		sum.InTransit = append(sum.InTransit, region.Move{From: v.GetFromRegion(), To: v.GetToRegion(), Amount: v.GetAmountMinor()})
+	}
+	return sum.Stored(m.GetRegion())
+}
+
+func shareFrom(v *cofferv1.Share, currency string) region.Share {
+	s := region.Share{
+		Region: v.GetRegion(), Currency: currency, State: budgetStates.From(v.GetState()), At: v.GetTime().AsTime(),
+		Balances: balancesFrom(v.GetBalances()), Sent: v.GetSentMinor(), Received: v.GetReceivedMinor(),
+		Drained: v.GetDrained(), Rate: v.GetSpentPerHourMinor(), Limits: map[string]region.Share{},
+		Settings: settingsOf(v.GetSettings()), Demand: demandFrom(v.GetDemand()), Definitions: definitionsFrom(v.GetDefinitions()),
+	}
+	for _, l := range v.GetLimits() {
+		s.Limits[l.GetLimit()] = region.Share{
+			Balances: ledger.Balances{Funded: l.GetMax(), Available: l.GetLeft()}, Sent: l.GetGiven(), Received: l.GetGot(),
+			Rate: l.GetUsedPerHour(), Demand: demandFrom(l.GetDemand()),
+		}
+	}
+	if c := v.GetCodes(); c != nil {
+		s.Codes = &region.Codes{Usable: c.GetUsable(), Revoked: c.GetRevoked(), Expired: c.GetExpired(), Partial: c.GetPartial()}
+	}
+	return s
+}
+
+// HistoryMessages converts a region's history to messages.
+func HistoryMessages(h region.History) (all []*cofferv1.Share) {
+	for i := range h {
+		all = append(all, shareOf(&h[i]))
+	}
+	return all
+}
+
+// HistoryOf returns the history of the region that sent m.
+func HistoryOf(m *cofferv1.GetSharesResponse) (h region.History) {
+	for _, v := range m.GetHistory() {
+		h = append(h, shareFrom(v, m.GetCurrency()))
+	}
+	return h
+}
+
+func demandMessage(d *region.Demand) *cofferv1.ShareDemand {
+	if d == nil {
+		return nil
+	}
+
+	m := &cofferv1.ShareDemand{}
+	for _, r := range d.Refusals {
+		m.Refusals = append(m.Refusals, &cofferv1.RefusedAmount{Amount: r.Amount, UpTo: r.UpTo, Time: Timestamp(r.At)})
+	}
+	return m
+}
+
+func demandFrom(m *cofferv1.ShareDemand) *region.Demand {
+	if m == nil {
+		return nil
+	}
+
+	d := &region.Demand{}
+	for _, r := range m.GetRefusals() {
+		d.Refusals = append(d.Refusals, region.Refusal{Amount: r.GetAmount(), UpTo: r.GetUpTo(), At: r.GetTime().AsTime()})
+	}
+	return d
 }
 
 // settingsOf converts shared settings, skipping those that are invalid or unknown to this version.

@@ -30,9 +30,9 @@ func StatementOf(v *views.Statement, next string) *cofferv1.StatementResponse {
 	}
 
 	for _, day := range v.Days {
-		f := report.RollForward(day.Opening, day.Closing, 0)
+		f := report.RollForward(day.Opening, day.Closing, day.Expired)
 		m.Days = append(m.Days, &cofferv1.StatementDay{
-			Date: day.Date, SpentMinor: f.Spent, RefundedMinor: f.Refunded, FundedMinor: f.Funded, BalanceMinor: f.Closing,
+			Date: day.Date, SpentMinor: f.Spent, RefundedMinor: f.Refunded, FundedMinor: f.Funded, ExpiredMinor: f.Expired, BalanceMinor: f.Closing,
 		})
 	}
 	return m

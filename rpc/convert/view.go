@@ -52,7 +52,7 @@ func outcomeOf(key ledger.OrderKey, attempt uint32, o *ledger.Outcome) *cofferv1
 // ResultOf converts the result of an accepted command.
 func ResultOf(r *ledger.Result) *cofferv1.Outcome {
 	o := outcomeOf(r.Key, r.Attempt, &r.Outcome)
-	o.Replayed, o.Skipped = r.Replayed, r.Skipped
+	o.Replayed, o.Skipped, o.Region = r.Replayed, r.Skipped, r.Region
 	if o.Budget == "" {
 		o.Budget = r.Budget.String()
 	}

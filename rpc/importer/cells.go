@@ -45,7 +45,15 @@ func (r *row) check(rej *ledger.Rejection) {
 // heading returns the heading of a field that the file has.
 func (r *row) heading(field string) string { return r.Mapping[r.fields[field]].Name }
 
-// raw returns a field's cell, or "" if the file lacks the field.
+// cell returns a field's cell, which is empty if the file lacks the field.
+func (r *row) cell(field string) table.Cell {
+	if i, ok := r.fields[field]; ok {
+		return r.in.At(i)
+	}
+	return table.Cell{}
+}
+
+// raw returns a field's text, or "" if the file lacks the field.
 func (r *row) raw(field string) string {
 	i, ok := r.fields[field]
 	if !ok {
@@ -84,7 +92,7 @@ func (r *row) id(field string) string {
 	}
 	if convertedID.MatchString(s) {
 		r.failf("%s %q was converted by a spreadsheet; export the column as text, or pass --keep-ids if this is the ID", field, s)
-	} else if err := table.CheckID(field, s, false); err != nil && utf8.ValidString(s) {
+	} else if err := r.cell(field).CheckID(field, false); err != nil && utf8.ValidString(s) {
 		r.failf("%w", err)
 	}
 	return s
@@ -193,25 +201,19 @@ func (r *row) currency() string { return strings.ToUpper(cmp.Or(r.text("currency
 
 // amount reads a signed amount in minor units.
 func (r *row) amount(field, currency string) int64 {
-	s, heading := r.raw(field), r.heading(field)
-	if r.opt.MinorUnits || r.minor[r.fields[field]] {
-		parse := r.opt.Numbers.Minor
-		if !r.opt.MinorUnits && table.Among(heading, r.layout.Hundredths) {
-			parse = r.opt.Numbers.Hundredths
-		}
-
-		n, err := parse(s, currency)
-		if err != nil {
-			r.failf("%s %.40q %w", heading, s, err)
-		}
-		return n
+	heading, scale := r.heading(field), table.InMajorUnits
+	switch {
+	case !r.opt.MinorUnits && table.Among(heading, r.layout.Hundredths):
+		scale = table.InHundredths
+	case r.opt.MinorUnits, r.minor[r.fields[field]]:
+		scale = table.InMinorUnits
 	}
-	n, negative, err := r.opt.Numbers.Amount(heading, s, currency)
+
+	cell := r.cell(field)
+	cell.Text = r.raw(field) // checks the encoding
+	n, err := r.opt.Numbers.Read(heading, cell, currency, scale)
 	if err != nil {
 		r.failf("%w", err)
-	}
-	if negative {
-		return -n
 	}
 	return n
 }
@@ -236,6 +238,9 @@ func (r *row) time(field string, hour int) *timestamppb.Timestamp {
 	}
 	if dateOnly {
 		year, month, day := t.Add(noon * time.Hour).Date() // some zones skip midnight
+		if months := r.cell(field).Period(); months > 0 && hour == dayEnd {
+			month, day = month+time.Month(months), 0 // the last day of the period
+		}
 		t = time.Date(year, month, day, hour, 0, 0, 0, t.Location())
 	}
 	return timestamppb.New(t)

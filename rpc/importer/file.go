@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/maphash"
 	"io"
-	"maps"
 	"slices"
 	"time"
 
@@ -90,6 +89,13 @@ type File struct {
 	// stateLabels holds the values of the state column that are no states, and hasStates is set if others are.
 	stateLabels []string
 	hasStates   bool
+
+	// totals has the rows that look like totals, by line.
+	totals map[int]*candidate
+	shapes shapes
+	// cancelled has the lines of the uses that another row takes back, and unmatched those of rollbacks without a use.
+	cancelled map[int]bool
+	unmatched Lines
 }
 
 // Open maps the columns of a file and reads it once. It fails if the file as a whole cannot be read.
@@ -109,6 +115,17 @@ func Open(ctx context.Context, opt Options) (f *File, err error) {
 	if ambiguous && err == nil { // later rows may have settled the formats
 		_, err = f.survey(ctx)
 	}
+	if err != nil {
+		return f, err
+	}
+
+	if err := cmp.Or(f.findTotals(ctx), f.findCancellations(ctx)); err != nil {
+		return f, err
+	}
+	if len(f.totals) > 0 { // their cells say nothing about the columns
+		_, err = f.survey(ctx)
+	}
+
 	f.ignoreLabelledStates()
 	return f, err
 }
@@ -128,13 +145,13 @@ func (f *File) withTable(opt table.Options, read func(*table.Reader) error) erro
 	return read(t)
 }
 
-// eachRow calls visit for each data row, and adds the counts of other rows to skipped.
-func (f *File) eachRow(ctx context.Context, skipped map[string]int, visit func(*table.Row) error) error {
+// eachRow calls visit for each data row, and adds what the reader has noted to the report, which may be nil.
+func (f *File) eachRow(ctx context.Context, report *Report, visit func(*table.Row) error) error {
 	return f.withTable(f.table, func(t *table.Reader) error {
 		for {
 			r, err := t.Next()
 			if errors.Is(err, io.EOF) {
-				maps.Copy(skipped, t.Skipped)
+				report.addNotes(t)
 				return nil
 			}
 			if err == nil {
@@ -147,13 +164,17 @@ func (f *File) eachRow(ctx context.Context, skipped map[string]int, visit func(*
 	})
 }
 
-// countRows sets f.Rows. It parses no cells, so that a file that is too long is rejected quickly.
+// countRows sets f.Rows and f.shapes. It parses no cells, so that a file that is too long is rejected quickly.
 func (f *File) countRows(ctx context.Context) error {
 	limit := maxRows
 	if f.Plain() {
 		limit = coupon.MaxBatchCodes
 	}
-	err := f.eachRow(ctx, map[string]int{}, func(*table.Row) error {
+	err := f.eachRow(ctx, nil, func(in *table.Row) error {
+		if in.Err == nil && f.opt.Kind != Usage {
+			f.shapes.add(in)
+		}
+
 		f.Rows++
 		if f.Rows > limit {
 			return fmt.Errorf("it has more than %d rows; split it", limit)
@@ -169,11 +190,14 @@ func (f *File) countRows(ctx context.Context) error {
 // survey finds the repeated identities and the suspects that matter. It reports whether a value was ambiguous.
 func (f *File) survey(ctx context.Context) (ambiguous bool, err error) {
 	hashes := make([]uint64, 0, f.Rows)
+	for i := range f.suspects {
+		f.suspects[i].matters = false
+	}
 	for i, c := range f.unread {
 		f.unread[i] = unreadColumn{index: c.index, words: c.words}
 	}
 
-	err = f.eachRow(ctx, map[string]int{}, func(in *table.Row) error {
+	err = f.eachRow(ctx, nil, func(in *table.Row) error {
 		r := f.parse(in)
 		ambiguous = ambiguous || errors.Is(errors.Join(r.problems...), table.ErrAmbiguous)
 		for _, it := range r.items {
@@ -228,8 +252,8 @@ func (it *item) adviceOnRepeat() string {
 
 // eachItem calls visit for each valid record, and notes all else in the report.
 func (f *File) eachItem(ctx context.Context, report *Report, visit func(*item) error) error {
-	first := map[string]*item{}
-	return f.eachRow(ctx, report.Skipped, func(in *table.Row) error {
+	first, withdrawals := map[string]*item{}, map[string]int{}
+	return f.eachRow(ctx, report, func(in *table.Row) error {
 		r := f.parse(in)
 		for _, err := range r.problems {
 			report.problem(in.Line, err.Error())
@@ -251,8 +275,11 @@ func (f *File) eachItem(ctx context.Context, report *Report, visit func(*item) e
 					continue
 				}
 				delete(first, it.identity)
-			case it.withdrawn: // another row speaks for the order
-				continue
+			case it.withdrawn:
+				withdrawals[it.identity]++
+				if withdrawals[it.identity] < n { // another row speaks for the order
+					continue
+				}
 			case earlier == nil:
 				first[it.identity] = &item{line: it.line}
 			default:

@@ -15,7 +15,10 @@ import (
 
 // outcome returns a file's records as JSON without quotes and spaces, followed by its problems.
 func outcome(t *testing.T, opt Options, text string) string {
-	text = strings.ReplaceAll(text, "¶", "\n") + "\n"
+	return outcomeOfFile(t, opt, strings.ReplaceAll(text, "¶", "\n")+"\n")
+}
+
+func outcomeOfFile(t *testing.T, opt Options, text string) string {
 	opt.Content = io.NewSectionReader(strings.NewReader(text), 0, int64(len(text)))
 	opt.Budget, opt.Currency = "B", "EUR"
 	f, err := Open(t.Context(), opt)
@@ -48,7 +51,6 @@ func TestFiles(t *testing.T) {
 		voucher = "code,voucher_type,value,gift_balance,redemption_quantity,redemption_count,active¶" +
 			"D1,DISCOUNT_VOUCHER,10,,1,0,false¶G1,GIFT_VOUCHER,1000,1000,,2,true"
 	)
-	// want holds fragments joined by "&". One that starts with "!" must be absent, as must a problem that none names.
 	for _, c := range []struct {
 		opt        Options
 		file, want string
@@ -116,14 +118,20 @@ func TestFiles(t *testing.T) {
 		{wallets, voucher, "balanceMinor:1000, & G1 & !D1"},
 		{usage, "id,voucher_code,tracking_id,result¶r1,D1,a,SUCCESS¶r2,D1,b,FAILURE", "customer:a & !customer:b"},
 	} {
-		got := outcome(t, c.opt, c.file)
-		if !strings.Contains(c.want, "problem") {
-			c.want += " & !problem"
-		}
-		for fragment := range strings.SplitSeq(c.want, " & ") {
-			if text, absent := strings.CutPrefix(fragment, "!"); strings.Contains(got, text) == absent {
-				t.Errorf("%s\nwant %s, got %s", c.file, fragment, got)
-			}
+		checkOutcome(t, c.file, outcome(t, c.opt, c.file), c.want)
+	}
+}
+
+// checkOutcome looks for fragments joined by "&". One that starts with "!" must be absent, as must a problem that none names.
+func checkOutcome(t *testing.T, name, got, want string) {
+	t.Helper()
+	if !strings.Contains(want, "problem") {
+		want += " & !problem"
+	}
+
+	for fragment := range strings.SplitSeq(want, " & ") {
+		if text, absent := strings.CutPrefix(fragment, "!"); strings.Contains(got, text) == absent {
+			t.Errorf("%s\nwant %s, got %s", name, fragment, got)
 		}
 	}
 }

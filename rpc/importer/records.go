@@ -30,7 +30,7 @@ func (f *File) parse(in *table.Row) *row {
 		r.failf("%w", in.Err)
 	case f.opt.Kind == Usage:
 		r.parseOrder()
-	case !r.passesFilters():
+	case !r.passesFilters(), !r.isNoTotal():
 	case f.opt.Kind == Codes:
 		r.parseCode()
 	case f.opt.Kind == Wallets:
@@ -38,7 +38,24 @@ func (f *File) parse(in *table.Row) *row {
 	default:
 		r.parseCustomer()
 	}
+
+	if in.Err == nil && r.skipped == "" {
+		r.checkFormulas()
+	}
 	return r
+}
+
+// checkFormulas also covers the payload and the attributes, which the table's reader does not know.
+func (r *row) checkFormulas() {
+	for i := range r.in.Cells {
+		if r.Mapping[i].Key == "" {
+			continue
+		}
+
+		if err := r.in.At(i).Check(); err != nil {
+			r.failf("%w", err)
+		}
+	}
 }
 
 func (r *row) add(identity, label string, record *cofferv1.ImportRecord) *item {

@@ -47,6 +47,8 @@ type Report struct {
 	Overdrawn []string `json:"overdrawn,omitempty"`
 	// Skipped counts the rows that hold nothing to import, by reason.
 	Skipped map[string]int `json:"skipped,omitempty"`
+	// Hidden counts the rows that a workbook hides. They are read like the others.
+	Hidden int `json:"hidden_rows,omitempty"`
 	// Capitals counts the rows whose customer is an e-mail address with capital letters.
 	Capitals int `json:"emails_with_capitals,omitempty"`
 	// Warnings describes what the import leaves out although it may matter.
@@ -141,6 +143,20 @@ func (f *File) newReport() *Report {
 		r.problem(0, reason)
 	}
 	return r
+}
+
+// addNotes adds what a reader has noted of a whole file. r may be nil.
+func (r *Report) addNotes(t *table.Reader) {
+	if r == nil {
+		return
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for kind, n := range t.Skipped {
+		r.Skipped[kind] += n
+	}
+	r.Hidden, r.Warnings = t.Hidden, append(r.Warnings, t.Warnings()...)
 }
 
 func (r *Report) problem(line int, reason string) {

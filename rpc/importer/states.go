@@ -40,8 +40,8 @@ var stateWords = wordsOf(map[cofferv1.CodeState]string{
 var orderWords = wordsOf(map[bool]string{
 	true: `paid partiallypaid partiallyrefunded authorized pending processing onhold complete completed fulfilled shipped delivered
 		success succeeded used redeemed bezahlt abgeschlossen pago pagado concluído completado payé pagato betaald`,
-	false: `refunded cancelled canceled void voided failed failure expired returned reversed rolledback erstattet storniert estornado
-		reembolsado cancelado anulado remboursé annulé rimborsato annullato terugbetaald geannuleerd`,
+	false: `refunded cancelled canceled void voided failed failure expired returned reversed rolledback rollback redemptionrollback
+		reversal erstattet storniert estornado reembolsado cancelado anulado remboursé annulé rimborsato annullato terugbetaald geannuleerd`,
 })
 
 func wordsOf[T comparable](lists map[T]string) map[string]T {

@@ -19,9 +19,17 @@ const (
 // Headings, in separate lower-case words, settle what cells leave open.
 var (
 	historyHeading = regexp.MustCompile(`creat|issue|updat|modif|purchas|bought|sold|sent|send|deliver|print|generat|export|birth|last |` +
-		`remind|notif|review|author|admin|staff|^date$|^datum$|^data$|^fecha$|erstell|kauf|ausge|cria|emiss|emisi|compra|crea|cré|achat|aangemaakt|创建`)
-	endHeading = regexp.MustCompile(`venc|valid|caduc|scad|verfall|verval|geldig|échéance|ważn|giltig|\b(bis|fim|fin|hasta|thru|through|due)\b|` +
-		`até|last day|best before|到期|过期|期限`)
+		`remind|notif|review|author|admin|staff|^date$|^datum$|^data$|^fecha$|erstell|kauf|ausge|cria|emiss|emisi|compra|crea|cré|achat|aangemaakt|创建|` +
+		`[úu]ltim[oa] (us|util|acc|aces)|letzte[rs]? (nutz|einl|login)|zuletzt|derni[eè]re? (util|conn)`)
+	// otherSubject matches a heading about something else than the row's code or balance, such as the customer's plan.
+	otherSubject = regexp.MustCompile(`\bnext\b|nächst|pr[óo]xim|prochain|prossim|volgende|billing|\bbill\b|invoice|rechnung|fa[ct]+ur|renew|` +
+		`subscription|\babo\b|abonn|assinatura|suscrip|\bplan\b|trial|contract|vertrag|membership|\btier\b|payment|payout|shipping|shipment|` +
+		`appointment|anniversary|\bkyc\b|passport|newsletter|marketing|revenue|turnover|umsatz|question|insurance`)
+	startHeading = regexp.MustCompile(`\b(from|since|ab|von|desde|vanaf|dal|od|du|a partir)\b|begin|in[ií][cz]i|début|effective|launch|release|unlock|availab|开始|生效|開始`)
+	typeHeading  = regexp.MustCompile(`type|kind|unit|method|mode|typ\b|art\b|tipo`)
+	endHeading   = regexp.MustCompile(`venc|valid|caduc|scad|verfall|verval|geldig|échéance|ważn|giltig|\b(bis|fim|fin|hasta|thru|through|due)\b|` +
+		`até|last day|best before|prazo|plazo|frist|lapse|forfeit|\b(good|till?|tot|ende|eind\pL*|fine|to|termino|término|koniec|slut\pL*)\b|` +
+		`limite|utgår|udløb|utløp|platn|lejár|voimassa|geçerli|срок|만료|유효|到期|过期|期限`)
 	offHeading      = regexp.MustCompile(`sperr|storn|bloq|blocc|blokk|ann?ul|inativ|desativ|utiliz|utilis|resgat|canje|gebruikt|stolen|lost|fraud|suspend|frozen|refunded`)
 	onHeading       = regexp.MustCompile(`\b(ativ|attiv|actif|actief|aktyw|habilit|live\b)`)
 	usesHeading     = regexp.MustCompile(`\busos\b|utiliza|utilis|utilizz|nutzung|einlösung|resgates|canjes|次数`)
@@ -59,7 +67,7 @@ func (f *File) judgeUnread(w weight) (texts []string) {
 // judge returns the weightiest finding on a column.
 func (f *File) judge(c *unreadColumn) (worst finding) {
 	rules := map[Kind][]func(*unreadColumn) finding{
-		Codes:   {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgeFlags, f.judgeHolders, f.judgeDiscounts, f.judgeUses},
+		Codes:   {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgeFlags, f.judgeHolders, f.judgeDiscounts, f.judgeDiscountTypes, f.judgeUses},
 		Wallets: {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgeFlags, f.judgeCurrencies, f.judgeAmounts},
 		Usage:   {f.judgeStates},
 	}
@@ -69,6 +77,11 @@ func (f *File) judge(c *unreadColumn) (worst finding) {
 		if c.filled > 0 && found.weight > worst.weight {
 			worst = found
 		}
+	}
+
+	// The payment of an order is what decides whether its use counts.
+	if f.opt.Kind != Usage && otherSubject.MatchString(c.words) {
+		worst.weight = min(worst.weight, suspicious)
 	}
 	return worst
 }
@@ -95,13 +108,15 @@ func (f *File) judgeStates(c *unreadColumn) finding {
 
 func (*File) judgeSecrets(c *unreadColumn) finding {
 	const advice = "append each to its code, and have the checkout do the same, because a code is redeemed by its text alone"
-	return finding{weigh(secretHeading.MatchString(c.words), false), "secrets", advice}
+	return finding{weigh(secretHeading.MatchString(c.words) && c.flags < c.filled, false), "secrets", advice}
 }
 
-// judgeDates stops at a future date, which can hardly be history. Past dates alone are more often history than ends.
+// judgeDates stops if the heading names a start or an end, or if some rows would have ended and others not. Other dates
+// are as often about something else.
 func (f *File) judgeDates(c *unreadColumn) finding {
 	namesEnd := endHeading.MatchString(c.words)
 	isHistory := historyHeading.MatchString(c.words) && !namesEnd
+	startsLater := c.futureDates > 0 && startHeading.MatchString(c.words) && !f.has("starts")
 
 	switch {
 	case !c.mostly(c.dates) || isHistory:
@@ -109,12 +124,12 @@ func (f *File) judgeDates(c *unreadColumn) finding {
 	case offHeading.MatchString(c.words):
 		return finding{decisive, "when rows were used or blocked", "map it with --column disabled=NAME"}
 	case f.has("ends"):
-		return finding{weigh(c.futureDates > 0 && !f.has("starts"), false), "starts", "if so, map it with --column starts=NAME"}
+		return finding{weigh(startsLater, c.futureDates > 0 && !f.has("starts")), "starts", "if so, map it with --column starts=NAME"}
 	}
 
 	hasEnd := f.opt.Terms.GetEndTime() != nil
-	mayEnd := c.futureDates > 0 || namesEnd
-	return finding{weigh(mayEnd && !hasEnd, true), "dates", "if rows end then, map it with --column ends=NAME, and if they start, with --column starts=NAME"}
+	mayEnd := namesEnd || c.futureDates > 0 && c.futureDates < c.dates
+	return finding{weigh(mayEnd && !hasEnd || startsLater, true), "dates", "if rows end then, map it with --column ends=NAME, and if they start, with --column starts=NAME"}
 }
 
 func (*File) judgeFlags(c *unreadColumn) finding {
@@ -149,6 +164,15 @@ func (f *File) judgeDiscounts(c *unreadColumn) finding {
 	hasPayload := len(f.payload) > 0 || f.opt.Terms.GetPayload() != ""
 	const advice = "put it into the payload with --payload-column NAME"
 	return finding{weigh((isNamed || differ) && !hasPayload, isNamed || c.mostly(c.amounts)), "what the codes are worth", advice}
+}
+
+// judgeDiscountTypes stops if 10 % and 10.00 would get the same payload.
+func (f *File) judgeDiscountTypes(c *unreadColumn) finding {
+	isNamed := discountHeading.MatchString(c.words) && typeHeading.MatchString(c.words)
+	holdsTypes := len(f.payload) > 0 && !remarkHeading.MatchString(c.words) && (isNamed || c.mostly(c.discountTypes))
+
+	const advice = "put it into the payload with --payload-column NAME"
+	return finding{weigh(holdsTypes && c.varies, holdsTypes), "the types of the discounts", advice}
 }
 
 func (*File) judgeUses(c *unreadColumn) finding {

@@ -22,7 +22,11 @@ func usageID(canonicalCode, occasion string) string {
 
 // parseOrder reads a row of usage. In an update, an order that no longer counts takes back the uses that it had.
 func (r *row) parseOrder() {
-	if r.passesFilters() && r.orderCounts() {
+	switch {
+	case !r.passesFilters(), !r.orderCounts():
+	case r.cancelled[r.in.Line]:
+		r.skipped, r.withdrawn = "a later row cancels it", true
+	default:
 		r.parseUsage()
 		return
 	}
@@ -70,7 +74,7 @@ func (r *row) parseUsage() {
 		r.skipped = "nothing used"
 		return
 	}
-	attributes, order, at := r.attributes(), r.id("order"), r.time("time", noon)
+	attributes, order, at := r.attributes(), r.order(), r.time("time", noon)
 	for _, customer := range customers {
 		u := &cofferv1.UsageRecord{
 			Code: text, Limits: limits, Attributes: maps.Clone(attributes), UseTime: at, Uses: new(r.count("uses", 1)),
@@ -78,7 +82,7 @@ func (r *row) parseUsage() {
 		if customer != "" {
 			u.Attributes[ledger.CustomerAttribute] = r.person(customer)
 		}
-		if r.hasNumber("amount") && r.currency() != "" {
+		if r.hasNumber("amount") && r.currency() != "" && !r.cell("amount").IsCopy() { // a merged amount counts once
 			u.Currency = r.currency()
 			n := r.amount("amount", u.Currency)
 			u.AmountMinor = max(n, -n) // some systems write discounts as negative

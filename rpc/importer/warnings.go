@@ -59,7 +59,7 @@ func (f *File) warnings() (warnings []string) {
 	if f.mayHaveTitles() {
 		warnings = append(warnings, "this export does not mark automatic discounts; remove any whose title looks like a code, or it becomes one")
 	}
-	return append(warnings, f.judgeUnread(suspicious)...)
+	return slices.Concat(warnings, f.judgeUnread(suspicious), f.totalWarnings(), f.cancellationWarnings())
 }
 
 // mayHaveTitles reports whether the file may list automatic discounts that no column filters out.

@@ -6,20 +6,23 @@ the same idempotency keys. So webhooks may repeat, arrive in any order or run co
 
 from __future__ import annotations
 
+import json
+import uuid
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Protocol
 
-from coffer import Client
+from coffer import Client, CofferError
 
 CURRENCY = "CREDIT"
+MAX_KEY_BYTES = 128  # of a grant's name
 
 
 @dataclass(frozen=True)
 class Reversal:
     """Money that has gone back to the payer, by a refund or a dispute. A dispute that you win adds a negative one."""
 
-    id: str
+    id: str  # a dispute and its win may share one
     amount: int
 
 
@@ -45,8 +48,8 @@ class Provider(Protocol):
     def last_top_up(self, wallet: str) -> Payment | None:
         """Returns the latest payment that buy_top_up has created for the wallet, in any state."""
 
-    def has_dispute(self, wallet: str) -> bool:
-        """Reports whether a payment of the wallet has a dispute that is open or lost."""
+    def has_reversal(self, wallet: str) -> bool:
+        """Reports whether the wallet has had a refund, or a dispute that you have not won, since its customer last agreed to top-ups."""
 
     def buy_top_up(self, wallet: str, idempotency_key: str) -> Payment:
         """Charges the customer's saved card for a pack. A repeated key must return the first payment."""
@@ -69,40 +72,81 @@ class Billing:
         if last is not None:
             self._apply(last)  # its webhook may be late, and the balance must include it
 
-            # A purchase that is pending may still arrive. One that was declined or refunded is not to be repeated.
-            if not last.paid or _credits_reversed(last, len(last.reversals)) > 0:
+            # A purchase that is pending may still arrive, and one that was declined is not to be repeated.
+            if not last.paid:
                 return
 
-        if not self._is_low(wallet) or self._provider.has_dispute(wallet):
+        if self._provider.has_reversal(wallet) or not self._has_run_low(wallet):
             return
 
         # Whoever has seen the same last top-up sends the same key, so concurrent calls buy once.
-        key = f"top-up/{wallet}/{last.id if last else 'first'}"
+        key = _key("top-up", wallet, last.id if last else "")
         self._apply(self._provider.buy_top_up(wallet, key))
 
-    def _is_low(self, wallet: str) -> bool:
+    def _has_run_low(self, wallet: str) -> bool:
+        """Reports whether the wallet is below its alert, and no void has a part in that."""
         state = self._credits.get_wallet(wallet=wallet)["wallet"]
+        alert = state["policy"]["alert_below_minor"]
 
         # Held credits count, because most of a hold usually returns.
         unspent = state["balance_minor"] + state["held_minor"]
-        return state["state"] == "BUDGET_STATE_OPEN" and unspent < state["policy"]["alert_below_minor"]
+        if state["state"] != "BUDGET_STATE_OPEN" or alert == 0 or unspent >= alert:
+            return False
+
+        # The provider knows neither of voids by hand, nor of those that reach transferred credits.
+        token = None
+        while token != "":
+            page = self._credits.statement(wallet=wallet, by_job=True, newest_first=True, page_token=token)
+            for row in page["rows"]:
+                if row["balance_minor"] >= alert:
+                    return True
+                if row["kind"] == "STATEMENT_ROW_KIND_VOID":
+                    return False
+            token = page["next_page_token"]
+        return True
 
     def _apply(self, payment: Payment) -> None:
         if not payment.paid:
             return
 
-        # A duration, unlike a date, is still valid when the webhook is late.
-        wallet, grant = payment.wallet, f"payment/{payment.id}"
-        self._credits.grant(wallet=wallet, amount_minor=payment.credits, currency=CURRENCY, expires_in=payment.valid_for, idempotency_key=grant)
+        grant = f"payment/{payment.id}"
+        if len(grant.encode()) > MAX_KEY_BYTES:
+            grant = f"payment/{_key(payment.id)}"
+        wallet = self._grant(payment, payment.wallet, grant)
 
+        # A void takes less than it asks for if somebody has taken credits by hand. Its replay reports the same amount.
+        taken = 0
         for count, reversal in enumerate(payment.reversals, 1):
-            change = _credits_reversed(payment, count) - _credits_reversed(payment, count - 1)
-            key = f"reversal/{payment.id}/{reversal.id}"
+            due = _credits_reversed(payment, count) - taken
+            uses_of_id = sum(earlier.id == reversal.id for earlier in payment.reversals[:count])
+            key = f"reversal/{_key(payment.id, reversal.id, uses_of_id)}"
 
-            if change > 0:
-                self._credits.void_grant(wallet=wallet, grant=grant, amount_minor=change, into_debt=True, idempotency_key=key)
-            elif change < 0:
-                self._credits.undo_void(wallet=wallet, grant=grant, amount_minor=-change, idempotency_key=key)
+            if due > 0:
+                void = self._credits.void_grant(wallet=wallet, grant=grant, amount_minor=due, up_to=True, into_debt=True, idempotency_key=key)
+                taken += void["removed_minor"] + void["expired_minor"]
+            elif due < 0:
+                self._credits.undo_void(wallet=wallet, grant=grant, amount_minor=-due, up_to=True, idempotency_key=key)
+                taken += due
+
+    def _grant(self, payment: Payment, wallet: str, grant: str) -> str:
+        """Grants a payment's credits to a wallet, or to the one that it was merged into before, and returns which."""
+        try:
+            # A duration, unlike a date, is still valid when the webhook is late.
+            self._credits.grant(wallet=wallet, amount_minor=payment.credits, currency=CURRENCY, expires_in=payment.valid_for, idempotency_key=grant)
+            return wallet
+        except CofferError as error:
+            # A merged wallet is closed, and the key conflicts once its successor has the grant.
+            if error.reason not in ("BUDGET_ILLEGAL_STATE", "IDEMPOTENCY_CONFLICT"):
+                raise
+            successor = self._credits.get_wallet(wallet=wallet)["wallet"]["merged_into"]
+            if not successor:
+                raise
+        return self._grant(payment, successor, grant)
+
+
+def _key(*parts: str | int) -> str:
+    """Returns 36 characters that stand for the parts, however long those are."""
+    return str(uuid.uuid5(uuid.NAMESPACE_OID, json.dumps(parts)))
 
 
 def _credits_reversed(payment: Payment, count: int) -> int:

@@ -6,100 +6,26 @@ COFFER_TEST_HISTORIES sets the number of random histories.
 from __future__ import annotations
 
 import contextlib
-import dataclasses
-import math
 import os
 import random
-import threading
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
-from fractions import Fraction
 from typing import Any, Callable
 
-from billing import Billing, Payment, Reversal
+from billing import Billing
+from billing_fakes import TOP_UP, Crash, Crashing, FakeProvider
 from coffer import Client, CofferError
 
 SERVER = os.environ.get("COFFER_TEST_SERVER", "")
 SEEDS = int(os.environ.get("COFFER_TEST_HISTORIES", "40"))
-ALERT, TOP_UP = 50, 500
+ALERT = 50
 MONTH = timedelta(days=31)
 
 
-class FakeProvider:
-    """Holds the payments of one wallet, and the webhooks that it has yet to deliver."""
-
-    def __init__(self, wallet: str) -> None:
-        self.wallet = wallet
-        self.payments: dict[str, Payment] = {}
-        self.top_ups: dict[str, str] = {}  # payment IDs by idempotency key
-        self.webhooks: list[str] = []
-        self.disputed = False
-        self.pays_at_once = True
-        self._lock = threading.Lock()
-
-    def create(self, credits: int, price: int, paid: bool = True, valid_for: timedelta | None = None) -> str:
-        payment = Payment(uuid.uuid4().hex, self.wallet, credits, price, paid, valid_for)
-        self.payments[payment.id] = payment
-        self.webhooks.append(payment.id)
-        return payment.id
-
-    def change(self, payment_id: str, **fields: Any) -> None:
-        self.payments[payment_id] = dataclasses.replace(self.payments[payment_id], **fields)
-        self.webhooks.append(payment_id)
-
-    def reverse(self, payment_id: str, amount: int) -> None:
-        earlier = self.payments[payment_id].reversals
-        self.change(payment_id, reversals=(*earlier, Reversal(f"r-{len(earlier)}", amount)))
-
-    def payment(self, payment_id: str) -> Payment:
-        return self.payments[payment_id]
-
-    def last_top_up(self, wallet: str) -> Payment | None:
-        with self._lock:
-            return self.payments[list(self.top_ups.values())[-1]] if self.top_ups else None
-
-    def has_dispute(self, wallet: str) -> bool:
-        return self.disputed
-
-    def buy_top_up(self, wallet: str, idempotency_key: str) -> Payment:
-        with self._lock:
-            if idempotency_key not in self.top_ups:
-                self.top_ups[idempotency_key] = self.create(TOP_UP, 1000, paid=self.pays_at_once)
-            return self.payments[self.top_ups[idempotency_key]]
-
-    def credits_paid_for(self) -> int:
-        """The oracle: each payment buys its credits in proportion to the money that has stayed."""
-        total = 0
-        for p in self.payments.values():
-            kept = max(0, p.price - sum(r.amount for r in p.reversals))
-            total += math.floor(Fraction(kept, p.price) * p.credits) if p.paid else 0
-        return total
-
-
-class Crash(Exception):
-    """The handler has died."""
-
-
-class Crashing:
-    """A client whose calls to CreditService die at random, before or after they take effect."""
-
-    def __init__(self, coffer: Client, rng: random.Random) -> None:
-        self.credits = self
-        self._credits, self._rng = coffer.credits, rng
-
-    def __getattr__(self, name: str) -> Callable[..., Any]:
-        def call(**fields: Any) -> Any:
-            fate = self._rng.random()
-            if fate < 0.05:
-                raise Crash
-            response = getattr(self._credits, name)(**fields)
-            if fate < 0.1:
-                raise Crash
-            return response
-
-        return call
+def new_key() -> str:
+    return uuid.uuid4().hex
 
 
 @unittest.skipUnless(SERVER, "COFFER_TEST_SERVER is not set")
@@ -211,14 +137,146 @@ class Purchases(unittest.TestCase):
         self.assertEqual(len(self.provider.top_ups), 1)
         self.assertEqual(self.balance(), 0)
 
-    def test_disputed_and_frozen_wallets_buy_nothing(self) -> None:
-        self.provider.disputed = True
-        self.billing.top_up(self.wallet)
-
-        self.provider.disputed = False
+    def test_frozen_wallet_buys_nothing(self) -> None:
         self.coffer.budgets.freeze_budget(budget=self.wallet, idempotency_key=self.wallet)
         self.billing.top_up(self.wallet)
         self.assertEqual(self.provider.top_ups, {})
+
+    def test_debt_is_topped_up_only_with_an_alert(self) -> None:
+        for alert, purchases in (0, 0), (ALERT, 1):
+            self.coffer.credits.update_wallet(wallet=self.wallet, alert_below_minor=alert, overdraft_minor=20, debt_cap_minor=20, idempotency_key=new_key())
+            self.spend(10)
+            self.billing.top_up(self.wallet)
+            self.assertEqual(len(self.provider.top_ups), purchases)
+
+    def test_no_top_up_follows_a_refund(self) -> None:
+        for spent in 0, 3000:
+            with self.subTest(spent=spent):
+                self.open_wallet()
+                pack = self.buy(5000)
+                if spent:
+                    self.spend(spent)
+                self.provider.reverse(pack, 2000)
+                self.assertEqual(self.deliver(), -spent)
+
+                self.billing.top_up(self.wallet)
+                self.assertEqual(self.provider.top_ups, {})
+
+    def test_no_top_up_follows_a_refund_whose_webhook_is_late(self) -> None:
+        pack = self.buy(100)
+        self.spend(90)
+        self.provider.reverse(pack, 2000)
+        self.billing.top_up(self.wallet)
+        self.assertEqual(self.provider.top_ups, {})
+
+    def test_top_ups_resume_once_the_customer_has_refilled_the_wallet(self) -> None:
+        pack = self.buy(1000)
+        self.spend(600)
+        self.provider.reverse(pack, 2000)
+        self.provider.forgiven = 2000
+
+        self.buy(100)  # which leaves 500 of the debt
+        self.billing.top_up(self.wallet)
+        self.assertEqual(self.provider.top_ups, {})
+
+        self.buy(600)
+        self.spend(60)
+        self.billing.top_up(self.wallet)
+        self.assertEqual(self.balance(), 40 + TOP_UP)
+
+    def test_no_top_up_pays_for_a_void_in_another_wallet(self) -> None:
+        for move, fields in ("transfer_credits", {"amount_minor": 1000, "currency": "CREDIT"}), ("merge_wallets", {}):
+            with self.subTest(move=move):
+                self.open_wallet()
+                giver, provider, billing, pack = self.wallet, self.provider, self.billing, self.buy(1000)
+
+                self.open_wallet()
+                getattr(self.coffer.credits, move)(wallet=giver, into=self.wallet, idempotency_key=new_key(), **fields)
+                self.spend(700)
+                provider.reverse(pack, 2000)
+                billing.sync(pack)
+
+                self.billing.top_up(self.wallet)
+                self.assertEqual(self.balance(), -700)
+
+                provider.reverse(pack, -2000)
+                billing.sync(pack)
+                self.assertEqual(self.balance(), 300)
+
+    def test_void_is_found_behind_a_page_of_other_rows(self) -> None:
+        self.void_by_hand(self.buy(100))
+        self.coffer.credits.update_wallet(wallet=self.wallet, overdraft_minor=200, debt_cap_minor=200, idempotency_key=new_key())
+        for _ in range(101):
+            self.spend(1)
+
+        self.billing.top_up(self.wallet)
+        self.assertEqual(self.provider.top_ups, {})
+
+    def void_by_hand(self, payment_id: str, **fields: Any) -> None:
+        self.coffer.credits.void_grant(wallet=self.wallet, grant=f"payment/{payment_id}", idempotency_key=new_key(), **fields)
+
+    def test_chargeback_takes_what_is_left_and_a_win_restores_that(self) -> None:
+        def defund(_: str) -> None:
+            self.coffer.budgets.defund_budget(budget=self.wallet, amount_minor=1, currency="CREDIT", idempotency_key=new_key())
+
+        by_hand: dict[str, tuple[Callable[[str], None], int]] = {
+            "part": (lambda pack: self.void_by_hand(pack, amount_minor=1), 699),
+            "defund": (defund, 699),
+            "unspent": (lambda pack: self.void_by_hand(pack, keep_spent=True), 0),
+            "whole": (self.void_by_hand, -300),
+        }
+        for name, (take, after_win) in by_hand.items():
+            with self.subTest(name):
+                self.open_wallet()
+                pack = self.buy(1000, MONTH)
+                self.spend(300)
+                take(pack)
+
+                self.provider.reverse(pack, 2000)
+                self.assertEqual(self.deliver(), -300)
+                self.provider.reverse(pack, -2000)
+                self.assertEqual(self.deliver(), after_win)
+
+    def test_win_restores_nothing_that_was_restored_by_hand(self) -> None:
+        pack = self.buy(100)
+        self.provider.reverse(pack, 2000)
+        self.deliver()
+        self.coffer.credits.undo_void(wallet=self.wallet, grant=f"payment/{pack}", amount_minor=60, idempotency_key=new_key())
+
+        self.provider.reverse(pack, -2000)
+        self.assertEqual(self.deliver(), 100)
+
+    def test_dispute_and_its_win_share_an_id(self) -> None:
+        pack = self.buy(100)
+        for amount, balance in (2000, 0), (-2000, 100), (2000, 0):
+            self.provider.reverse(pack, amount, "dispute-1")
+            self.assertEqual(self.deliver(), balance)
+
+    def test_keys_are_short_whatever_the_ids(self) -> None:
+        self.provider.id_prefix = "é" * 200
+        for _ in range(3):
+            self.billing.top_up(self.wallet)
+            self.spend(TOP_UP)
+        self.assertEqual([len(key) for key in self.provider.top_ups], [36] * 3)
+
+        pack = self.buy(100)
+        self.provider.reverse(pack, 1000, "r" * 200)
+        self.assertEqual(self.deliver(), 50)
+
+    def test_payments_follow_merges(self) -> None:
+        payments = [self.buy(100)]
+        for _ in range(2):
+            successor = f"w-{new_key()}"
+            self.coffer.credits.create_wallet(wallet=successor, currency="CREDIT")
+            self.coffer.credits.merge_wallets(wallet=self.wallet, into=successor, idempotency_key=new_key())
+            self.wallet = successor
+            payments.append(self.buy(100, MONTH))  # the provider still names the first wallet
+        self.assertEqual(self.balance(), 300)
+
+        for amount, balance in (1000, 150), (-1000, 300):
+            for payment_id in payments:
+                self.provider.reverse(payment_id, amount)
+            self.assertEqual(self.deliver(), balance)
 
     def test_any_order_of_webhooks_leaves_what_was_paid_for(self) -> None:
         for seed in range(SEEDS):

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta, timezone
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest import mock
 
-from coffer import Client, CofferError, verify_webhook
+from coffer import Client, CofferError, Region, verify_webhook
 from coffer.v1 import messages, services
 
 
@@ -90,12 +90,46 @@ class Calls(unittest.TestCase):
         threading.Thread(target=http.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(http.server_close)
         self.addCleanup(http.shutdown)
-        return self.client(f"http://127.0.0.1:{http.server_port}", **options)
+        self.url = f"http://127.0.0.1:{http.server_port}"
+        return self.client(self.url, **options)
 
     def clock_that_jumps_to(self, seconds):
         """Returns a clock that stands at 0 until the client's first wait, and runs on from the given time after it."""
         start = time.monotonic()
         return lambda: seconds + time.monotonic() - start if self.waits else 0
+
+    def two_regions(self, first, second):
+        """Returns a client of us that knows eu, which send the given responses, and the requests that eu sees."""
+        self.server(second)
+        eu, seen = Region(self.url, "of-eu"), self.seen
+        return self.server(first, token="of-us", regions={"eu": eu}), seen
+
+    def test_a_redirect_is_followed_once_with_the_token_of_its_region(self):
+        status, wrong = rejection(400, "failed_precondition", "WRONG_REGION")
+        for answer in ((status, {**wrong, "region": "eu"}), (status, {**wrong, "field": "attributes.home", "value": "eu"}),
+                       (200, {"outcome": {"region": "eu"}})):
+            coffer, seen = self.two_regions(answer, (200, {"outcome": {"order_id": "o-1", "region": "eu"}}))
+            self.assertEqual(coffer.release(order_id="o-1")["order_id"], "o-1")
+            self.assertEqual([headers["Authorization"] for _, _, headers in seen], ["Bearer of-eu"])
+
+    def test_a_cart_goes_home_at_once(self):
+        coffer, seen = self.two_regions(DONE, (200, {"order": {"order_id": "o-1"}}))
+        coffer.hold_order(order_id="o-1", attributes={"home": "eu"})
+        self.assertEqual((len(seen), self.seen), (1, []))
+
+    def test_other_answers_are_not_followed(self):
+        for reason, region in ("WRONG_REGION", "asia"), ("CODE_REFUSED", "eu"):
+            status, error = rejection(400, "failed_precondition", reason)
+            coffer, seen = self.two_regions((status, {**error, "region": region}), DONE)
+            with self.assertRaises(CofferError) as raised:
+                coffer.release(order_id="o-1")
+            self.assertEqual((raised.exception.region, seen), (region, []))
+
+    def test_only_the_misdirected_facts_are_submitted_again(self):
+        coffer, seen = self.two_regions((200, {"results": [{"region": ""}, {"region": "eu"}]}), (200, {"results": [{"replayed": True}]}))
+        response = coffer.call("FactService/SubmitFacts", facts=[{"event_id": "1"}, {"event_id": "2"}])
+        self.assertEqual(response["results"], [{"region": ""}, {"replayed": True}])
+        self.assertEqual([request for _, request, _ in seen], [{"facts": [{"event_id": "2"}]}])
 
     def test_a_lost_response_is_retried_with_the_same_key(self):
         outcome = self.server(LOST, LOST, DONE).reserve(order_id="o-1", amount_minor=9007199254740993)

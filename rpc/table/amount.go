@@ -41,7 +41,8 @@ func NewNumbers(comma, point bool) Numbers {
 // symbols maps each currency symbol to the currencies it may denote.
 var symbols = map[string][]string{
 	"€": {"EUR"}, "£": {"GBP"}, "¥": {"CNY", "JPY"}, "元": {"CNY"}, "円": {"JPY"}, "₹": {"INR"}, "₩": {"KRW"}, "R$": {"BRL"}, "US$": {"USD"},
-	"$": {"USD", "CAD", "AUD", "NZD", "SGD", "HKD", "MXN", "ARS", "CLP", "COP"}, "kr": {"SEK", "NOK", "DKK"}, "zł": {"PLN"},
+	"$": {"USD", "CAD", "AUD", "NZD", "SGD", "HKD", "MXN", "ARS", "CLP", "COP"}, "kr": {"SEK", "NOK", "DKK", "ISK"}, "zł": {"PLN"},
+	"Kč": {"CZK"}, "Ft": {"HUF"}, "lei": {"RON"}, "₺": {"TRY"}, "₽": {"RUB"}, "₴": {"UAH"}, "₪": {"ILS"}, "฿": {"THB"}, "₫": {"VND"}, "₱": {"PHP"},
 }
 
 var (
@@ -60,7 +61,7 @@ func (n *Numbers) Amount(field, s, currency string) (minor int64, negative bool,
 	switch {
 	case err != nil:
 		return 0, false, fmt.Errorf("%s %.40q %w", field, s, err)
-	case decimals != "" && len(currency) > 3:
+	case decimals != "" && len(currency) > 3 && currencyDecimals == 0:
 		return 0, false, fmt.Errorf("currency %q is not an ISO 4217 code such as EUR, and custom units do not allow decimals, as in %.40q", currency, s)
 	}
 	if len(decimals) > currencyDecimals && strings.Trim(decimals[currencyDecimals:], "0") == "" {

@@ -87,7 +87,7 @@ func CheckID(field, s string, keepDamaged bool) error {
 	case strings.ContainsRune(s, utf8.RuneError):
 		return fmt.Errorf("%s %.40q has a character that was lost in a conversion; %s, or pass --keep-ids", field, s, EncodingAdvice)
 	case strings.Contains(s, "+") && roundedID.MatchString(s):
-		return fmt.Errorf("%s %q is a long number that a spreadsheet rounded; export the column as text, or pass --keep-ids if this is the id", field, s)
+		return fmt.Errorf("%s %q is a long number that a spreadsheet rounded; export the column as text, or pass --keep-ids if customers type exactly this", field, s)
 	}
 	return nil
 }

@@ -3,7 +3,7 @@
 // A file passes through these stages:
 //
 //   - Spool copies piped input to a temporary file.
-//   - Unpack decompresses gzip and zip files.
+//   - Unpack decompresses gzip and zip files, and turns a workbook into lines of typed cells.
 //   - Decode converts the text to UTF-8.
 //   - Reader finds the header and the separator, skips non-data rows, and returns each data Row.
 //   - Numbers, Dates and CheckID parse and check the cells.

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/coffer-ledger/coffer/rpc/internal/workbook"
 )
 
 // Options configures a Reader.
@@ -14,6 +16,8 @@ type Options struct {
 	// IsData reports whether a row has the cells that every data row has. A row that starts with a word such as
 	// "Total" counts as a summary only if IsData returns false.
 	IsData func(*Row) bool
+	// OnSummary, if set, sees each complete row that is skipped as a summary.
+	OnSummary func(*Row)
 	// BareQuotes accepts a quote inside an unquoted field, as in 12" pizza.
 	BareQuotes bool
 	// MaxLines limits the lines of the file; 0 means no limit.
@@ -30,7 +34,10 @@ type Reader struct {
 	Header []string
 	// Skipped counts the non-blank, non-data rows read so far, by kind.
 	Skipped map[string]int
+	// Hidden counts the data rows read so far that a workbook hides.
+	Hidden int
 
+	rounding             rounding
 	opt                  Options
 	lines                *lineReader
 	syntax               syntax
@@ -54,6 +61,9 @@ type Row struct {
 	reader       *Reader
 	starts       []int // byte offset of each cell
 	unterminated bool  // the row's first line ends the file without a line break
+
+	typed      []workbook.Cell // nil outside a workbook
+	wasRounded bool
 }
 
 // NewReader reads decoded text up to and including the header. If it finds no header, it returns ErrEmpty or a
@@ -99,7 +109,7 @@ func (r *Reader) Next() (*Row, error) {
 		if rec.err == nil && first < 0 {
 			continue
 		}
-		row := &Row{Line: rec.n, Err: rec.err, Text: rec.text, reader: r, starts: rec.starts, unterminated: rec.unterminated}
+		row := &Row{Line: rec.n, Err: rec.err, Text: rec.text, reader: r, starts: rec.starts, unterminated: rec.unterminated, typed: rec.typed}
 		if row.Err != nil {
 			return row, nil //nolint:nilerr // the error is returned in row.Err
 		}
@@ -110,9 +120,19 @@ func (r *Reader) Next() (*Row, error) {
 		}
 		if kind := r.nonDataKind(row, rec.cells[first:]); kind != "" {
 			r.Skipped[kind]++
+			if kind == summaryRow && row.Err == nil && r.opt.OnSummary != nil {
+				r.opt.OnSummary(row)
+			}
 			continue
 		}
+		if rec.hidden {
+			r.Hidden++
+		}
+		if row.Err == nil && row.typed != nil {
+			row.Err = row.checkCells()
+		}
 		if row.Err != nil {
+			row.Cells = nil
 			r.lines.unread(rec.continuation)
 		}
 		return row, nil
@@ -126,6 +146,8 @@ func (r *Reader) fits(cells []string) bool {
 	}
 	return len(cells) <= r.width || r.padded && len(nonEmpty(cells[r.width:])) == 0
 }
+
+const summaryRow = "summary row"
 
 var (
 	summaryLabel = regexp.MustCompile(`(?i)^(((grand |sub-?)?totals?|sum|summary|(opening|closing) balance|(gesamt)?summe|gesamt|(anfangs|end)?saldo|` +
@@ -153,6 +175,9 @@ func (r *Reader) nonDataKind(row *Row, cells []string) string {
 	if row.Err == nil && !r.opt.NoHeader && slices.EqualFunc(row.Cells, r.Header, strings.EqualFold) {
 		return "repeated header"
 	}
+	if row.Err == nil && row.typed != nil && row.continuesMerge() {
+		return "rest of merged cells"
+	}
 	if row.Err == nil && (r.opt.IsData == nil || r.opt.IsData(row)) {
 		return ""
 	}
@@ -161,9 +186,9 @@ func (r *Reader) nonDataKind(row *Row, cells []string) string {
 		return "comment"
 	case summaryLabel.MatchString(cells[0]), row.Err == nil && slices.ContainsFunc(cells, summaryLabel.MatchString):
 		r.afterSummaryHeadings = len(cells) > 1 && !slices.ContainsFunc(cells, hasDigit)
-		return "summary row"
+		return summaryRow
 	case afterHeadings && (row.Err == nil || strings.Trim(strings.Join(cells, ""), "0123456789.,- ") == ""):
-		return "summary row"
+		return summaryRow
 	}
 	return ""
 }
@@ -185,7 +210,7 @@ func (r *Row) EndsFile(key string) bool {
 
 // Annotate prefixes err with the line and column of the cell for key.
 func (r *Row) Annotate(key string, err error) error {
-	if i, ok := r.reader.index[key]; ok && r.Err == nil && r.starts[i] <= len(r.Text) {
+	if i, ok := r.reader.index[key]; ok && r.Err == nil && r.typed == nil && r.starts[i] <= len(r.Text) {
 		return fmt.Errorf("line %d, column %d: %w", r.Line, r.starts[i]+1, err)
 	}
 	return fmt.Errorf("line %d: %w", r.Line, err)

@@ -8,6 +8,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/coffer-ledger/coffer/rpc/internal/workbook"
 )
 
 // maxRecordLines limits the lines of a record whose quoted fields contain line breaks.
@@ -27,6 +29,10 @@ type record struct {
 	cells        []string // trimmed and without spreadsheet guards
 	starts       []int    // byte offset of each cell
 	err          error
+
+	// typed has the cells of a workbook's row, which may be hidden.
+	typed  []workbook.Cell
+	hidden bool
 }
 
 // syntax describes how lines are split into fields.
@@ -43,6 +49,14 @@ func (s syntax) read(lines *lineReader) (record, error) {
 		return record{}, err
 	}
 	rec, text := record{line: first}, []byte(nil)
+	if rec.typed, rec.hidden = workbook.ParseLine(first.text); rec.typed != nil {
+		for _, c := range rec.typed {
+			rec.cells = append(rec.cells, clean(c.Shown))
+		}
+		rec.text = strings.Join(rec.cells, ",")
+		return rec, nil
+	}
+
 	rec.err = s.split(first.text, &rec)
 	for errors.Is(rec.err, errOpenQuote) && len(rec.continuation) < maxRecordLines && len(text) < MaxLineBytes {
 		l, err := lines.next()

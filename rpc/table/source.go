@@ -22,6 +22,8 @@ const (
 
 	maxSpoolBytes = 4 << 30  // limits the temporary copy of a pipe
 	maxZipBytes   = 64 << 20 // limits a zip archive, which is held in memory
+	// maxZipMembers limits the directory of an archive, which takes several times its size in memory.
+	maxZipMembers = 1 << 16
 	// maxWorkbookBytes limits an unpacked workbook.
 	maxWorkbookBytes = 512 << 20
 	// Once decompressed content exceeds ratioExemptBytes, it may be at most maxRatio times its compressed size. Real
@@ -43,6 +45,8 @@ type Format struct {
 	ZipSkip string
 	// WorkbookBytes, unless it is 0, replaces the limit on the size of an unpacked workbook.
 	WorkbookBytes int64
+	// Sheet names the sheet of a workbook. By default it is the only visible one with data. Other files have none to choose.
+	Sheet string
 }
 
 // unsupported lists the signatures of binary formats that are recognized but not read.
@@ -60,7 +64,7 @@ var unsupported = []struct{ magic, advice string }{
 }
 
 // Unpack returns the content of a plain file, a gzip file, or a zip archive with one file. It returns an Excel workbook
-// (xlsx) as CSV.
+// (xlsx) as lines of typed cells, which a [Reader] reads.
 func (f Format) Unpack(r io.Reader) (io.Reader, error) {
 	compressed := &countingReader{r: r}
 	in := bufio.NewReaderSize(compressed, sniffBytes)
@@ -106,22 +110,34 @@ func peek(in *bufio.Reader, n int) ([]byte, error) {
 	return head, err
 }
 
-// unzip opens the only data file of an archive. It rejects an archive with several data files, because their rows
-// may overlap or leave gaps.
-func (f Format) unzip(in io.Reader) (io.Reader, error) {
+// readZip loads an archive into memory.
+func readZip(in io.Reader) (*zip.Reader, error) {
 	raw, err := io.ReadAll(io.LimitReader(in, maxZipBytes+1))
-	if err != nil {
+	switch {
+	case err != nil:
 		return nil, err
-	}
-	if len(raw) > maxZipBytes {
+	case len(raw) > maxZipBytes:
 		return nil, fmt.Errorf("the zip archive is larger than %d MiB; unpack it first, or save a workbook as CSV", maxZipBytes>>20)
+	case bytes.Count(raw, []byte("PK\x01\x02")) > maxZipMembers: // each entry of the directory starts so
+		return nil, fmt.Errorf("the zip archive contains more than %d files; unpack it first, or save a workbook as CSV", maxZipMembers)
 	}
+
 	archive, err := zip.NewReader(bytes.NewReader(raw), int64(len(raw)))
 	if err != nil {
 		return nil, fmt.Errorf("it is not a complete zip archive: %w", err)
 	}
+	return archive, nil
+}
+
+// unzip opens the only data file of an archive. It rejects an archive with several data files, because their rows
+// may overlap or leave gaps.
+func (f Format) unzip(in io.Reader) (io.Reader, error) {
+	archive, err := readZip(in)
+	if err != nil {
+		return nil, err
+	}
 	if workbook.Is(archive) {
-		return f.convertWorkbook(raw)
+		return f.convertWorkbook(archive)
 	}
 
 	var names []string
@@ -145,13 +161,13 @@ func (f Format) unzip(in io.Reader) (io.Reader, error) {
 	return dataFile.Open()
 }
 
-// convertWorkbook returns a workbook as CSV. Compressed, that takes about as much memory as the workbook, and the caller
+// convertWorkbook returns the lines of a workbook. Compressed, that takes about as much memory as the workbook, and the caller
 // has no temporary files to close.
-func (f Format) convertWorkbook(raw []byte) (io.Reader, error) {
+func (f Format) convertWorkbook(archive *zip.Reader) (io.Reader, error) {
 	var packed bytes.Buffer
 	out := gzip.NewWriter(&packed)
 
-	err := workbook.WriteCSV(out, raw, cmp.Or(f.WorkbookBytes, maxWorkbookBytes))
+	err := workbook.Convert(out, archive, f.Sheet, cmp.Or(f.WorkbookBytes, maxWorkbookBytes))
 	if err := cmp.Or(err, out.Close()); err != nil {
 		return nil, err
 	}

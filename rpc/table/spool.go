@@ -2,6 +2,7 @@ package table
 
 import (
 	"archive/zip"
+	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -12,34 +13,47 @@ import (
 
 // Spool returns the path of a regular file that holds the named input, so that the input can be read more than once.
 // If the name is a pipe, or "-" for standard input, Spool copies the input to a temporary file. A workbook is slow to
-// read, so it is copied too, as CSV. The returned function deletes the copy.
-func Spool(name string) (regularPath string, remove func(), err error) {
-	regularPath, remove, err = spoolPipe(name)
-	if err != nil || !isWorkbook(regularPath) {
-		return regularPath, remove, err
-	}
-	defer remove()
+// read, so its lines are copied too. The returned function deletes the copy.
+func Spool(name string) (regularPath string, remove func(), err error) { return Format{}.Spool(name) }
 
-	in, err := os.Open(regularPath)
+// Spool is like the function Spool, for the format's sheet.
+func (f Format) Spool(name string) (regularPath string, remove func(), err error) {
+	regularPath, remove, err = spoolPipe(name)
 	if err != nil {
 		return "", nil, err
 	}
-	defer in.Close() //nolint:errcheck // read only
 
-	content, err := Format{}.Unpack(in)
+	archive := openWorkbook(regularPath)
+	if archive == nil {
+		return regularPath, remove, nil
+	}
+	remove()
+
+	content, err := f.convertWorkbook(archive)
 	if err != nil {
 		return "", nil, err
 	}
 	return copyToTemp(content)
 }
 
-func isWorkbook(path string) bool {
-	archive, err := zip.OpenReader(path)
+// openWorkbook returns nil for any other file. If that cannot be read, its reader says why.
+func openWorkbook(path string) *zip.Reader {
+	file, err := os.Open(path)
 	if err != nil {
-		return false
+		return nil
 	}
-	defer archive.Close() //nolint:errcheck // read only
-	return workbook.Is(&archive.Reader)
+	defer file.Close() //nolint:errcheck // read only
+
+	in := bufio.NewReader(file)
+	if head, _ := in.Peek(4); string(head) != "PK\x03\x04" {
+		return nil
+	}
+
+	archive, err := readZip(in)
+	if err != nil || !workbook.Is(archive) {
+		return nil
+	}
+	return archive
 }
 
 func spoolPipe(name string) (regularPath string, remove func(), err error) {

@@ -125,6 +125,7 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 		return fmt.Errorf("it has rows of unknown statuses: %v; list them under statuses in a layout file", r.unknown["status"])
 	}
 	maps.Copy(sum.Skipped, t.Skipped)
+	sum.Warnings = t.Warnings()
 	if sum.Bookings == 0 {
 		sum.extendPeriod(r.skippedDays.from, r.skippedDays.to)
 	}
@@ -207,7 +208,7 @@ func (r *bookingRows) skip(row *table.Row, label string) {
 
 func (r *bookingRows) booking(row *table.Row) (b booking, err error) {
 	for _, kind := range [...]string{"payment", "refund", "reference", "modification"} {
-		if err := table.CheckID(kind, row.Get(kind), r.KeepIDs); err != nil {
+		if err := row.Cell(kind).CheckID(kind, r.KeepIDs); err != nil {
 			return b, row.Annotate(kind, err)
 		}
 	}
@@ -260,27 +261,24 @@ func (r *bookingRows) readOriginal(row *table.Row, b booking) (err error) {
 		return nil
 	}
 	b.OriginalCurrency = currency
-	if b.OriginalAmountMinor, _, err = r.parseAmount(row.Get("original_amount"), currency); err != nil {
+	if b.OriginalAmountMinor, _, err = r.parseAmount(row.Cell("original_amount"), currency); err != nil {
 		return row.Annotate("original_amount", err)
 	}
 	return nil
 }
 
 // parseAmount returns the absolute value of an amount in minor units, and its sign.
-func (r *bookingRows) parseAmount(s, currency string) (minor int64, negative bool, err error) {
-	if !r.MinorUnits {
-		return r.numbers.Amount("amount", s, currency)
+func (r *bookingRows) parseAmount(c table.Cell, currency string) (minor int64, negative bool, err error) {
+	scale := table.InMajorUnits
+	switch {
+	case r.MinorUnits && r.hundredths:
+		scale = table.InHundredths
+	case r.MinorUnits:
+		scale = table.InMinorUnits
 	}
 
-	parse := r.numbers.Minor
-	if r.hundredths {
-		parse = r.numbers.Hundredths
-	}
-	minor, err = parse(s, currency)
-	if err != nil {
-		return 0, false, fmt.Errorf("amount %.40q %w", s, err)
-	}
-	return max(minor, -minor), minor < 0, nil
+	minor, err = r.numbers.Read("amount", c, currency, scale)
+	return max(minor, -minor), minor < 0, err
 }
 
 // currencyOf returns a row's currency, or fallback, in upper case.
@@ -300,7 +298,7 @@ func (r *bookingRows) amount(row *table.Row, currency string, returned bool) (mi
 		if row.Get(kind) == "" && !allEmpty {
 			continue
 		}
-		n, negative, err := r.parseAmount(row.Get(kind), currency)
+		n, negative, err := r.parseAmount(row.Cell(kind), currency)
 		switch {
 		case err != nil:
 			return 0, false, row.Annotate(kind, err)

@@ -116,6 +116,16 @@ func (f *File) Mapping() table.Mapping {
 	return slices.Delete(m, inputColumns(f.Head), len(f.Head))
 }
 
+// Warnings describes the hidden rows and the rounded amounts that have been read so far.
+func (f *File) Warnings() []string { return f.table.Warnings() }
+
+func (f *File) amountKey() string {
+	if f.table.Has("amount_minor") {
+		return "amount_minor"
+	}
+	return "amount"
+}
+
 func (l FileLayout) options() (table.Options, error) {
 	opt := table.Options{IsData: func(r *table.Row) bool { return r.Get("order_id") != "" && r.Get("benefit_key") != "" }}
 	heading := func(key string) []string { return []string{cmp.Or(l.Columns[key], key)} }
@@ -151,12 +161,13 @@ func (f *File) next() (row, *Reject, error) {
 	if in.Err != nil {
 		return row{}, &Reject{Line: in.Line, Code: codeBrokenRow, Reason: in.Err.Error(), raw: in.Text}, nil //nolint:nilerr // the error rejects only this row
 	}
-	out := row{line: in.Line, order: in.Get("order_id"), benefit: in.Get("benefit_key"), currency: currencyOf(in, f.layout.Currency), record: in.Cells, raw: in.Text}
+	out := row{line: in.Line, order: in.Get("order_id"), benefit: in.Get("benefit_key"), currency: currencyOf(in, f.layout.Currency), raw: in.Text}
+	out.record = in.Exact(f.amountKey())
 	field, err := f.parseFields(&out, in)
 	if err == nil {
 		return out, nil, nil
 	}
-	rej := &Reject{Line: in.Line, Field: field, Code: "INVALID_ARGUMENT", Reason: err.Error(), record: in.Cells, raw: in.Text}
+	rej := &Reject{Line: in.Line, Field: field, Code: "INVALID_ARGUMENT", Reason: err.Error(), record: out.record, raw: in.Text}
 	if utf8.ValidString(out.order + out.benefit) {
 		rej.Order, rej.Key = out.order, out.benefit
 	}
@@ -166,12 +177,12 @@ func (f *File) next() (row, *Reject, error) {
 // parseFields validates a row's ids and parses its attributes and amount. On error, it also returns the offending field.
 func (f *File) parseFields(out *row, in *table.Row) (field string, err error) {
 	for _, field := range [...]string{"order_id", "benefit_key", "currency"} {
-		if err := table.CheckID(field, in.Get(field), f.layout.KeepIDs); err != nil {
+		if err := in.Cell(field).CheckID(field, f.layout.KeepIDs); err != nil {
 			return field, err
 		}
 	}
 	for name, i := range f.attributes {
-		if err := table.CheckID(attributePrefix+name, in.Cells[i], f.layout.KeepIDs); err != nil {
+		if err := cmp.Or(in.At(i).Check(), table.CheckID(attributePrefix+name, in.Cells[i], f.layout.KeepIDs)); err != nil {
 			return attributePrefix + name, err
 		}
 		if in.Cells[i] != "" {
@@ -182,14 +193,12 @@ func (f *File) parseFields(out *row, in *table.Row) (field string, err error) {
 		}
 	}
 	if !f.table.Has("amount_minor") {
-		var negative bool
-		if out.amount, negative, err = f.numbers.Amount("amount", in.Get("amount"), out.currency); negative {
-			out.amount = -out.amount // keep the sign, so that the server rejects the row
-		}
+		// A negative amount keeps its sign, so that the server rejects the row.
+		out.amount, err = f.numbers.Read("amount", in.Cell("amount"), out.currency, table.InMajorUnits)
 		return "amount", err
 	}
-	if out.amount, err = f.numbers.Minor(in.Get("amount_minor"), out.currency); err != nil {
-		err = fmt.Errorf("amount_minor %.40q %w (allowed: 1 to 9223372036854775807)", in.Get("amount_minor"), err)
+	if out.amount, err = f.numbers.Read("amount_minor", in.Cell("amount_minor"), out.currency, table.InMinorUnits); err != nil {
+		err = fmt.Errorf("%w (allowed: 1 to 9223372036854775807)", err)
 	}
 	return "amount_minor", err
 }

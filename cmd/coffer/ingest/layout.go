@@ -26,12 +26,14 @@ type Dialect struct {
 	DecimalPoint bool
 	// KeepIDs accepts ids that look corrupted, such as 1.23457E+17.
 	KeepIDs bool
+	// Sheet names the sheet of a workbook. By default it is the only visible one with data.
+	Sheet string
 
 	defaultEncoding, zipSkip string // come from a layout file; see the fields of table.Format
 }
 
 func (d Dialect) format() table.Format {
-	return table.Format{Encoding: d.Encoding, DefaultEncoding: d.defaultEncoding, ZipSkip: d.zipSkip}
+	return table.Format{Encoding: d.Encoding, DefaultEncoding: d.defaultEncoding, ZipSkip: d.zipSkip, Sheet: d.Sheet}
 }
 
 // Layout describes the columns and row types of a CSV statement.

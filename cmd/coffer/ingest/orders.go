@@ -34,6 +34,8 @@ type Orders struct {
 	Currency string
 	// DecimalComma declares that amounts use a decimal comma, as in 1.355,90.
 	DecimalComma bool
+	// Warnings describes the hidden rows and the rounded amounts of a workbook. Read sets it.
+	Warnings []string
 	Dialect
 
 	// Mapping is how Read has read the columns.
@@ -171,14 +173,22 @@ func (f *Orders) read(progress io.Writer, numbers *table.Numbers, visit func(*co
 		err = visit(r.current)
 	}
 	maps.Copy(*r.sum.skipped, t.Skipped)
+	f.Warnings = t.Warnings()
 	return &r.sum, err
 }
 
 // add adds a row to the current order or starts a new order.
 func (r *orderRows) add(row *table.Row) error {
 	id, state, cur := row.Get("order"), row.Get("state"), r.current
-	if cur != nil && id == cur.OrderId && state+row.Get("paid")+row.Get("refunded") == "" { // another item of the same order
-		if row.Get("amount") == "" {
+	own := func(key string) string { // a merged cell counts in its first row
+		if row.Cell(key).IsCopy() {
+			return ""
+		}
+		return row.Get(key)
+	}
+
+	if cur != nil && id == cur.OrderId && own("state")+own("paid")+own("refunded") == "" { // another item of the same order
+		if own("amount") == "" {
 			return nil
 		}
 		benefits, err := r.benefits(row, cur.Currency)
@@ -224,7 +234,7 @@ func (r *orderRows) appendBenefits(row *table.Row, benefits []*cofferv1.OrderBen
 // parseOrder parses a row as a complete order.
 func (r *orderRows) parseOrder(row *table.Row) (l *cofferv1.OrderLine, err error) {
 	l = &cofferv1.OrderLine{OrderId: strings.Clone(row.Get("order")), Currency: currencyOf(row, r.Currency)}
-	if err := table.CheckID("order", l.OrderId, r.KeepIDs); err != nil {
+	if err := row.Cell("order").CheckID("order", r.KeepIDs); err != nil {
 		return nil, row.Annotate("order", err)
 	}
 	if rej := ledger.CheckID("order_id", l.OrderId); rej != nil {
@@ -256,7 +266,7 @@ func (r *orderRows) benefits(row *table.Row, currency string) ([]*cofferv1.Order
 	if !r.table.Has("amount") {
 		return nil, nil
 	}
-	if err := table.CheckID("benefit", row.Get("benefit"), r.KeepIDs); err != nil {
+	if err := row.Cell("benefit").CheckID("benefit", r.KeepIDs); err != nil {
 		return nil, row.Annotate("benefit", err)
 	}
 	minor, err := r.amount(row, "amount", currency)
@@ -265,12 +275,14 @@ func (r *orderRows) benefits(row *table.Row, currency string) ([]*cofferv1.Order
 
 // amount returns the absolute value of a cell, because some files write refunds and discounts as negative.
 func (r *orderRows) amount(row *table.Row, column, currency string) (int64, error) {
-	if row.Get(column) == "" {
+	// A benefit that is merged over the items of an order counts once.
+	isCounted := column == "amount" && row.Cell(column).IsCopy() && row.Get("order") == r.current.GetOrderId()
+	if row.Get(column) == "" || isCounted {
 		return 0, nil
 	}
-	minor, _, err := r.numbers.Amount("amount", row.Get(column), currency)
+	minor, err := r.numbers.Read("amount", row.Cell(column), currency, table.InMajorUnits)
 	if err != nil {
 		return 0, row.Annotate(column, err)
 	}
-	return minor, nil
+	return max(minor, -minor), nil
 }

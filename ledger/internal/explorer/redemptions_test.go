@@ -26,6 +26,8 @@ type redeemer struct {
 	// voided is the sum of the standing partial voids, and void is set during a whole one.
 	voided int64
 	void   bool
+	// kept is what the whole void has left to the wallet as spent.
+	kept int64
 	// refunds counts the refunds, and keys the other keys.
 	refunds, keys int
 }
@@ -123,17 +125,14 @@ func (k *redeemer) refund(x *table, amount int64) {
 	}
 }
 
-func (k *redeemer) undoRefund(x *table, number int) {
-	// Once the request has ended, an undo would ask the campaign to pay for nothing, as for any order.
-	if k.granted || k.waiting {
-		x.send(ledger.Command{Op: ledger.OpReinstate, Key: redemption(x, largeKey, largeAmount).Key, ID: fmt.Sprint("r", number)})
-	}
+func undoRedemptionRefund(x *table, number int) {
+	x.send(ledger.Command{Op: ledger.OpReinstate, Key: redemption(x, largeKey, largeAmount).Key, ID: fmt.Sprint("r", number)})
 }
 
 // onGrant sends a void or its undo, and reports whether it is accepted.
-func (k *redeemer) onGrant(x *table, op ledger.Op, amount int64) bool {
+func (k *redeemer) onGrant(x *table, op ledger.Op, amount int64, keepSpent bool) bool {
 	c := ledger.Command{Op: op, Budget: wallets[0], ID: fmt.Sprint("k", k.keys), Amount: amount, Terms: &ledger.Terms{Name: largeKey}}
-	c.By.Person = "cy"
+	c.By.Person, c.Terms.KeepSpent = "cy", keepSpent
 
 	accepted := x.send(c) == ""
 	if accepted {
@@ -143,14 +142,20 @@ func (k *redeemer) onGrant(x *table, op ledger.Op, amount int64) bool {
 }
 
 func (k *redeemer) voidPart(x *table, op ledger.Op, change int64) {
-	if k.onGrant(x, op, partAmount) {
+	if k.onGrant(x, op, partAmount, false) {
 		k.voided += change
 	}
 }
 
 func (k *redeemer) voidWhole(x *table, op ledger.Op) {
-	if k.onGrant(x, op, 0) {
-		k.void = op == ledger.OpVoidGrant
+	if k.onGrant(x, op, 0, false) {
+		k.void, k.kept = op == ledger.OpVoidGrant, 0
+	}
+}
+
+func (k *redeemer) voidUnspent(x *table) {
+	if k.onGrant(x, ledger.OpVoidGrant, 0, true) {
+		k.void, k.kept = true, x.Totals(wallets[0]).Committed
 	}
 }
 
@@ -184,6 +189,8 @@ func checkRedemptions(x *table, k redeemer) error {
 		return fmt.Errorf("the campaign has paid %d for a request that has ended", large)
 	case k.granted && !k.void:
 		want += min(large, largeAmount-k.voided)
+	case k.granted:
+		want += min(large, largeAmount-k.voided, k.kept)
 	}
 
 	if granted != want {
@@ -202,10 +209,11 @@ var redemptionMoves = []move[redeemer]{
 	{"spend", func(x *table, _ *redeemer) { spendOnce(x) }},
 	{"refund part", func(x *table, k *redeemer) { k.refund(x, partAmount) }},
 	{"refund rest", func(x *table, k *redeemer) { k.refund(x, 0) }},
-	{"undo first refund", func(x *table, k *redeemer) { k.undoRefund(x, 1) }},
+	{"undo first refund", func(x *table, _ *redeemer) { undoRedemptionRefund(x, 1) }},
 	{"void part", func(x *table, k *redeemer) { k.voidPart(x, ledger.OpVoidGrant, partAmount) }},
 	{"undo part", func(x *table, k *redeemer) { k.voidPart(x, ledger.OpUndoVoid, -partAmount) }},
 	{"void", func(x *table, k *redeemer) { k.voidWhole(x, ledger.OpVoidGrant) }},
+	{"void unspent", func(x *table, k *redeemer) { k.voidUnspent(x) }},
 	{"undo void", func(x *table, k *redeemer) { k.voidWhole(x, ledger.OpUndoVoid) }},
 }
 

@@ -22,6 +22,9 @@ func (s *Store) makeRoom(tx kv.Tx, b *ledger.Budget, former, c *coupon.Code) err
 	if err := s.checkFormat(tx, &c.Terms); err != nil {
 		return err
 	}
+	if err := s.checkCopyable(tx, c); err != nil {
+		return err
+	}
 	if former != nil {
 		return s.retire(tx, b, former, c.ID)
 	}

@@ -86,6 +86,11 @@ func (s *Store) Update(ctx context.Context, tenant, id string, ch coupon.Change,
 		if err != nil || settings == nil && bytes.Equal(schema.EncodeCode(old), schema.EncodeCode(next)) {
 			return 0, nil, err
 		}
+		if old.AllRegions && !ch.Protective() {
+			if err := s.limits.CheckOtherRegions(tx.Snapshot(), tenant); err != nil {
+				return 0, nil, err
+			}
+		}
 		return old.Changes + 1, func() { s.putUpdate(tx, old, next, settings) }, nil
 	})
 }

@@ -69,7 +69,9 @@ func (s *Limits) withFirstExceptions(ctx context.Context, l *ledger.Limit) (*led
 	if !l.ExceptionRows {
 		return l, nil
 	}
-	return l, s.db.Read(ctx, func(r kv.Reader) error { return s.addFirstExceptions(r, l) })
+
+	err := s.db.Read(ctx, func(r kv.Reader) error { return s.addFirstExceptions(r, l) })
+	return l, err
 }
 
 // hasExactRows reports whether the stored rows of exceptions are exactly l.Exceptions.
@@ -117,8 +119,12 @@ func (s *Limits) readMax(r kv.Reader, l *ledger.Limit, subject string, at time.T
 func weighExceptions(l **ledger.Limit) (size int) {
 	const overhead = 16
 
-	for i := 0; (*l).ExceptionRows && i < len((*l).Exceptions); i++ {
-		for _, a := range (*l).Exceptions[i].Subject {
+	if !(*l).ExceptionRows {
+		return 0
+	}
+
+	for _, e := range (*l).Exceptions {
+		for _, a := range e.Subject {
 			size += len(a.Name) + len(a.Value) + overhead
 		}
 	}

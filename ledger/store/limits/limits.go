@@ -100,13 +100,16 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 			}
 			return changeRequest(l.Tenant, l.Name, by, nil, &next), func() error {
 				wrote = true
-				return exceptions.Put(tx, s.keys, nil, &next)
+				return exceptions.Put(tx, tx, s.keys, nil, &next)
 			}, nil
 		}
 		if created, err = schema.DecodeLimit(l.Tenant, l.Name, raw); err != nil {
 			return nil, nil, err
 		}
 		next.Created, next.Version = created.Created, created.Version
+		if created.AllRegions && len(created.By) == 0 && created.Version > 1 {
+			next.Max = created.Max // parts of it have moved between regions
+		}
 		same := bytes.Equal(schema.EncodeLimit(exceptions.Definition(&next)), raw)
 		if same && next.ExceptionRows {
 			if same, err = s.hasExactRows(tx, &next); err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -50,24 +51,48 @@ func (s *Limits) checkBacklog(tx kv.Tx, shared ledger.BudgetID, old, next *ledge
 		return nil
 	}
 
-	confirmedRead := tx.Snapshot().Get(s.keys.LimitConfirmed(next.Tenant, next.Name))
-	settings, err := schema.AwaitSettings(tx.Get(s.keys.LimitSettings(next.Tenant, next.Name)), next.Name)
+	settingsRead := tx.Get(s.keys.LimitSettings(next.Tenant, next.Name))
+	backlog, err := s.readBacklog(tx.Snapshot(), shared, next.Name)
 	if err != nil {
 		return err
 	}
-	confirmed, _, err := confirmedRead.Wait()
+	settings, err := schema.AwaitSettings(settingsRead, next.Name)
 	if err != nil {
 		return err
 	}
 
 	changes := region.LimitChanges(old, next)
-	if settings.HasRoom(changes, time.UnixMilli(schema.DecodeCount(confirmed))) {
+	if backlog.Admits(settings, changes) {
 		return nil
 	}
 	return &ledger.Rejection{
 		Code: ledger.OperationLimit, Field: "exceptions", Value: fmt.Sprint(len(changes.Exceptions())),
-		Limit:   "about 500 unconfirmed changes",
+		Limit:   fmt.Sprintf("%d unconfirmed changes in this region, or fewer with long subjects", backlog.Max()),
 		Message: fmt.Sprintf("exceeds what the other regions of budget %s can catch up on", shared),
 		Instead: "send fewer at a time, and wait until all regions have confirmed the earlier ones (coffer region list)",
 	}
+}
+
+// readBacklog returns this region's backlog of a limit that a shared budget lists.
+func (s *Limits) readBacklog(r kv.Reader, shared ledger.BudgetID, limit string) (none region.Backlog, _ error) {
+	budgetRead, confirmedRead := r.Get(s.keys.Budget(shared)), r.Get(s.keys.LimitConfirmed(shared.Tenant, limit))
+	others, _, err := r.Range(s.keys.Regions().All(), kv.RangeOptions{}).Wait()
+	if err != nil {
+		return none, err
+	}
+
+	raw, err := db.RequireRow(budgetRead, "budget "+shared.String())
+	if err != nil {
+		return none, err
+	}
+	budget, err := schema.DecodeBudget(shared, raw)
+	if err != nil {
+		return none, schema.Corrupt("budget "+shared.String(), err)
+	}
+
+	confirmed, _, err := confirmedRead.Wait()
+	if err != nil {
+		return none, err
+	}
+	return region.Backlog{Region: budget.Policy.Region, Regions: len(others) + 1, Confirmed: time.UnixMilli(schema.DecodeCount(confirmed))}, nil
 }

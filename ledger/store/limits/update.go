@@ -87,6 +87,11 @@ func (s *Limits) update(
 		if err := s.checkBacklog(tx, sharedBudget, &old, l); err != nil {
 			return nil, nil, err
 		}
+		if l.AllRegions {
+			if err := s.CheckOtherRegions(tx.Snapshot(), tenant); err != nil {
+				return nil, nil, err
+			}
+		}
 		l.Version++
 
 		// A request cannot hold all exceptions of such a limit, so it holds those that change, removals included.
@@ -94,7 +99,7 @@ func (s *Limits) update(
 		if l.ExceptionRows {
 			proposed.Exceptions = folded
 		}
-		write := func() error { return exceptions.Put(tx, s.keys, &old, split(*l)) }
+		write := func() error { return exceptions.Put(tx, tx, s.keys, &old, split(*l)) }
 		return changeRequest(tenant, name, by, &old, &proposed), write, nil
 	})
 	if err != nil {

@@ -43,15 +43,13 @@ func (r *run) decodeLimit(row kv.KeyValue) (*ledger.Limit, error) {
 	return schema.DecodeLimit(k.Str(), k.Str(), row.Value)
 }
 
-// selectCounter describes a counter that is to be deleted, or returns nil. A sweep selects the counters of periods that
-// ended before its cutoff, and those of limits that are as old and deleted.
-func (r *run) selectCounter(key []byte) (*Record, error) {
+// describeCounter returns what a counter counts, and when its period ends. A total or a share has no subject.
+func (r *run) describeCounter(key []byte) (u ledger.Use, subject []ledger.Attribute, end time.Time, err error) {
 	_, u, encoded, err := r.keys.CountOf(key)
-	if err != nil || encoded == "" || unicode.IsControl(rune(encoded[0])) { // a total or a share has no subject
-		return nil, err
+	if err != nil || encoded == "" || unicode.IsControl(rune(encoded[0])) {
+		return u, nil, end, err
 	}
-	var subject []ledger.Attribute
-	var end time.Time
+
 	switch l := r.limits[u.Limit]; {
 	case u.CodeID() != "":
 		subject = []ledger.Attribute{{Name: ledger.CustomerAttribute, Value: encoded}}
@@ -64,6 +62,17 @@ func (r *run) selectCounter(key []byte) (*Record, error) {
 		}
 		end = u.Created
 	}
+	return u, subject, end, nil
+}
+
+// selectCounter describes a counter that is to be deleted, or returns nil. A sweep selects the counters of periods that
+// ended before its cutoff, and those of limits that are as old and deleted.
+func (r *run) selectCounter(key []byte) (*Record, error) {
+	u, subject, end, err := r.describeCounter(key)
+	if subject == nil {
+		return nil, err
+	}
+
 	if ended := !end.IsZero() && end.Before(r.cutoff); !ended && !r.owns(subject) {
 		return nil, nil
 	}

@@ -149,7 +149,9 @@ func (r *run) anonymizePointer(row kv.KeyValue) (*change, error) {
 		return nil, err
 	}
 	entries, err := schema.DecodePointerAttributes(row.Value)
-	personal := func(e schema.EntryAttributes) bool { return !r.namesAnother(e.Attributes) && r.owns(e.Attributes) }
+	personal := func(e schema.EntryAttributes) bool {
+		return !namesAnother(e.Attributes, r.subject()) && r.owns(e.Attributes)
+	}
 	if !slices.ContainsFunc(entries, personal) {
 		return nil, err
 	}

@@ -44,6 +44,8 @@ type run struct {
 	// with the last stage that has followed it.
 	met    map[string][]string
 	orders map[string]string
+	// imported marks the values that only the subject's imported uses have led to.
+	imported map[ledger.Attribute]bool
 	// loadWallets sets wallets, in which other budgets are nil.
 	wallets map[string]*views.Budget
 

@@ -108,7 +108,7 @@ func (r *run) markOthersInFile(ctx context.Context, f hints.File) error {
 func (r *run) markOthers(res *ledger.Reservation) {
 	named := r.names(res) || r.isGuest(res)
 	for i := range res.Attempts {
-		if a := &res.Attempts[i]; !named || r.namesAnother(a.Attributes) {
+		if a := &res.Attempts[i]; !named || namesAnother(a.Attributes, r.subjectIn(a)) {
 			r.markShared(a.Attributes)
 		}
 	}

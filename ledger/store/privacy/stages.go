@@ -34,6 +34,7 @@ var erasureStages = []stage{
 	{name: "open business", begin: (*run).findOpenBusiness},
 	{name: "survey of orders", ranges: slotted(schema.TableReservation), visit: (*run).surveyRow, find: (*run).findOrders},
 	{name: "survey of the archive", begin: (*run).surveyArchive},
+	{name: "survey of imported uses", begin: (*run).surveyPastUse},
 	{name: "wallets", begin: (*run).checkWallets},
 	pendingMoneyStage(),
 

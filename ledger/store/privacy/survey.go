@@ -1,7 +1,6 @@
 package privacy
 
 import (
-	"bytes"
 	"context"
 	"slices"
 
@@ -47,9 +46,6 @@ func (r *run) findOpenBusiness(ctx context.Context) error {
 }
 
 func (r *run) surveyRow(row kv.KeyValue) (*change, error) {
-	if !bytes.Contains(row.Value, []byte(r.subject().Value)) {
-		return nil, nil
-	}
 	res, err := r.keys.DecodeReservationRow(row)
 	if err == nil {
 		r.survey(res)
@@ -65,7 +61,7 @@ func (r *run) survey(res *ledger.Reservation) (selected []*ledger.Attempt, busy 
 		a := &res.Attempts[i]
 		switch {
 		case r.sweeps() && a.Created.Before(r.cutoff):
-		case named && !r.namesAnother(a.Attributes):
+		case named && !namesAnother(a.Attributes, r.subjectIn(a)):
 			r.learnFrom(a)
 		default:
 			continue
@@ -91,7 +87,7 @@ func (r *run) survey(res *ledger.Reservation) (selected []*ledger.Attempt, busy 
 
 func (r *run) learnFrom(a *ledger.Attempt) {
 	attributes := a.Attributes
-	if former := a.FormerAttributes(); !r.namesAnother(former) {
+	if former := a.FormerAttributes(); !namesAnother(former, r.subjectIn(a)) {
 		attributes = slices.Concat(attributes, former)
 	}
 	for _, at := range attributes {
@@ -100,16 +96,35 @@ func (r *run) learnFrom(a *ledger.Attempt) {
 	if a.State != ledger.StateRejected { // which may have tried somebody else's gift card
 		r.learnWallet(a.Leg.Bucket.Budget.String())
 	}
+	if a.Grant != nil {
+		r.learnWallet(a.Grant.Wallet.String())
+	}
 }
 
 // names reports whether any attempt has the subject's attribute, or was opened with it.
 func (r *run) names(res *ledger.Reservation) bool {
 	return slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool {
-		return slices.Contains(a.Attributes, r.subject()) || slices.Contains(a.FormerAttributes(), r.subject())
+		return slices.Contains(a.Attributes, r.subjectIn(&a)) || slices.Contains(a.FormerAttributes(), r.subject())
 	})
 }
 
-func (r *run) namesAnother(attributes []ledger.Attribute) bool {
-	value := ledger.AttributeValue(attributes, r.subject().Name)
-	return value != "" && value != r.subject().Value
+// subjectIn returns the subject's attribute as an attempt spells it. Another spelling is the subject's only if a limit has
+// counted it as the same person, since the counter could not be erased otherwise.
+func (r *run) subjectIn(a *ledger.Attempt) ledger.Attribute {
+	subject := r.subject()
+	index := slices.IndexFunc(a.Attributes, func(at ledger.Attribute) bool { return at.Name == subject.Name })
+	if index < 0 {
+		return subject
+	}
+
+	isFolded := slices.ContainsFunc(a.Uses, func(u ledger.Use) bool { return u.Fold && u.Of&(1<<index) != 0 })
+	if isFolded && schema.Folded(a.Attributes[index].Value) == schema.Folded(subject.Value) {
+		return a.Attributes[index]
+	}
+	return subject
+}
+
+func namesAnother(attributes []ledger.Attribute, subject ledger.Attribute) bool {
+	value := ledger.AttributeValue(attributes, subject.Name)
+	return value != "" && value != subject.Value
 }

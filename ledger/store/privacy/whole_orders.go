@@ -45,7 +45,7 @@ func (r *run) isGuest(res *ledger.Reservation) bool {
 	for i := range res.Attempts {
 		a := &res.Attempts[i]
 		customer := ledger.AttributeValue(a.Attributes, ledger.CustomerAttribute)
-		if r.namesAnother(a.Attributes) || customer != "" && !r.isCustomer(customer) {
+		if namesAnother(a.Attributes, r.subject()) || customer != "" && !r.isCustomer(customer) {
 			return false
 		}
 

@@ -21,9 +21,6 @@ import (
 // reported with the budget's limits. Code IDs differ between regions, so reports identify a code by its canonical text.
 // The text of a shared code is not secret.
 
-// maxScannedCodes is the maximum number of a budget's shared codes that are read for a report.
-const maxScannedCodes = 1000
-
 // CodeSecrets provides the key from which code IDs are derived. *coupons.Store implements it.
 type CodeSecrets interface {
 	SecretIn(r kv.Reader) (*coupon.Secret, error)
@@ -47,7 +44,7 @@ func (s *Regions) UseCodes(secrets CodeSecrets) { s.secrets = secrets }
 
 // addCodes adds the budget's shared codes to v, with this region's share of their uses.
 func (s *Regions) addCodes(r kv.Reader, id ledger.BudgetID, v *region.Share) error {
-	entries, more, err := r.Range(s.keys.CodesOf(id, coupon.Shared).All(), kv.RangeOptions{Limit: maxScannedCodes}).Wait()
+	entries, more, err := r.Range(s.keys.CodesOf(id, coupon.Shared).All(), kv.RangeOptions{Limit: region.MaxReportedCodes}).Wait()
 	if err != nil {
 		return err
 	}
@@ -65,6 +62,7 @@ func (s *Regions) addCodes(r kv.Reader, id ledger.BudgetID, v *region.Share) err
 			v.Codes.Revoked = append(v.Codes.Revoked, text)
 		case state.Live():
 			v.Codes.Usable = append(v.Codes.Usable, text)
+			v.Definitions.Codes[region.CodePrefix+text] = region.DefinitionOf(&codes[i])
 		case codes[i].Successor == "":
 			v.Codes.Expired = append(v.Codes.Expired, text)
 		}

@@ -17,15 +17,21 @@ import (
 // amount that it has given to each other region. The receiver raises its own maximum by as much as that total has
 // grown. No separate messages are needed, and nothing is counted twice.
 
-// addLimits adds this region's share of each global limit and shared code of b to v.
+// addLimits adds the definitions of the limits and shared codes of b to v, and this region's share of each global one.
 func (s *Regions) addLimits(r kv.Reader, b *ledger.Budget, v *region.Share) error {
 	v.Limits = map[string]region.Share{}
+	v.Definitions = &region.Definitions{Codes: map[string]*region.CodeDefinition{}, Limits: make([]*ledger.Limit, len(b.Limits))}
 	return db.Interleave(r, len(b.Limits)+1, func(r kv.Reader, i int) error {
 		if i == len(b.Limits) {
 			return s.addCodes(r, b.ID, v)
 		}
 		name := b.Limits[i]
 		l, err := limits.Find(r.Get(s.keys.Limit(b.ID.Tenant, name)), b.ID.Tenant, name)
+		if err != nil {
+			return err
+		}
+
+		v.Definitions.Limits[i], err = s.limits.Definition(r, l)
 		if err != nil || len(l.By) > 0 { // per-customer limits are counted in the customer's home region
 			return err
 		}

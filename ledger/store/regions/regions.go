@@ -149,7 +149,7 @@ func (s *Regions) Redirect(r kv.Reader, rej *ledger.Rejection) (*ledger.Rejectio
 	if err != nil {
 		return nil, schema.Corrupt("region", err)
 	}
-	redirect.Address = redact.URL(target.Address)
+	redirect.Region, redirect.Address = target.Name, redact.URL(target.Address)
 	redirect.Instead = fmt.Sprintf("send it to region %s, at %s", target.Name, redirect.Address)
 	return &redirect, nil
 }

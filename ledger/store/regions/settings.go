@@ -89,13 +89,12 @@ func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, polledS
 		if len(own.Missing(merged)) > 0 {
 			s.putSettings(tx, s.keys.BudgetSettings(id), merged)
 		}
-		for _, name := range b.Limits {
-			if err := s.adoptLimit(tx, id.Tenant, name, shares, polledShares, allResponded); err != nil {
-				return err
-			}
-		}
-		if !allResponded {
-			return nil
+
+		err = db.Interleave(tx, len(b.Limits), func(r kv.Reader, i int) error {
+			return s.adoptLimit(tx, r, id.Tenant, b.Limits[i], shares, polledShares, allResponded)
+		})
+		if err != nil || !allResponded {
+			return err
 		}
 		return s.recordConfirmed(tx, b, local.Settings, polledShares)
 	})
@@ -108,8 +107,9 @@ func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, polledS
 	return s.adoptCodeSettings(ctx, id, &local, polledShares, allResponded)
 }
 
-// recordConfirmed records for each limit of b that all regions have the settings of its exceptions, if they do. Newer
-// ones may then displace those; see [region.Settings.HasRoom].
+// recordConfirmed records for each limit of b that all regions have the same settings, if they do. Newer ones may then
+// displace those; see [region.Backlog]. It is not enough that the others have this region's settings, since one of them
+// may have older changes that a third still lacks.
 func (s *Regions) recordConfirmed(tx kv.Tx, b *ledger.Budget, local region.Settings, polledShares []region.Share) error {
 	if s.db.KnownFormat() < schema.Format6 {
 		return nil
@@ -117,17 +117,24 @@ func (s *Regions) recordConfirmed(tx kv.Tx, b *ledger.Budget, local region.Setti
 
 	return db.Interleave(tx, len(b.Limits), func(r kv.Reader, i int) error {
 		own := local.Of(b.Limits[i])
-		lacksSome := func(polled region.Share) bool { return len(polled.Settings.Missing(own)) > 0 }
-		if len(own.Exceptions()) == 0 || slices.ContainsFunc(polledShares, lacksSome) {
+		differs := func(polled region.Share) bool {
+			theirs := polled.Settings.Of(b.Limits[i])
+			return len(theirs.Missing(own)) > 0 || len(own.Missing(theirs)) > 0
+		}
+		if len(own.Exceptions()) == 0 || slices.ContainsFunc(polledShares, differs) {
 			return nil
 		}
 
 		key := s.keys.LimitConfirmed(b.ID.Tenant, b.Limits[i])
 		raw, _, err := r.Get(key).Wait()
-		if latest := own.Latest().UnixMilli(); err == nil && latest > schema.DecodeCount(raw) {
+		if err != nil {
+			return err
+		}
+
+		if latest := own.Latest().UnixMilli(); latest > schema.DecodeCount(raw) {
 			tx.Set(key, schema.Plus(latest))
 		}
-		return err
+		return nil
 	})
 }
 
@@ -147,12 +154,12 @@ func (s *Regions) putSettings(tx kv.Tx, key schema.Key, settings region.Settings
 }
 
 // adoptLimit merges the settings that other regions report for a limit and applies them to the local limit. It reads
-// the limit's row only if there is something to change.
+// the limit's row, through r, only if there is something to change.
 //
 // When the combined maximum is increased, only the region where the increase was made raises its local maximum, and
 // only after all other regions have reported the same setting. By then no other region is applying a different
 // increase, so two concurrent increases cannot both take effect.
-func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, polledShares []region.Share, allResponded bool) error {
+func (s *Regions) adoptLimit(tx kv.Tx, r kv.Reader, tenant, name string, shares, polledShares []region.Share, allResponded bool) error {
 	local := &shares[0]
 	own := local.Settings.Of(name)
 	_, divided := local.Limits[name] // whether the limit's maximum is divided among regions
@@ -173,14 +180,14 @@ func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, polledShares
 	if len(adopted) == 0 && delta == 0 {
 		return nil
 	}
-	l, err := limits.Find(tx.Get(s.keys.Limit(tenant, name)), tenant, name)
+	l, err := limits.Find(r.Get(s.keys.Limit(tenant, name)), tenant, name)
 	if err != nil {
 		return err
 	}
 	if delta = max(delta, -l.Max); len(adopted) == 0 && delta == 0 {
 		return nil
 	}
-	if err := exceptions.Load(tx, s.keys, l, adopted.Exceptions()); err != nil {
+	if err := exceptions.Load(r, s.keys, l, adopted.Exceptions()); err != nil {
 		return err
 	}
 
@@ -193,7 +200,7 @@ func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, polledShares
 	// The change also stays unconfirmed until this region's store is raised.
 	hasEnd := merged.Find(region.SettingEndingException) != nil
 	if l.ExceptionRows || hasEnd {
-		if raised, err := s.db.AtLeast(tx, schema.Format6).Wait(); err != nil || !raised {
+		if raised, err := s.db.AtLeast(r, schema.Format6).Wait(); err != nil || !raised {
 			return err
 		}
 	}
@@ -201,7 +208,7 @@ func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, polledShares
 	l.Max += delta
 	l.Version++
 	s.putSettings(tx, s.keys.LimitSettings(tenant, name), merged)
-	return exceptions.Put(tx, s.keys, &old, l)
+	return exceptions.Put(tx, r, s.keys, &old, l)
 }
 
 // StateCommands returns the command, if any, that brings a budget to the state shared by its regions.

@@ -45,7 +45,14 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 		Region: b.Policy.Region, Currency: b.Currency, State: b.State, At: s.db.Now(), Balances: view.Total,
 		Sent: map[string]int64{}, Received: map[string]int64{},
 	}
+	var demand demandRows
+	var approvals int
 	err = db.Steps(r,
+		func(r kv.Reader) (err error) {
+			approvals, err = s.limits.Approvals(r, id.Tenant, ledger.Caller{})
+			return err
+		},
+		func(r kv.Reader) (err error) { demand, err = s.readDemand(r, id); return err },
 		func(r kv.Reader) error {
 			all, err := s.readAll(r)
 			for name, other := range all {
@@ -67,6 +74,8 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 	if err != nil {
 		return v, err
 	}
+	demand.addTo(&v)
+	v.Definitions.Approvals = approvals
 	for _, row := range rows {
 		_, name, direction, err := s.keys.ReadMoved(row.Key)
 		if err != nil {
@@ -98,7 +107,12 @@ func (s *Regions) lastReported(r kv.Reader, id ledger.BudgetID, name string) (v 
 // budget's. The local region's share may be stored too, but only its spend rate is read back.
 func (s *Regions) Heard(ctx context.Context, id ledger.BudgetID, v region.Share) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		b, err := views.AwaitBudget(tx.Snapshot().Get(s.keys.Budget(id)), id)
+		budgetRow := tx.Snapshot().Get(s.keys.Budget(id))
+		raised, err := s.db.AtLeast(tx, schema.Format6).Wait()
+		if err != nil {
+			return err
+		}
+		b, err := views.AwaitBudget(budgetRow, id)
 		if err != nil {
 			return err
 		}
@@ -107,6 +121,10 @@ func (s *Regions) Heard(ctx context.Context, id ledger.BudgetID, v region.Share)
 		}
 		v.At = s.db.Now()
 		tx.Set(s.keys.SharesOf(id).Str(v.Region), schema.EncodeRegionShare(&v))
+
+		if raised && v.Definitions != nil && v.Region != b.Policy.Region {
+			tx.Set(s.keys.RegionApprovals(id.Tenant).Str(v.Region), schema.Plus(int64(v.Definitions.Approvals)))
+		}
 		return nil
 	})
 }

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -17,12 +18,13 @@ import (
 // [ledger.Budget.BecameCard] names a later start. kinds updates that field, since the code may be newer than the page.
 func (s *Reports) kinds(ctx context.Context, budgets []views.Budget) ([]report.Kind, error) {
 	kinds := make([]report.Kind, len(budgets))
-	return kinds, s.db.Read(ctx, func(r kv.Reader) error {
+	err := s.db.Read(ctx, func(r kv.Reader) error {
 		return db.Interleave(r, len(budgets), func(r kv.Reader, i int) (err error) {
 			kinds[i], err = s.readKind(r, &budgets[i].Budget)
 			return err
 		})
 	})
+	return kinds, err
 }
 
 func (s *Reports) readKind(r kv.Reader, b *ledger.Budget) (report.Kind, error) {
@@ -39,7 +41,9 @@ func (s *Reports) readKind(r kv.Reader, b *ledger.Budget) (report.Kind, error) {
 	if err != nil {
 		return "", err
 	}
-	if b.BecameCard = current.BecameCard; b.BecameCard != nil {
+	b.BecameCard = current.BecameCard
+
+	if b.BecameCard != nil {
 		return report.Wallet, nil
 	}
 	return report.GiftCard, nil
@@ -69,22 +73,25 @@ func stagesOf(b *ledger.Budget, first report.Kind, positions [][]views.Position,
 		return nil, err
 	}
 
-	before := stage{first, totals, make([]bool, len(totals))}
-	for i := range before.current {
-		before.current[i] = b.BecameCard == nil || !sums.IsCardAt(b.BecameCard, positions[0][i].Seq, boundaries[i])
-	}
-	if b.BecameCard == nil {
-		return []stage{before}, nil
+	start := b.BecameCard
+	if start == nil {
+		return []stage{{first, totals, slices.Repeat([]bool{true}, len(totals))}}, nil
 	}
 
-	last := b.BecameCard.Balances
+	// A stage that is not current has no balance, and the spending that preceded the card.
+	last := start.Balances
 	emptied := ledger.Balances{Funded: last.Committed - last.Reversed, Committed: last.Committed, Reversed: last.Reversed}
-	after := stage{report.GiftCard, make([]ledger.Balances, len(totals)), make([]bool, len(totals))}
-	for i := range totals {
-		after.balances[i] = emptied
-		if !before.current[i] {
-			after.current[i], after.balances[i], before.balances[i] = true, totals[i], emptied
-		}
+	newStage := func(kind report.Kind) stage {
+		return stage{kind, slices.Repeat([]ledger.Balances{emptied}, len(totals)), make([]bool, len(totals))}
 	}
-	return []stage{before, after}, nil
+
+	wallet, card := newStage(first), newStage(report.GiftCard)
+	for i, total := range totals {
+		current := &wallet
+		if sums.IsCardAt(start, positions[0][i].Seq, boundaries[i]) {
+			current = &card
+		}
+		current.balances[i], current.current[i] = total, true
+	}
+	return []stage{wallet, card}, nil
 }

@@ -184,6 +184,7 @@ const (
 	approvalPaidBy                  // Terms.PaidBy (format 5)
 	approvalPayment                 // what a refund or a reversal says about its payment (format 6)
 	approvalIntoDebt                // Terms.IntoDebt (format 6)
+	approvalUpTo                    // Terms.UpTo (format 6)
 )
 
 // EncodeApproval encodes an approval request.
@@ -257,6 +258,7 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.refundedPayment(approvalPayment, cart.Refund)
 	}
 	e.mark(approvalIntoDebt, terms != nil && terms.IntoDebt)
+	e.mark(approvalUpTo, terms != nil && terms.UpTo)
 	return e
 }
 
@@ -313,6 +315,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	}
 	if terms := r.Command.Terms; terms != nil {
 		terms.IntoDebt = d.mark(approvalIntoDebt)
+		terms.UpTo = d.mark(approvalUpTo)
 	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)

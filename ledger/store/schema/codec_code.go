@@ -36,6 +36,8 @@ const (
 	codeChanges
 	codeSuccessor
 	codeOriginState // Origin.Implied and Origin.Paused (format 5)
+	codeAllRegions  // format 6
+	codeCopied      // format 6
 )
 
 func (e *enc) codeChanges(c *coupon.Code) {
@@ -61,6 +63,8 @@ func (e *enc) codeChanges(c *coupon.Code) {
 		e.svarint(c.Origin.Implied)
 		e.flag(c.Origin.Paused)
 	})
+	e.mark(codeAllRegions, c.AllRegions)
+	e.mark(codeCopied, c.Copied)
 }
 
 func (d *dec) codeChanges(c *coupon.Code) {
@@ -76,6 +80,7 @@ func (d *dec) codeChanges(c *coupon.Code) {
 	d.tagged(codeChanges, func() { c.Changes, c.FirstTerms = d.uvarint(), d.uvarint() })
 	d.tagged(codeSuccessor, func() { c.Successor = d.str() })
 	d.tagged(codeOriginState, func() { c.Origin.Implied, c.Origin.Paused = d.svarint(), d.flag() })
+	c.AllRegions, c.Copied = d.mark(codeAllRegions), d.mark(codeCopied)
 }
 
 // EncodeCode encodes a coupon code.

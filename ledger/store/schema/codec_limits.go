@@ -108,6 +108,8 @@ const (
 	limitAlerts
 	// limitExceptionRows has a list of exceptions with their ends. It is empty except in an approval request.
 	limitExceptionRows
+	limitAllRegions
+	limitCopied
 )
 
 func (e *enc) exception(x *ledger.Exception) {
@@ -141,6 +143,8 @@ func (e *enc) limitTags(l *ledger.Limit) {
 			e.time(l.Exceptions[i].Ends)
 		}
 	})
+	e.mark(limitAllRegions, l.AllRegions)
+	e.mark(limitCopied, l.Copied)
 }
 
 func (d *dec) limitTags(l *ledger.Limit) {
@@ -158,6 +162,7 @@ func (d *dec) limitTags(l *ledger.Limit) {
 			l.Exceptions = append(l.Exceptions, x)
 		}
 	})
+	l.AllRegions, l.Copied = d.mark(limitAllRegions), d.mark(limitCopied)
 }
 
 // EncodeLimit encodes a limit.

@@ -9,6 +9,8 @@ func (e *enc) redeemedGrant(r *ledger.Reservation) {
 		e.str(a.Grant.Wallet.Funder)
 		e.str(a.Grant.Wallet.Key)
 		e.str(a.Grant.Key)
+		e.flag(a.Grant.Abandoned)
+		e.str(a.Grant.Return)
 	})
 }
 
@@ -21,7 +23,7 @@ func (d *dec) redeemedGrant(r *ledger.Reservation) {
 		}
 
 		wallet := ledger.BudgetID{Tenant: r.Key.Tenant, Funder: d.str(), Key: d.str()}
-		a.Grant = &ledger.RedeemedGrant{Wallet: wallet, Key: d.str()}
+		a.Grant = &ledger.RedeemedGrant{Wallet: wallet, Key: d.str(), Abandoned: d.flag(), Return: d.str()}
 	})
 }
 

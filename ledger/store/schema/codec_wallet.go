@@ -121,6 +121,7 @@ func (e *enc) voids(r *ledger.BudgetReceipt) {
 		e.svarint(r.Expired)
 		e.svarint(r.Voids.Reduced)
 		e.svarint(r.Voids.Pooled)
+		e.svarint(r.Voids.Whole)
 
 		var scheduled []ledger.Plan
 		if p := r.Voids.Scheduled; p != nil {
@@ -135,7 +136,7 @@ func (e *enc) voids(r *ledger.BudgetReceipt) {
 
 func (d *dec) voids(r *ledger.BudgetReceipt) {
 	d.tagged(receiptVoids, func() {
-		r.Expired, r.Voids.Reduced, r.Voids.Pooled = d.svarint(), d.svarint(), d.svarint()
+		r.Expired, r.Voids.Reduced, r.Voids.Pooled, r.Voids.Whole = d.svarint(), d.svarint(), d.svarint(), d.svarint()
 		if scheduled := d.plans(); len(scheduled) > 0 {
 			r.Voids.Scheduled = &scheduled[0]
 			r.Voids.Scheduled.Notice = d.duration()

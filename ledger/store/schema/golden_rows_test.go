@@ -132,6 +132,7 @@ var rowTypes = map[string]rowType{
 	"EncodePointer":          pointerRow(EncodePointer),
 	"EncodePosition":         row(EncodePosition, func(v []byte) (event.Position, error) { return goldenKeys.AwaitPosition(present(v), 0) }),
 	"EncodeRecent":           row(EncodeRecent, DecodeRecent),
+	"EncodeRefusedAmount":    row(EncodeRefusedAmount, func(v []byte) (*region.Refusal, error) { return ref(decodeRefusedAmount(v)) }),
 	"EncodeRegion": row(EncodeRegion, func(v []byte) (*region.Region, error) {
 		return ref(goldenKeys.DecodeRegion(at(goldenKeys.Region("r"), v)))
 	}),

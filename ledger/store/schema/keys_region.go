@@ -17,6 +17,8 @@ import (
 //	e, 2, tenant, funder, key, region, dir    total sent to (0) or received from (1) a region
 //	e, 3, tenant, funder, key                 a budget's shared settings: open, frozen or closed (format 3)
 //	e, 4, tenant, limit                       a limit's shared settings (format 3)
+//	e, 5 to 8                                 demand and definitions; see demand.go (format 6)
+//	e, 9, tenant, code ID                     a card whose code other regions may have sold too (format 6)
 //	W, 9, tenant, "", due, idempotency key    pending transfer to another region
 const TableRegion = "e"
 

@@ -38,6 +38,8 @@ func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 		return fmt.Sprintf("failed: refunded %s, the amount charged", amount)
 	case ledger.OpReclaimCharge:
 		switch {
+		case o.Seq == 0 && o.Late:
+			return "delivered late: collected what rejected settlements had asked for"
 		case o.Seq == 0:
 			return "delivered: the charge stands, nothing moved; a later failure report refunds nothing"
 		case schema.ReceiptOf(a, ledger.OpRefund, "") != nil:

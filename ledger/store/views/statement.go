@@ -43,6 +43,8 @@ type StatementQuery struct {
 	// WithArchive covers archived entries too. Otherwise the statement starts after them, and a time among them is
 	// rejected with GONE.
 	WithArchive bool
+	// WithExpired has a statement by day read all entries of its days, to tell what has expired.
+	WithExpired bool
 }
 
 // Statement returns a page of a wallet's statement for a period, both ends included. The page lists the entries that

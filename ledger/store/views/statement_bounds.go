@@ -22,27 +22,43 @@ func (st *statementReader) findBounds(ctx context.Context) error {
 	}
 
 	st.archived = begin.Seq
-	switch {
-	case begin.Seq == 0:
-	case st.q.WithArchive:
-		err = st.findArchivedBounds(ctx, &begin)
-	case st.resumed && st.next <= begin.Seq:
-		err = archivedMeanwhile(&begin)
-	case st.q.From.IsZero():
-		st.view.From, st.view.ArchiveOmitted = begin.Until.UTC(), true
+	if err := st.adjustForArchive(ctx, &begin); err != nil {
+		return err
 	}
 
-	switch {
-	case st.resumed:
-	case st.q.NewestFirst:
-		st.next = st.last
-	default:
+	if !st.resumed {
 		st.next = st.first
+		if st.q.NewestFirst {
+			st.next = st.last
+		}
 	}
-	return err
+	return nil
 }
 
-// findStoredBounds takes a bound in the archived period for the beginning of the stored ledger, which it returns.
+// adjustForArchive extends the statement into the archive, or else says that it omits those entries.
+func (st *statementReader) adjustForArchive(ctx context.Context, begin *schema.Begin) error {
+	if begin.Seq == 0 {
+		return nil
+	}
+
+	if st.q.WithArchive {
+		if err := st.findArchivedOpening(ctx, begin); err != nil {
+			return err
+		}
+		return st.findArchivedClosing(ctx, begin)
+	}
+
+	if st.resumed && st.next <= begin.Seq {
+		return archivedMeanwhile(begin)
+	}
+	if st.q.From.IsZero() {
+		st.view.From, st.view.ArchiveOmitted = begin.Until.UTC(), true
+	}
+	return nil
+}
+
+// findStoredBounds finds the bounds among the stored entries, and returns where those begin. A bound in the archived period
+// is set to that beginning.
 func (st *statementReader) findStoredBounds(r kv.Reader) (schema.Begin, error) {
 	wallet, head, err := st.s.readWallet(r, st.q.Wallet)
 	if err != nil {
@@ -69,7 +85,8 @@ func (st *statementReader) findStoredBounds(r kv.Reader) (schema.Begin, error) {
 func (st *statementReader) findOpening(r kv.Reader, search *timeSearch) (err error) {
 	st.first = search.begin.Seq + 1
 	if !st.q.From.IsZero() {
-		if st.first, err = search.firstSince(r, st.q.From.UnixMilli()); err != nil {
+		st.first, err = search.firstSince(r, st.q.From.UnixMilli())
+		if err != nil {
 			return err
 		}
 	}
@@ -80,7 +97,7 @@ func (st *statementReader) findOpening(r kv.Reader, search *timeSearch) (err err
 
 func (st *statementReader) findClosing(r kv.Reader, search *timeSearch, head *ledger.Bucket) (err error) {
 	switch {
-	case st.resumed:
+	case st.resumed: // the token has the last entry
 	case st.view.Snapshot:
 		st.last = head.Seq
 	default:
@@ -98,28 +115,55 @@ func (st *statementReader) findClosing(r kv.Reader, search *timeSearch, head *le
 	return err
 }
 
-// findArchivedBounds corrects the bounds that precede the last archived entry.
-func (st *statementReader) findArchivedBounds(ctx context.Context, begin *schema.Begin) error {
+// findArchivedOpening corrects the first entry and the opening balances if the period starts among the archived entries.
+func (st *statementReader) findArchivedOpening(ctx context.Context, begin *schema.Begin) error {
 	from := st.q.From.Truncate(time.Millisecond)
-	if st.first == begin.Seq+1 && !from.After(begin.Time) {
-		opening, err := st.archivedPosition(ctx, from.Add(-time.Millisecond))
-		if err != nil {
-			return err
-		}
-		st.first, st.view.Opening = opening.Seq+1, opening.Balances
+	startsInArchive := st.first == begin.Seq+1 && !from.After(begin.Time)
+	if !startsInArchive {
+		return nil
 	}
 
-	switch {
-	case st.resumed && st.last < begin.Seq:
-		last := Entry{Entry: ledger.Entry{Seq: st.last}, Bucket: st.bucket}
-		err := st.archive.loadEntry(ctx, &last)
-		st.view.Closing = last.After
-		return err
-	case !st.resumed && !st.view.Snapshot && st.last == begin.Seq && st.q.Cutoff.Before(begin.Time):
-		closing, err := st.archivedPosition(ctx, st.q.Cutoff)
-		st.last, st.view.Closing = closing.Seq, closing.Balances
+	opening, err := st.archivedPosition(ctx, from.Add(-time.Millisecond))
+	if err != nil {
 		return err
 	}
+
+	st.first, st.view.Opening = opening.Seq+1, opening.Balances
+	return nil
+}
+
+// findArchivedClosing is like findArchivedOpening for the end of the period.
+func (st *statementReader) findArchivedClosing(ctx context.Context, begin *schema.Begin) error {
+	if st.resumed {
+		return st.loadArchivedClosing(ctx, begin)
+	}
+
+	endsInArchive := !st.view.Snapshot && st.last == begin.Seq && st.q.Cutoff.Before(begin.Time)
+	if !endsInArchive {
+		return nil
+	}
+
+	closing, err := st.archivedPosition(ctx, st.q.Cutoff)
+	if err != nil {
+		return err
+	}
+
+	st.last, st.view.Closing = closing.Seq, closing.Balances
+	return nil
+}
+
+// loadArchivedClosing sets the closing balances if only the archive has those after the token's last entry.
+func (st *statementReader) loadArchivedClosing(ctx context.Context, begin *schema.Begin) error {
+	if st.last >= begin.Seq {
+		return nil
+	}
+
+	last := Entry{Entry: ledger.Entry{Seq: st.last}, Bucket: st.bucket}
+	if err := st.archive.loadEntry(ctx, &last); err != nil {
+		return err
+	}
+
+	st.view.Closing = last.After
 	return nil
 }
 

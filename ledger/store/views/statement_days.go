@@ -7,6 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -20,6 +21,8 @@ type StatementDay struct {
 	Date string
 	// Opening and Closing are the balances at its two ends.
 	Opening, Closing ledger.Balances
+	// Expired is what was written off, less what was restored. It is set for [StatementQuery.WithExpired].
+	Expired int64
 }
 
 // StatementByDay is like [Views.QueryStatement], but lists the days of a time zone instead of rows, from the wallet's
@@ -30,17 +33,16 @@ func (s *Views) StatementByDay(ctx context.Context, q StatementQuery, zone *time
 		return nil, "", err
 	}
 
+	var wallet *ledger.Budget
 	var head *ledger.Bucket
 	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		var wallet *ledger.Budget
-		if wallet, head, err = s.readWallet(r, q.Wallet); err == nil {
-			view.Wallet = *wallet
-		}
+		wallet, head, err = s.readWallet(r, q.Wallet)
 		return err
 	})
 	if err != nil {
 		return nil, "", err
 	}
+	view.Wallet = *wallet
 
 	days := dayPage{s: s, q: &q, calendar: ledger.Limit{Per: ledger.PerDay, Zone: zone.String()}, end: view.Cutoff}
 	created, _ := days.calendar.Window(view.Wallet.Created)
@@ -48,8 +50,11 @@ func (s *Views) StatementByDay(ctx context.Context, q StatementQuery, zone *time
 	if view.Snapshot { // an entry's time may be slightly ahead of the clock
 		days.end = ledger.Later(days.end, head.Time)
 	}
-	if err := days.open(p); err != nil || days.end.Before(days.start) {
-		return view, "", err
+	if err := days.open(p); err != nil {
+		return nil, "", err
+	}
+	if days.end.Before(days.start) { // the period ends before the wallet's first day
+		return view, "", nil
 	}
 
 	ends := days.take()
@@ -60,14 +65,43 @@ func (s *Views) StatementByDay(ctx context.Context, q StatementQuery, zone *time
 	}
 
 	at := positions[0]
-	view.Cutoff, view.Opening, view.Closing = days.end, withoutHolds(at[0].Balances), withoutHolds(at[len(at)-1].Balances)
+	view.Cutoff = days.end
+	view.Opening, view.Closing = withoutHolds(at[0].Balances), withoutHolds(at[len(at)-1].Balances)
+
 	for i := 1; i < len(ends); i++ {
-		view.Days = append(view.Days, StatementDay{ends[i].In(zone).Format(time.DateOnly), at[i].Balances, at[i+1].Balances})
+		view.Days = append(view.Days, StatementDay{Date: ends[i].In(zone).Format(time.DateOnly), Opening: at[i].Balances, Closing: at[i+1].Balances})
+	}
+	if q.WithExpired {
+		if err := s.addExpired(ctx, head.ID, view.Days, at[1:]); err != nil {
+			return nil, "", err
+		}
 	}
 	if q.NewestFirst {
 		slices.Reverse(view.Days)
 	}
 	return view, days.token(), nil
+}
+
+// addExpired sets Expired of ascending days, each of which lies between two of the positions. Balances do not tell an expiry
+// from a withdrawal, so it reads the entries.
+func (s *Views) addExpired(ctx context.Context, id ledger.BucketID, days []StatementDay, at []Position) error {
+	var spans []Span
+	var active []*StatementDay
+	for i := range days {
+		if at[i].Seq < at[i+1].Seq {
+			spans = append(spans, Span{Bucket: id, From: at[i], To: at[i+1]})
+			active = append(active, &days[i])
+		}
+	}
+
+	return s.ScanSpans(ctx, spans, func(i int, scan BlockScanner) error {
+		return scan(func(b *ledger.Block) error {
+			for j := range b.Entries {
+				active[i].Expired += report.Expired(&b.Entries[j])
+			}
+			return nil
+		})
+	})
 }
 
 // dayPage selects the days of one page.

@@ -36,8 +36,10 @@ func (p *statementPage) take(b *ledger.Block, q *StatementQuery) bool {
 	}
 
 	for hasNext() && !p.finished() {
-		if en := &b.Entries[p.next-b.First]; q.startsRow(en) {
-			if p.full = len(p.rows) == p.size; p.full {
+		en := &b.Entries[p.next-b.First]
+		if q.startsRow(en) {
+			if len(p.rows) == p.size {
+				p.full = true
 				return true
 			}
 			p.rows = append(p.rows, Entry{Entry: *en, Bucket: b.Bucket, Time: b.Time})
@@ -78,18 +80,25 @@ func (st *statementReader) readStored(ctx context.Context) error {
 	var begin schema.Begin
 	err := st.s.db.Read(ctx, func(r kv.Reader) (err error) {
 		page = st.statementPage
-		if err := st.takeStored(r, &page); err != nil || !page.wantsMore() {
+		if err := st.takeStored(r, &page); err != nil {
 			return err
 		}
 
-		begin, err = st.s.Begin(r, st.bucket)
+		if page.wantsMore() {
+			begin, err = st.s.Begin(r, st.bucket)
+		}
 		return err
 	})
-
-	st.statementPage, st.archived = page, max(st.archived, begin.Seq)
-	switch {
-	case err != nil, !st.wantsMore():
+	if err != nil {
 		return err
+	}
+
+	st.statementPage = page
+	st.archived = max(st.archived, begin.Seq)
+
+	switch {
+	case !st.wantsMore():
+		return nil
 	case st.next > begin.Seq:
 		return missingEntry(st.bucket, st.next)
 	case !st.q.WithArchive:
@@ -108,7 +117,8 @@ func (st *statementReader) takeStored(r kv.Reader, page *statementPage) error {
 			return schema.Corrupt("ledger block", err)
 		}
 
-		if !page.take(b, &st.q) || !page.wantsMore() {
+		continues := page.take(b, &st.q)
+		if !continues || !page.wantsMore() {
 			break
 		}
 	}
@@ -152,7 +162,8 @@ func blockRowsBackwards(r kv.Reader, rng kv.Range, page *statementPage) iter.Seq
 			estimate := (missing*len(rows) + gained - 1) / gained
 
 			// A limit that always grows bounds the rounds if the estimates are too low.
-			rng.End, limit = rows[len(rows)-1].Key, min(max(estimate, growth*limit), maxLimit)
+			limit = min(max(estimate, growth*limit), maxLimit)
+			rng.End = rows[len(rows)-1].Key
 		}
 	}
 }
@@ -174,7 +185,12 @@ func (st *statementReader) readArchived(ctx context.Context) error {
 	}
 
 	for _, b := range blocks {
-		if st.wantsMore() && !st.take(b, &st.q) {
+		if !st.wantsMore() {
+			break
+		}
+
+		continues := st.take(b, &st.q)
+		if !continues {
 			return missingEntry(st.bucket, st.next)
 		}
 	}
@@ -185,7 +201,8 @@ func (st *statementReader) readArchived(ctx context.Context) error {
 func (a *Reading) blocksBetween(ctx context.Context, id ledger.BucketID, from, to uint64) (blocks []*ledger.Block, err error) {
 	for err == nil && from <= to {
 		err = a.decodePart(ctx, place{id, from}, func(b *ledger.Block) error {
-			blocks, from = append(blocks, b), b.First+uint64(len(b.Entries))
+			blocks = append(blocks, b)
+			from = b.First + uint64(len(b.Entries))
 			if from > to {
 				return errEnough
 			}

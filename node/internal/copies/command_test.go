@@ -94,6 +94,7 @@ var usedBy = map[string][]ledger.Op{
 	"Terms.Immediate": ops("SET_PLAN"),
 	"Terms.KeepSpent": ops("VOID_GRANT"),
 	"Terms.IntoDebt":  ops("VOID_GRANT"),
+	"Terms.UpTo":      ops("VOID_GRANT UNDO_VOID"),
 	"Terms.Replaced":  ops("VOID_GRANT"),
 	"Terms.Successor": ops("VOID_GRANT"),
 	"Terms.Into":      ops("TRANSFER_CREDITS"),

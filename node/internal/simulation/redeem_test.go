@@ -87,8 +87,13 @@ func (a *agent) offerCode(v *voucher) *voucher {
 }
 
 func (w *world) spawnRedeemers(s *site, n int, vouchers ...*voucher) {
+	w.spawnNamedRedeemers("v-", s, n, vouchers...)
+}
+
+// spawnNamedRedeemers starts shoppers whose order IDs have the given prefix.
+func (w *world) spawnNamedRedeemers(prefix string, s *site, n int, vouchers ...*voucher) {
 	for i := range n {
-		w.spawn(fmt.Sprint("v-", s.name, "-", i), s, roleShop, func(a *agent) {
+		w.spawn(fmt.Sprint(prefix, s.name, "-", i), s, roleShop, func(a *agent) {
 			a.pause(0, arrivalPeriod)
 			o := &order{agent: a, account: a.openAccount(a.topic), ttl: longHold, attempts: map[string]uint32{}, dropped: map[uint32]bool{}}
 			o.customer = pick(a, customers...)

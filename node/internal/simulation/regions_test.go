@@ -25,15 +25,23 @@ func startRegions(a *agent) {
 		return
 	}
 	a.addSite("us")
+	copied := a.has("limits for all regions", 50)
 	for i, s := range a.sites {
 		a, other := a.at(s), a.sites[1-i]
-		must(a, (*api).CreateLimit, &cofferv1.Limit{Limit: sharedLimit, Max: int64(sharedUses * (1 - i))})
+		var limits []string
+		if i == 0 || !copied {
+			must(a, (*api).CreateLimit, &cofferv1.Limit{Limit: sharedLimit, Max: int64(sharedUses * (1 - i)), AllRegions: copied})
+			limits = []string{sharedLimit}
+		}
 		must(a, (*api).CreateBudget, &cofferv1.CreateBudgetRequest{
-			Budget: sharedBudget, Currency: currency, Limits: []string{sharedLimit}, Policy: &cofferv1.BudgetPolicy{Region: s.name, LateCommit: latePolicy(a)},
+			Budget: sharedBudget, Currency: currency, Limits: limits, Policy: &cofferv1.BudgetPolicy{Region: s.name, LateCommit: latePolicy(a)},
 		})
 		must(a, func(c *api, ctx context.Context, r *cofferv1.SetRegionRequest) (*cofferv1.SetRegionResponse, error) {
 			return c.SetRegion(ctx, r.GetRegion(), r.GetAddress())
 		}, &cofferv1.SetRegionRequest{Region: other.name, Address: other.url()})
+	}
+	if copied {
+		awaitCopiedLimit(a)
 	}
 	a.budgets[sharedBudget] = &budget{}
 	a.fund(sharedBudget, sharedFunds, "initial")
@@ -43,7 +51,7 @@ func startRegions(a *agent) {
 			disturbRegions(a, i)
 		}
 	})
-	a.checks = append(a.checks, checkShares)
+	a.checks = append(a.checks, checkShares, checkTotals)
 	a.preparations = append(a.preparations, func(a *agent) {
 		for _, s := range a.sites {
 			a.at(s).fund(sharedBudget, plenty, "for repairs")

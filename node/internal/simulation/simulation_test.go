@@ -13,7 +13,7 @@
 //
 // The simulation does not cover Execute calls with several commands for one order, order files, final saga steps,
 // region recovery, raising the store format, restores, copies between engines, or the test clock. Elections have seeds
-// of their own, in [TestSimulationOfLeaders].
+// of their own, in [TestSimulationOfLeaders], and misdirected calls in [TestSimulationOfRegions].
 package simulation
 
 import (
@@ -38,7 +38,7 @@ func TestMain(m *testing.M) { testengine.Main(m) }
 // actors start in this order, one after the other, before any fault is injected.
 var actors = []func(*agent){
 	startCluster, startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startRedeemers, startClaims, startBulkLoad,
-	startRevocations, startSolos, startBuyers, startPayers, startSums, startFaults,
+	startRevocations, startCampaign, startSolos, startBuyers, startPayers, startSums, startFaults,
 }
 
 const (

@@ -72,7 +72,7 @@ func newKeyring(t *testing.T) *keyring {
 		k.tokens[id] = token
 		list += (&access.Entry{ID: id, Tenant: "*", Roles: roles, Sum: sum}).YAML(2)
 	}
-	for name, content := range map[string]string{"tokens.yaml": list, "eu": k.tokens[roleRegion], "us": k.tokens[roleRegion]} {
+	for name, content := range map[string]string{"tokens.yaml": list, "eu": k.tokens[roleRegion], "us": k.tokens[roleRegion], "asia": k.tokens[roleRegion]} {
 		if err := os.WriteFile(filepath.Join(k.dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -176,6 +176,7 @@ func (s *site) config() node.Config {
 	c := node.DefaultConfig()
 	c.NodeID, c.Listen = fmt.Sprint(s.name, "-", len(s.processes)), s.address
 	c.Tokens, c.Regions.Tokens = filepath.Join(s.keys.dir, "tokens.yaml"), s.keys.dir
+	c.Regions.TotalAlerts = true
 	c.Expiry.Interval, c.Work.Interval, c.Reconcile.Interval = scanInterval, scanInterval, scanInterval
 	c.Lists.Interval, c.Regions.Interval, c.Archive.Interval = 2*scanInterval, 2*scanInterval, 2*scanInterval
 	c.Integrity.Interval, c.Rebalance.Interval, c.Spending.Interval = 30*time.Second, 20*time.Second, time.Minute

@@ -818,7 +818,7 @@ components:
           type: string
       type: object
     BudgetAlerts:
-      description: BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given funded total.
+      description: BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given funded total. A shared budget has them for this region's share, and for all regions together.
       properties:
         dry_within:
           description: Alert when the budget would be exhausted within this time at the current spending rate. 0s disables the alert.
@@ -1511,6 +1511,52 @@ components:
         error:
           $ref: '#/components/schemas/CommandError'
       type: object
+    CodeDefinition:
+      description: CodeDefinition has the terms of a shared code in one region; see CodeTerms.
+      properties:
+        all_regions:
+          description: As in Coupon.
+          type: boolean
+        code:
+          description: The code as created.
+          type: string
+        copied:
+          type: boolean
+        end_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        events:
+          type: boolean
+        fold:
+          type: boolean
+        notice:
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        paused:
+          type: boolean
+        payload:
+          description: Set only for a code that is to be copied. The hash is always set.
+          type: string
+        payload_hash:
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        start_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        uses:
+          description: The region's part of the maximum, or -1 for unlimited.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        uses_per_customer:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     CodeRecord:
       description: CodeRecord is a code with its state in another system. Its text identifies it.
       properties:
@@ -1820,6 +1866,9 @@ components:
     Coupon:
       description: Coupon is a code with its terms and state.
       properties:
+        all_regions:
+          description: Whether the code was created for all regions, and whether this is the copy of another region's code.
+          type: boolean
         assign_time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
@@ -1840,6 +1889,8 @@ components:
         code_id:
           description: Identifies the code in reservations, entries and events without revealing it.
           type: string
+        copied:
+          type: boolean
         create_time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
@@ -1939,6 +1990,9 @@ components:
       type: object
     CreateCodeRequest:
       properties:
+        all_regions:
+          description: If true, the other regions of the budget create a copy of this shared code, and terms.uses is the total of all regions. It cannot be set later.
+          type: boolean
         budget:
           maxLength: 257
           type: string
@@ -1974,6 +2028,13 @@ components:
       properties:
         coupon:
           $ref: '#/components/schemas/Coupon'
+        problem:
+          description: Set if the code was created, but cannot be redeemed in this region as it is.
+          type: string
+        regions:
+          allOf:
+            - $ref: '#/components/schemas/RegionConfirmations'
+          description: For all_regions, the regions that have the code with the same terms, and those that do not yet.
         replayed:
           type: boolean
       type: object
@@ -2105,7 +2166,7 @@ components:
         outcome:
           allOf:
             - $ref: '#/components/schemas/Outcome'
-          description: Its entry_seq is 0 if the job had not been refunded.
+          description: Its entry_seq is 0 if no credits have moved. If it has collected rejected settlements, it has their sum and the last of their entries.
       type: object
     DefundBudgetRequest:
       properties:
@@ -2499,6 +2560,9 @@ components:
         reason:
           description: The machine-readable error code, such as "INSUFFICIENT_BUDGET".
           type: string
+        region:
+          description: The other region that has the order, wallet or code. With WRONG_REGION, send the call there.
+          type: string
         retry_after_ms:
           description: The suggested delay before a retry, in milliseconds, or 0 for none.
           format: int64
@@ -2520,6 +2584,7 @@ components:
         - state
         - approval_id
         - address
+        - region
         - currency
         - retry_after_ms
         - differing_fields
@@ -2575,6 +2640,9 @@ components:
         reason:
           description: A machine-readable reason code, such as INSUFFICIENT_BUDGET. Branch on this field, because several reasons share the same Connect code and HTTP status.
           type: string
+        region:
+          description: The other region that has the order, wallet or code. With WRONG_REGION, send the call there. With another reason, the order belongs here, and cannot use what that region has.
+          type: string
         replayed:
           description: True if this is a replay of a recorded rejection.
           type: boolean
@@ -2612,7 +2680,9 @@ components:
         currency:
           type: string
         entry:
-          $ref: '#/components/schemas/Entry'
+          allOf:
+            - $ref: '#/components/schemas/Entry'
+          description: 'In the threshold entry of a shared budget, correlation_id says what has reached it: "share:" and the region, or "all_regions", followed by a colon and the unreachable regions if there are any.'
         id:
           description: The event's id, which is the same on every delivery. It also works as a cursor to resume after this event.
           type: string
@@ -3651,6 +3721,9 @@ components:
       type: object
     GetReportRequest:
       properties:
+        all_regions:
+          description: If true, the server asks the other regions for their shares of its shared budgets at the same cutoffs. The response then has regions, all_regions and missing_regions.
+          type: boolean
         origins:
           description: If true, the response has origins.
           type: boolean
@@ -3663,6 +3736,11 @@ components:
     GetReportResponse:
       description: GetReportResponse has at most 10,000 rows. Months in which all figures of a budget are zero are omitted.
       properties:
+        all_regions:
+          description: One row per shared budget and month, for all regions and the funds in transit together.
+          items:
+            $ref: '#/components/schemas/ReportRow'
+          type: array
         budgets:
           description: One row per promotion budget and month. A wallet is listed only if the scope names it.
           items:
@@ -3682,8 +3760,18 @@ components:
           items:
             $ref: '#/components/schemas/ReportRow'
           type: array
+        missing_regions:
+          description: The regions that did not report, because they are unreachable or run an earlier release. The rows lack their shares, and funds that are not known to have reached them count as in transit.
+          items:
+            type: string
+          type: array
         origins:
           description: The liabilities by origin; only spent_minor, refunded_minor and outstanding_minor are set.
+          items:
+            $ref: '#/components/schemas/ReportRow'
+          type: array
+        regions:
+          description: One row per shared budget, month and region.
           items:
             $ref: '#/components/schemas/ReportRow'
           type: array
@@ -3733,6 +3821,13 @@ components:
         budget:
           maxLength: 257
           type: string
+        cutoff_times:
+          description: If set, the response has the serving region's share at each of these times, which must be in ascending order and in the past. Requires the region or operator role.
+          items:
+            example: "2026-05-31T12:00:00Z"
+            format: date-time
+            type: string
+          type: array
         sync_region:
           description: If set, the server fetches this region's changes before it responds, instead of waiting for its next poll. Requires the region or operator role.
           maxLength: 32
@@ -3749,9 +3844,19 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        history:
+          description: The serving region's share at each of the request's cutoff_times, with only its balances and its amounts sent and received.
+          items:
+            $ref: '#/components/schemas/Share'
+          type: array
         in_transit:
           items:
             $ref: '#/components/schemas/MoneyInTransit'
+          type: array
+        missing_regions:
+          description: The regions that do not respond. The totals have their last reported shares, if any.
+          items:
+            type: string
           type: array
         region:
           description: The region that served the request.
@@ -3760,6 +3865,10 @@ components:
           items:
             $ref: '#/components/schemas/Share'
           type: array
+        total:
+          allOf:
+            - $ref: '#/components/schemas/Balances'
+          description: The balances of all regions together. Amounts in transit count as available.
       type: object
     GetSinkRequest:
       properties:
@@ -4395,6 +4504,9 @@ components:
           items:
             type: integer
           type: array
+        all_regions:
+          description: If true, once a shared budget lists the limit, its other regions create a copy and list that, under their own approval rules. The maximum of a global limit is then the total of all regions. It cannot be set later.
+          type: boolean
         anchor_time:
           description: The start of one period. The others start on the same weekday or day of the month, at the same local time in time_zone, or on the last day of a shorter month. If unset, periods follow the calendar.
           example: "2026-05-31T12:00:00Z"
@@ -4405,6 +4517,9 @@ components:
           items:
             type: string
           type: array
+        copied:
+          description: True for such a copy. CreateLimit ignores it.
+          type: boolean
         create_time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
@@ -4521,6 +4636,7 @@ components:
           format: date-time
           type: string
         max:
+          description: 'The subject''s maximum. Always state it: if it is omitted, it is 0, which blocks the subject.'
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4528,6 +4644,8 @@ components:
     LimitShare:
       description: LimitShare is one region's part of a global limit. Global limits are divided between regions in the same way as funds.
       properties:
+        demand:
+          $ref: '#/components/schemas/ShareDemand'
         given:
           additionalProperties:
             example: "1250"
@@ -4549,6 +4667,11 @@ components:
           type: string
         max:
           description: The region's maximum and its remaining allowance, in uses or minor units.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        used_per_hour:
+          description: The region's hourly usage over the last few minutes, and the orders that its part could not admit. Both are set only for the serving region, from store format 6 on.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -5289,6 +5412,42 @@ components:
             $ref: '#/components/schemas/Wallet'
           type: array
       type: object
+    LocateRequest:
+      properties:
+        codes:
+          items:
+            type: string
+          type: array
+        orders:
+          items:
+            $ref: '#/components/schemas/OrderQuestion'
+          type: array
+        wallets:
+          items:
+            type: string
+          type: array
+      type: object
+    LocateResponse:
+      description: LocateResponse has one entry for each of the request.
+      properties:
+        codes:
+          items:
+            enum:
+              - CODE_ANSWER_UNSPECIFIED
+              - CODE_ANSWER_UNKNOWN
+              - CODE_ANSWER_USABLE
+              - CODE_ANSWER_ENDED
+            type: string
+          type: array
+        orders:
+          items:
+            $ref: '#/components/schemas/OrderAnswer'
+          type: array
+        wallets:
+          items:
+            type: boolean
+          type: array
+      type: object
     MergeWalletsRequest:
       properties:
         idempotency_key:
@@ -5541,6 +5700,9 @@ components:
           allOf:
             - $ref: '#/components/schemas/OrderRefund'
           description: The refund, in the response to RefundOrder or ReversePayment.
+        region:
+          description: Set if a hold or release has changed no benefit, because the order is in this other region. Send the call there.
+          type: string
         replayed:
           description: 'True if the command had already taken effect. The benefits are then in their current state: they may have expired since.'
           type: boolean
@@ -5567,6 +5729,25 @@ components:
           type: string
         verdict_revision:
           description: The revision that the verdict is about, which may be older than revision. 0 if nothing is paid.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+      type: object
+    OrderAnswer:
+      description: OrderAnswer is what a region has of an order. A misdirected call can leave a revision or an ended hold behind, so the fields are in the order in which they decide whose order it is.
+      properties:
+        has_benefits:
+          description: True if the order has accepted a benefit, and has not released it as a single benefit.
+          type: boolean
+        has_facts:
+          description: For each fact of the question, whether the region has heard of the same event.
+          items:
+            type: boolean
+          type: array
+        has_released_holds:
+          type: boolean
+        revision:
+          description: The last revision that the order has accepted, or 0.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -5638,6 +5819,20 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+      type: object
+    OrderQuestion:
+      description: OrderQuestion asks about an order or a charge.
+      properties:
+        facts:
+          description: The facts about it that the asking region could not apply.
+          items:
+            $ref: '#/components/schemas/NewFact'
+          type: array
+        order_id:
+          maxLength: 128
+          type: string
+      required:
+        - order_id
       type: object
     OrderRefund:
       description: OrderRefund is a refund made with RefundOrder, or a reversal made with ReversePayment.
@@ -5725,6 +5920,9 @@ components:
           description: True if a commit was accepted after the hold had expired.
           type: boolean
         order_id:
+          type: string
+        region:
+          description: Set if the command has moved nothing, because the order or charge is in this other region. Send the call there.
           type: string
         replayed:
           description: True if the command had already taken effect. This is its original result, and nothing was written.
@@ -6433,6 +6631,9 @@ components:
       type: object
     RecoverShareRequest:
       properties:
+        all:
+          description: If true, also takes the funds of the region's open holds, and the rest of its parts of codes and global limits. Those parts stay behind if changing a limit would require the caller to get approval.
+          type: boolean
         budget:
           maxLength: 257
           type: string
@@ -6452,6 +6653,30 @@ components:
           type: string
         budget:
           $ref: '#/components/schemas/Budget'
+        held_minor:
+          description: The funds that stay behind in the lost region's open holds.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        limits:
+          description: What the lost region had left of each code and global limit.
+          items:
+            $ref: '#/components/schemas/RecoveredLimit'
+          type: array
+      type: object
+    RecoveredLimit:
+      properties:
+        amount:
+          description: In uses or minor units.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        limit:
+          description: The name of a limit, or "code," and a code.
+          type: string
+        taken:
+          description: False if the amount stays behind.
+          type: boolean
       type: object
     RedeemCodeRequest:
       properties:
@@ -6699,6 +6924,22 @@ components:
         text:
           description: An explanation for support staff.
           type: string
+      type: object
+    RefusedAmount:
+      properties:
+        amount:
+          description: What the order needed, in uses or minor units.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        time:
+          description: When the order was last refused.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        up_to:
+          description: Set if the order would take less.
+          type: boolean
       type: object
     Region:
       description: Region is a remote region, which runs its own cluster.
@@ -7069,6 +7310,11 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        in_transit_minor:
+          description: In a row of all_regions, the part of closing_minor that was between two regions at the cutoff.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         kind:
           description: PROMOTION, WALLET or GIFT_CARD.
           type: string
@@ -7092,6 +7338,9 @@ components:
           description: Refunds, less refunds that were undone.
           example: "1250"
           pattern: ^-?[0-9]+$
+          type: string
+        region:
+          description: Set in a row of regions.
           type: string
         reserved_minor:
           description: The part of closing_minor that is reserved.
@@ -8115,6 +8364,14 @@ components:
           allOf:
             - $ref: '#/components/schemas/SharedCodes'
           description: The budget's shared coupon codes. Set only for the serving region.
+        definitions:
+          allOf:
+            - $ref: '#/components/schemas/ShareDefinitions'
+          description: The budget's shared codes and limits. Set only for the serving region.
+        demand:
+          allOf:
+            - $ref: '#/components/schemas/ShareDemand'
+          description: The orders that the share could not pay for. Set only for the serving region, from store format 6 on.
         drained:
           description: The regions to which this region sends no funds.
           items:
@@ -8162,6 +8419,31 @@ components:
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
+      type: object
+    ShareDefinitions:
+      description: ShareDefinitions lets regions copy and compare their codes and limits.
+      properties:
+        approvals:
+          description: The number of approvals that the region requires to change a code or limit.
+          type: integer
+        codes:
+          description: The shared codes that have not ended.
+          items:
+            $ref: '#/components/schemas/CodeDefinition'
+          type: array
+        limits:
+          description: The limits that the budget lists. Only one that is to be copied has its exceptions.
+          items:
+            $ref: '#/components/schemas/Limit'
+          type: array
+      type: object
+    ShareDemand:
+      description: ShareDemand lists the orders that a region has refused in the last five minutes because its part was too small.
+      properties:
+        refusals:
+          items:
+            $ref: '#/components/schemas/RefusedAmount'
+          type: array
       type: object
     SharedCodes:
       description: SharedCodes lists a region's shared coupon codes of one budget, in canonical form and without the expired ones. A region revokes each of its codes that another region lists as revoked.
@@ -8527,7 +8809,7 @@ components:
           type: boolean
       type: object
     StatementDay:
-      description: StatementDay sums the entries of one calendar day, as far as it lies in the period. Its balance is that of the day before, plus funded_minor and refunded_minor, less spent_minor.
+      description: StatementDay sums the entries of one calendar day, as far as it lies in the period. Its balance is that of the day before, plus funded_minor and refunded_minor, less spent_minor and expired_minor.
       properties:
         balance_minor:
           description: The balance at the end of the day, including held credits.
@@ -8537,8 +8819,13 @@ components:
         date:
           description: Such as 2026-04-15.
           type: string
+        expired_minor:
+          description: The credits that expired, less those that were restored. Set if the request has include_expired.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         funded_minor:
-          description: The credits that arrived, less those that expired or were voided, withdrawn or transferred.
+          description: The credits that arrived, less those that were voided, withdrawn or transferred. Without include_expired, those that expired are deducted here too.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -8572,6 +8859,9 @@ components:
           type: string
         include_archive:
           description: If true, the statement also covers archived entries; newest_first and by_day imply it. Otherwise it starts after them and sets archive_omitted, and a from_time or cutoff_time among them is rejected with GONE.
+          type: boolean
+        include_expired:
+          description: If true, each day has expired_minor. The call then reads all entries of its days. It requires by_day, and excludes total_by.
           type: boolean
         newest_first:
           description: If true, the rows or days run from the newest backwards. A page costs the same however long the history is.
@@ -8805,6 +9095,9 @@ components:
           $ref: '#/components/schemas/ErrorDetail'
         fact:
           $ref: '#/components/schemas/Fact'
+        region:
+          description: Set if the fact cannot be applied, because its order is in this other region. Submit it there too.
+          type: string
         replayed:
           description: True if the fact is a duplicate. The result shows its current state.
           type: boolean
@@ -8932,6 +9225,9 @@ components:
           description: 'Makes retries safe: requests with the same key take effect only once.'
           maxLength: 128
           type: string
+        up_to:
+          description: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
+          type: boolean
         wallet:
           maxLength: 257
           type: string
@@ -9325,10 +9621,13 @@ components:
           maxLength: 128
           type: string
         into_debt:
-          description: 'Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired ones, and then spent ones, which become debt. It excludes keep_spent.'
+          description: 'Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired ones, and then spent ones, which become debt. It excludes keep_spent, but reaches what a void with keep_spent has left.'
           type: boolean
         keep_spent:
           description: If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
+          type: boolean
+        up_to:
+          description: Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires into_debt.
           type: boolean
         wallet:
           maxLength: 257
@@ -9346,7 +9645,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         removed_minor:
-          description: The amount by which the wallet's balance decreased.
+          description: The amount by which the balances of all affected wallets decreased.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10865,7 +11164,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/ExtendGiftCard:
     post:
-      description: ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last longer keep their end, unless all of them do.
+      description: ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last longer keep their end, unless all of them do and none is void.
       operationId: CreditExtendGiftCard
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11770,6 +12069,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: ListRefusals
+      tags:
+        - LedgerService
+  /coffer.v1.LedgerService/Locate:
+    post:
+      description: Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call it after they have missed one. Questions about unknown codes are limited, and are left unanswered beyond that.
+      operationId: LedgerLocate
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/LocateRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LocateResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Locate
       tags:
         - LedgerService
   /coffer.v1.LedgerService/Reconcile:
@@ -13934,6 +14257,8 @@ servers:
   - description: the server that serves this document
     url: /
 tags:
+  - description: 'LimitService manages limits, which cap the number of uses or the amount spent in a period: per customer, per code, or globally. Each budget and wallet lists the limits that apply to it, and several can share one limit. A reservation, charge or hold counts immediately. Released, expired and refunded usage is credited back to the period in which it was counted.'
+    name: LimitService
   - description: BudgetService creates, funds and manages budgets.
     name: BudgetService
   - description: |-
@@ -13960,8 +14285,6 @@ tags:
     name: PaymentService
   - description: 'CaseService manages cases, which are problems that need manual review: discrepancies between the ledger, orders, payments and refunds, and work that could not be completed automatically. A case closes automatically once its cause is gone.'
     name: CaseService
-  - description: 'LimitService manages limits, which cap the number of uses or the amount spent in a period: per customer, per code, or globally. Each budget and wallet lists the limits that apply to it, and several can share one limit. A reservation, charge or hold counts immediately. Released, expired and refunded usage is credited back to the period in which it was counted.'
-    name: LimitService
   - description: 'CouponService manages coupon codes and gift cards. A code belongs to one budget or wallet, and is redeemed by a reservation. Case, spaces and dashes in a code are ignored, and codes are unique within a tenant. Unique codes and gift cards are bearer secrets: operators see them in full, services only when they create or claim them and in ListCustomerCodes, and other roles see their last four characters.'
     name: CouponService
   - description: LedgerService reads and verifies the ledger.

@@ -56,6 +56,7 @@ usage:
     customers: [used by]
     attributes: [attributes]
     order: [order id, order, order number, redemption id]
+    cancels: [cancels, rolled back redemption] # the order that a rollback takes back
     time: [time, date, used at, redeemed at, order date, created at]
     uses: [uses, times used]
     amount: [amount, discount amount, amount_minor]

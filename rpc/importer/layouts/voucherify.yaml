@@ -22,6 +22,7 @@ usage:
   recognize: [[voucher_code, result]]
   columns:
     order: [id]
+    cancels: [redemption, redemption_id, related_redemption_id, parent_redemption_id, cancels]
     customer: [customer_source_id, tracking_id]
   only:
     result: [SUCCESS]

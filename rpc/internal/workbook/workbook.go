@@ -1,65 +1,63 @@
-// Package workbook converts the one table of an Excel workbook (xlsx) to CSV. It is not public API.
+// Package workbook reads one sheet of an Excel workbook (xlsx) as typed cells. It is not public API.
 //
-// Cells arrive as they are displayed, but without what depends on the viewer's locale: dates are in ISO 8601, and
-// numbers have a decimal point and no thousands separators.
+// [Convert] writes a line for each row, which is quick to read again and can be copied like any text file. [ParseLine]
+// returns its cells.
+//
+// The parts are streamed, and all that is kept of them has a bound. The library would load them whole, so it only applies
+// number formats.
 package workbook
 
 import (
 	"archive/zip"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"slices"
 	"strings"
-
-	"github.com/xuri/excelize/v2"
-)
-
-const (
-	// A sheet or a table of strings above streamedBytes is read from a temporary file.
-	streamedBytes = 16 << 20
-	// maxHeldBytes limits the other parts together, which are held in memory.
-	maxHeldBytes = 64 << 20
 )
 
 // Is reports whether a zip archive is a workbook.
 func Is(archive *zip.Reader) bool {
-	return slices.ContainsFunc(archive.File, func(part *zip.File) bool { return strings.HasPrefix(part.Name, "xl/") })
+	return slices.ContainsFunc(archive.File, func(part *zip.File) bool { return strings.HasPrefix(partKey(part.Name), "xl/") })
 }
 
-// WriteCSV converts a workbook, unless it or its CSV has more than limit bytes when unpacked.
-func WriteCSV(out io.Writer, raw []byte, limit int64) error {
-	archive, err := zip.NewReader(bytes.NewReader(raw), int64(len(raw)))
-	if err != nil {
-		return err
-	}
+// Convert writes the named sheet, or else the only visible one with data. It fails if the workbook or the result has more
+// than limit bytes when unpacked.
+func Convert(out io.Writer, archive *zip.Reader, sheetName string, limit int64) error {
 	if err := checkSize(archive, limit); err != nil {
 		return err
 	}
 
-	shape, err := inspect(archive)
+	b, err := openBook(archive)
+	if err != nil {
+		return damaged(err)
+	}
+	s, err := b.chooseSheet(sheetName)
 	if err != nil {
 		return err
 	}
 
-	book, err := excelize.OpenReader(bytes.NewReader(raw), excelize.Options{UnzipXMLSizeLimit: streamedBytes})
-	if book != nil {
-		defer book.Close() //nolint:errcheck // only removes temporary files
-	}
+	o, err := s.outline()
 	if err != nil {
 		return damaged(err)
 	}
 
-	sheet, err := onlySheet(book)
-	if err != nil {
-		return err
+	// The byte order mark keeps a reader from guessing the encoding.
+	w := &rowWriter{sheet: s, outline: o, out: out, room: limit, line: []byte("\ufeff")}
+	w.cells, w.merged = make([]Cell, o.width), make([]mergedCell, o.width)
+
+	err = s.walk(visitor{row: w.startRow, cell: w.addCell})
+	if err == nil {
+		err = w.endRow()
 	}
-	if err := neutralizeFormats(book); err != nil {
+
+	switch {
+	case errors.Is(err, errNoRoom):
+		return tooLarge(limit)
+	case err != nil:
 		return damaged(err)
 	}
-	return writeRows(out, rowsOf(book, sheet), shape, limit)
+	return nil
 }
 
 func damaged(err error) error {
@@ -72,98 +70,158 @@ func tooLarge(limit int64) error {
 
 // checkSize needs only the archive's directory, because package zip fails on a part that exceeds its declared size.
 func checkSize(archive *zip.Reader, limit int64) error {
-	var total, held int64
+	var total int64
 	for _, part := range archive.File {
 		size := part.FileInfo().Size()
 		if size < 0 || size > limit-total {
 			return tooLarge(limit)
 		}
 		total += size
-
-		canStream := strings.HasPrefix(part.Name, sheetFolder+"sheet") || part.Name == stringsPart
-		if !canStream || size <= streamedBytes {
-			held += size
-		}
-	}
-
-	if held > maxHeldBytes {
-		return fmt.Errorf("the workbook has more than %d MiB beside its table, such as pictures; save the sheet as CSV", maxHeldBytes>>20)
 	}
 	return nil
 }
 
-// onlySheet returns the sheet that has data. It rejects several, because their rows may overlap or belong together.
-func onlySheet(book *excelize.File) (string, error) {
-	var filled []string
-	for _, sheet := range book.GetSheetList() {
-		for cells, err := range rowsOf(book, sheet) {
-			if err != nil {
-				return "", damaged(err)
-			}
-			if strings.TrimSpace(strings.Join(cells, "")) != "" {
-				filled = append(filled, sheet)
-				break
-			}
+// chooseSheet rejects several sheets with data, because their rows may overlap or belong together.
+func (b *book) chooseSheet(name string) (sheet, error) {
+	if name != "" {
+		i := slices.IndexFunc(b.sheets, func(s sheet) bool { return strings.EqualFold(strings.TrimSpace(s.name), strings.TrimSpace(name)) })
+		if i < 0 {
+			return sheet{}, fmt.Errorf("the workbook has no sheet %.40q (found: %.300q)", name, names(b.sheets))
 		}
+		return b.sheets[i], nil
 	}
 
-	switch len(filled) {
-	case 0:
-		return "", errors.New("it is an Excel workbook (xlsx) without data")
-	case 1:
-		return filled[0], nil
+	filled, err := b.filledSheets(false)
+	if err == nil && len(filled) == 0 {
+		filled, err = b.filledSheets(true)
 	}
-	return "", fmt.Errorf("the workbook has %d sheets with data (%.300q); save each one that you need as a file of its own",
-		len(filled), strings.Join(filled, ", "))
+
+	switch {
+	case err != nil:
+		return sheet{}, damaged(err)
+	case len(filled) == 0:
+		return sheet{}, errors.New("it is an Excel workbook (xlsx) without data")
+	case len(filled) > 1:
+		return sheet{}, fmt.Errorf("the workbook has %d sheets with data (%.300q); choose one with --sheet", len(filled), names(filled))
+	}
+	return filled[0], nil
 }
 
-// rowsOf yields all rows of a sheet, including empty ones, so that lines have the numbers of their rows.
-func rowsOf(book *excelize.File, sheet string) iter.Seq2[[]string, error] {
-	return func(yield func([]string, error) bool) {
-		rows, err := book.Rows(sheet)
-		if err != nil {
-			yield(nil, err)
-			return
+func (b *book) filledSheets(hidden bool) (filled []sheet, _ error) {
+	seen := map[*zip.File]bool{}
+	for _, s := range b.sheets {
+		if s.hidden != hidden || seen[s.part] {
+			continue
 		}
-		defer rows.Close() //nolint:errcheck // read only
+		seen[s.part] = true
 
-		for rows.Next() {
-			if !yield(rows.Columns()) {
-				return
-			}
+		hasData, err := s.hasData()
+		if err != nil {
+			return nil, err
 		}
-		if err := rows.Error(); err != nil {
-			yield(nil, err)
+		if hasData {
+			filled = append(filled, s)
 		}
 	}
+	return filled, nil
 }
 
-// writeRows begins with a byte order mark and quotes every value, so that a reader guesses neither encoding nor separator.
-func writeRows(out io.Writer, rows iter.Seq2[[]string, error], s *shape, limit int64) error {
-	line, written := []byte("\ufeff"), int64(0)
-	for cells, err := range rows {
-		if err != nil {
-			return damaged(err)
+func names(sheets []sheet) string {
+	var all []string
+	for _, s := range sheets {
+		all = append(all, s.name)
+	}
+	return strings.Join(all, ", ")
+}
+
+var errNoRoom = errors.New("no room")
+
+type mergedCell struct {
+	Cell
+	lastRow int
+}
+
+// rowWriter writes a line for every row, including empty ones, so that lines have the numbers of their rows.
+type rowWriter struct {
+	sheet   sheet
+	outline *outline
+	out     io.Writer
+	room    int64
+	line    []byte
+	// merged has the latest merged cell of each column.
+	merged []mergedCell
+
+	// These describe the current row. size is that of its text.
+	row, size int
+	hidden    bool
+	cells     []Cell
+}
+
+func (w *rowWriter) startRow(row int, hidden bool) error {
+	if err := w.endRow(); err != nil {
+		return err
+	}
+
+	w.line = append(w.line, strings.Repeat("\n", row-w.row-1)...)
+	w.row, w.hidden = row, hidden
+	return nil
+}
+
+func (w *rowWriter) addCell(raw *rawCell) error {
+	if raw.value == "" || raw.row <= w.merged[raw.column-1].lastRow {
+		return nil
+	}
+
+	c, err := w.sheet.typed(raw)
+	if err != nil {
+		return fmt.Errorf("cell %s: %w", raw.name(), err)
+	}
+	w.cells[raw.column-1] = c
+
+	if last, ok := w.outline.merges[position{int32(raw.column), int32(raw.row)}]; ok {
+		c.Copy = true
+		w.merged[raw.column-1] = mergedCell{c, int(last)}
+	}
+	return w.grow(c)
+}
+
+func (w *rowWriter) grow(c Cell) error {
+	w.size += len(c.Shown) + 1
+	if w.size > maxTokenBytes {
+		return fmt.Errorf("row %d has more than %d MiB", w.row, maxTokenBytes>>20)
+	}
+	return nil
+}
+
+// endRow leaves a row empty if it has only the rest of merged cells.
+func (w *rowWriter) endRow() error {
+	switch {
+	case w.row == 0:
+		return nil
+	case w.size == 0:
+		w.line = append(w.line, '\n')
+		return nil
+	}
+
+	for i, m := range w.merged {
+		if w.row > m.lastRow || w.cells[i] != (Cell{}) {
+			continue
 		}
 
-		for i := range s.width {
-			if i > 0 {
-				line = append(line, ',')
-			}
-			if i < len(cells) && cells[i] != "" {
-				line = append(line, `"`+strings.ReplaceAll(s.displayed(i, cells[i]), `"`, `""`)+`"`...)
-			}
-		}
-
-		n, err := out.Write(append(line, '\n'))
-		if err != nil {
+		w.cells[i] = m.Cell
+		if err := w.grow(m.Cell); err != nil {
 			return err
 		}
-
-		line, written = line[:0], written+int64(n)
-		if written > limit {
-			return tooLarge(limit)
-		}
 	}
-	return nil
+
+	w.line = appendLine(w.line, w.cells, w.hidden)
+	w.room -= int64(len(w.line))
+	if w.room < 0 {
+		return errNoRoom
+	}
+
+	_, err := w.out.Write(w.line)
+	w.line, w.size = w.line[:0], 0
+	clear(w.cells)
+	return err
 }

@@ -3,7 +3,6 @@ package workbook
 import (
 	"archive/zip"
 	"bytes"
-	"io"
 	"strings"
 	"testing"
 
@@ -23,12 +22,31 @@ func saved(t *testing.T, fill func(*excelize.File)) []byte {
 	return raw.Bytes()
 }
 
-func converted(raw []byte) string {
-	var out strings.Builder
-	if err := WriteCSV(&out, raw, testLimit); err != nil {
+// converted returns what a sheet shows, as CSV, or the error.
+func converted(raw []byte) string { return convertedWithin(raw, "", testLimit) }
+
+func convertedWithin(raw []byte, sheet string, limit int64) string {
+	archive, err := zip.NewReader(bytes.NewReader(raw), int64(len(raw)))
+	if err != nil {
 		return err.Error()
 	}
-	return strings.TrimPrefix(out.String(), "\ufeff")
+
+	var lines, out strings.Builder
+	if err := Convert(&lines, archive, sheet, limit); err != nil {
+		return err.Error()
+	}
+
+	for line := range strings.Lines(strings.TrimPrefix(lines.String(), "\ufeff")) {
+		cells, _ := ParseLine(strings.TrimSuffix(line, "\n"))
+		shown := make([]string, len(cells))
+		for i, c := range cells {
+			if c.Shown != "" {
+				shown[i] = `"` + strings.ReplaceAll(c.Shown, `"`, `""`) + `"`
+			}
+		}
+		out.WriteString(strings.Join(shown, ",") + "\n")
+	}
+	return out.String()
 }
 
 func TestCellsArriveAsDisplayed(t *testing.T) {
@@ -51,6 +69,10 @@ func TestCellsArriveAsDisplayed(t *testing.T) {
 		{-1250.5, `#,##0.00\ "€";[Red]#,##0.00\ "€"`, "-1250.50 €"},
 		{1250.5, `[$R$-416]\ #,##0.00`, "R$ 1250.50"},
 		{0.15, 9, "15%"},
+		{123, `"GC-"0000`, "GC-0123"},
+		{"123", `"GC-"@`, "GC-123"},
+		{"a\nb", 0, "a\nb"},
+		{6034551200987650, "0000-0000-0000-0000", "6.03455120098765E+15"},
 		{true, 0, "TRUE"},
 		{march4, 14, "2026-03-04"},
 		{march4, 31, "2026-03-04"},
@@ -83,18 +105,39 @@ func TestRowsKeepTheirNumbersAndWidth(t *testing.T) {
 		book.SetCellValue("Cards", "A3", "c")
 	})
 
-	if got, want := converted(raw), "\"a\",\"b\"\n,\n\"c\",\n"; got != want {
+	if got, want := converted(raw), "\"a\",\"b\"\n\n\"c\",\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func withSheet(text string) []byte {
-	var raw bytes.Buffer
-	archive := zip.NewWriter(&raw)
-	part, _ := archive.Create(sheetFolder + "sheet1.xml")
-	io.WriteString(part, text)
-	archive.Close()
-	return raw.Bytes()
+func withSheet(text string) []byte { return withParts(map[string][]repeated{sheetPart: {{text, 1}}}) }
+
+func TestChoiceOfSheet(t *testing.T) {
+	raw := saved(t, func(book *excelize.File) {
+		book.NewSheet("Choices")
+		book.SetCellValue("Sheet1", "A1", "visible")
+		book.SetCellValue("Choices", "A1", "hidden")
+		book.SetSheetVisible("Choices", false)
+	})
+
+	for sheet, want := range map[string]string{"": `"visible"`, "choices": `"hidden"`, "Cards": `no sheet "Cards" (found: "Sheet1, Choices")`} {
+		if got := convertedWithin(raw, sheet, testLimit); !strings.Contains(got, want) {
+			t.Errorf("sheet %q gives %q, want %s", sheet, got, want)
+		}
+	}
+}
+
+func TestDatesFrom1904(t *testing.T) {
+	raw := saved(t, func(book *excelize.File) {
+		id, _ := book.NewStyle(&excelize.Style{NumFmt: 14})
+		book.SetWorkbookProps(&excelize.WorkbookPropsOptions{Date1904: new(true)})
+		book.SetCellValue("Sheet1", "A1", 44623)
+		book.SetCellStyle("Sheet1", "A1", "A1", id)
+	})
+
+	if got, want := converted(raw), "\"2026-03-04\"\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
 
 func TestRefusals(t *testing.T) {
@@ -105,7 +148,7 @@ func TestRefusals(t *testing.T) {
 			book.SetCellValue("2025", "C7", 1)
 		}),
 		"without data":               saved(t, func(*excelize.File) {}),
-		"B2 was never calculated":    withSheet(`<row><c r="B2"><f>A2+365</f><v/></c></row>`),
+		"B2 was never calculated":    withSheet(`<sheetData><row r="2"><c r="B2"><f>A2+365</f><v/></c></row></sheetData>`),
 		"unexpected EOF":             withSheet(`<worksheet><sheetData><row><c><v>1</v></c></row>`),
 		"unpacks to more than 1 MiB": withSheet(strings.Repeat("<", testLimit+1)),
 	} {

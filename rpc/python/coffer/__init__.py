@@ -12,6 +12,7 @@ coffer.v1.messages. Amounts are ints in minor units. Times ("2026-05-31T12:00:00
 from ._async_client import AsyncClient
 from ._client import Client
 from ._error import CofferError
+from ._options import Region
 from ._webhook import verify_webhook
 
-__all__ = ["AsyncClient", "Client", "CofferError", "verify_webhook"]
+__all__ = ["AsyncClient", "Client", "CofferError", "Region", "verify_webhook"]

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any, Awaitable, Callable, cast
+from typing import Any, Awaitable, Callable, Mapping, cast
 
 from ._client import Json
 from ._codec import decode_amounts
-from ._options import Options
+from ._options import Options, Region
 from .v1 import async_services as services
 
 
@@ -19,11 +19,12 @@ class AsyncClient:
     """
 
     def __init__(self, base_url: str, *, token: str = "", plain_token: bool = False, tenant: str = "", max_attempts: int = 8,
-                 attempt_timeout: float = 5.0, deadline: float | None = None, sleep: Callable[[float], Awaitable[None]] = asyncio.sleep) -> None:
+                 attempt_timeout: float = 5.0, deadline: float | None = None, sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
+                 regions: Mapping[str, Region] | None = None) -> None:
         """See Client. Here, attempt_timeout bounds the whole of an attempt."""
         from ._async_transport import AsyncTransport  # imported here, so that the package works without aiohttp
 
-        options = Options(base_url, token, plain_token, tenant, max_attempts, attempt_timeout, deadline)
+        options = Options(base_url, token, plain_token, tenant, max_attempts, attempt_timeout, deadline, regions)
         self._transport: AsyncTransport = AsyncTransport(options, sleep)
         self.approvals: services.ApprovalService = services.ApprovalService(self._transport)
         self.budgets: services.BudgetService = services.BudgetService(self._transport)

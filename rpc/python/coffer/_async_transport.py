@@ -10,8 +10,9 @@ try:
 except ModuleNotFoundError as missing:
     raise ModuleNotFoundError("AsyncClient requires aiohttp: install it, or this package with the extra [asyncio]", name=missing.name) from missing
 
-from . import _keepalive
+from . import _keepalive, _regions
 from ._call import ENVELOPE, Answer, Call, StreamCall, UnaryCall
+from ._error import CofferError
 from ._options import Options
 
 _MAX_CONNECTIONS: int = 100  # further calls wait for one, within their attempt's timeout
@@ -24,11 +25,33 @@ class AsyncTransport:
 
     def __init__(self, options: Options, sleep: Callable[[float], Awaitable[None]]) -> None:
         self._options, self._sleep = options, sleep
+        self._regions: dict[str, AsyncTransport] = {name: AsyncTransport(other, sleep) for name, other in options.regions.items()}
         self._pool: aiohttp.ClientSession | None = None  # opened by the first call, because it needs a running loop
 
     async def unary(self, method: str, fields: Mapping[str, Any]) -> dict[str, Any]:
-        """Sends a call, retries it while that is safe and may help, and returns the response."""
+        """Sends a call, follows its redirects to known regions, and returns the response."""
+        home = self._regions.get(_regions.of_request(method, fields))
+        if home is not None:
+            return await home._send(UnaryCall(home._options, method, fields))
+
         call = UnaryCall(self._options, method, fields)
+        try:
+            response = await self._send(call)
+        except CofferError as error:
+            there = self._regions.get(_regions.of_error(error))
+            if there is None:
+                raise
+            return await there._send(UnaryCall(there._options, method, fields, call))
+
+        for redirect in _regions.of_response(method, fields, response):
+            there = self._regions.get(redirect.region)
+            if there is not None:
+                answer = await there._send(UnaryCall(there._options, method, redirect.fields, call))
+                response = redirect.merge(response, answer)
+        return response
+
+    async def _send(self, call: UnaryCall) -> dict[str, Any]:
+        """Sends a call to this server, and retries it while that is safe and may help."""
         while True:
             answer = await self._attempt(call)
             if answer.ok:
@@ -62,6 +85,8 @@ class AsyncTransport:
         pool, self._pool = self._pool, None
         if pool is not None:
             await pool.close()
+        for there in self._regions.values():
+            await there.close()
 
     async def _attempt(self, call: UnaryCall) -> Answer:
         try:

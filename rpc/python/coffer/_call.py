@@ -66,12 +66,15 @@ class Call:
 class UnaryCall(Call):
     """A call with one response, and the state of its attempts."""
 
-    def __init__(self, options: Options, method: str, fields: Mapping[str, Any]) -> None:
+    def __init__(self, options: Options, method: str, fields: Mapping[str, Any], first: UnaryCall | None = None) -> None:
+        """first is the call whose redirect this one follows. They share a deadline."""
         super().__init__(options, method, fields)
         #: The transport sets this as soon as the current attempt may reach the server.
         self.sent: bool = False
         self._is_command: bool = method not in READ_ONLY
         self._end: float = math.inf if options.deadline is None else monotonic() + options.deadline
+        if first is not None:
+            self._end = first._end
         self._attempts: int = 0
         self._lost: bool = False
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import time
-from typing import Any, Callable, Dict, cast
+from typing import Any, Callable, Dict, Mapping, cast
 
 from ._codec import decode_amounts
-from ._options import Options
+from ._options import Options, Region
 from ._transport import Transport
 from .v1 import services
 
@@ -21,14 +21,17 @@ class Client:
     """
 
     def __init__(self, base_url: str, *, token: str = "", plain_token: bool = False, tenant: str = "", max_attempts: int = 8,
-                 attempt_timeout: float = 5.0, deadline: float | None = None, sleep: Callable[[float], None] = time.sleep) -> None:
+                 attempt_timeout: float = 5.0, deadline: float | None = None, sleep: Callable[[float], None] = time.sleep,
+                 regions: Mapping[str, Region] | None = None) -> None:
         """The token is sent over http:// only to loopback addresses, unless plain_token is set because another layer
         encrypts the connection. tenant is optional if the token is for one tenant.
 
         attempt_timeout is how many seconds an attempt waits for a silent server. deadline is how many seconds a call may
         take in all, with its retries. It does not apply to streams.
+
+        regions lists the other regions by name. A call whose answer names one of them is sent there, with that region's token.
         """
-        options = Options(base_url, token, plain_token, tenant, max_attempts, attempt_timeout, deadline)
+        options = Options(base_url, token, plain_token, tenant, max_attempts, attempt_timeout, deadline, regions)
         self._transport: Transport = Transport(options, sleep)
         self.approvals: services.ApprovalService = services.ApprovalService(self._transport)
         self.budgets: services.BudgetService = services.BudgetService(self._transport)

@@ -35,6 +35,8 @@ class CofferError(Exception):
         self.approval_id: str = answer.get("approval_id", "")
         #: The base URL of the region where the order belongs (WRONG_REGION).
         self.address: str = answer.get("address", "")
+        #: The name of the other region that has the call's order, wallet or code.
+        self.region: str = answer.get("region", "")
         #: The limits that the command would exceed (LIMIT_REACHED). "left" and "max" are ints.
         self.limits: list[dict[str, Any]] = [{**u, "left": int(u["left"]), "max": int(u["max"])} for u in answer.get("limits", [])]
         #: For a call on a whole order, the reason of each benefit that was rejected, by benefit key.

@@ -4,13 +4,22 @@ from __future__ import annotations
 
 import math
 import re
+from typing import Mapping, NamedTuple
 from urllib.parse import SplitResult, urlsplit
+
+
+class Region(NamedTuple):
+    """Another region's address, and the token that it has issued."""
+
+    base_url: str
+    token: str = ""
 
 
 class Options:
     """The server's address, the headers of every request, and the bounds of a call."""
 
-    def __init__(self, base_url: str, token: str, plain_token: bool, tenant: str, max_attempts: int, attempt_timeout: float, deadline: float | None) -> None:
+    def __init__(self, base_url: str, token: str, plain_token: bool, tenant: str, max_attempts: int, attempt_timeout: float, deadline: float | None,
+                 regions: Mapping[str, Region] | None = None) -> None:
         self.url: SplitResult = _parse_url(base_url)
 
         local = re.fullmatch(r"localhost|127\.[\d.]+|::1", self.url.hostname or "")
@@ -28,6 +37,9 @@ class Options:
         self.max_attempts: int = max_attempts
         self.attempt_timeout: float = attempt_timeout
         self.deadline: float | None = deadline
+        self.regions: dict[str, Options] = {
+            name: Options(region.base_url, region.token, plain_token, tenant, max_attempts, attempt_timeout, deadline)
+            for name, region in (regions or {}).items()}
 
 
 def _parse_url(base_url: str) -> SplitResult:

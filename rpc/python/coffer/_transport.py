@@ -8,8 +8,9 @@ import struct
 import threading
 from typing import Any, Callable, Iterator, Mapping
 
-from . import _deadline, _keepalive
+from . import _deadline, _keepalive, _regions
 from ._call import ENVELOPE, Answer, Call, StreamCall, UnaryCall
+from ._error import CofferError
 from ._options import Options
 
 
@@ -18,11 +19,33 @@ class Transport:
 
     def __init__(self, options: Options, sleep: Callable[[float], None]) -> None:
         self._options, self._sleep = options, sleep
+        self._regions: dict[str, Transport] = {name: Transport(other, sleep) for name, other in options.regions.items()}
         self._thread: threading.local = threading.local()
 
     def unary(self, method: str, fields: Mapping[str, Any]) -> dict[str, Any]:
-        """Sends a call, retries it while that is safe and may help, and returns the response."""
+        """Sends a call, follows its redirects to known regions, and returns the response."""
+        home = self._regions.get(_regions.of_request(method, fields))
+        if home is not None:
+            return home._send(UnaryCall(home._options, method, fields))
+
         call = UnaryCall(self._options, method, fields)
+        try:
+            response = self._send(call)
+        except CofferError as error:
+            there = self._regions.get(_regions.of_error(error))
+            if there is None:
+                raise
+            return there._send(UnaryCall(there._options, method, fields, call))
+
+        for redirect in _regions.of_response(method, fields, response):
+            there = self._regions.get(redirect.region)
+            if there is not None:
+                answer = there._send(UnaryCall(there._options, method, redirect.fields, call))
+                response = redirect.merge(response, answer)
+        return response
+
+    def _send(self, call: UnaryCall) -> dict[str, Any]:
+        """Sends a call to this server, and retries it while that is safe and may help."""
         while True:
             answer = self._attempt(call)
             if answer.ok:
@@ -51,7 +74,12 @@ class Transport:
                 raise call.error(call.unanswered(cause)) from cause
 
     def close(self) -> None:
-        """Closes the calling thread's connection."""
+        """Closes the calling thread's connections."""
+        self._disconnect()
+        for there in self._regions.values():
+            there.close()
+
+    def _disconnect(self) -> None:
         if hasattr(self._thread, "connection"):
             self._thread.connection.close()
 
@@ -65,7 +93,7 @@ class Transport:
             with _post(connection, call) as response:
                 return call.parse(response.status, response.reason, response.read())
         except (OSError, http.client.HTTPException) as cause:
-            self.close()
+            self._disconnect()
             return call.unanswered(cause)
 
     def _connection(self, call: UnaryCall) -> http.client.HTTPConnection:

@@ -1,4 +1,4 @@
-import { type Client, createClient, type Interceptor } from "@connectrpc/connect";
+import { type Client, createClient, type Interceptor, type Transport } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 
 import { ApprovalService } from "../gen/coffer/v1/approval_pb.js";
@@ -21,6 +21,7 @@ import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
 import { SagaService } from "../gen/coffer/v1/saga_pb.js";
 import { areValid, invalidArgument } from "./arguments.js";
 import { withBatching } from "./batch.js";
+import { withRegions } from "./regions.js";
 import { type RetryOptions, withRetries } from "./retry.js";
 
 /** The server's address, the credentials and the retry options. */
@@ -35,6 +36,8 @@ export interface Options extends Partial<RetryOptions> {
   tenant?: string;
   /** Whether concurrent commands and checks of codes share requests. Defaults to true. */
   batching?: boolean;
+  /** The other regions, by name. A call whose answer names one of them is sent there, with that region's token. */
+  regions?: Record<string, { baseUrl: string; token?: string }>;
 }
 
 /**
@@ -63,8 +66,13 @@ export class Coffer {
   readonly sinks: Client<typeof SinkService>;
 
   constructor(options: Options) {
-    const base = createConnectTransport({ baseUrl: options.baseUrl, httpVersion: "1.1", interceptors: [credentials(options)] });
-    const transport = withRetries(options.batching === false ? base : withBatching(base), options);
+    const regions = new Map<string, Transport>();
+    for (const [name, { baseUrl, token = "" }] of Object.entries(options.regions ?? {})) {
+      regions.set(name, transportOf({ ...options, baseUrl, token }));
+    }
+
+    const own = transportOf(options);
+    const transport = regions.size > 0 ? withRegions(own, regions, options.deadlineMs) : own;
     this.approvals = createClient(ApprovalService, transport);
     this.budgets = createClient(BudgetService, transport);
     this.cases = createClient(CaseService, transport);
@@ -85,6 +93,12 @@ export class Coffer {
     this.sagas = createClient(SagaService, transport);
     this.sinks = createClient(SinkService, transport);
   }
+}
+
+/** Returns the transport to one server. */
+function transportOf(options: Options): Transport {
+  const base = createConnectTransport({ baseUrl: options.baseUrl, httpVersion: "1.1", interceptors: [credentials(options)] });
+  return withRetries(options.batching === false ? base : withBatching(base), options);
 }
 
 /** Returns an interceptor that adds the token and the tenant to each call. */

@@ -53,6 +53,11 @@ export class CofferError extends Error {
     return this.detail.address;
   }
 
+  /** The name of the other region that has the call's order, wallet or code. */
+  get region(): string {
+    return this.detail.region;
+  }
+
   /** The limits that the command would exceed (LIMIT_REACHED). */
   get limits(): LimitUsage[] {
     return this.detail.limits;

@@ -179,9 +179,10 @@ func moveMoney(c *cli.Context, budget, currency string, amountFlags cli.AmountFl
 }
 
 type budgetFreeze struct {
-	Budget         string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	cli.KeyFlag    `embed:""`
-	cli.DryRunFlag `embed:""`
+	Budget          string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	cli.KeyFlag     `embed:""`
+	cli.DryRunFlag  `embed:""`
+	cli.ConfirmFlag `embed:""`
 }
 
 // Help returns the extended help text.
@@ -202,14 +203,15 @@ func (b *budgetFreeze) Run(c *cli.Context) error {
 			return display.Preview(ctx, c, s, req)
 		}
 		res, err := s.FreezeBudget(ctx, req)
-		return printBudgetChange(c, s, b.KeyFlag, "frozen", res, err)
+		return b.CheckConfirmed(c, res.GetRegions(), printBudgetChange(c, s, b.KeyFlag, "frozen", res, err))
 	})
 }
 
 type budgetUnfreeze struct {
-	Budget         string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	cli.KeyFlag    `embed:""`
-	cli.DryRunFlag `embed:""`
+	Budget          string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	cli.KeyFlag     `embed:""`
+	cli.DryRunFlag  `embed:""`
+	cli.ConfirmFlag `embed:""`
 }
 
 // Help returns the extended help text.
@@ -223,14 +225,15 @@ func (b *budgetUnfreeze) Run(c *cli.Context) error {
 			return display.Preview(ctx, c, s, req)
 		}
 		res, err := s.UnfreezeBudget(ctx, req)
-		return printBudgetChange(c, s, b.KeyFlag, "open again", res, err)
+		return b.CheckConfirmed(c, res.GetRegions(), printBudgetChange(c, s, b.KeyFlag, "open again", res, err))
 	})
 }
 
 type budgetClose struct {
-	Budget         string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	cli.KeyFlag    `embed:""`
-	cli.DryRunFlag `embed:""`
+	Budget          string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	cli.KeyFlag     `embed:""`
+	cli.DryRunFlag  `embed:""`
+	cli.ConfirmFlag `embed:""`
 }
 
 // Help returns the extended help text.
@@ -256,7 +259,7 @@ func (b *budgetClose) Run(c *cli.Context) error {
 			c.Hintf("\n%s was available and stays in the budget; withdraw it with: coffer budget defund %s --minor %d\n",
 				terminal.Money(left, cur), b.Budget, left)
 		}
-		return err
+		return b.CheckConfirmed(c, res.GetRegions(), err)
 	})
 }
 

@@ -63,6 +63,7 @@ type limitCreate struct {
 	Fold        bool     `help:"Ignore case, surrounding white space and Unicode form when comparing attribute values."`
 	SkipMissing bool     `help:"Exempt orders that lack an attribute of --by, such as those of guests, instead of rejecting them."`
 	AlertAt     []uint32 `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT" range:"1 to 100"`
+	AllRegions  bool     `help:"Copy the limit to the other regions of each shared budget that lists it."`
 }
 
 // Help returns the extended help text.
@@ -119,16 +120,20 @@ func (l *limitCreate) Run(c *cli.Context) error {
 		return s.CreateLimit(ctx, &cofferv1.Limit{
 			Limit: l.Limit, Currency: l.Currency, By: l.By, Max: *maxValue, Per: per, TimeZone: l.TimeZone,
 			AnchorTime: cli.OptionalTime(anchor), Fold: l.Fold, SkipMissing: l.SkipMissing, PerCount: l.Every, AlertPercents: l.AlertAt,
+			AllRegions: l.AllRegions,
 		})
 	})
 	if err != nil {
 		return err
 	}
+	if l.AllRegions && !res.GetLimit().GetAllRegions() {
+		return cli.ErrNotCopied
+	}
 	return showLimit(c, res, res.GetLimit())
 }
 
 // changeLimit fetches a limit, passes it to buildUpdate, sends the resulting request and prints the response.
-func changeLimit(c *cli.Context, name string, buildUpdate func(*cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error)) error {
+func changeLimit(c *cli.Context, name string, confirm cli.ConfirmFlag, buildUpdate func(*cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error)) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		current, err := s.GetLimit(ctx, name)
 		if err != nil {
@@ -144,32 +149,38 @@ func changeLimit(c *cli.Context, name string, buildUpdate func(*cofferv1.Limit) 
 		}
 		err = showLimit(c, res, res.GetLimit())
 		printLimitConfirmations(c, res)
-		return err
+		return confirm.CheckConfirmed(c, res.GetRegions(), err)
 	})
 }
 
 type limitPause struct {
-	Limit string `arg:"" help:"Name of the limit."`
+	Limit           string `arg:"" help:"Name of the limit."`
+	cli.ConfirmFlag `embed:""`
 }
 
 // Help returns the extended help text.
 func (limitPause) Help() string { return "Example:\n  coffer limit pause once" }
 
 // Run executes "coffer limit pause".
-func (l *limitPause) Run(c *cli.Context) error { return setLimitPaused(c, l.Limit, true) }
+func (l *limitPause) Run(c *cli.Context) error {
+	return setLimitPaused(c, l.Limit, l.ConfirmFlag, true)
+}
 
 type limitResume struct {
-	Limit string `arg:"" help:"Name of the limit."`
+	Limit           string `arg:"" help:"Name of the limit."`
+	cli.ConfirmFlag `embed:""`
 }
 
 // Help returns the extended help text.
 func (limitResume) Help() string { return "Example:\n  coffer limit resume once" }
 
 // Run executes "coffer limit resume".
-func (l *limitResume) Run(c *cli.Context) error { return setLimitPaused(c, l.Limit, false) }
+func (l *limitResume) Run(c *cli.Context) error {
+	return setLimitPaused(c, l.Limit, l.ConfirmFlag, false)
+}
 
-func setLimitPaused(c *cli.Context, name string, paused bool) error {
-	return changeLimit(c, name, func(*cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error) {
+func setLimitPaused(c *cli.Context, name string, confirm cli.ConfirmFlag, paused bool) error {
+	return changeLimit(c, name, confirm, func(*cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error) {
 		return &cofferv1.UpdateLimitRequest{Limit: name, Paused: &paused}, nil
 	})
 }
@@ -261,6 +272,9 @@ func limitTable(c *cli.Context, limits []*cofferv1.Limit) {
 		state := cmp.Or(display.OffSchedule(c, l), "active")
 		if l.GetPaused() {
 			state = "paused"
+		}
+		if l.GetAllRegions() {
+			state += ", all regions"
 		}
 		if percents := l.GetAlertPercents(); len(percents) > 0 {
 			state += ", alerts at " + percentsText(percents)

@@ -22,6 +22,8 @@ type limitUpdate struct {
 	Ends     time.Time         `help:"When the limit or, with --for, the exception stops applying (RFC 3339)." placeholder:"TIME"`
 	AlertAt  []uint32          `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT" range:"1 to 100" xor:"alerts"`
 	NoAlerts bool              `help:"Remove the limit's alerts." xor:"alerts"`
+
+	cli.ConfirmFlag `embed:""`
 }
 
 // Help returns the extended help text.
@@ -63,7 +65,7 @@ func (l *limitUpdate) Check(given map[string]bool) error {
 // Run updates the limit. If the maximum was lowered, it explains the effect on existing usage.
 func (l *limitUpdate) Run(c *cli.Context) error {
 	lowered := false
-	err := changeLimit(c, l.Limit, func(current *cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error) {
+	err := changeLimit(c, l.Limit, l.ConfirmFlag, func(current *cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error) {
 		maxValue, err := l.value(current.GetCurrency())
 		if err != nil {
 			return nil, err

@@ -2,7 +2,6 @@ package budgetcmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
@@ -103,7 +102,8 @@ func (regionStatus) Help() string {
 	return `LAST SEEN is the time of the last contact with a region. The region keeps the share it had then,
 even while it is unreachable. The shares of all regions plus the funds in transit equal the
 budget's total funding. RATE PER HOUR extrapolates a region's spending over the last few
-minutes.
+minutes. The row "all" counts funds in transit as available. A second table has the regions'
+parts of each global limit, and of each code with a maximum.
 
 Examples:
   coffer region status
@@ -157,25 +157,6 @@ func sharedBudgets(ctx context.Context, s *cli.Server, selected string) (names [
 		if req.PageToken = res.GetNextPageToken(); req.PageToken == "" {
 			return names, nil
 		}
-	}
-}
-
-func printShares(c *cli.Context, name string, res *cofferv1.GetSharesResponse) {
-	cur := res.GetCurrency()
-	c.Printf("budget %s, funded with %s in all regions\n\n", name, terminal.Money(res.GetFundedMinor(), cur))
-	columns := []string{"share", "available", "held", "spent", "rate per hour"}
-	t := c.Table(append(append([]string{"region", "state"}, columns...), "last seen"), columns...)
-	for _, s := range res.GetShares() {
-		m, seen := s.GetBalances(), terminal.Timestamp(s.GetTime())
-		if s.GetRegion() == res.GetRegion() {
-			seen = "local"
-		}
-		t.Row(s.GetRegion(), terminal.Enum(s.GetState(), "BUDGET_STATE_"), terminal.Major(m.GetFundedMinor(), cur), terminal.Major(m.GetAvailableMinor(), cur),
-			terminal.Major(m.GetReservedMinor(), cur), terminal.Major(m.GetCommittedMinor()-m.GetReversedMinor(), cur), terminal.Major(s.GetSpentPerHourMinor(), cur), seen)
-	}
-	t.Print()
-	for _, transfer := range res.GetInTransit() {
-		c.Printf("%s in transit from %s to %s\n", terminal.Money(transfer.GetAmountMinor(), cur), transfer.GetFromRegion(), transfer.GetToRegion())
 	}
 }
 
@@ -245,38 +226,5 @@ func (r *regionDrain) Run(c *cli.Context) error {
 		} else {
 			c.Hintf("region %s no longer receives funds; check its remaining share with \"coffer region status\", or revert with --undo\n", r.Region)
 		}
-	})
-}
-
-type regionRecover struct {
-	Budget string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	Region string `arg:"" help:"The lost region."`
-	Yes    bool   `help:"Confirm that the region has permanently stopped accepting orders."`
-}
-
-// Help returns the extended help text.
-func (regionRecover) Help() string {
-	return `Adds the lost region's last known available funds, and any funds in transit to it, to this
-region's share. Use this only for a drained region that accepts no more orders: anything it
-spends afterwards is spent twice. If the region comes back, it gives up the funds
-automatically. To write the funds off, withdraw them afterwards (coffer budget defund).
-
-Example:
-  coffer region recover SPRING us --yes`
-}
-
-// Run executes "coffer region recover".
-func (r *regionRecover) Run(c *cli.Context) error {
-	if !r.Yes {
-		return cli.Usage(errors.New("a region that still accepts orders would spend the money again; if it is permanently lost, confirm with --yes"))
-	}
-	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		res, err := s.RecoverShare(ctx, r.Budget, r.Region)
-		if err != nil {
-			return s.ExplainError(err)
-		}
-		return c.Show(res, func() {
-			printBudgetResult(c, fmt.Sprintf("took over %s of region %s", terminal.Money(res.GetAmountMinor(), res.GetBudget().GetCurrency()), r.Region), res.GetBudget(), false)
-		})
 	})
 }

@@ -18,7 +18,7 @@ type walletStatement struct {
 	Cutoff        time.Time `help:"End of the period, RFC 3339 (default: now)." placeholder:"TIME"`
 	Newest        bool      `help:"List the newest entries or days first instead of the oldest." aliases:"newest-first"`
 	ByJob         bool      `help:"Show one line per job with its net cost, and no holds, as for a customer."`
-	ByDay         bool      `help:"Show one line per day with what was spent, refunded and funded."`
+	ByDay         bool      `help:"Show one line per active day with what was spent, refunded and funded, and what expired."`
 	TimeZone      string    `help:"Time zone of the days (default: UTC)." placeholder:"Asia/Seoul"`
 	TotalBy       string    `help:"Show what was spent in the period for each value of this attribute." placeholder:"ATTRIBUTE"`
 	Archive       bool      `help:"Also list archived entries. --newest, --by-day and --total-by always cover them."`
@@ -61,6 +61,7 @@ func (w *walletStatement) Run(c *cli.Context) error {
 		return w.showTotals(c, req)
 	}
 
+	req.IncludeExpired = w.ByDay
 	res, err := readStatement(c, req)
 	if err != nil {
 		return err
@@ -85,7 +86,7 @@ func (w *walletStatement) printRows(c *cli.Context, res *cofferv1.StatementRespo
 	columns := []string{"time", "what", "job", "amount", "balance", "entry", "cause", "grants", "attributes"}
 	hideFrom, hideTo := 0, 0
 	if w.ByJob { // a row stands for several entries
-		hideFrom, hideTo = slices.Index(columns, "entry"), slices.Index(columns, "grants")
+		hideFrom, hideTo = slices.Index(columns, "entry"), slices.Index(columns, "cause")
 	}
 	t := c.Table(slices.Delete(columns, hideFrom, hideTo), "amount", "balance", "entry")
 	row := func(cells ...any) { t.Row(slices.Delete(cells, hideFrom, hideTo)...) }
@@ -102,8 +103,13 @@ func (w *walletStatement) printRows(c *cli.Context, res *cofferv1.StatementRespo
 
 	row(top...)
 	for _, r := range res.GetRows() {
+		cause := r.GetCause()
+		if w.ByJob && r.GetJobId() != "" { // that of only one of its entries
+			cause = ""
+		}
+
 		row(terminal.Timestamp(r.GetTime()), rowName(r), r.GetJobId(), signed(r.GetAmountMinor(), cur), terminal.Major(r.GetBalanceMinor(), cur),
-			r.GetEntrySeq(), r.GetCause(), sharesText(r.GetGrants(), cur), display.AttributesText(r.GetAttributes()))
+			r.GetEntrySeq(), cause, sharesText(r.GetGrants(), cur), display.AttributesText(r.GetAttributes()))
 	}
 	if res.GetNextPageToken() == "" {
 		row(bottom...)
@@ -136,10 +142,15 @@ func signed(amount int64, currency string) string {
 
 func printDays(c *cli.Context, res *cofferv1.StatementResponse) {
 	cur := res.GetCurrency()
-	t := c.Table([]string{"day", "spent", "refunded", "funded", "balance"}, "spent", "refunded", "funded", "balance")
+	t := c.Table([]string{"day", "spent", "refunded", "funded", "expired", "balance"}, "spent", "refunded", "funded", "expired", "balance")
 	for _, d := range res.GetDays() {
+		idle := d.GetSpentMinor() == 0 && d.GetRefundedMinor() == 0 && d.GetFundedMinor() == 0 && d.GetExpiredMinor() == 0
+		if idle {
+			continue
+		}
+
 		t.Row(d.GetDate(), terminal.Major(d.GetSpentMinor(), cur), terminal.Major(d.GetRefundedMinor(), cur),
-			signed(d.GetFundedMinor(), cur), terminal.Major(d.GetBalanceMinor(), cur))
+			signed(d.GetFundedMinor(), cur), terminal.Major(d.GetExpiredMinor(), cur), terminal.Major(d.GetBalanceMinor(), cur))
 	}
 	t.Print()
 }

@@ -15,13 +15,17 @@ type walletVoid struct {
 	KeepSpent   bool   `help:"Remove only the unspent credits." xor:"spent"`
 	Amount      string `help:"Take back only this much of the unspent credits, in major units." type:"decimal" placeholder:"30" range:"more than 0"`
 	IntoDebt    bool   `help:"Let --amount reach expired credits too, and then spent ones, which become a debt." xor:"spent"`
+	UpTo        bool   `help:"With --into-debt, take what is left if that is less than --amount."`
 	changeFlags `embed:""`
 }
 
-// Check requires --amount for --into-debt.
+// Check requires --amount for --into-debt, and that for --up-to.
 func (walletVoid) Check(given map[string]bool) error {
 	if given["into-debt"] && !given["amount"] {
 		return errors.New("--into-debt requires --amount")
+	}
+	if given["up-to"] && !given["into-debt"] {
+		return errors.New("--up-to requires --into-debt")
 	}
 	return nil
 }
@@ -57,7 +61,8 @@ func (w *walletVoid) Run(c *cli.Context) error {
 		}
 
 		req := &cofferv1.VoidGrantRequest{
-			Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, KeepSpent: w.KeepSpent, AmountMinor: amount, IntoDebt: w.IntoDebt,
+			Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, KeepSpent: w.KeepSpent,
+			AmountMinor: amount, IntoDebt: w.IntoDebt, UpTo: w.UpTo,
 		}
 		return sendChange(ctx, c, s, &w.changeFlags, s.VoidGrant, req, func(res *cofferv1.VoidGrantResponse) string {
 			currency := res.GetWallet().GetCurrency()
@@ -95,7 +100,16 @@ type walletUndoVoid struct {
 	Wallet      string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
 	Grant       string `arg:"" help:"The grant that was voided."`
 	Amount      string `help:"Give back this much of what partial voids have taken, in major units." type:"decimal" placeholder:"30" range:"more than 0"`
+	UpTo        bool   `help:"Give back what they have taken if that is less than --amount."`
 	changeFlags `embed:""`
+}
+
+// Check requires --amount for --up-to.
+func (walletUndoVoid) Check(given map[string]bool) error {
+	if given["up-to"] && !given["amount"] {
+		return errors.New("--up-to requires --amount")
+	}
+	return nil
 }
 
 // Help returns the extended help text.
@@ -117,7 +131,7 @@ func (w *walletUndoVoid) Run(c *cli.Context) error {
 			return err
 		}
 
-		req := &cofferv1.UndoVoidRequest{Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, AmountMinor: amount}
+		req := &cofferv1.UndoVoidRequest{Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, AmountMinor: amount, UpTo: w.UpTo}
 		return sendChange(ctx, c, s, &w.changeFlags, s.UndoVoid, req, func(res *cofferv1.UndoVoidResponse) string {
 			currency := res.GetWallet().GetCurrency()
 			heading := "void of grant " + w.Grant + " undone, " + terminal.Money(res.GetRestoredMinor(), currency) + " restored"

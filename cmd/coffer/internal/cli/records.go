@@ -26,6 +26,7 @@ type ListFlags struct {
 	IgnoreColumn []string          `help:"Leave out this column; repeatable." placeholder:"NAME" sep:"none"`
 	NoHeader     bool              `help:"The file has no header. Its columns are named 1, 2 and so on."`
 	Encoding     string            `help:"Character set of a file that is neither UTF-8 nor UTF-16, such as windows-1252, gbk or shift_jis." placeholder:"NAME"`
+	Sheet        string            `help:"Sheet of a workbook (default: the only visible one with data)." placeholder:"NAME"`
 	KeepIDs      bool              `help:"Take IDs as they are written, even 1.23457E+17, NULL or Total." name:"keep-ids"`
 	LowerEmails  bool              `help:"Convert customers' e-mail addresses to lower case."`
 	DryRun       bool              `help:"Show the columns, the totals and all problems without writing anything."`
@@ -70,7 +71,7 @@ func (f *RecordFlags) Options(kind importer.Kind, n NumberFlags) (opt importer.O
 
 // WithFile opens the named file, names the columns that it ignores, and calls use.
 func (f *ListFlags) WithFile(c *Context, name string, opt importer.Options, use func(*importer.File) error) error {
-	path, remove, err := table.Spool(name)
+	path, remove, err := table.Format{Sheet: f.Sheet}.Spool(name)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
@@ -229,14 +230,19 @@ func (c *Context) printComparison(r *importer.Report) {
 	}
 }
 
+// NoteWarnings prints the warnings about a file.
+func (c *Context) NoteWarnings(warnings []string) {
+	for _, warning := range warnings {
+		c.Notef("warning: %s\n", warning)
+	}
+}
+
 // NoteRows names the rows that an import skips, and warns of addresses that a checkout may write differently.
 func (c *Context) NoteRows(r *importer.Report) {
 	for _, reason := range slices.Sorted(maps.Keys(r.Skipped)) {
 		c.Notef("skipped rows: %d (%s)\n", r.Skipped[reason], reason)
 	}
-	for _, warning := range r.Warnings {
-		c.Notef("warning: %s\n", warning)
-	}
+	c.NoteWarnings(r.Warnings)
 	for _, debt := range r.Overdrawn {
 		c.Notef("warning: wallet %s, because more than its new balance is held or spent here; a balance that has ended counts as 0\n", debt)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
@@ -79,6 +80,9 @@ type codeCreate struct {
 	Key       string `help:"Idempotency key of a generated code (default: a random key)." placeholder:"KEY"`
 	termFlags `embed:""`
 
+	AllRegions      bool `help:"Copy the shared code to the other regions of its budget. --uses is then their total."`
+	cli.ConfirmFlag `embed:""`
+
 	generate bool // no code was given, so the server generates one; set by Check
 }
 
@@ -90,6 +94,7 @@ other terms, the text of an ended or revoked shared code makes a new code with n
 
 Examples:
   coffer code create SPRING SAVE20 --uses 500 --per-customer 1
+  coffer code create SPRING WORLD --uses 500 --per-customer 1 --all-regions
   coffer code create SPRING --customer c-17 --valid-for 30d --key apology-17
   coffer code create card-81 --pattern 'GIFT-####-####-####' --key card-81`
 }
@@ -97,6 +102,7 @@ Examples:
 // Run executes "coffer code create".
 func (l *codeCreate) Run(c *cli.Context) error {
 	req := &cofferv1.CreateCodeRequest{Budget: l.Budget, Code: l.Code, Pattern: l.Pattern, IdempotencyKey: l.Key, Customer: l.Customer, Terms: l.terms()}
+	req.AllRegions = l.AllRegions
 	if l.generate {
 		req.IdempotencyKey = idOrRandom(c, "--key", l.Key)
 	}
@@ -114,12 +120,21 @@ func (l *codeCreate) Run(c *cli.Context) error {
 	if hasOwnEnd && res.GetCoupon().GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD {
 		c.Notef("warning: only the code ends, and its credits stay a liability; coffer card sell ends both\n")
 	}
-	return showCoupon(c, res, err)
+	if err == nil && l.AllRegions && !res.GetCoupon().GetAllRegions() {
+		return cli.ErrNotCopied
+	}
+	if problem := res.GetProblem(); problem != "" {
+		c.Notef("warning: %s\n", problem)
+	}
+	return showSharedChange(c, l.ConfirmFlag, res, err)
 }
 
 // Check rejects --pattern and --key if a code is specified. An empty <code> counts as specified: it often comes
 // from an unset shell variable, and must not silently generate a random code.
 func (l *codeCreate) Check(given map[string]bool) error {
+	if l.RequireConfirmed && !l.AllRegions {
+		return errors.New("--require-confirmed needs --all-regions; without it, the code stays in this region")
+	}
 	if l.generate = !given["<code>"]; !l.generate && (given["pattern"] || given["key"]) {
 		return errors.New("--pattern and --key apply only to a generated code; leave out <code>")
 	}
@@ -187,6 +202,8 @@ func (l *codeGet) Run(c *cli.Context) error {
 type codeRevoke struct {
 	codeArg `embed:""`
 	Reason  string `help:"Why the code is revoked." placeholder:"TEXT"`
+
+	cli.ConfirmFlag `embed:""`
 }
 
 // Help returns the extended help text.
@@ -209,9 +226,22 @@ func (l *codeRevoke) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.RevokeCodeResponse, error) {
 		return s.RevokeCode(ctx, &cofferv1.RevokeCodeRequest{CodeId: id, Code: text, Reason: l.Reason})
 	})
+	return showSharedChange(c, l.ConfirmFlag, res, err)
+}
+
+// sharedChange is the response to a change of a code that may reach other regions.
+type sharedChange interface {
+	proto.Message
+	GetCoupon() *cofferv1.Coupon
+	GetRegions() *cofferv1.RegionConfirmations
+}
+
+// showSharedChange prints a code, and the regions that have confirmed its change.
+func showSharedChange(c *cli.Context, confirm cli.ConfirmFlag, res sharedChange, err error) error {
 	if err := showCoupon(c, res, err); err != nil {
 		return err
 	}
+
 	display.PrintConfirmations(c, res.GetRegions())
-	return nil
+	return confirm.CheckConfirmed(c, res.GetRegions(), nil)
 }

@@ -132,6 +132,7 @@ func showCoupon(c *cli.Context, res interface {
 			{"starts", terminal.Timestamp(m.GetTerms().GetStartTime())},
 			{"expires", terminal.Timestamp(m.GetExpireTime())},
 			{"payload", m.GetTerms().GetPayload()},
+			{"regions", regionsOf(m)},
 			{"batch", m.GetBatchId()},
 			{"reused by", m.GetSuccessorId()},
 		} {
@@ -285,4 +286,12 @@ func (l *codeUsage) Run(c *cli.Context) error {
 			c.Notef("older uses of unique codes are still being counted\n")
 		}
 	})
+}
+
+// regionsOf describes a code for all regions, whose counts are those of one.
+func regionsOf(m *cofferv1.Coupon) string {
+	if !m.GetAllRegions() {
+		return ""
+	}
+	return "all; the uses above are this region's (coffer region status)"
 }

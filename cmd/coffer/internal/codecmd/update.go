@@ -7,14 +7,13 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 type codeUpdate struct {
-	codeArg     `embed:""`
+	changedCode `embed:""`
 	Uses        *int64    `help:"Maximum uses, including those so far." placeholder:"N" range:"0 or more" xor:"uses"`
 	Unlimited   bool      `help:"Allow any number of uses." xor:"uses"`
 	PerCustomer *int64    `help:"Maximum uses by one customer; without --customer, 0 removes it." placeholder:"N" range:"0 or more"`
@@ -69,26 +68,28 @@ func (l *codeUpdate) Check(given map[string]bool) error {
 			return fmt.Errorf("--%s cannot apply to one customer; leave out --customer to change the code for everyone", flag)
 		}
 	}
-	if *l == (codeUpdate{codeArg: l.codeArg}) {
+	if *l == (codeUpdate{changedCode: l.changedCode}) {
 		return errors.New("nothing to change; pass --uses, --ends or --payload, for example")
 	}
 	return nil
 }
 
-func (a codeArg) update(c *cli.Context, req *cofferv1.UpdateCodeRequest) error {
+// changedCode identifies the code to change.
+type changedCode struct {
+	codeArg         `embed:""`
+	cli.ConfirmFlag `embed:""`
+}
+
+func (a changedCode) update(c *cli.Context, req *cofferv1.UpdateCodeRequest) error {
 	req.CodeId, req.Code = a.idOrText()
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.UpdateCodeResponse, error) {
 		return s.UpdateCode(ctx, req)
 	})
-	if err := showCoupon(c, res, err); err != nil {
-		return err
-	}
-	display.PrintConfirmations(c, res.GetRegions())
-	return nil
+	return showSharedChange(c, a.ConfirmFlag, res, err)
 }
 
 type codePause struct {
-	codeArg `embed:""`
+	changedCode `embed:""`
 }
 
 // Help returns the extended help text.
@@ -105,7 +106,7 @@ func (l *codePause) Run(c *cli.Context) error {
 }
 
 type codeResume struct {
-	codeArg `embed:""`
+	changedCode `embed:""`
 }
 
 // Help returns the extended help text.

@@ -6,6 +6,13 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
+// warnOfRegion tells the user that a command has succeeded in the wrong region. region may be empty.
+func warnOfRegion(c *cli.Context, region string) {
+	if region != "" {
+		c.Notef("warning: region %s has this order, so nothing has changed there; send the command to that region\n", region)
+	}
+}
+
 // Order prints the result of a command on a whole order.
 func Order(c *cli.Context, o *cofferv1.Order) error {
 	if o.GetRefund() != nil {
@@ -14,6 +21,8 @@ func Order(c *cli.Context, o *cofferv1.Order) error {
 	if o.GetNote() != "" {
 		c.Notef("warning: %s\n", o.GetNote())
 	}
+	warnOfRegion(c, o.GetRegion())
+
 	return c.Show(o, func() {
 		if o.GetReplayed() {
 			c.Printf("already done; this is the order's current state\n\n")

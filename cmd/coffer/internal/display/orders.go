@@ -22,6 +22,8 @@ func JobOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.
 		}
 		return s.ExplainError(err)
 	}
+	warnOfRegion(c, o.GetRegion())
+
 	return c.Show(o, func() {
 		switch {
 		case o.GetReplayed():
@@ -83,6 +85,8 @@ func printExpired(c *cli.Context, o *cofferv1.Outcome, currency string) {
 
 // Outcome prints the outcome of an order command.
 func Outcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Outcome) error {
+	warnOfRegion(c, o.GetRegion())
+
 	return c.Show(o, func() {
 		switch {
 		case o.GetSkipped():

@@ -16,6 +16,7 @@ import (
 type formatFlags struct {
 	Currency     string `help:"Currency of all amounts, if the file has no currency column." placeholder:"BRL"`
 	Encoding     string `help:"Character set of a file that is neither UTF-8 nor UTF-16, such as windows-1252, gbk or shift_jis." placeholder:"NAME"`
+	Sheet        string `help:"Sheet of a workbook (default: the only visible one with data)." placeholder:"NAME"`
 	DecimalComma bool   `help:"Amounts use a decimal comma: 1.355,90 (default: detected from the file)." xor:"decimal"`
 	DecimalPoint bool   `help:"Amounts have a decimal point: 1,355.90." xor:"decimal"`
 	KeepIDs      bool   `help:"Accept IDs that look damaged by a spreadsheet, such as 1.23457E+17." name:"keep-ids"`
@@ -23,7 +24,7 @@ type formatFlags struct {
 
 // override replaces a layout's dialect, currency and decimal-comma settings with the values of the flags.
 func (f *formatFlags) override(d *ingest.Dialect, currency *string, decimalComma *bool) {
-	d.Encoding, d.KeepIDs = f.Encoding, f.KeepIDs
+	d.Encoding, d.KeepIDs, d.Sheet = f.Encoding, f.KeepIDs, f.Sheet
 	if f.Currency != "" {
 		*currency = f.Currency
 	}

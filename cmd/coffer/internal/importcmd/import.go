@@ -138,6 +138,9 @@ func (m *Import) Run(c *cli.Context) error {
 	if err != nil && !imp.Sent() {
 		return fmt.Errorf("import %s: %w; nothing was sent", m.File, err)
 	}
+	if err == nil {
+		c.NoteWarnings(src.Warnings())
+	}
 	sum := imp.Summary(err != nil)
 	if m.DryRun {
 		sum.DryRun, sum.Columns = true, src.Mapping()

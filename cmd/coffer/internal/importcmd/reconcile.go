@@ -148,7 +148,7 @@ func (r *Reconcile) Run(c *cli.Context) error {
 	if r.Orders != "" {
 		heap.SaveMemory()
 		var remove func()
-		if file.Path, remove, err = table.Spool(r.Orders); err == nil {
+		if file.Path, remove, err = (table.Format{Sheet: r.Sheet}).Spool(r.Orders); err == nil {
 			defer remove()
 			fileSum, err = file.Read(io.Discard, nil)
 		}
@@ -157,6 +157,7 @@ func (r *Reconcile) Run(c *cli.Context) error {
 			return fmt.Errorf("order file %s: %w; nothing was compared", r.Orders, err)
 		}
 		c.NoteColumns(file.Mapping, false)
+		c.NoteWarnings(file.Warnings)
 	}
 	s, err := c.Dial(client.WithAttemptTimeout(c.Timeout))
 	if err != nil {

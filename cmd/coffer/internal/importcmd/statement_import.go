@@ -131,7 +131,7 @@ func (p *statementImport) Run(c *cli.Context) error {
 	}
 	notBooked := func(err error) error { return fmt.Errorf("statement %s: %w; nothing was booked", p.File, err) }
 	var remove func()
-	if file.Path, remove, err = table.Spool(p.File); err != nil {
+	if file.Path, remove, err = (table.Format{Sheet: p.Sheet}).Spool(p.File); err != nil {
 		return notBooked(err)
 	}
 	defer remove()
@@ -151,6 +151,7 @@ func (p *statementImport) Run(c *cli.Context) error {
 		return notBooked(err)
 	}
 	c.NoteColumns(fileSum.Columns, p.DryRun)
+	c.NoteWarnings(fileSum.Warnings)
 	s, err := c.Dial()
 	if err != nil {
 		return err

@@ -2,9 +2,6 @@ package ordercmd
 
 import (
 	"context"
-	"time"
-
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
@@ -14,11 +11,8 @@ import (
 )
 
 type jobExtend struct {
-	jobArgs             `embed:""`
-	TTL                 time.Duration `help:"New time to live, counted from now." required:"" name:"ttl" placeholder:"30m" range:"1ms to 9600h"`
-	Operation           string        `help:"Operation ID that distinguishes a hold's extensions. Each ID extends once." placeholder:"ID"`
-	cli.CorrelationFlag `embed:""`
-	cli.DryRunFlag      `embed:""`
+	jobArgs     `embed:""`
+	extendFlags `embed:""`
 }
 
 // Help returns the extended help text.
@@ -35,21 +29,13 @@ Example:
 
 // Run executes "coffer job extend".
 func (j *jobExtend) Run(c *cli.Context) error {
-	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		req := &cofferv1.ExtendRequest{
-			OrderId: j.Job, BenefitKey: ledger.JobBenefit, Attempt: j.Attempt, Ttl: durationpb.New(j.TTL),
-			OperationId: j.Operation, CorrelationId: j.Correlation,
-		}
-		if j.DryRun {
-			return display.Preview(ctx, c, s, req)
-		}
+	hold := benefitArgs{Order: j.Job, Benefit: ledger.JobBenefit, Attempt: j.Attempt}
 
-		o, err := s.Extend(ctx, req)
-		op := repeatableOp{"extension", "operation", j.Operation}
-		op.warnIfReplayed(c, o)
-		if err == nil && !c.JSON {
-			c.Printf("the hold lasts until %s\n\n", terminal.Timestamp(o.GetExpireTime()))
+	return j.extend(c, hold, func(ctx context.Context, s *cli.Server, res *cofferv1.Outcome, err error) error {
+		// A replay has the first response, whose time may have passed.
+		if err == nil && !c.JSON && !res.GetReplayed() {
+			c.Printf("the hold lasts until %s\n\n", terminal.Timestamp(res.GetExpireTime()))
 		}
-		return op.explainConflict(display.JobOutcome(ctx, c, s, o, err))
+		return display.JobOutcome(ctx, c, s, res, err)
 	})
 }

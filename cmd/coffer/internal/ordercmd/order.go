@@ -266,11 +266,8 @@ func (o *orderCommit) Run(c *cli.Context) error {
 }
 
 type orderExtend struct {
-	benefitArgs         `embed:""`
-	TTL                 time.Duration `help:"New time to live, counted from now." required:"" name:"ttl" placeholder:"30m" range:"1ms to 9600h"`
-	Operation           string        `help:"Operation ID that distinguishes a hold's extensions. Each ID extends once." placeholder:"ID"`
-	cli.CorrelationFlag `embed:""`
-	cli.DryRunFlag      `embed:""`
+	benefitArgs `embed:""`
+	extendFlags `embed:""`
 }
 
 // Help returns the extended help text.
@@ -287,21 +284,13 @@ Example:
 
 // Run executes "coffer order extend".
 func (o *orderExtend) Run(c *cli.Context) error {
-	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		req := &cofferv1.ExtendRequest{
-			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, Ttl: durationpb.New(o.TTL),
-			OperationId: o.Operation, CorrelationId: o.Correlation,
-		}
-		if o.DryRun {
-			return display.Preview(ctx, c, s, req)
-		}
-		res, err := s.Extend(ctx, req)
-		op := repeatableOp{"extension", "operation", o.Operation}
+	return o.extend(c, o.benefitArgs, func(ctx context.Context, s *cli.Server, res *cofferv1.Outcome, err error) error {
 		if err != nil {
-			return op.explainConflict(explainOrderError(ctx, s, o.benefitArgs, err))
+			return explainOrderError(ctx, s, o.benefitArgs, err)
 		}
-		op.warnIfReplayed(c, res)
-		if until := res.GetTime().AsTime().Add(o.TTL); !c.JSON && res.GetExpireTime().AsTime().After(until) {
+
+		until := res.GetTime().AsTime().Add(o.TTL)
+		if !c.JSON && res.GetExpireTime().AsTime().After(until) {
 			c.Printf("the hold already lasts longer than %s and is never shortened\n", terminal.Duration(o.TTL))
 		}
 		return display.Outcome(ctx, c, s, res)

@@ -38,7 +38,6 @@ var errorDetails = map[ledger.Code]string{
 		"would have blocked it.",
 	ledger.Unavailable: "The policy `SKIP_BENEFIT` replaces this error only for a `Reserve` that names its budget, " +
 		"and never for `HoldOrder`.",
-	ledger.WrongRegion: "Commits and refunds in the wrong region are rejected too. A release there succeeds " +
-		"without effect, and the real hold returns when it expires. A unique code is unknown outside its region, " +
-		"unless the order's `home` names that region.",
+	ledger.WrongRegion: "The error's `region` and `address` say where to send the call, and the " +
+		"[clients can follow](../operate/misdirected.md). A paid commit is recorded even so, and opens a case unless its region spends it.",
 }

@@ -3,6 +3,7 @@ package reportcmd
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
@@ -15,6 +16,7 @@ import (
 type Report struct {
 	scopeFlags `embed:""`
 	By         string `help:"Group the rows by: ${enum} (default: budget)." enum:"budget,funder,origin" default:"budget" placeholder:"GROUP"`
+	AllRegions bool   `help:"Add every region's share of the shared budgets, and their totals with the funds in transit."`
 
 	cli.ServerFlags `embed:""`
 }
@@ -32,6 +34,8 @@ budget's. A later quote with other funders moves an order's shares in its own mo
 --by origin splits wallets into bought credits, free credits and overdrafts.
 Expired credits count as outstanding until they are written off. A wallet counts as a gift
 card, also in earlier months, once it has a code.
+
+Without --all-regions, a shared budget has only this region's share.
 
 A report is normally read from sums. If it has to replay the ledger it can take minutes, so
 --timeout has no default here.
@@ -57,7 +61,9 @@ func (r *Report) Run(c *cli.Context) error {
 	ctx, cancel := c.LongCallContext()
 	defer cancel()
 	stopStatus := c.ShowStatus(func(context.Context) string { return "reading the report" })
-	res, err := s.GetReportWith(ctx, &cofferv1.GetReportRequest{Scope: scope, Shares: r.By == "funder", Origins: r.By == "origin"})
+	res, err := s.GetReportWith(ctx, &cofferv1.GetReportRequest{
+		Scope: scope, Shares: r.By == "funder", Origins: r.By == "origin", AllRegions: r.AllRegions,
+	})
 	stopStatus()
 	if err != nil {
 		return s.ExplainError(err)
@@ -84,11 +90,29 @@ func (r *Report) Run(c *cli.Context) error {
 		}
 		printSplit(c, "share of", res.GetShares())
 		printSplit(c, "origin", res.GetOrigins())
-		if len(res.GetFunders())+len(res.GetShares()) == 0 {
+		printAllRegions(c, res)
+		if len(res.GetFunders())+len(res.GetShares())+len(res.GetAllRegions()) == 0 {
 			c.Printf("no balances or changes in this period\n")
 		}
 		c.Printf("months in %s, cutoff %s\n", res.GetTimeZone(), res.GetCutoffTime().AsTime().Format(time.RFC3339Nano))
 	})
+}
+
+// printAllRegions prints the shares of all regions, each month's total after them, and the regions that are missing.
+func printAllRegions(c *cli.Context, res *cofferv1.GetReportResponse) {
+	rows := slices.Concat(res.GetRegions(), res.GetAllRegions())
+	slices.SortStableFunc(rows, func(a, b *cofferv1.ReportRow) int {
+		return cmp.Or(cmp.Compare(a.GetBudget(), b.GetBudget()), cmp.Compare(a.GetMonth(), b.GetMonth()))
+	})
+	if len(rows) > 0 {
+		printRows(c, []string{"shared budget", "region"}, rows, []string{"reserved", "in transit"}, func(m *cofferv1.ReportRow) ([]any, []int64) {
+			return []any{m.GetBudget(), cmp.Or(m.GetRegion(), "all")}, []int64{m.GetReservedMinor(), m.GetInTransitMinor()}
+		})
+	}
+
+	for _, name := range res.GetMissingRegions() {
+		c.Printf("region %s did not report, so the totals lack its shares (coffer region list)\n", name)
+	}
 }
 
 // printSplit prints the spending of funders or of origins, if there is any row.

@@ -173,10 +173,11 @@ type seenFlag struct {
 }
 
 type approvalApprove struct {
-	approvalArg    `embed:""`
-	seenFlag       `embed:""`
-	Reason         string `help:"Reason, stored with the request." placeholder:"TEXT"`
-	cli.DryRunFlag `embed:""`
+	approvalArg     `embed:""`
+	seenFlag        `embed:""`
+	Reason          string `help:"Reason, stored with the request." placeholder:"TEXT"`
+	cli.DryRunFlag  `embed:""`
+	cli.ConfirmFlag `embed:""`
 }
 
 // Help returns the extended help text.
@@ -214,7 +215,7 @@ func (a *approvalApprove) Run(c *cli.Context) error {
 	}
 	err = showApproval(c, res, res.GetApproval())
 	display.PrintConfirmations(c, res.GetRegions())
-	return err
+	return a.CheckConfirmed(c, res.GetRegions(), err)
 }
 
 type approvalReject struct {

@@ -96,10 +96,11 @@ func (s *State) extend(e Event) (extended bool) {
 }
 
 // extendCard is rule 8 for a wallet's lots, whose expired credits return. Those that last longer keep their end, unless
-// all do.
+// all do and none is void.
 func (s *State) extendCard(e Event) bool {
 	var all, shorter []*Lot
 	hasTopUp := false
+	hasVoid := slices.ContainsFunc(s.Lots, func(l Lot) bool { return l.Owner == e.Wallet && l.Voided })
 	for i := range s.Lots {
 		switch l := &s.Lots[i]; {
 		case l.Owner != e.Wallet:
@@ -118,7 +119,7 @@ func (s *State) extendCard(e Event) bool {
 	if len(shorter) == 0 && hasTopUp && e.Ends != Never {
 		return false
 	}
-	if len(shorter) == 0 {
+	if len(shorter) == 0 && !hasVoid {
 		shorter = all
 	}
 
@@ -127,5 +128,5 @@ func (s *State) extendCard(e Event) bool {
 		l.Unspent += l.Expired
 		l.Expired = 0
 	}
-	return len(shorter) > 0
+	return len(all) > 0
 }

@@ -104,7 +104,7 @@ func (s *State) voidIntoDebt(e Event) bool {
 		s.collect(l, &l.Part, part)
 		missing -= part
 	}
-	return missing == 0 && !s.lot(e.Lot).Voided
+	return missing == 0 && !s.lot(e.Lot).Collected
 }
 
 // undoVoid is rule 9 for a whole void.

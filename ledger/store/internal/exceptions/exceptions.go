@@ -59,8 +59,9 @@ func Await(read kv.Value) (*ledger.Exception, error) {
 	return schema.DecodeException(raw)
 }
 
-// Put stores the limit next and its exceptions. old is the limit as [Load] left it, or nil for a new one.
-func Put(tx kv.Tx, keys *schema.Keys, old, next *ledger.Limit) error {
+// Put stores the limit next and its exceptions. old is the limit as [Load] left it, or nil for a new one. r
+// reads from tx, and lets the calls for several limits overlap.
+func Put(tx kv.Tx, r kv.Reader, keys *schema.Keys, old, next *ledger.Limit) error {
 	definition := Definition(next)
 	if next.ExceptionRows {
 		var stored []kv.KeyValue
@@ -70,7 +71,7 @@ func Put(tx kv.Tx, keys *schema.Keys, old, next *ledger.Limit) error {
 
 		// A limit that loses its last exception must stop costing its commands a read.
 		if len(stored) > 0 && len(next.Exceptions) == 0 {
-			all, _, err := tx.Range(keys.Exceptions(next.Tenant, next.Name).All(), kv.RangeOptions{Limit: len(stored) + 1}).Wait()
+			all, _, err := r.Range(keys.Exceptions(next.Tenant, next.Name).All(), kv.RangeOptions{Limit: len(stored) + 1}).Wait()
 			if err != nil {
 				return err
 			}

@@ -75,7 +75,7 @@ func (s *Desk) AdmitBenefit(c *ledger.Command, v *ledger.View, d *ledger.Decisio
 	}
 	outcome := &d.Result.Outcome
 	amount := outcome.Amount
-	if c.Op == ledger.OpReclaimCharge && d.Entry != nil { // its outcome omits a settlement that it collects
+	if c.Op == ledger.OpReclaimCharge && d.Entry != nil { // it may collect several settlements, one at a time
 		amount = max(-d.Entry.Delta.Available, v.Row.Attempt(c.Attempt).Owed())
 	}
 	return s.admit(c, v.Budget, approvalVersion(v.Row, d), amount, cumulativeAmount(c, v.Row, outcome), 0)

@@ -33,7 +33,7 @@ func StartCards(tx kv.Tx, d *db.DB, now time.Time, newCodes map[ledger.BudgetID]
 	if len(newCodes) == 0 {
 		return nil
 	}
-	if raised, err := d.AtLeast(tx, schema.Format6).Wait(); !raised {
+	if raised, err := d.AtLeast(tx, schema.Format6).Wait(); err != nil || !raised {
 		return err
 	}
 
@@ -57,8 +57,11 @@ func (s *Store) readCardStart(r kv.Reader, id ledger.BudgetID, newCodes int, now
 	bucket := ledger.BucketID{Budget: id}
 	budgetRow, bucketRow, cutoffRow := r.Get(s.keys.Budget(id)), r.Get(s.keys.Bucket(bucket)), r.Get(s.keys.TenantCutoff(id.Tenant))
 	codes, _, err := r.Range(s.keys.CodesOf(id, coupon.GiftCard).All(), kv.RangeOptions{Limit: newCodes + 1}).Wait()
-	if hadCode := len(codes) > newCodes; err != nil || hadCode {
+	if err != nil {
 		return nil, err
+	}
+	if hadCode := len(codes) > newCodes; hadCode {
+		return nil, nil
 	}
 
 	b, err := views.AwaitBudget(budgetRow, id)

@@ -19,18 +19,26 @@ func (s *Store) Lifetime(ctx context.Context, wallet ledger.BudgetID) (*report.F
 	var summed cursor
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 		cursorRow := r.Get(s.key(subCursors).Bucket(id))
-		if head, err = awaitBucket(r.Get(s.keys.Bucket(id)), id); err != nil {
+		head, err = awaitBucket(r.Get(s.keys.Bucket(id)), id)
+		if err != nil {
+			return err
+		}
+		raw, _, err := cursorRow.Wait()
+		if err != nil {
 			return err
 		}
 
-		raw, _, err := cursorRow.Wait()
-		if c, missing := decodeCursor(id, raw); missing == nil {
+		// Without a readable cursor, all entries are read.
+		if c, unreadable := decodeCursor(id, raw); unreadable == nil {
 			summed = *c
 		}
-		return err
+		return nil
 	})
-	if err != nil || int64(head.Seq)-summed.seq > maxLifetimeLag {
+	if err != nil {
 		return nil, err
+	}
+	if lag := int64(head.Seq) - summed.seq; lag > maxLifetimeLag {
+		return nil, nil
 	}
 
 	sum := summed.totals[expired]

@@ -676,7 +676,7 @@ func (x *Budget) GetVersion() uint64 {
 }
 
 // BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given funded
-// total.
+// total. A shared budget has them for this region's share, and for all regions together.
 type BudgetAlerts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Alert when this percentage of the funds is spent or held. 0 disables the alert.
@@ -2722,7 +2722,10 @@ type GetSharesRequest struct {
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
 	// If set, the server fetches this region's changes before it responds, instead of waiting for its next poll. Requires
 	// the region or operator role.
-	SyncRegion    string `protobuf:"bytes,2,opt,name=sync_region,json=syncRegion,proto3" json:"sync_region,omitempty"`
+	SyncRegion string `protobuf:"bytes,2,opt,name=sync_region,json=syncRegion,proto3" json:"sync_region,omitempty"`
+	// If set, the response has the serving region's share at each of these times, which must be in ascending order and in
+	// the past. Requires the region or operator role.
+	CutoffTimes   []*timestamppb.Timestamp `protobuf:"bytes,3,rep,name=cutoff_times,json=cutoffTimes,proto3" json:"cutoff_times,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2771,15 +2774,29 @@ func (x *GetSharesRequest) GetSyncRegion() string {
 	return ""
 }
 
+func (x *GetSharesRequest) GetCutoffTimes() []*timestamppb.Timestamp {
+	if x != nil {
+		return x.CutoffTimes
+	}
+	return nil
+}
+
 type GetSharesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The region that served the request.
 	Region   string `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
 	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The total funding across regions: the funds of all shares plus the amounts in transit.
-	FundedMinor   int64             `protobuf:"varint,3,opt,name=funded_minor,json=fundedMinor,proto3" json:"funded_minor,omitempty"`
-	Shares        []*Share          `protobuf:"bytes,4,rep,name=shares,proto3" json:"shares,omitempty"`
-	InTransit     []*MoneyInTransit `protobuf:"bytes,5,rep,name=in_transit,json=inTransit,proto3" json:"in_transit,omitempty"`
+	FundedMinor int64             `protobuf:"varint,3,opt,name=funded_minor,json=fundedMinor,proto3" json:"funded_minor,omitempty"`
+	Shares      []*Share          `protobuf:"bytes,4,rep,name=shares,proto3" json:"shares,omitempty"`
+	InTransit   []*MoneyInTransit `protobuf:"bytes,5,rep,name=in_transit,json=inTransit,proto3" json:"in_transit,omitempty"`
+	// The balances of all regions together. Amounts in transit count as available.
+	Total *Balances `protobuf:"bytes,6,opt,name=total,proto3" json:"total,omitempty"`
+	// The regions that do not respond. The totals have their last reported shares, if any.
+	MissingRegions []string `protobuf:"bytes,7,rep,name=missing_regions,json=missingRegions,proto3" json:"missing_regions,omitempty"`
+	// The serving region's share at each of the request's cutoff_times, with only its balances and its amounts sent and
+	// received.
+	History       []*Share `protobuf:"bytes,8,rep,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2849,6 +2866,27 @@ func (x *GetSharesResponse) GetInTransit() []*MoneyInTransit {
 	return nil
 }
 
+func (x *GetSharesResponse) GetTotal() *Balances {
+	if x != nil {
+		return x.Total
+	}
+	return nil
+}
+
+func (x *GetSharesResponse) GetMissingRegions() []string {
+	if x != nil {
+		return x.MissingRegions
+	}
+	return nil
+}
+
+func (x *GetSharesResponse) GetHistory() []*Share {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
 // Share is one region's part of a shared budget.
 type Share struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -2870,7 +2908,11 @@ type Share struct {
 	// The changes to the budget and its limits that apply to all regions. Set only for the serving region.
 	Settings []*SharedSetting `protobuf:"bytes,10,rep,name=settings,proto3" json:"settings,omitempty"`
 	// The budget's shared coupon codes. Set only for the serving region.
-	Codes         *SharedCodes `protobuf:"bytes,11,opt,name=codes,proto3" json:"codes,omitempty"`
+	Codes *SharedCodes `protobuf:"bytes,11,opt,name=codes,proto3" json:"codes,omitempty"`
+	// The orders that the share could not pay for. Set only for the serving region, from store format 6 on.
+	Demand *ShareDemand `protobuf:"bytes,12,opt,name=demand,proto3" json:"demand,omitempty"`
+	// The budget's shared codes and limits. Set only for the serving region.
+	Definitions   *ShareDefinitions `protobuf:"bytes,13,opt,name=definitions,proto3" json:"definitions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2982,6 +3024,337 @@ func (x *Share) GetCodes() *SharedCodes {
 	return nil
 }
 
+func (x *Share) GetDemand() *ShareDemand {
+	if x != nil {
+		return x.Demand
+	}
+	return nil
+}
+
+func (x *Share) GetDefinitions() *ShareDefinitions {
+	if x != nil {
+		return x.Definitions
+	}
+	return nil
+}
+
+// ShareDemand lists the orders that a region has refused in the last five minutes because its part was too small.
+type ShareDemand struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Refusals      []*RefusedAmount       `protobuf:"bytes,1,rep,name=refusals,proto3" json:"refusals,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShareDemand) Reset() {
+	*x = ShareDemand{}
+	mi := &file_coffer_v1_budget_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShareDemand) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShareDemand) ProtoMessage() {}
+
+func (x *ShareDemand) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_budget_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShareDemand.ProtoReflect.Descriptor instead.
+func (*ShareDemand) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *ShareDemand) GetRefusals() []*RefusedAmount {
+	if x != nil {
+		return x.Refusals
+	}
+	return nil
+}
+
+type RefusedAmount struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What the order needed, in uses or minor units.
+	Amount int64 `protobuf:"varint,1,opt,name=amount,proto3" json:"amount,omitempty"`
+	// Set if the order would take less.
+	UpTo bool `protobuf:"varint,2,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
+	// When the order was last refused.
+	Time          *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RefusedAmount) Reset() {
+	*x = RefusedAmount{}
+	mi := &file_coffer_v1_budget_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RefusedAmount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RefusedAmount) ProtoMessage() {}
+
+func (x *RefusedAmount) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_budget_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RefusedAmount.ProtoReflect.Descriptor instead.
+func (*RefusedAmount) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *RefusedAmount) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *RefusedAmount) GetUpTo() bool {
+	if x != nil {
+		return x.UpTo
+	}
+	return false
+}
+
+func (x *RefusedAmount) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+// ShareDefinitions lets regions copy and compare their codes and limits.
+type ShareDefinitions struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The shared codes that have not ended.
+	Codes []*CodeDefinition `protobuf:"bytes,1,rep,name=codes,proto3" json:"codes,omitempty"`
+	// The limits that the budget lists. Only one that is to be copied has its exceptions.
+	Limits []*Limit `protobuf:"bytes,2,rep,name=limits,proto3" json:"limits,omitempty"`
+	// The number of approvals that the region requires to change a code or limit.
+	Approvals     uint32 `protobuf:"varint,3,opt,name=approvals,proto3" json:"approvals,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShareDefinitions) Reset() {
+	*x = ShareDefinitions{}
+	mi := &file_coffer_v1_budget_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShareDefinitions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShareDefinitions) ProtoMessage() {}
+
+func (x *ShareDefinitions) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_budget_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShareDefinitions.ProtoReflect.Descriptor instead.
+func (*ShareDefinitions) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *ShareDefinitions) GetCodes() []*CodeDefinition {
+	if x != nil {
+		return x.Codes
+	}
+	return nil
+}
+
+func (x *ShareDefinitions) GetLimits() []*Limit {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+func (x *ShareDefinitions) GetApprovals() uint32 {
+	if x != nil {
+		return x.Approvals
+	}
+	return 0
+}
+
+// CodeDefinition has the terms of a shared code in one region; see CodeTerms.
+type CodeDefinition struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The code as created.
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// The region's part of the maximum, or -1 for unlimited.
+	Uses            int64                  `protobuf:"varint,2,opt,name=uses,proto3" json:"uses,omitempty"`
+	UsesPerCustomer int64                  `protobuf:"varint,3,opt,name=uses_per_customer,json=usesPerCustomer,proto3" json:"uses_per_customer,omitempty"`
+	StartTime       *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	EndTime         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	Notice          *durationpb.Duration   `protobuf:"bytes,6,opt,name=notice,proto3" json:"notice,omitempty"`
+	Events          bool                   `protobuf:"varint,7,opt,name=events,proto3" json:"events,omitempty"`
+	Fold            bool                   `protobuf:"varint,8,opt,name=fold,proto3" json:"fold,omitempty"`
+	Paused          bool                   `protobuf:"varint,9,opt,name=paused,proto3" json:"paused,omitempty"`
+	// Set only for a code that is to be copied. The hash is always set.
+	Payload     string `protobuf:"bytes,10,opt,name=payload,proto3" json:"payload,omitempty"`
+	PayloadHash uint64 `protobuf:"fixed64,11,opt,name=payload_hash,json=payloadHash,proto3" json:"payload_hash,omitempty"`
+	// As in Coupon.
+	AllRegions    bool `protobuf:"varint,12,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
+	Copied        bool `protobuf:"varint,13,opt,name=copied,proto3" json:"copied,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CodeDefinition) Reset() {
+	*x = CodeDefinition{}
+	mi := &file_coffer_v1_budget_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CodeDefinition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CodeDefinition) ProtoMessage() {}
+
+func (x *CodeDefinition) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_budget_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CodeDefinition.ProtoReflect.Descriptor instead.
+func (*CodeDefinition) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *CodeDefinition) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *CodeDefinition) GetUses() int64 {
+	if x != nil {
+		return x.Uses
+	}
+	return 0
+}
+
+func (x *CodeDefinition) GetUsesPerCustomer() int64 {
+	if x != nil {
+		return x.UsesPerCustomer
+	}
+	return 0
+}
+
+func (x *CodeDefinition) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *CodeDefinition) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
+func (x *CodeDefinition) GetNotice() *durationpb.Duration {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
+func (x *CodeDefinition) GetEvents() bool {
+	if x != nil {
+		return x.Events
+	}
+	return false
+}
+
+func (x *CodeDefinition) GetFold() bool {
+	if x != nil {
+		return x.Fold
+	}
+	return false
+}
+
+func (x *CodeDefinition) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+func (x *CodeDefinition) GetPayload() string {
+	if x != nil {
+		return x.Payload
+	}
+	return ""
+}
+
+func (x *CodeDefinition) GetPayloadHash() uint64 {
+	if x != nil {
+		return x.PayloadHash
+	}
+	return 0
+}
+
+func (x *CodeDefinition) GetAllRegions() bool {
+	if x != nil {
+		return x.AllRegions
+	}
+	return false
+}
+
+func (x *CodeDefinition) GetCopied() bool {
+	if x != nil {
+		return x.Copied
+	}
+	return false
+}
+
 // SharedCodes lists a region's shared coupon codes of one budget, in canonical form and without the expired ones. A
 // region revokes each of its codes that another region lists as revoked.
 type SharedCodes struct {
@@ -2997,7 +3370,7 @@ type SharedCodes struct {
 
 func (x *SharedCodes) Reset() {
 	*x = SharedCodes{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[39]
+	mi := &file_coffer_v1_budget_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3009,7 +3382,7 @@ func (x *SharedCodes) String() string {
 func (*SharedCodes) ProtoMessage() {}
 
 func (x *SharedCodes) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[39]
+	mi := &file_coffer_v1_budget_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3022,7 +3395,7 @@ func (x *SharedCodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedCodes.ProtoReflect.Descriptor instead.
 func (*SharedCodes) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SharedCodes) GetUsable() []string {
@@ -3079,7 +3452,7 @@ type SharedSetting struct {
 
 func (x *SharedSetting) Reset() {
 	*x = SharedSetting{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[40]
+	mi := &file_coffer_v1_budget_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3091,7 +3464,7 @@ func (x *SharedSetting) String() string {
 func (*SharedSetting) ProtoMessage() {}
 
 func (x *SharedSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[40]
+	mi := &file_coffer_v1_budget_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3104,7 +3477,7 @@ func (x *SharedSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedSetting.ProtoReflect.Descriptor instead.
 func (*SharedSetting) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SharedSetting) GetLimit() string {
@@ -3172,15 +3545,19 @@ type LimitShare struct {
 	Max  int64 `protobuf:"varint,2,opt,name=max,proto3" json:"max,omitempty"`
 	Left int64 `protobuf:"varint,3,opt,name=left,proto3" json:"left,omitempty"`
 	// The cumulative allowance given to and received from other regions, by region.
-	Given         map[string]int64 `protobuf:"bytes,4,rep,name=given,proto3" json:"given,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	Got           map[string]int64 `protobuf:"bytes,5,rep,name=got,proto3" json:"got,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Given map[string]int64 `protobuf:"bytes,4,rep,name=given,proto3" json:"given,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Got   map[string]int64 `protobuf:"bytes,5,rep,name=got,proto3" json:"got,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The region's hourly usage over the last few minutes, and the orders that its part could not admit. Both are set
+	// only for the serving region, from store format 6 on.
+	UsedPerHour   int64        `protobuf:"varint,6,opt,name=used_per_hour,json=usedPerHour,proto3" json:"used_per_hour,omitempty"`
+	Demand        *ShareDemand `protobuf:"bytes,7,opt,name=demand,proto3" json:"demand,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LimitShare) Reset() {
 	*x = LimitShare{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[41]
+	mi := &file_coffer_v1_budget_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3192,7 +3569,7 @@ func (x *LimitShare) String() string {
 func (*LimitShare) ProtoMessage() {}
 
 func (x *LimitShare) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[41]
+	mi := &file_coffer_v1_budget_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3205,7 +3582,7 @@ func (x *LimitShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitShare.ProtoReflect.Descriptor instead.
 func (*LimitShare) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *LimitShare) GetLimit() string {
@@ -3243,6 +3620,20 @@ func (x *LimitShare) GetGot() map[string]int64 {
 	return nil
 }
 
+func (x *LimitShare) GetUsedPerHour() int64 {
+	if x != nil {
+		return x.UsedPerHour
+	}
+	return 0
+}
+
+func (x *LimitShare) GetDemand() *ShareDemand {
+	if x != nil {
+		return x.Demand
+	}
+	return nil
+}
+
 type MoneyInTransit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	FromRegion    string                 `protobuf:"bytes,1,opt,name=from_region,json=fromRegion,proto3" json:"from_region,omitempty"`
@@ -3254,7 +3645,7 @@ type MoneyInTransit struct {
 
 func (x *MoneyInTransit) Reset() {
 	*x = MoneyInTransit{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[42]
+	mi := &file_coffer_v1_budget_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3266,7 +3657,7 @@ func (x *MoneyInTransit) String() string {
 func (*MoneyInTransit) ProtoMessage() {}
 
 func (x *MoneyInTransit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[42]
+	mi := &file_coffer_v1_budget_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3279,7 +3670,7 @@ func (x *MoneyInTransit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyInTransit.ProtoReflect.Descriptor instead.
 func (*MoneyInTransit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *MoneyInTransit) GetFromRegion() string {
@@ -3316,7 +3707,7 @@ type SendShareRequest struct {
 
 func (x *SendShareRequest) Reset() {
 	*x = SendShareRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[43]
+	mi := &file_coffer_v1_budget_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3328,7 +3719,7 @@ func (x *SendShareRequest) String() string {
 func (*SendShareRequest) ProtoMessage() {}
 
 func (x *SendShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[43]
+	mi := &file_coffer_v1_budget_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3341,7 +3732,7 @@ func (x *SendShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendShareRequest.ProtoReflect.Descriptor instead.
 func (*SendShareRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SendShareRequest) GetBudget() string {
@@ -3385,7 +3776,7 @@ type SendShareResponse struct {
 
 func (x *SendShareResponse) Reset() {
 	*x = SendShareResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[44]
+	mi := &file_coffer_v1_budget_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3397,7 +3788,7 @@ func (x *SendShareResponse) String() string {
 func (*SendShareResponse) ProtoMessage() {}
 
 func (x *SendShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[44]
+	mi := &file_coffer_v1_budget_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3410,7 +3801,7 @@ func (x *SendShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendShareResponse.ProtoReflect.Descriptor instead.
 func (*SendShareResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SendShareResponse) GetBudget() *Budget {
@@ -3448,7 +3839,7 @@ type ReceiveShareRequest struct {
 
 func (x *ReceiveShareRequest) Reset() {
 	*x = ReceiveShareRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[45]
+	mi := &file_coffer_v1_budget_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3460,7 +3851,7 @@ func (x *ReceiveShareRequest) String() string {
 func (*ReceiveShareRequest) ProtoMessage() {}
 
 func (x *ReceiveShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[45]
+	mi := &file_coffer_v1_budget_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3473,7 +3864,7 @@ func (x *ReceiveShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveShareRequest.ProtoReflect.Descriptor instead.
 func (*ReceiveShareRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReceiveShareRequest) GetBudget() string {
@@ -3527,7 +3918,7 @@ type ReceiveShareResponse struct {
 
 func (x *ReceiveShareResponse) Reset() {
 	*x = ReceiveShareResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[46]
+	mi := &file_coffer_v1_budget_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3539,7 +3930,7 @@ func (x *ReceiveShareResponse) String() string {
 func (*ReceiveShareResponse) ProtoMessage() {}
 
 func (x *ReceiveShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[46]
+	mi := &file_coffer_v1_budget_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3552,7 +3943,7 @@ func (x *ReceiveShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveShareResponse.ProtoReflect.Descriptor instead.
 func (*ReceiveShareResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReceiveShareResponse) GetReplayed() bool {
@@ -3566,14 +3957,17 @@ type RecoverShareRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
 	// The lost region.
-	FromRegion    string `protobuf:"bytes,2,opt,name=from_region,json=fromRegion,proto3" json:"from_region,omitempty"`
+	FromRegion string `protobuf:"bytes,2,opt,name=from_region,json=fromRegion,proto3" json:"from_region,omitempty"`
+	// If true, also takes the funds of the region's open holds, and the rest of its parts of codes and global limits.
+	// Those parts stay behind if changing a limit would require the caller to get approval.
+	All           bool `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecoverShareRequest) Reset() {
 	*x = RecoverShareRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[47]
+	mi := &file_coffer_v1_budget_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3585,7 +3979,7 @@ func (x *RecoverShareRequest) String() string {
 func (*RecoverShareRequest) ProtoMessage() {}
 
 func (x *RecoverShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[47]
+	mi := &file_coffer_v1_budget_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3598,7 +3992,7 @@ func (x *RecoverShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverShareRequest.ProtoReflect.Descriptor instead.
 func (*RecoverShareRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RecoverShareRequest) GetBudget() string {
@@ -3615,17 +4009,28 @@ func (x *RecoverShareRequest) GetFromRegion() string {
 	return ""
 }
 
+func (x *RecoverShareRequest) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
 type RecoverShareResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Budget        *Budget                `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	AmountMinor   int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Budget      *Budget                `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
+	AmountMinor int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// The funds that stay behind in the lost region's open holds.
+	HeldMinor int64 `protobuf:"varint,3,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
+	// What the lost region had left of each code and global limit.
+	Limits        []*RecoveredLimit `protobuf:"bytes,4,rep,name=limits,proto3" json:"limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecoverShareResponse) Reset() {
 	*x = RecoverShareResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[48]
+	mi := &file_coffer_v1_budget_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3637,7 +4042,7 @@ func (x *RecoverShareResponse) String() string {
 func (*RecoverShareResponse) ProtoMessage() {}
 
 func (x *RecoverShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[48]
+	mi := &file_coffer_v1_budget_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3650,7 +4055,7 @@ func (x *RecoverShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverShareResponse.ProtoReflect.Descriptor instead.
 func (*RecoverShareResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RecoverShareResponse) GetBudget() *Budget {
@@ -3667,11 +4072,88 @@ func (x *RecoverShareResponse) GetAmountMinor() int64 {
 	return 0
 }
 
+func (x *RecoverShareResponse) GetHeldMinor() int64 {
+	if x != nil {
+		return x.HeldMinor
+	}
+	return 0
+}
+
+func (x *RecoverShareResponse) GetLimits() []*RecoveredLimit {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+type RecoveredLimit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of a limit, or "code," and a code.
+	Limit string `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
+	// In uses or minor units.
+	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	// False if the amount stays behind.
+	Taken         bool `protobuf:"varint,3,opt,name=taken,proto3" json:"taken,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecoveredLimit) Reset() {
+	*x = RecoveredLimit{}
+	mi := &file_coffer_v1_budget_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecoveredLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecoveredLimit) ProtoMessage() {}
+
+func (x *RecoveredLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_budget_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecoveredLimit.ProtoReflect.Descriptor instead.
+func (*RecoveredLimit) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *RecoveredLimit) GetLimit() string {
+	if x != nil {
+		return x.Limit
+	}
+	return ""
+}
+
+func (x *RecoveredLimit) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *RecoveredLimit) GetTaken() bool {
+	if x != nil {
+		return x.Taken
+	}
+	return false
+}
+
 var File_coffer_v1_budget_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\n" +
-	"\x16coffer/v1/budget.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"^\n" +
+	"\x16coffer/v1/budget.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/limit.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"^\n" +
 	"\n" +
 	"OverCommit\x12$\n" +
 	"\apercent\x18\x01 \x01(\x05B\n" +
@@ -3871,19 +4353,23 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\x06points\x18\x02 \x03(\v2\x18.coffer.v1.SpendingPointR\x06points\"p\n" +
 	"\rSpendingPoint\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12/\n" +
-	"\bbalances\x18\x02 \x01(\v2\x13.coffer.v1.BalancesR\bbalances\"`\n" +
+	"\bbalances\x18\x02 \x01(\v2\x13.coffer.v1.BalancesR\bbalances\"\xa9\x01\n" +
 	"\x10GetSharesRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12(\n" +
 	"\vsync_region\x18\x02 \x01(\tB\a\xbaH\x04r\x02( R\n" +
-	"syncRegion\"\xce\x01\n" +
+	"syncRegion\x12G\n" +
+	"\fcutoff_times\x18\x03 \x03(\v2\x1a.google.protobuf.TimestampB\b\xbaH\x05\x92\x01\x02\x10yR\vcutoffTimes\"\xce\x02\n" +
 	"\x11GetSharesResponse\x12\x16\n" +
 	"\x06region\x18\x01 \x01(\tR\x06region\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12!\n" +
 	"\ffunded_minor\x18\x03 \x01(\x03R\vfundedMinor\x12(\n" +
 	"\x06shares\x18\x04 \x03(\v2\x10.coffer.v1.ShareR\x06shares\x128\n" +
 	"\n" +
-	"in_transit\x18\x05 \x03(\v2\x19.coffer.v1.MoneyInTransitR\tinTransit\"\x98\x05\n" +
+	"in_transit\x18\x05 \x03(\v2\x19.coffer.v1.MoneyInTransitR\tinTransit\x12)\n" +
+	"\x05total\x18\x06 \x01(\v2\x13.coffer.v1.BalancesR\x05total\x12'\n" +
+	"\x0fmissing_regions\x18\a \x03(\tR\x0emissingRegions\x12*\n" +
+	"\ahistory\x18\b \x03(\v2\x10.coffer.v1.ShareR\ahistory\"\x87\x06\n" +
 	"\x05Share\x12\x16\n" +
 	"\x06region\x18\x01 \x01(\tR\x06region\x12,\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x16.coffer.v1.BudgetStateR\x05state\x12/\n" +
@@ -3897,13 +4383,42 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\x06limits\x18\t \x03(\v2\x15.coffer.v1.LimitShareR\x06limits\x124\n" +
 	"\bsettings\x18\n" +
 	" \x03(\v2\x18.coffer.v1.SharedSettingR\bsettings\x12,\n" +
-	"\x05codes\x18\v \x01(\v2\x16.coffer.v1.SharedCodesR\x05codes\x1a<\n" +
+	"\x05codes\x18\v \x01(\v2\x16.coffer.v1.SharedCodesR\x05codes\x12.\n" +
+	"\x06demand\x18\f \x01(\v2\x16.coffer.v1.ShareDemandR\x06demand\x12=\n" +
+	"\vdefinitions\x18\r \x01(\v2\x1b.coffer.v1.ShareDefinitionsR\vdefinitions\x1a<\n" +
 	"\x0eSentMinorEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a@\n" +
 	"\x12ReceivedMinorEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"s\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"C\n" +
+	"\vShareDemand\x124\n" +
+	"\brefusals\x18\x01 \x03(\v2\x18.coffer.v1.RefusedAmountR\brefusals\"l\n" +
+	"\rRefusedAmount\x12\x16\n" +
+	"\x06amount\x18\x01 \x01(\x03R\x06amount\x12\x13\n" +
+	"\x05up_to\x18\x02 \x01(\bR\x04upTo\x12.\n" +
+	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\x8b\x01\n" +
+	"\x10ShareDefinitions\x12/\n" +
+	"\x05codes\x18\x01 \x03(\v2\x19.coffer.v1.CodeDefinitionR\x05codes\x12(\n" +
+	"\x06limits\x18\x02 \x03(\v2\x10.coffer.v1.LimitR\x06limits\x12\x1c\n" +
+	"\tapprovals\x18\x03 \x01(\rR\tapprovals\"\xc3\x03\n" +
+	"\x0eCodeDefinition\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
+	"\x04uses\x18\x02 \x01(\x03R\x04uses\x12*\n" +
+	"\x11uses_per_customer\x18\x03 \x01(\x03R\x0fusesPerCustomer\x129\n" +
+	"\n" +
+	"start_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
+	"\bend_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x121\n" +
+	"\x06notice\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x06notice\x12\x16\n" +
+	"\x06events\x18\a \x01(\bR\x06events\x12\x12\n" +
+	"\x04fold\x18\b \x01(\bR\x04fold\x12\x16\n" +
+	"\x06paused\x18\t \x01(\bR\x06paused\x12\x18\n" +
+	"\apayload\x18\n" +
+	" \x01(\tR\apayload\x12!\n" +
+	"\fpayload_hash\x18\v \x01(\x06R\vpayloadHash\x12\x1f\n" +
+	"\vall_regions\x18\f \x01(\bR\n" +
+	"allRegions\x12\x16\n" +
+	"\x06copied\x18\r \x01(\bR\x06copied\"s\n" +
 	"\vSharedCodes\x12\x16\n" +
 	"\x06usable\x18\x01 \x03(\tR\x06usable\x12\x18\n" +
 	"\arevoked\x18\x02 \x03(\tR\arevoked\x12\x18\n" +
@@ -3922,14 +4437,16 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\bend_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa4\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf8\x02\n" +
 	"\n" +
 	"LimitShare\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x10\n" +
 	"\x03max\x18\x02 \x01(\x03R\x03max\x12\x12\n" +
 	"\x04left\x18\x03 \x01(\x03R\x04left\x126\n" +
 	"\x05given\x18\x04 \x03(\v2 .coffer.v1.LimitShare.GivenEntryR\x05given\x120\n" +
-	"\x03got\x18\x05 \x03(\v2\x1e.coffer.v1.LimitShare.GotEntryR\x03got\x1a8\n" +
+	"\x03got\x18\x05 \x03(\v2\x1e.coffer.v1.LimitShare.GotEntryR\x03got\x12\"\n" +
+	"\rused_per_hour\x18\x06 \x01(\x03R\vusedPerHour\x12.\n" +
+	"\x06demand\x18\a \x01(\v2\x16.coffer.v1.ShareDemandR\x06demand\x1a8\n" +
 	"\n" +
 	"GivenEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -3963,15 +4480,23 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\x0fidempotency_key\x18\x06 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\"2\n" +
 	"\x14ReceiveShareResponse\x12\x1a\n" +
-	"\breplayed\x18\x01 \x01(\bR\breplayed\"e\n" +
+	"\breplayed\x18\x01 \x01(\bR\breplayed\"w\n" +
 	"\x13RecoverShareRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12*\n" +
 	"\vfrom_region\x18\x02 \x01(\tB\t\xbaH\x06r\x04\x10\x01( R\n" +
-	"fromRegion\"d\n" +
+	"fromRegion\x12\x10\n" +
+	"\x03all\x18\x03 \x01(\bR\x03all\"\xb6\x01\n" +
 	"\x14RecoverShareResponse\x12)\n" +
 	"\x06budget\x18\x01 \x01(\v2\x11.coffer.v1.BudgetR\x06budget\x12!\n" +
-	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor*t\n" +
+	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x1d\n" +
+	"\n" +
+	"held_minor\x18\x03 \x01(\x03R\theldMinor\x121\n" +
+	"\x06limits\x18\x04 \x03(\v2\x19.coffer.v1.RecoveredLimitR\x06limits\"T\n" +
+	"\x0eRecoveredLimit\x12\x14\n" +
+	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x14\n" +
+	"\x05taken\x18\x03 \x01(\bR\x05taken*t\n" +
 	"\vBudgetState\x12\x1c\n" +
 	"\x18BUDGET_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11BUDGET_STATE_OPEN\x10\x01\x12\x17\n" +
@@ -4036,7 +4561,7 @@ func file_coffer_v1_budget_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_budget_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_coffer_v1_budget_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_coffer_v1_budget_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_coffer_v1_budget_proto_goTypes = []any{
 	(BudgetState)(0),                  // 0: coffer.v1.BudgetState
 	(LateCommit)(0),                   // 1: coffer.v1.LateCommit
@@ -4083,48 +4608,54 @@ var file_coffer_v1_budget_proto_goTypes = []any{
 	(*GetSharesRequest)(nil),          // 42: coffer.v1.GetSharesRequest
 	(*GetSharesResponse)(nil),         // 43: coffer.v1.GetSharesResponse
 	(*Share)(nil),                     // 44: coffer.v1.Share
-	(*SharedCodes)(nil),               // 45: coffer.v1.SharedCodes
-	(*SharedSetting)(nil),             // 46: coffer.v1.SharedSetting
-	(*LimitShare)(nil),                // 47: coffer.v1.LimitShare
-	(*MoneyInTransit)(nil),            // 48: coffer.v1.MoneyInTransit
-	(*SendShareRequest)(nil),          // 49: coffer.v1.SendShareRequest
-	(*SendShareResponse)(nil),         // 50: coffer.v1.SendShareResponse
-	(*ReceiveShareRequest)(nil),       // 51: coffer.v1.ReceiveShareRequest
-	(*ReceiveShareResponse)(nil),      // 52: coffer.v1.ReceiveShareResponse
-	(*RecoverShareRequest)(nil),       // 53: coffer.v1.RecoverShareRequest
-	(*RecoverShareResponse)(nil),      // 54: coffer.v1.RecoverShareResponse
-	nil,                               // 55: coffer.v1.Share.SentMinorEntry
-	nil,                               // 56: coffer.v1.Share.ReceivedMinorEntry
-	nil,                               // 57: coffer.v1.SharedSetting.AttributesEntry
-	nil,                               // 58: coffer.v1.LimitShare.GivenEntry
-	nil,                               // 59: coffer.v1.LimitShare.GotEntry
-	(*durationpb.Duration)(nil),       // 60: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),     // 61: google.protobuf.Timestamp
-	(*Balances)(nil),                  // 62: coffer.v1.Balances
-	(*RegionConfirmations)(nil),       // 63: coffer.v1.RegionConfirmations
-	(EntryType)(0),                    // 64: coffer.v1.EntryType
+	(*ShareDemand)(nil),               // 45: coffer.v1.ShareDemand
+	(*RefusedAmount)(nil),             // 46: coffer.v1.RefusedAmount
+	(*ShareDefinitions)(nil),          // 47: coffer.v1.ShareDefinitions
+	(*CodeDefinition)(nil),            // 48: coffer.v1.CodeDefinition
+	(*SharedCodes)(nil),               // 49: coffer.v1.SharedCodes
+	(*SharedSetting)(nil),             // 50: coffer.v1.SharedSetting
+	(*LimitShare)(nil),                // 51: coffer.v1.LimitShare
+	(*MoneyInTransit)(nil),            // 52: coffer.v1.MoneyInTransit
+	(*SendShareRequest)(nil),          // 53: coffer.v1.SendShareRequest
+	(*SendShareResponse)(nil),         // 54: coffer.v1.SendShareResponse
+	(*ReceiveShareRequest)(nil),       // 55: coffer.v1.ReceiveShareRequest
+	(*ReceiveShareResponse)(nil),      // 56: coffer.v1.ReceiveShareResponse
+	(*RecoverShareRequest)(nil),       // 57: coffer.v1.RecoverShareRequest
+	(*RecoverShareResponse)(nil),      // 58: coffer.v1.RecoverShareResponse
+	(*RecoveredLimit)(nil),            // 59: coffer.v1.RecoveredLimit
+	nil,                               // 60: coffer.v1.Share.SentMinorEntry
+	nil,                               // 61: coffer.v1.Share.ReceivedMinorEntry
+	nil,                               // 62: coffer.v1.SharedSetting.AttributesEntry
+	nil,                               // 63: coffer.v1.LimitShare.GivenEntry
+	nil,                               // 64: coffer.v1.LimitShare.GotEntry
+	(*durationpb.Duration)(nil),       // 65: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),     // 66: google.protobuf.Timestamp
+	(*Balances)(nil),                  // 67: coffer.v1.Balances
+	(*RegionConfirmations)(nil),       // 68: coffer.v1.RegionConfirmations
+	(EntryType)(0),                    // 69: coffer.v1.EntryType
+	(*Limit)(nil),                     // 70: coffer.v1.Limit
 }
 var file_coffer_v1_budget_proto_depIdxs = []int32{
 	1,  // 0: coffer.v1.BudgetPolicy.late_commit:type_name -> coffer.v1.LateCommit
 	2,  // 1: coffer.v1.BudgetPolicy.exhaustion:type_name -> coffer.v1.Exhaustion
 	3,  // 2: coffer.v1.BudgetPolicy.on_unavailable:type_name -> coffer.v1.OnUnavailable
 	6,  // 3: coffer.v1.BudgetPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	60, // 4: coffer.v1.BudgetPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	65, // 4: coffer.v1.BudgetPolicy.max_lifetime:type_name -> google.protobuf.Duration
 	4,  // 5: coffer.v1.BudgetPolicy.risk:type_name -> coffer.v1.RiskClass
-	60, // 6: coffer.v1.BudgetPolicy.retention:type_name -> google.protobuf.Duration
+	65, // 6: coffer.v1.BudgetPolicy.retention:type_name -> google.protobuf.Duration
 	0,  // 7: coffer.v1.Budget.state:type_name -> coffer.v1.BudgetState
 	7,  // 8: coffer.v1.Budget.policy:type_name -> coffer.v1.BudgetPolicy
-	61, // 9: coffer.v1.Budget.create_time:type_name -> google.protobuf.Timestamp
-	62, // 10: coffer.v1.Budget.balances:type_name -> coffer.v1.Balances
+	66, // 9: coffer.v1.Budget.create_time:type_name -> google.protobuf.Timestamp
+	67, // 10: coffer.v1.Budget.balances:type_name -> coffer.v1.Balances
 	5,  // 11: coffer.v1.Budget.kind:type_name -> coffer.v1.BudgetKind
-	61, // 12: coffer.v1.Budget.start_time:type_name -> google.protobuf.Timestamp
-	61, // 13: coffer.v1.Budget.end_time:type_name -> google.protobuf.Timestamp
+	66, // 12: coffer.v1.Budget.start_time:type_name -> google.protobuf.Timestamp
+	66, // 13: coffer.v1.Budget.end_time:type_name -> google.protobuf.Timestamp
 	9,  // 14: coffer.v1.Budget.alerts:type_name -> coffer.v1.BudgetAlerts
-	60, // 15: coffer.v1.BudgetAlerts.dry_within:type_name -> google.protobuf.Duration
-	62, // 16: coffer.v1.BucketBalances.balances:type_name -> coffer.v1.Balances
+	65, // 15: coffer.v1.BudgetAlerts.dry_within:type_name -> google.protobuf.Duration
+	67, // 16: coffer.v1.BucketBalances.balances:type_name -> coffer.v1.Balances
 	7,  // 17: coffer.v1.CreateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
-	61, // 18: coffer.v1.CreateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
-	61, // 19: coffer.v1.CreateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
+	66, // 18: coffer.v1.CreateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
+	66, // 19: coffer.v1.CreateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
 	9,  // 20: coffer.v1.CreateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
 	8,  // 21: coffer.v1.CreateBudgetResponse.budget:type_name -> coffer.v1.Budget
 	8,  // 22: coffer.v1.GetBudgetResponse.budget:type_name -> coffer.v1.Budget
@@ -4133,85 +4664,99 @@ var file_coffer_v1_budget_proto_depIdxs = []int32{
 	8,  // 25: coffer.v1.FundBudgetResponse.budget:type_name -> coffer.v1.Budget
 	8,  // 26: coffer.v1.DefundBudgetResponse.budget:type_name -> coffer.v1.Budget
 	8,  // 27: coffer.v1.FreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
-	63, // 28: coffer.v1.FreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	68, // 28: coffer.v1.FreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
 	8,  // 29: coffer.v1.UnfreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
-	63, // 30: coffer.v1.UnfreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	68, // 30: coffer.v1.UnfreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
 	8,  // 31: coffer.v1.CloseBudgetResponse.budget:type_name -> coffer.v1.Budget
-	63, // 32: coffer.v1.CloseBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	68, // 32: coffer.v1.CloseBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
 	7,  // 33: coffer.v1.UpdateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
-	61, // 34: coffer.v1.UpdateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
-	61, // 35: coffer.v1.UpdateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
+	66, // 34: coffer.v1.UpdateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
+	66, // 35: coffer.v1.UpdateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
 	9,  // 36: coffer.v1.UpdateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
 	28, // 37: coffer.v1.UpdateBudgetRequest.limits:type_name -> coffer.v1.BudgetLimits
 	8,  // 38: coffer.v1.UpdateBudgetResponse.budget:type_name -> coffer.v1.Budget
 	32, // 39: coffer.v1.ListBudgetChangesResponse.changes:type_name -> coffer.v1.BudgetChange
-	64, // 40: coffer.v1.BudgetChange.type:type_name -> coffer.v1.EntryType
-	61, // 41: coffer.v1.BudgetChange.time:type_name -> google.protobuf.Timestamp
+	69, // 40: coffer.v1.BudgetChange.type:type_name -> coffer.v1.EntryType
+	66, // 41: coffer.v1.BudgetChange.time:type_name -> google.protobuf.Timestamp
 	33, // 42: coffer.v1.BudgetChange.fields:type_name -> coffer.v1.FieldChange
 	8,  // 43: coffer.v1.ReshardBudgetResponse.budget:type_name -> coffer.v1.Budget
 	8,  // 44: coffer.v1.GetBucketsResponse.budget:type_name -> coffer.v1.Budget
 	38, // 45: coffer.v1.GetBucketsResponse.buckets:type_name -> coffer.v1.BucketStatus
 	10, // 46: coffer.v1.BucketStatus.balances:type_name -> coffer.v1.BucketBalances
-	60, // 47: coffer.v1.GetSpendingRequest.period:type_name -> google.protobuf.Duration
+	65, // 47: coffer.v1.GetSpendingRequest.period:type_name -> google.protobuf.Duration
 	41, // 48: coffer.v1.GetSpendingResponse.points:type_name -> coffer.v1.SpendingPoint
-	61, // 49: coffer.v1.SpendingPoint.time:type_name -> google.protobuf.Timestamp
-	62, // 50: coffer.v1.SpendingPoint.balances:type_name -> coffer.v1.Balances
-	44, // 51: coffer.v1.GetSharesResponse.shares:type_name -> coffer.v1.Share
-	48, // 52: coffer.v1.GetSharesResponse.in_transit:type_name -> coffer.v1.MoneyInTransit
-	0,  // 53: coffer.v1.Share.state:type_name -> coffer.v1.BudgetState
-	62, // 54: coffer.v1.Share.balances:type_name -> coffer.v1.Balances
-	61, // 55: coffer.v1.Share.time:type_name -> google.protobuf.Timestamp
-	55, // 56: coffer.v1.Share.sent_minor:type_name -> coffer.v1.Share.SentMinorEntry
-	56, // 57: coffer.v1.Share.received_minor:type_name -> coffer.v1.Share.ReceivedMinorEntry
-	47, // 58: coffer.v1.Share.limits:type_name -> coffer.v1.LimitShare
-	46, // 59: coffer.v1.Share.settings:type_name -> coffer.v1.SharedSetting
-	45, // 60: coffer.v1.Share.codes:type_name -> coffer.v1.SharedCodes
-	57, // 61: coffer.v1.SharedSetting.attributes:type_name -> coffer.v1.SharedSetting.AttributesEntry
-	61, // 62: coffer.v1.SharedSetting.time:type_name -> google.protobuf.Timestamp
-	61, // 63: coffer.v1.SharedSetting.end_time:type_name -> google.protobuf.Timestamp
-	58, // 64: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
-	59, // 65: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
-	8,  // 66: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
-	8,  // 67: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
-	11, // 68: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
-	13, // 69: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
-	15, // 70: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
-	17, // 71: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
-	19, // 72: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
-	21, // 73: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
-	23, // 74: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
-	25, // 75: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
-	27, // 76: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
-	30, // 77: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
-	34, // 78: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
-	36, // 79: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
-	39, // 80: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
-	42, // 81: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
-	49, // 82: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
-	51, // 83: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
-	53, // 84: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
-	12, // 85: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
-	14, // 86: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
-	16, // 87: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
-	18, // 88: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
-	20, // 89: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
-	22, // 90: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
-	24, // 91: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
-	26, // 92: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
-	29, // 93: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
-	31, // 94: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
-	35, // 95: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
-	37, // 96: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
-	40, // 97: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
-	43, // 98: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
-	50, // 99: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
-	52, // 100: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
-	54, // 101: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
-	85, // [85:102] is the sub-list for method output_type
-	68, // [68:85] is the sub-list for method input_type
-	68, // [68:68] is the sub-list for extension type_name
-	68, // [68:68] is the sub-list for extension extendee
-	0,  // [0:68] is the sub-list for field type_name
+	66, // 49: coffer.v1.SpendingPoint.time:type_name -> google.protobuf.Timestamp
+	67, // 50: coffer.v1.SpendingPoint.balances:type_name -> coffer.v1.Balances
+	66, // 51: coffer.v1.GetSharesRequest.cutoff_times:type_name -> google.protobuf.Timestamp
+	44, // 52: coffer.v1.GetSharesResponse.shares:type_name -> coffer.v1.Share
+	52, // 53: coffer.v1.GetSharesResponse.in_transit:type_name -> coffer.v1.MoneyInTransit
+	67, // 54: coffer.v1.GetSharesResponse.total:type_name -> coffer.v1.Balances
+	44, // 55: coffer.v1.GetSharesResponse.history:type_name -> coffer.v1.Share
+	0,  // 56: coffer.v1.Share.state:type_name -> coffer.v1.BudgetState
+	67, // 57: coffer.v1.Share.balances:type_name -> coffer.v1.Balances
+	66, // 58: coffer.v1.Share.time:type_name -> google.protobuf.Timestamp
+	60, // 59: coffer.v1.Share.sent_minor:type_name -> coffer.v1.Share.SentMinorEntry
+	61, // 60: coffer.v1.Share.received_minor:type_name -> coffer.v1.Share.ReceivedMinorEntry
+	51, // 61: coffer.v1.Share.limits:type_name -> coffer.v1.LimitShare
+	50, // 62: coffer.v1.Share.settings:type_name -> coffer.v1.SharedSetting
+	49, // 63: coffer.v1.Share.codes:type_name -> coffer.v1.SharedCodes
+	45, // 64: coffer.v1.Share.demand:type_name -> coffer.v1.ShareDemand
+	47, // 65: coffer.v1.Share.definitions:type_name -> coffer.v1.ShareDefinitions
+	46, // 66: coffer.v1.ShareDemand.refusals:type_name -> coffer.v1.RefusedAmount
+	66, // 67: coffer.v1.RefusedAmount.time:type_name -> google.protobuf.Timestamp
+	48, // 68: coffer.v1.ShareDefinitions.codes:type_name -> coffer.v1.CodeDefinition
+	70, // 69: coffer.v1.ShareDefinitions.limits:type_name -> coffer.v1.Limit
+	66, // 70: coffer.v1.CodeDefinition.start_time:type_name -> google.protobuf.Timestamp
+	66, // 71: coffer.v1.CodeDefinition.end_time:type_name -> google.protobuf.Timestamp
+	65, // 72: coffer.v1.CodeDefinition.notice:type_name -> google.protobuf.Duration
+	62, // 73: coffer.v1.SharedSetting.attributes:type_name -> coffer.v1.SharedSetting.AttributesEntry
+	66, // 74: coffer.v1.SharedSetting.time:type_name -> google.protobuf.Timestamp
+	66, // 75: coffer.v1.SharedSetting.end_time:type_name -> google.protobuf.Timestamp
+	63, // 76: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
+	64, // 77: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
+	45, // 78: coffer.v1.LimitShare.demand:type_name -> coffer.v1.ShareDemand
+	8,  // 79: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
+	8,  // 80: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
+	59, // 81: coffer.v1.RecoverShareResponse.limits:type_name -> coffer.v1.RecoveredLimit
+	11, // 82: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
+	13, // 83: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
+	15, // 84: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
+	17, // 85: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
+	19, // 86: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
+	21, // 87: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
+	23, // 88: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
+	25, // 89: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
+	27, // 90: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
+	30, // 91: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
+	34, // 92: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
+	36, // 93: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
+	39, // 94: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
+	42, // 95: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
+	53, // 96: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
+	55, // 97: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
+	57, // 98: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
+	12, // 99: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
+	14, // 100: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
+	16, // 101: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
+	18, // 102: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
+	20, // 103: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
+	22, // 104: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
+	24, // 105: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
+	26, // 106: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
+	29, // 107: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
+	31, // 108: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
+	35, // 109: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
+	37, // 110: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
+	40, // 111: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
+	43, // 112: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
+	54, // 113: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
+	56, // 114: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
+	58, // 115: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
+	99, // [99:116] is the sub-list for method output_type
+	82, // [82:99] is the sub-list for method input_type
+	82, // [82:82] is the sub-list for extension type_name
+	82, // [82:82] is the sub-list for extension extendee
+	0,  // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_budget_proto_init() }
@@ -4219,6 +4764,7 @@ func file_coffer_v1_budget_proto_init() {
 	if File_coffer_v1_budget_proto != nil {
 		return
 	}
+	file_coffer_v1_limit_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_budget_proto_msgTypes[21].OneofWrappers = []any{}
 	type x struct{}
@@ -4227,7 +4773,7 @@ func file_coffer_v1_budget_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_budget_proto_rawDesc), len(file_coffer_v1_budget_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   54,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -484,7 +484,10 @@ type Coupon struct {
 	// The customers whose maximum differs from uses_per_customer.
 	Exceptions []*LimitException `protobuf:"bytes,22,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
 	// The ID of a later code with the same text, if there is one.
-	SuccessorId   string `protobuf:"bytes,23,opt,name=successor_id,json=successorId,proto3" json:"successor_id,omitempty"`
+	SuccessorId string `protobuf:"bytes,23,opt,name=successor_id,json=successorId,proto3" json:"successor_id,omitempty"`
+	// Whether the code was created for all regions, and whether this is the copy of another region's code.
+	AllRegions    bool `protobuf:"varint,24,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
+	Copied        bool `protobuf:"varint,25,opt,name=copied,proto3" json:"copied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -657,6 +660,20 @@ func (x *Coupon) GetSuccessorId() string {
 		return x.SuccessorId
 	}
 	return ""
+}
+
+func (x *Coupon) GetAllRegions() bool {
+	if x != nil {
+		return x.AllRegions
+	}
+	return false
+}
+
+func (x *Coupon) GetCopied() bool {
+	if x != nil {
+		return x.Copied
+	}
+	return false
 }
 
 // CodeBatch creates many unique codes in the background, and resumes after a crash.
@@ -895,8 +912,11 @@ type CreateCodeRequest struct {
 	Pattern string   `protobuf:"bytes,4,opt,name=pattern,proto3" json:"pattern,omitempty"`
 	Kind    CodeKind `protobuf:"varint,5,opt,name=kind,proto3,enum=coffer.v1.CodeKind" json:"kind,omitempty"`
 	// The only customer who may redeem the code.
-	Customer      string     `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
-	Terms         *CodeTerms `protobuf:"bytes,7,opt,name=terms,proto3" json:"terms,omitempty"`
+	Customer string     `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
+	Terms    *CodeTerms `protobuf:"bytes,7,opt,name=terms,proto3" json:"terms,omitempty"`
+	// If true, the other regions of the budget create a copy of this shared code, and terms.uses is the total of all
+	// regions. It cannot be set later.
+	AllRegions    bool `protobuf:"varint,8,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -980,10 +1000,21 @@ func (x *CreateCodeRequest) GetTerms() *CodeTerms {
 	return nil
 }
 
+func (x *CreateCodeRequest) GetAllRegions() bool {
+	if x != nil {
+		return x.AllRegions
+	}
+	return false
+}
+
 type CreateCodeResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Coupon        *Coupon                `protobuf:"bytes,1,opt,name=coupon,proto3" json:"coupon,omitempty"`
-	Replayed      bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Coupon   *Coupon                `protobuf:"bytes,1,opt,name=coupon,proto3" json:"coupon,omitempty"`
+	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// For all_regions, the regions that have the code with the same terms, and those that do not yet.
+	Regions *RegionConfirmations `protobuf:"bytes,3,opt,name=regions,proto3" json:"regions,omitempty"`
+	// Set if the code was created, but cannot be redeemed in this region as it is.
+	Problem       string `protobuf:"bytes,4,opt,name=problem,proto3" json:"problem,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1030,6 +1061,20 @@ func (x *CreateCodeResponse) GetReplayed() bool {
 		return x.Replayed
 	}
 	return false
+}
+
+func (x *CreateCodeResponse) GetRegions() *RegionConfirmations {
+	if x != nil {
+		return x.Regions
+	}
+	return nil
+}
+
+func (x *CreateCodeResponse) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
 }
 
 type CheckCodeRequest struct {
@@ -3636,7 +3681,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x05_uses\"\\\n" +
 	"\vEligibility\x12+\n" +
 	"\frule_version\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\vruleVersion\x12 \n" +
-	"\x06inputs\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\x06inputs\"\xf0\x05\n" +
+	"\x06inputs\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\x06inputs\"\xa9\x06\n" +
 	"\x06Coupon\x12\x17\n" +
 	"\acode_id\x18\x01 \x01(\tR\x06codeId\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x16\n" +
@@ -3663,7 +3708,10 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\n" +
 	"exceptions\x18\x16 \x03(\v2\x19.coffer.v1.LimitExceptionR\n" +
 	"exceptions\x12!\n" +
-	"\fsuccessor_id\x18\x17 \x01(\tR\vsuccessorId\"\x83\x04\n" +
+	"\fsuccessor_id\x18\x17 \x01(\tR\vsuccessorId\x12\x1f\n" +
+	"\vall_regions\x18\x18 \x01(\bR\n" +
+	"allRegions\x12\x16\n" +
+	"\x06copied\x18\x19 \x01(\bR\x06copied\"\x83\x04\n" +
 	"\tCodeBatch\x12\x19\n" +
 	"\bbatch_id\x18\x01 \x01(\tR\abatchId\x12\x16\n" +
 	"\x06budget\x18\x02 \x01(\tR\x06budget\x12,\n" +
@@ -3685,7 +3733,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\aCodeRow\x12\x1c\n" +
 	"\x04code\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80 R\x04code\x12$\n" +
 	"\bcustomer\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80 R\bcustomer\x12\x12\n" +
-	"\x04line\x18\x03 \x01(\rR\x04line\"\xb1\x02\n" +
+	"\x04line\x18\x03 \x01(\rR\x04line\"\xd2\x02\n" +
 	"\x11CreateCodeRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12\x1c\n" +
@@ -3694,10 +3742,14 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\apattern\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\apattern\x121\n" +
 	"\x04kind\x18\x05 \x01(\x0e2\x13.coffer.v1.CodeKindB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04kind\x12$\n" +
 	"\bcustomer\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\x12*\n" +
-	"\x05terms\x18\a \x01(\v2\x14.coffer.v1.CodeTermsR\x05terms\"[\n" +
+	"\x05terms\x18\a \x01(\v2\x14.coffer.v1.CodeTermsR\x05terms\x12\x1f\n" +
+	"\vall_regions\x18\b \x01(\bR\n" +
+	"allRegions\"\xaf\x01\n" +
 	"\x12CreateCodeResponse\x12)\n" +
 	"\x06coupon\x18\x01 \x01(\v2\x11.coffer.v1.CouponR\x06coupon\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xcb\x02\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\x128\n" +
+	"\aregions\x18\x03 \x01(\v2\x1e.coffer.v1.RegionConfirmationsR\aregions\x12\x18\n" +
+	"\aproblem\x18\x04 \x01(\tR\aproblem\"\xcb\x02\n" +
 	"\x10CheckCodeRequest\x12\x1e\n" +
 	"\x04code\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x04code\x12U\n" +
@@ -4036,11 +4088,11 @@ var file_coffer_v1_coupon_proto_goTypes = []any{
 	(*timestamppb.Timestamp)(nil),      // 53: google.protobuf.Timestamp
 	(*durationpb.Duration)(nil),        // 54: google.protobuf.Duration
 	(*LimitException)(nil),             // 55: coffer.v1.LimitException
-	(CodeType)(0),                      // 56: coffer.v1.CodeType
-	(*ErrorDetail)(nil),                // 57: coffer.v1.ErrorDetail
-	(*LimitUsage)(nil),                 // 58: coffer.v1.LimitUsage
-	(*CommandError)(nil),               // 59: coffer.v1.CommandError
-	(*RegionConfirmations)(nil),        // 60: coffer.v1.RegionConfirmations
+	(*RegionConfirmations)(nil),        // 56: coffer.v1.RegionConfirmations
+	(CodeType)(0),                      // 57: coffer.v1.CodeType
+	(*ErrorDetail)(nil),                // 58: coffer.v1.ErrorDetail
+	(*LimitUsage)(nil),                 // 59: coffer.v1.LimitUsage
+	(*CommandError)(nil),               // 60: coffer.v1.CommandError
 }
 var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	53, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
@@ -4063,95 +4115,96 @@ var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	0,  // 17: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
 	4,  // 18: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
 	6,  // 19: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	52, // 20: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
-	56, // 21: coffer.v1.CheckCodeRequest.code_type:type_name -> coffer.v1.CodeType
-	57, // 22: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	0,  // 23: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
-	53, // 24: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
-	13, // 25: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
-	53, // 26: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
-	6,  // 27: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	58, // 28: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
-	1,  // 29: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 30: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	1,  // 31: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 32: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	5,  // 33: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
-	6,  // 34: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	20, // 35: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
-	21, // 36: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
-	59, // 37: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
-	23, // 38: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
-	6,  // 39: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	60, // 40: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	4,  // 41: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	7,  // 42: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 43: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 44: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 45: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 46: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 47: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 48: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 49: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 50: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
-	7,  // 51: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	53, // 52: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
-	53, // 53: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
-	55, // 54: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
-	6,  // 55: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	60, // 56: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	7,  // 57: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	6,  // 58: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
-	6,  // 59: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
-	11, // 60: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
-	12, // 61: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
-	59, // 62: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
-	50, // 63: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
-	9,  // 64: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
-	11, // 65: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
-	49, // 66: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
-	14, // 67: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
-	16, // 68: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
-	18, // 69: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
-	20, // 70: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
-	22, // 71: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
-	25, // 72: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
-	27, // 73: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
-	41, // 74: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
-	45, // 75: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
-	47, // 76: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
-	29, // 77: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
-	31, // 78: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
-	33, // 79: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
-	35, // 80: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
-	37, // 81: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
-	43, // 82: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
-	39, // 83: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
-	10, // 84: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
-	12, // 85: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
-	51, // 86: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
-	15, // 87: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
-	17, // 88: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
-	19, // 89: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
-	21, // 90: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
-	24, // 91: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
-	26, // 92: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
-	28, // 93: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
-	42, // 94: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
-	46, // 95: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
-	48, // 96: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
-	30, // 97: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
-	32, // 98: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
-	34, // 99: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
-	36, // 100: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
-	38, // 101: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
-	44, // 102: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
-	40, // 103: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
-	84, // [84:104] is the sub-list for method output_type
-	64, // [64:84] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	56, // 20: coffer.v1.CreateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	52, // 21: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
+	57, // 22: coffer.v1.CheckCodeRequest.code_type:type_name -> coffer.v1.CodeType
+	58, // 23: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	0,  // 24: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
+	53, // 25: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
+	13, // 26: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
+	53, // 27: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
+	6,  // 28: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	59, // 29: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
+	1,  // 30: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 31: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	1,  // 32: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 33: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	5,  // 34: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
+	6,  // 35: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	20, // 36: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
+	21, // 37: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
+	60, // 38: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
+	23, // 39: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
+	6,  // 40: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	56, // 41: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	4,  // 42: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	7,  // 43: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 44: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 45: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 46: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 47: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 48: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 49: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 50: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 51: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
+	7,  // 52: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	53, // 53: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
+	53, // 54: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
+	55, // 55: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
+	6,  // 56: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	56, // 57: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	7,  // 58: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	6,  // 59: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
+	6,  // 60: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
+	11, // 61: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
+	12, // 62: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
+	60, // 63: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
+	50, // 64: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
+	9,  // 65: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
+	11, // 66: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
+	49, // 67: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
+	14, // 68: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
+	16, // 69: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
+	18, // 70: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
+	20, // 71: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
+	22, // 72: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
+	25, // 73: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
+	27, // 74: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
+	41, // 75: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
+	45, // 76: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
+	47, // 77: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
+	29, // 78: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
+	31, // 79: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
+	33, // 80: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
+	35, // 81: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
+	37, // 82: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
+	43, // 83: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
+	39, // 84: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
+	10, // 85: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
+	12, // 86: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
+	51, // 87: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
+	15, // 88: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
+	17, // 89: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
+	19, // 90: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
+	21, // 91: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
+	24, // 92: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
+	26, // 93: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
+	28, // 94: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
+	42, // 95: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
+	46, // 96: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
+	48, // 97: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
+	30, // 98: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
+	32, // 99: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
+	34, // 100: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
+	36, // 101: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
+	38, // 102: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
+	44, // 103: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
+	40, // 104: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
+	85, // [85:105] is the sub-list for method output_type
+	65, // [65:85] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_coupon_proto_init() }

@@ -1256,8 +1256,11 @@ type VoidGrantRequest struct {
 	// If set, takes back only this much of the unspent credits, and the grant stays valid.
 	AmountMinor int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	// Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired ones, and
-	// then spent ones, which become debt. It excludes keep_spent.
-	IntoDebt      bool `protobuf:"varint,6,opt,name=into_debt,json=intoDebt,proto3" json:"into_debt,omitempty"`
+	// then spent ones, which become debt. It excludes keep_spent, but reaches what a void with keep_spent has left.
+	IntoDebt bool `protobuf:"varint,6,opt,name=into_debt,json=intoDebt,proto3" json:"into_debt,omitempty"`
+	// Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires
+	// into_debt.
+	UpTo          bool `protobuf:"varint,7,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1334,11 +1337,18 @@ func (x *VoidGrantRequest) GetIntoDebt() bool {
 	return false
 }
 
+func (x *VoidGrantRequest) GetUpTo() bool {
+	if x != nil {
+		return x.UpTo
+	}
+	return false
+}
+
 type VoidGrantResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// The amount by which the wallet's balance decreased.
+	// The amount by which the balances of all affected wallets decreased.
 	RemovedMinor int64 `protobuf:"varint,3,opt,name=removed_minor,json=removedMinor,proto3" json:"removed_minor,omitempty"`
 	// The credits that had expired, and no longer count as breakage. They are not part of removed_minor.
 	ExpiredMinor  int64 `protobuf:"varint,4,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
@@ -1413,7 +1423,9 @@ type UndoVoidRequest struct {
 	Grant string `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
 	// If set, gives back this much of what partial voids have taken. Otherwise the grant must be void as a whole, and its
 	// partial voids stand.
-	AmountMinor   int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	AmountMinor int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
+	UpTo          bool `protobuf:"varint,5,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1474,6 +1486,13 @@ func (x *UndoVoidRequest) GetAmountMinor() int64 {
 		return x.AmountMinor
 	}
 	return 0
+}
+
+func (x *UndoVoidRequest) GetUpTo() bool {
+	if x != nil {
+		return x.UpTo
+	}
+	return false
 }
 
 type UndoVoidResponse struct {
@@ -3393,6 +3412,9 @@ type StatementRequest struct {
 	// If true, the statement also covers archived entries; newest_first and by_day imply it. Otherwise it starts after
 	// them and sets archive_omitted, and a from_time or cutoff_time among them is rejected with GONE.
 	IncludeArchive bool `protobuf:"varint,11,opt,name=include_archive,json=includeArchive,proto3" json:"include_archive,omitempty"`
+	// If true, each day has expired_minor. The call then reads all entries of its days. It requires by_day, and
+	// excludes total_by.
+	IncludeExpired bool `protobuf:"varint,12,opt,name=include_expired,json=includeExpired,proto3" json:"include_expired,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3500,6 +3522,13 @@ func (x *StatementRequest) GetTimeZone() string {
 func (x *StatementRequest) GetIncludeArchive() bool {
 	if x != nil {
 		return x.IncludeArchive
+	}
+	return false
+}
+
+func (x *StatementRequest) GetIncludeExpired() bool {
+	if x != nil {
+		return x.IncludeExpired
 	}
 	return false
 }
@@ -3644,7 +3673,7 @@ func (x *StatementResponse) GetArchiveOmitted() bool {
 }
 
 // StatementDay sums the entries of one calendar day, as far as it lies in the period. Its balance is that of the day
-// before, plus funded_minor and refunded_minor, less spent_minor.
+// before, plus funded_minor and refunded_minor, less spent_minor and expired_minor.
 type StatementDay struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Such as 2026-04-15.
@@ -3652,10 +3681,13 @@ type StatementDay struct {
 	SpentMinor int64  `protobuf:"varint,2,opt,name=spent_minor,json=spentMinor,proto3" json:"spent_minor,omitempty"`
 	// Refunds, less those that were undone. A refund counts on its own day, not on that of its charge.
 	RefundedMinor int64 `protobuf:"varint,3,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
-	// The credits that arrived, less those that expired or were voided, withdrawn or transferred.
+	// The credits that arrived, less those that were voided, withdrawn or transferred. Without include_expired, those that
+	// expired are deducted here too.
 	FundedMinor int64 `protobuf:"varint,4,opt,name=funded_minor,json=fundedMinor,proto3" json:"funded_minor,omitempty"`
 	// The balance at the end of the day, including held credits.
-	BalanceMinor  int64 `protobuf:"varint,5,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
+	BalanceMinor int64 `protobuf:"varint,5,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
+	// The credits that expired, less those that were restored. Set if the request has include_expired.
+	ExpiredMinor  int64 `protobuf:"varint,6,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3721,6 +3753,13 @@ func (x *StatementDay) GetFundedMinor() int64 {
 func (x *StatementDay) GetBalanceMinor() int64 {
 	if x != nil {
 		return x.BalanceMinor
+	}
+	return 0
+}
+
+func (x *StatementDay) GetExpiredMinor() int64 {
+	if x != nil {
+		return x.ExpiredMinor
 	}
 	return 0
 }
@@ -4293,7 +4332,8 @@ func (x *CreditServiceReclaimRequest) GetCorrelationId() string {
 
 type CreditServiceReclaimResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its entry_seq is 0 if the job had not been refunded.
+	// Its entry_seq is 0 if no credits have moved. If it has collected rejected settlements, it has their sum and the last
+	// of their entries.
 	Outcome       *Outcome `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5105,7 +5145,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06notice\x18\v \x01(\v2\x19.google.protobuf.DurationR\x06notice\"V\n" +
 	"\rGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xf5\x01\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x8a\x02\n" +
 	"\x10VoidGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5116,12 +5156,13 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\n" +
 	"keep_spent\x18\x04 \x01(\bR\tkeepSpent\x12*\n" +
 	"\famount_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12\x1b\n" +
-	"\tinto_debt\x18\x06 \x01(\bR\bintoDebt\"\xa4\x01\n" +
+	"\tinto_debt\x18\x06 \x01(\bR\bintoDebt\x12\x13\n" +
+	"\x05up_to\x18\a \x01(\bR\x04upTo\"\xa4\x01\n" +
 	"\x11VoidGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12#\n" +
 	"\rremoved_minor\x18\x03 \x01(\x03R\fremovedMinor\x12#\n" +
-	"\rexpired_minor\x18\x04 \x01(\x03R\fexpiredMinor\"\xb8\x01\n" +
+	"\rexpired_minor\x18\x04 \x01(\x03R\fexpiredMinor\"\xcd\x01\n" +
 	"\x0fUndoVoidRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5129,7 +5170,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x12 \n" +
 	"\x05grant\x18\x03 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05grant\x12*\n" +
-	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\"\xa5\x01\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12\x13\n" +
+	"\x05up_to\x18\x05 \x01(\bR\x04upTo\"\xa5\x01\n" +
 	"\x10UndoVoidResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12%\n" +
@@ -5314,7 +5356,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"j\n" +
 	"\x13ListWalletsResponse\x12+\n" +
 	"\awallets\x18\x01 \x03(\v2\x11.coffer.v1.WalletR\awallets\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xc1\x03\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xea\x03\n" +
 	"\x10StatementRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x127\n" +
@@ -5330,7 +5372,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06by_day\x18\t \x01(\bR\x05byDay\x12$\n" +
 	"\ttime_zone\x18\n" +
 	" \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12'\n" +
-	"\x0finclude_archive\x18\v \x01(\bR\x0eincludeArchive\"\x9f\x04\n" +
+	"\x0finclude_archive\x18\v \x01(\bR\x0eincludeArchive\x12'\n" +
+	"\x0finclude_expired\x18\f \x01(\bR\x0eincludeExpired\"\x9f\x04\n" +
 	"\x11StatementResponse\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x127\n" +
@@ -5345,14 +5388,15 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06totals\x18\n" +
 	" \x03(\v2\x19.coffer.v1.StatementTotalR\x06totals\x12+\n" +
 	"\x04days\x18\v \x03(\v2\x17.coffer.v1.StatementDayR\x04days\x12'\n" +
-	"\x0farchive_omitted\x18\f \x01(\bR\x0earchiveOmitted\"\xb2\x01\n" +
+	"\x0farchive_omitted\x18\f \x01(\bR\x0earchiveOmitted\"\xd7\x01\n" +
 	"\fStatementDay\x12\x12\n" +
 	"\x04date\x18\x01 \x01(\tR\x04date\x12\x1f\n" +
 	"\vspent_minor\x18\x02 \x01(\x03R\n" +
 	"spentMinor\x12%\n" +
 	"\x0erefunded_minor\x18\x03 \x01(\x03R\rrefundedMinor\x12!\n" +
 	"\ffunded_minor\x18\x04 \x01(\x03R\vfundedMinor\x12#\n" +
-	"\rbalance_minor\x18\x05 \x01(\x03R\fbalanceMinor\"q\n" +
+	"\rbalance_minor\x18\x05 \x01(\x03R\fbalanceMinor\x12#\n" +
+	"\rexpired_minor\x18\x06 \x01(\x03R\fexpiredMinor\"q\n" +
 	"\x0eStatementTotal\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x1f\n" +

@@ -87,7 +87,9 @@ type Event struct {
 	// The sequence number of the key's next event, or 0 if unknown.
 	NextSequence uint64 `protobuf:"varint,5,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
 	Currency     string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
-	Entry        *Entry `protobuf:"bytes,7,opt,name=entry,proto3" json:"entry,omitempty"`
+	// In the threshold entry of a shared budget, correlation_id says what has reached it: "share:" and the region, or
+	// "all_regions", followed by a colon and the unreachable regions if there are any.
+	Entry *Entry `protobuf:"bytes,7,opt,name=entry,proto3" json:"entry,omitempty"`
 	// The attributes of the order or charge. Empty unless the filter asks for them.
 	Attributes map[string]string `protobuf:"bytes,8,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Set instead of entry for the types coffer.order.*, coffer.payment.* and coffer.limit.*.

@@ -691,7 +691,9 @@ type SubmitFactsResult struct {
 	//	*SubmitFactsResult_Error
 	Result isSubmitFactsResult_Result `protobuf_oneof:"result"`
 	// True if the fact is a duplicate. The result shows its current state.
-	Replayed      bool `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	Replayed bool `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// Set if the fact cannot be applied, because its order is in this other region. Submit it there too.
+	Region        string `protobuf:"bytes,4,opt,name=region,proto3" json:"region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -756,6 +758,13 @@ func (x *SubmitFactsResult) GetReplayed() bool {
 		return x.Replayed
 	}
 	return false
+}
+
+func (x *SubmitFactsResult) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
 }
 
 type isSubmitFactsResult_Result interface {
@@ -1245,11 +1254,12 @@ const file_coffer_v1_fact_proto_rawDesc = "" +
 	"\x05facts\x18\x01 \x03(\v2\x12.coffer.v1.NewFactB\n" +
 	"\xbaH\a\x92\x01\x04\b\x01\x10dR\x05facts\"M\n" +
 	"\x13SubmitFactsResponse\x126\n" +
-	"\aresults\x18\x01 \x03(\v2\x1c.coffer.v1.SubmitFactsResultR\aresults\"\x90\x01\n" +
+	"\aresults\x18\x01 \x03(\v2\x1c.coffer.v1.SubmitFactsResultR\aresults\"\xa8\x01\n" +
 	"\x11SubmitFactsResult\x12%\n" +
 	"\x04fact\x18\x01 \x01(\v2\x0f.coffer.v1.FactH\x00R\x04fact\x12.\n" +
 	"\x05error\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailH\x00R\x05error\x12\x1a\n" +
-	"\breplayed\x18\x03 \x01(\bR\breplayedB\b\n" +
+	"\breplayed\x18\x03 \x01(\bR\breplayed\x12\x16\n" +
+	"\x06region\x18\x04 \x01(\tR\x06regionB\b\n" +
 	"\x06result\"[\n" +
 	"\x0eGetFactRequest\x12\"\n" +
 	"\x06source\x18\x01 \x01(\tB\n" +

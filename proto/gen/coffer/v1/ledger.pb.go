@@ -75,6 +75,61 @@ func (OrderState) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{0}
 }
 
+// CodeAnswer is what a region knows of a code.
+type CodeAnswer int32
+
+const (
+	// The question was not answered, because too many were about unknown codes.
+	CodeAnswer_CODE_ANSWER_UNSPECIFIED CodeAnswer = 0
+	CodeAnswer_CODE_ANSWER_UNKNOWN     CodeAnswer = 1
+	CodeAnswer_CODE_ANSWER_USABLE      CodeAnswer = 2
+	// The code is revoked or has expired.
+	CodeAnswer_CODE_ANSWER_ENDED CodeAnswer = 3
+)
+
+// Enum value maps for CodeAnswer.
+var (
+	CodeAnswer_name = map[int32]string{
+		0: "CODE_ANSWER_UNSPECIFIED",
+		1: "CODE_ANSWER_UNKNOWN",
+		2: "CODE_ANSWER_USABLE",
+		3: "CODE_ANSWER_ENDED",
+	}
+	CodeAnswer_value = map[string]int32{
+		"CODE_ANSWER_UNSPECIFIED": 0,
+		"CODE_ANSWER_UNKNOWN":     1,
+		"CODE_ANSWER_USABLE":      2,
+		"CODE_ANSWER_ENDED":       3,
+	}
+)
+
+func (x CodeAnswer) Enum() *CodeAnswer {
+	p := new(CodeAnswer)
+	*p = x
+	return p
+}
+
+func (x CodeAnswer) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CodeAnswer) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_ledger_proto_enumTypes[1].Descriptor()
+}
+
+func (CodeAnswer) Type() protoreflect.EnumType {
+	return &file_coffer_v1_ledger_proto_enumTypes[1]
+}
+
+func (x CodeAnswer) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CodeAnswer.Descriptor instead.
+func (CodeAnswer) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{1}
+}
+
 type ListEntriesRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
@@ -1415,11 +1470,259 @@ func (x *ReconcileResponse) GetUnreadable() []string {
 	return nil
 }
 
+type LocateRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Orders        []*OrderQuestion       `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
+	Wallets       []string               `protobuf:"bytes,2,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	Codes         []string               `protobuf:"bytes,3,rep,name=codes,proto3" json:"codes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LocateRequest) Reset() {
+	*x = LocateRequest{}
+	mi := &file_coffer_v1_ledger_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LocateRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LocateRequest) ProtoMessage() {}
+
+func (x *LocateRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_ledger_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LocateRequest.ProtoReflect.Descriptor instead.
+func (*LocateRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *LocateRequest) GetOrders() []*OrderQuestion {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+func (x *LocateRequest) GetWallets() []string {
+	if x != nil {
+		return x.Wallets
+	}
+	return nil
+}
+
+func (x *LocateRequest) GetCodes() []string {
+	if x != nil {
+		return x.Codes
+	}
+	return nil
+}
+
+// OrderQuestion asks about an order or a charge.
+type OrderQuestion struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// The facts about it that the asking region could not apply.
+	Facts         []*NewFact `protobuf:"bytes,2,rep,name=facts,proto3" json:"facts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrderQuestion) Reset() {
+	*x = OrderQuestion{}
+	mi := &file_coffer_v1_ledger_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrderQuestion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrderQuestion) ProtoMessage() {}
+
+func (x *OrderQuestion) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_ledger_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrderQuestion.ProtoReflect.Descriptor instead.
+func (*OrderQuestion) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *OrderQuestion) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *OrderQuestion) GetFacts() []*NewFact {
+	if x != nil {
+		return x.Facts
+	}
+	return nil
+}
+
+// LocateResponse has one entry for each of the request.
+type LocateResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Orders        []*OrderAnswer         `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
+	Wallets       []bool                 `protobuf:"varint,2,rep,packed,name=wallets,proto3" json:"wallets,omitempty"`
+	Codes         []CodeAnswer           `protobuf:"varint,3,rep,packed,name=codes,proto3,enum=coffer.v1.CodeAnswer" json:"codes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LocateResponse) Reset() {
+	*x = LocateResponse{}
+	mi := &file_coffer_v1_ledger_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LocateResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LocateResponse) ProtoMessage() {}
+
+func (x *LocateResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_ledger_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LocateResponse.ProtoReflect.Descriptor instead.
+func (*LocateResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *LocateResponse) GetOrders() []*OrderAnswer {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+func (x *LocateResponse) GetWallets() []bool {
+	if x != nil {
+		return x.Wallets
+	}
+	return nil
+}
+
+func (x *LocateResponse) GetCodes() []CodeAnswer {
+	if x != nil {
+		return x.Codes
+	}
+	return nil
+}
+
+// OrderAnswer is what a region has of an order. A misdirected call can leave a revision or an ended hold behind, so the
+// fields are in the order in which they decide whose order it is.
+type OrderAnswer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// True if the order has accepted a benefit, and has not released it as a single benefit.
+	HasBenefits bool `protobuf:"varint,1,opt,name=has_benefits,json=hasBenefits,proto3" json:"has_benefits,omitempty"`
+	// The last revision that the order has accepted, or 0.
+	Revision         uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	HasReleasedHolds bool   `protobuf:"varint,3,opt,name=has_released_holds,json=hasReleasedHolds,proto3" json:"has_released_holds,omitempty"`
+	// For each fact of the question, whether the region has heard of the same event.
+	HasFacts      []bool `protobuf:"varint,4,rep,packed,name=has_facts,json=hasFacts,proto3" json:"has_facts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrderAnswer) Reset() {
+	*x = OrderAnswer{}
+	mi := &file_coffer_v1_ledger_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrderAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrderAnswer) ProtoMessage() {}
+
+func (x *OrderAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_ledger_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrderAnswer.ProtoReflect.Descriptor instead.
+func (*OrderAnswer) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *OrderAnswer) GetHasBenefits() bool {
+	if x != nil {
+		return x.HasBenefits
+	}
+	return false
+}
+
+func (x *OrderAnswer) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *OrderAnswer) GetHasReleasedHolds() bool {
+	if x != nil {
+		return x.HasReleasedHolds
+	}
+	return false
+}
+
+func (x *OrderAnswer) GetHasFacts() []bool {
+	if x != nil {
+		return x.HasFacts
+	}
+	return nil
+}
+
 var File_coffer_v1_ledger_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\n" +
-	"\x16coffer/v1/ledger.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x14coffer/v1/case.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xba\x01\n" +
+	"\x16coffer/v1/ledger.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x14coffer/v1/case.proto\x1a\x14coffer/v1/fact.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xba\x01\n" +
 	"\x12ListEntriesRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12%\n" +
@@ -1540,19 +1843,43 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x05 \x01(\tR\rnextPageToken\x12\x1e\n" +
 	"\n" +
 	"unreadable\x18\x06 \x03(\tR\n" +
-	"unreadable*Z\n" +
+	"unreadable\"\x91\x01\n" +
+	"\rLocateRequest\x12;\n" +
+	"\x06orders\x18\x01 \x03(\v2\x18.coffer.v1.OrderQuestionB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\x06orders\x12#\n" +
+	"\awallets\x18\x02 \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\awallets\x12\x1e\n" +
+	"\x05codes\x18\x03 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10@R\x05codes\"k\n" +
+	"\rOrderQuestion\x12%\n" +
+	"\border_id\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x123\n" +
+	"\x05facts\x18\x02 \x03(\v2\x12.coffer.v1.NewFactB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\x05facts\"\x87\x01\n" +
+	"\x0eLocateResponse\x12.\n" +
+	"\x06orders\x18\x01 \x03(\v2\x16.coffer.v1.OrderAnswerR\x06orders\x12\x18\n" +
+	"\awallets\x18\x02 \x03(\bR\awallets\x12+\n" +
+	"\x05codes\x18\x03 \x03(\x0e2\x15.coffer.v1.CodeAnswerR\x05codes\"\x97\x01\n" +
+	"\vOrderAnswer\x12!\n" +
+	"\fhas_benefits\x18\x01 \x01(\bR\vhasBenefits\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12,\n" +
+	"\x12has_released_holds\x18\x03 \x01(\bR\x10hasReleasedHolds\x12\x1b\n" +
+	"\thas_facts\x18\x04 \x03(\bR\bhasFacts*Z\n" +
 	"\n" +
 	"OrderState\x12\x1b\n" +
 	"\x17ORDER_STATE_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10ORDER_STATE_PAID\x10\x01\x12\x19\n" +
-	"\x15ORDER_STATE_CANCELLED\x10\x022\xbd\x04\n" +
+	"\x15ORDER_STATE_CANCELLED\x10\x02*q\n" +
+	"\n" +
+	"CodeAnswer\x12\x1b\n" +
+	"\x17CODE_ANSWER_UNSPECIFIED\x10\x00\x12\x17\n" +
+	"\x13CODE_ANSWER_UNKNOWN\x10\x01\x12\x16\n" +
+	"\x12CODE_ANSWER_USABLE\x10\x02\x12\x15\n" +
+	"\x11CODE_ANSWER_ENDED\x10\x032\x81\x05\n" +
 	"\rLedgerService\x12Q\n" +
 	"\vListEntries\x12\x1d.coffer.v1.ListEntriesRequest\x1a\x1e.coffer.v1.ListEntriesResponse\"\x03\x90\x02\x01\x12B\n" +
 	"\x06Replay\x12\x18.coffer.v1.ReplayRequest\x1a\x19.coffer.v1.ReplayResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\fExplainOrder\x12\x1e.coffer.v1.ExplainOrderRequest\x1a\x1f.coffer.v1.ExplainOrderResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\fListRefusals\x12\x1e.coffer.v1.ListRefusalsRequest\x1a\x1f.coffer.v1.ListRefusalsResponse\"\x03\x90\x02\x01\x12Q\n" +
 	"\vVerifyChain\x12\x1d.coffer.v1.VerifyChainRequest\x1a\x1e.coffer.v1.VerifyChainResponse\"\x03\x90\x02\x01\x12F\n" +
-	"\tReconcile\x12\x1b.coffer.v1.ReconcileRequest\x1a\x1c.coffer.v1.ReconcileResponse\x12N\n" +
+	"\tReconcile\x12\x1b.coffer.v1.ReconcileRequest\x1a\x1c.coffer.v1.ReconcileResponse\x12B\n" +
+	"\x06Locate\x12\x18.coffer.v1.LocateRequest\x1a\x19.coffer.v1.LocateResponse\"\x03\x90\x02\x01\x12N\n" +
 	"\tListCases\x12\x1b.coffer.v1.ListCasesRequest\x1a\x1c.coffer.v1.ListCasesResponse\"\x06\x88\x02\x01\x90\x02\x01B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
@@ -1567,77 +1894,89 @@ func file_coffer_v1_ledger_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_ledger_proto_rawDescData
 }
 
-var file_coffer_v1_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_coffer_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_coffer_v1_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_coffer_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_coffer_v1_ledger_proto_goTypes = []any{
 	(OrderState)(0),               // 0: coffer.v1.OrderState
-	(*ListEntriesRequest)(nil),    // 1: coffer.v1.ListEntriesRequest
-	(*ListEntriesResponse)(nil),   // 2: coffer.v1.ListEntriesResponse
-	(*ReplayRequest)(nil),         // 3: coffer.v1.ReplayRequest
-	(*BucketReplay)(nil),          // 4: coffer.v1.BucketReplay
-	(*ReplayResponse)(nil),        // 5: coffer.v1.ReplayResponse
-	(*ExplainOrderRequest)(nil),   // 6: coffer.v1.ExplainOrderRequest
-	(*ExplainOrderResponse)(nil),  // 7: coffer.v1.ExplainOrderResponse
-	(*ListRefusalsRequest)(nil),   // 8: coffer.v1.ListRefusalsRequest
-	(*ListRefusalsResponse)(nil),  // 9: coffer.v1.ListRefusalsResponse
-	(*Refusal)(nil),               // 10: coffer.v1.Refusal
-	(*VerifyChainRequest)(nil),    // 11: coffer.v1.VerifyChainRequest
-	(*BucketChain)(nil),           // 12: coffer.v1.BucketChain
-	(*VerifyChainResponse)(nil),   // 13: coffer.v1.VerifyChainResponse
-	(*ReconcileRequest)(nil),      // 14: coffer.v1.ReconcileRequest
-	(*OrderLine)(nil),             // 15: coffer.v1.OrderLine
-	(*OrderBenefit)(nil),          // 16: coffer.v1.OrderBenefit
-	(*Difference)(nil),            // 17: coffer.v1.Difference
-	(*ReconcileResponse)(nil),     // 18: coffer.v1.ReconcileResponse
-	(*Entry)(nil),                 // 19: coffer.v1.Entry
-	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
-	(*Balances)(nil),              // 21: coffer.v1.Balances
-	(*Reservation)(nil),           // 22: coffer.v1.Reservation
-	(*TimelineEvent)(nil),         // 23: coffer.v1.TimelineEvent
-	(*durationpb.Duration)(nil),   // 24: google.protobuf.Duration
-	(*ListCasesRequest)(nil),      // 25: coffer.v1.ListCasesRequest
-	(*ListCasesResponse)(nil),     // 26: coffer.v1.ListCasesResponse
+	(CodeAnswer)(0),               // 1: coffer.v1.CodeAnswer
+	(*ListEntriesRequest)(nil),    // 2: coffer.v1.ListEntriesRequest
+	(*ListEntriesResponse)(nil),   // 3: coffer.v1.ListEntriesResponse
+	(*ReplayRequest)(nil),         // 4: coffer.v1.ReplayRequest
+	(*BucketReplay)(nil),          // 5: coffer.v1.BucketReplay
+	(*ReplayResponse)(nil),        // 6: coffer.v1.ReplayResponse
+	(*ExplainOrderRequest)(nil),   // 7: coffer.v1.ExplainOrderRequest
+	(*ExplainOrderResponse)(nil),  // 8: coffer.v1.ExplainOrderResponse
+	(*ListRefusalsRequest)(nil),   // 9: coffer.v1.ListRefusalsRequest
+	(*ListRefusalsResponse)(nil),  // 10: coffer.v1.ListRefusalsResponse
+	(*Refusal)(nil),               // 11: coffer.v1.Refusal
+	(*VerifyChainRequest)(nil),    // 12: coffer.v1.VerifyChainRequest
+	(*BucketChain)(nil),           // 13: coffer.v1.BucketChain
+	(*VerifyChainResponse)(nil),   // 14: coffer.v1.VerifyChainResponse
+	(*ReconcileRequest)(nil),      // 15: coffer.v1.ReconcileRequest
+	(*OrderLine)(nil),             // 16: coffer.v1.OrderLine
+	(*OrderBenefit)(nil),          // 17: coffer.v1.OrderBenefit
+	(*Difference)(nil),            // 18: coffer.v1.Difference
+	(*ReconcileResponse)(nil),     // 19: coffer.v1.ReconcileResponse
+	(*LocateRequest)(nil),         // 20: coffer.v1.LocateRequest
+	(*OrderQuestion)(nil),         // 21: coffer.v1.OrderQuestion
+	(*LocateResponse)(nil),        // 22: coffer.v1.LocateResponse
+	(*OrderAnswer)(nil),           // 23: coffer.v1.OrderAnswer
+	(*Entry)(nil),                 // 24: coffer.v1.Entry
+	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
+	(*Balances)(nil),              // 26: coffer.v1.Balances
+	(*Reservation)(nil),           // 27: coffer.v1.Reservation
+	(*TimelineEvent)(nil),         // 28: coffer.v1.TimelineEvent
+	(*durationpb.Duration)(nil),   // 29: google.protobuf.Duration
+	(*NewFact)(nil),               // 30: coffer.v1.NewFact
+	(*ListCasesRequest)(nil),      // 31: coffer.v1.ListCasesRequest
+	(*ListCasesResponse)(nil),     // 32: coffer.v1.ListCasesResponse
 }
 var file_coffer_v1_ledger_proto_depIdxs = []int32{
-	19, // 0: coffer.v1.ListEntriesResponse.entries:type_name -> coffer.v1.Entry
-	20, // 1: coffer.v1.ReplayRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	21, // 2: coffer.v1.BucketReplay.replayed:type_name -> coffer.v1.Balances
-	21, // 3: coffer.v1.BucketReplay.stored:type_name -> coffer.v1.Balances
-	20, // 4: coffer.v1.ReplayResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	4,  // 5: coffer.v1.ReplayResponse.buckets:type_name -> coffer.v1.BucketReplay
-	21, // 6: coffer.v1.ReplayResponse.total:type_name -> coffer.v1.Balances
-	22, // 7: coffer.v1.ExplainOrderResponse.reservations:type_name -> coffer.v1.Reservation
-	23, // 8: coffer.v1.ExplainOrderResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	10, // 9: coffer.v1.ListRefusalsResponse.refusals:type_name -> coffer.v1.Refusal
-	10, // 10: coffer.v1.ListRefusalsResponse.counts:type_name -> coffer.v1.Refusal
-	20, // 11: coffer.v1.Refusal.last_time:type_name -> google.protobuf.Timestamp
-	12, // 12: coffer.v1.VerifyChainResponse.buckets:type_name -> coffer.v1.BucketChain
-	20, // 13: coffer.v1.ReconcileRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	24, // 14: coffer.v1.ReconcileRequest.grace:type_name -> google.protobuf.Duration
-	15, // 15: coffer.v1.ReconcileRequest.orders:type_name -> coffer.v1.OrderLine
+	24, // 0: coffer.v1.ListEntriesResponse.entries:type_name -> coffer.v1.Entry
+	25, // 1: coffer.v1.ReplayRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	26, // 2: coffer.v1.BucketReplay.replayed:type_name -> coffer.v1.Balances
+	26, // 3: coffer.v1.BucketReplay.stored:type_name -> coffer.v1.Balances
+	25, // 4: coffer.v1.ReplayResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	5,  // 5: coffer.v1.ReplayResponse.buckets:type_name -> coffer.v1.BucketReplay
+	26, // 6: coffer.v1.ReplayResponse.total:type_name -> coffer.v1.Balances
+	27, // 7: coffer.v1.ExplainOrderResponse.reservations:type_name -> coffer.v1.Reservation
+	28, // 8: coffer.v1.ExplainOrderResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	11, // 9: coffer.v1.ListRefusalsResponse.refusals:type_name -> coffer.v1.Refusal
+	11, // 10: coffer.v1.ListRefusalsResponse.counts:type_name -> coffer.v1.Refusal
+	25, // 11: coffer.v1.Refusal.last_time:type_name -> google.protobuf.Timestamp
+	13, // 12: coffer.v1.VerifyChainResponse.buckets:type_name -> coffer.v1.BucketChain
+	25, // 13: coffer.v1.ReconcileRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	29, // 14: coffer.v1.ReconcileRequest.grace:type_name -> google.protobuf.Duration
+	16, // 15: coffer.v1.ReconcileRequest.orders:type_name -> coffer.v1.OrderLine
 	0,  // 16: coffer.v1.OrderLine.state:type_name -> coffer.v1.OrderState
-	16, // 17: coffer.v1.OrderLine.benefits:type_name -> coffer.v1.OrderBenefit
-	20, // 18: coffer.v1.ReconcileResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	17, // 19: coffer.v1.ReconcileResponse.differences:type_name -> coffer.v1.Difference
-	1,  // 20: coffer.v1.LedgerService.ListEntries:input_type -> coffer.v1.ListEntriesRequest
-	3,  // 21: coffer.v1.LedgerService.Replay:input_type -> coffer.v1.ReplayRequest
-	6,  // 22: coffer.v1.LedgerService.ExplainOrder:input_type -> coffer.v1.ExplainOrderRequest
-	8,  // 23: coffer.v1.LedgerService.ListRefusals:input_type -> coffer.v1.ListRefusalsRequest
-	11, // 24: coffer.v1.LedgerService.VerifyChain:input_type -> coffer.v1.VerifyChainRequest
-	14, // 25: coffer.v1.LedgerService.Reconcile:input_type -> coffer.v1.ReconcileRequest
-	25, // 26: coffer.v1.LedgerService.ListCases:input_type -> coffer.v1.ListCasesRequest
-	2,  // 27: coffer.v1.LedgerService.ListEntries:output_type -> coffer.v1.ListEntriesResponse
-	5,  // 28: coffer.v1.LedgerService.Replay:output_type -> coffer.v1.ReplayResponse
-	7,  // 29: coffer.v1.LedgerService.ExplainOrder:output_type -> coffer.v1.ExplainOrderResponse
-	9,  // 30: coffer.v1.LedgerService.ListRefusals:output_type -> coffer.v1.ListRefusalsResponse
-	13, // 31: coffer.v1.LedgerService.VerifyChain:output_type -> coffer.v1.VerifyChainResponse
-	18, // 32: coffer.v1.LedgerService.Reconcile:output_type -> coffer.v1.ReconcileResponse
-	26, // 33: coffer.v1.LedgerService.ListCases:output_type -> coffer.v1.ListCasesResponse
-	27, // [27:34] is the sub-list for method output_type
-	20, // [20:27] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	17, // 17: coffer.v1.OrderLine.benefits:type_name -> coffer.v1.OrderBenefit
+	25, // 18: coffer.v1.ReconcileResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	18, // 19: coffer.v1.ReconcileResponse.differences:type_name -> coffer.v1.Difference
+	21, // 20: coffer.v1.LocateRequest.orders:type_name -> coffer.v1.OrderQuestion
+	30, // 21: coffer.v1.OrderQuestion.facts:type_name -> coffer.v1.NewFact
+	23, // 22: coffer.v1.LocateResponse.orders:type_name -> coffer.v1.OrderAnswer
+	1,  // 23: coffer.v1.LocateResponse.codes:type_name -> coffer.v1.CodeAnswer
+	2,  // 24: coffer.v1.LedgerService.ListEntries:input_type -> coffer.v1.ListEntriesRequest
+	4,  // 25: coffer.v1.LedgerService.Replay:input_type -> coffer.v1.ReplayRequest
+	7,  // 26: coffer.v1.LedgerService.ExplainOrder:input_type -> coffer.v1.ExplainOrderRequest
+	9,  // 27: coffer.v1.LedgerService.ListRefusals:input_type -> coffer.v1.ListRefusalsRequest
+	12, // 28: coffer.v1.LedgerService.VerifyChain:input_type -> coffer.v1.VerifyChainRequest
+	15, // 29: coffer.v1.LedgerService.Reconcile:input_type -> coffer.v1.ReconcileRequest
+	20, // 30: coffer.v1.LedgerService.Locate:input_type -> coffer.v1.LocateRequest
+	31, // 31: coffer.v1.LedgerService.ListCases:input_type -> coffer.v1.ListCasesRequest
+	3,  // 32: coffer.v1.LedgerService.ListEntries:output_type -> coffer.v1.ListEntriesResponse
+	6,  // 33: coffer.v1.LedgerService.Replay:output_type -> coffer.v1.ReplayResponse
+	8,  // 34: coffer.v1.LedgerService.ExplainOrder:output_type -> coffer.v1.ExplainOrderResponse
+	10, // 35: coffer.v1.LedgerService.ListRefusals:output_type -> coffer.v1.ListRefusalsResponse
+	14, // 36: coffer.v1.LedgerService.VerifyChain:output_type -> coffer.v1.VerifyChainResponse
+	19, // 37: coffer.v1.LedgerService.Reconcile:output_type -> coffer.v1.ReconcileResponse
+	22, // 38: coffer.v1.LedgerService.Locate:output_type -> coffer.v1.LocateResponse
+	32, // 39: coffer.v1.LedgerService.ListCases:output_type -> coffer.v1.ListCasesResponse
+	32, // [32:40] is the sub-list for method output_type
+	24, // [24:32] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_ledger_proto_init() }
@@ -1646,6 +1985,7 @@ func file_coffer_v1_ledger_proto_init() {
 		return
 	}
 	file_coffer_v1_case_proto_init()
+	file_coffer_v1_fact_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_ledger_proto_msgTypes[0].OneofWrappers = []any{}
 	file_coffer_v1_ledger_proto_msgTypes[14].OneofWrappers = []any{}
@@ -1654,8 +1994,8 @@ func file_coffer_v1_ledger_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_ledger_proto_rawDesc), len(file_coffer_v1_ledger_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   18,
+			NumEnums:      2,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

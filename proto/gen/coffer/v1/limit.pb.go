@@ -124,6 +124,11 @@ type Limit struct {
 	// Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event
 	// coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
 	AlertPercents []uint32 `protobuf:"varint,18,rep,packed,name=alert_percents,json=alertPercents,proto3" json:"alert_percents,omitempty"`
+	// If true, once a shared budget lists the limit, its other regions create a copy and list that, under their own
+	// approval rules. The maximum of a global limit is then the total of all regions. It cannot be set later.
+	AllRegions bool `protobuf:"varint,19,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
+	// True for such a copy. CreateLimit ignores it.
+	Copied        bool `protobuf:"varint,20,opt,name=copied,proto3" json:"copied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -284,12 +289,27 @@ func (x *Limit) GetAlertPercents() []uint32 {
 	return nil
 }
 
+func (x *Limit) GetAllRegions() bool {
+	if x != nil {
+		return x.AllRegions
+	}
+	return false
+}
+
+func (x *Limit) GetCopied() bool {
+	if x != nil {
+		return x.Copied
+	}
+	return false
+}
+
 // LimitException overrides the maximum for one subject.
 type LimitException struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The subject: a value for each attribute in the limit's "by" list.
 	Attributes map[string]string `protobuf:"bytes,1,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Max        int64             `protobuf:"varint,2,opt,name=max,proto3" json:"max,omitempty"`
+	// The subject's maximum. Always state it: if it is omitted, it is 0, which blocks the subject.
+	Max int64 `protobuf:"varint,2,opt,name=max,proto3" json:"max,omitempty"`
 	// When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
 	EndTime       *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1135,7 +1155,7 @@ var File_coffer_v1_limit_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\n" +
-	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa9\x05\n" +
+	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe2\x05\n" +
 	"\x05Limit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x0e\n" +
@@ -1160,7 +1180,10 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"anchorTime\x121\n" +
 	"\x14exceptions_truncated\x18\x10 \x01(\bR\x13exceptionsTruncated\x12\x1b\n" +
 	"\tper_count\x18\x11 \x01(\rR\bperCount\x12%\n" +
-	"\x0ealert_percents\x18\x12 \x03(\rR\ralertPercents\"\xe3\x01\n" +
+	"\x0ealert_percents\x18\x12 \x03(\rR\ralertPercents\x12\x1f\n" +
+	"\vall_regions\x18\x13 \x01(\bR\n" +
+	"allRegions\x12\x16\n" +
+	"\x06copied\x18\x14 \x01(\bR\x06copied\"\xe3\x01\n" +
 	"\x0eLimitException\x12I\n" +
 	"\n" +
 	"attributes\x18\x01 \x03(\v2).coffer.v1.LimitException.AttributesEntryR\n" +

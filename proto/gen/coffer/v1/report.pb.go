@@ -267,7 +267,10 @@ type GetReportRequest struct {
 	// If true, the response has shares.
 	Shares bool `protobuf:"varint,2,opt,name=shares,proto3" json:"shares,omitempty"`
 	// If true, the response has origins.
-	Origins       bool `protobuf:"varint,3,opt,name=origins,proto3" json:"origins,omitempty"`
+	Origins bool `protobuf:"varint,3,opt,name=origins,proto3" json:"origins,omitempty"`
+	// If true, the server asks the other regions for their shares of its shared budgets at the same cutoffs. The response
+	// then has regions, all_regions and missing_regions.
+	AllRegions    bool `protobuf:"varint,4,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -323,6 +326,13 @@ func (x *GetReportRequest) GetOrigins() bool {
 	return false
 }
 
+func (x *GetReportRequest) GetAllRegions() bool {
+	if x != nil {
+		return x.AllRegions
+	}
+	return false
+}
+
 // ReportRow is the roll-forward of one or more budgets over one month:
 // opening + funded - spent + refunded - expired = closing.
 type ReportRow struct {
@@ -364,9 +374,13 @@ type ReportRow struct {
 	// The part of opening_minor that was imported from another system during the month.
 	ImportedMinor int64 `protobuf:"varint,19,opt,name=imported_minor,json=importedMinor,proto3" json:"imported_minor,omitempty"`
 	// BOUGHT, FREE or OVERDRAFT in a row of origins. Credits that repay a debt move its spending to their own origin.
-	Origin        string `protobuf:"bytes,20,opt,name=origin,proto3" json:"origin,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Origin string `protobuf:"bytes,20,opt,name=origin,proto3" json:"origin,omitempty"`
+	// Set in a row of regions.
+	Region string `protobuf:"bytes,21,opt,name=region,proto3" json:"region,omitempty"`
+	// In a row of all_regions, the part of closing_minor that was between two regions at the cutoff.
+	InTransitMinor int64 `protobuf:"varint,22,opt,name=in_transit_minor,json=inTransitMinor,proto3" json:"in_transit_minor,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ReportRow) Reset() {
@@ -539,6 +553,20 @@ func (x *ReportRow) GetOrigin() string {
 	return ""
 }
 
+func (x *ReportRow) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
+func (x *ReportRow) GetInTransitMinor() int64 {
+	if x != nil {
+		return x.InTransitMinor
+	}
+	return 0
+}
+
 // GetReportResponse has at most 10,000 rows. Months in which all figures of a budget are zero are omitted.
 type GetReportResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -554,9 +582,16 @@ type GetReportResponse struct {
 	// share its benefit, and the budget's funder bears any other. The scope's funder selects among these funders.
 	Shares []*ReportRow `protobuf:"bytes,6,rep,name=shares,proto3" json:"shares,omitempty"`
 	// The liabilities by origin; only spent_minor, refunded_minor and outstanding_minor are set.
-	Origins       []*ReportRow `protobuf:"bytes,7,rep,name=origins,proto3" json:"origins,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Origins []*ReportRow `protobuf:"bytes,7,rep,name=origins,proto3" json:"origins,omitempty"`
+	// One row per shared budget, month and region.
+	Regions []*ReportRow `protobuf:"bytes,8,rep,name=regions,proto3" json:"regions,omitempty"`
+	// One row per shared budget and month, for all regions and the funds in transit together.
+	AllRegions []*ReportRow `protobuf:"bytes,9,rep,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
+	// The regions that did not report, because they are unreachable or run an earlier release. The rows lack their shares,
+	// and funds that are not known to have reached them count as in transit.
+	MissingRegions []string `protobuf:"bytes,10,rep,name=missing_regions,json=missingRegions,proto3" json:"missing_regions,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GetReportResponse) Reset() {
@@ -634,6 +669,27 @@ func (x *GetReportResponse) GetShares() []*ReportRow {
 func (x *GetReportResponse) GetOrigins() []*ReportRow {
 	if x != nil {
 		return x.Origins
+	}
+	return nil
+}
+
+func (x *GetReportResponse) GetRegions() []*ReportRow {
+	if x != nil {
+		return x.Regions
+	}
+	return nil
+}
+
+func (x *GetReportResponse) GetAllRegions() []*ReportRow {
+	if x != nil {
+		return x.AllRegions
+	}
+	return nil
+}
+
+func (x *GetReportResponse) GetMissingRegions() []string {
+	if x != nil {
+		return x.MissingRegions
 	}
 	return nil
 }
@@ -806,11 +862,13 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\ttime_zone\x18\x03 \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12 \n" +
 	"\x06budget\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12 \n" +
 	"\x06funder\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06funder\x123\n" +
-	"\x04kind\x18\x06 \x01(\x0e2\x15.coffer.v1.BudgetKindB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04kind\"r\n" +
+	"\x04kind\x18\x06 \x01(\x0e2\x15.coffer.v1.BudgetKindB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04kind\"\x93\x01\n" +
 	"\x10GetReportRequest\x12,\n" +
 	"\x05scope\x18\x01 \x01(\v2\x16.coffer.v1.ReportScopeR\x05scope\x12\x16\n" +
 	"\x06shares\x18\x02 \x01(\bR\x06shares\x12\x18\n" +
-	"\aorigins\x18\x03 \x01(\bR\aorigins\"\xb5\x05\n" +
+	"\aorigins\x18\x03 \x01(\bR\aorigins\x12\x1f\n" +
+	"\vall_regions\x18\x04 \x01(\bR\n" +
+	"allRegions\"\xf7\x05\n" +
 	"\tReportRow\x12\x14\n" +
 	"\x05month\x18\x01 \x01(\tR\x05month\x127\n" +
 	"\tfrom_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\bfromTime\x12;\n" +
@@ -835,7 +893,9 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\n" +
 	"debt_minor\x18\x12 \x01(\x03R\tdebtMinor\x12%\n" +
 	"\x0eimported_minor\x18\x13 \x01(\x03R\rimportedMinor\x12\x16\n" +
-	"\x06origin\x18\x14 \x01(\tR\x06origin\"\xe3\x02\n" +
+	"\x06origin\x18\x14 \x01(\tR\x06origin\x12\x16\n" +
+	"\x06region\x18\x15 \x01(\tR\x06region\x12(\n" +
+	"\x10in_transit_minor\x18\x16 \x01(\x03R\x0einTransitMinor\"\xf3\x03\n" +
 	"\x11GetReportResponse\x12;\n" +
 	"\vcutoff_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"cutoffTime\x12\x1b\n" +
@@ -844,7 +904,12 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\afunders\x18\x04 \x03(\v2\x14.coffer.v1.ReportRowR\afunders\x126\n" +
 	"\vliabilities\x18\x05 \x03(\v2\x14.coffer.v1.ReportRowR\vliabilities\x12,\n" +
 	"\x06shares\x18\x06 \x03(\v2\x14.coffer.v1.ReportRowR\x06shares\x12.\n" +
-	"\aorigins\x18\a \x03(\v2\x14.coffer.v1.ReportRowR\aorigins\"\xc1\x02\n" +
+	"\aorigins\x18\a \x03(\v2\x14.coffer.v1.ReportRowR\aorigins\x12.\n" +
+	"\aregions\x18\b \x03(\v2\x14.coffer.v1.ReportRowR\aregions\x125\n" +
+	"\vall_regions\x18\t \x03(\v2\x14.coffer.v1.ReportRowR\n" +
+	"allRegions\x12'\n" +
+	"\x0fmissing_regions\x18\n" +
+	" \x03(\tR\x0emissingRegions\"\xc1\x02\n" +
 	"\rExportRequest\x12<\n" +
 	"\adataset\x18\x01 \x01(\x0e2\x18.coffer.v1.ExportDatasetB\b\xbaH\x05\x82\x01\x02\x10\x01R\adataset\x129\n" +
 	"\x06format\x18\x02 \x01(\x0e2\x17.coffer.v1.ExportFormatB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06format\x12,\n" +
@@ -922,20 +987,22 @@ var file_coffer_v1_report_proto_depIdxs = []int32{
 	4,  // 7: coffer.v1.GetReportResponse.liabilities:type_name -> coffer.v1.ReportRow
 	4,  // 8: coffer.v1.GetReportResponse.shares:type_name -> coffer.v1.ReportRow
 	4,  // 9: coffer.v1.GetReportResponse.origins:type_name -> coffer.v1.ReportRow
-	0,  // 10: coffer.v1.ExportRequest.dataset:type_name -> coffer.v1.ExportDataset
-	1,  // 11: coffer.v1.ExportRequest.format:type_name -> coffer.v1.ExportFormat
-	2,  // 12: coffer.v1.ExportRequest.scope:type_name -> coffer.v1.ReportScope
-	8,  // 13: coffer.v1.ExportRequest.accounts:type_name -> coffer.v1.ExportRequest.AccountsEntry
-	10, // 14: coffer.v1.ExportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	3,  // 15: coffer.v1.ReportService.GetReport:input_type -> coffer.v1.GetReportRequest
-	6,  // 16: coffer.v1.ReportService.Export:input_type -> coffer.v1.ExportRequest
-	5,  // 17: coffer.v1.ReportService.GetReport:output_type -> coffer.v1.GetReportResponse
-	7,  // 18: coffer.v1.ReportService.Export:output_type -> coffer.v1.ExportResponse
-	17, // [17:19] is the sub-list for method output_type
-	15, // [15:17] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	4,  // 10: coffer.v1.GetReportResponse.regions:type_name -> coffer.v1.ReportRow
+	4,  // 11: coffer.v1.GetReportResponse.all_regions:type_name -> coffer.v1.ReportRow
+	0,  // 12: coffer.v1.ExportRequest.dataset:type_name -> coffer.v1.ExportDataset
+	1,  // 13: coffer.v1.ExportRequest.format:type_name -> coffer.v1.ExportFormat
+	2,  // 14: coffer.v1.ExportRequest.scope:type_name -> coffer.v1.ReportScope
+	8,  // 15: coffer.v1.ExportRequest.accounts:type_name -> coffer.v1.ExportRequest.AccountsEntry
+	10, // 16: coffer.v1.ExportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	3,  // 17: coffer.v1.ReportService.GetReport:input_type -> coffer.v1.GetReportRequest
+	6,  // 18: coffer.v1.ReportService.Export:input_type -> coffer.v1.ExportRequest
+	5,  // 19: coffer.v1.ReportService.GetReport:output_type -> coffer.v1.GetReportResponse
+	7,  // 20: coffer.v1.ReportService.Export:output_type -> coffer.v1.ExportResponse
+	19, // [19:21] is the sub-list for method output_type
+	17, // [17:19] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_report_proto_init() }

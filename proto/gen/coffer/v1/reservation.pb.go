@@ -1704,8 +1704,10 @@ type Order struct {
 	VerdictRevision uint64 `protobuf:"varint,12,opt,name=verdict_revision,json=verdictRevision,proto3" json:"verdict_revision,omitempty"`
 	// How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a total.
 	DifferenceMinor int64 `protobuf:"varint,13,opt,name=difference_minor,json=differenceMinor,proto3" json:"difference_minor,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Set if a hold or release has changed no benefit, because the order is in this other region. Send the call there.
+	Region        string `protobuf:"bytes,14,opt,name=region,proto3" json:"region,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Order) Reset() {
@@ -1827,6 +1829,13 @@ func (x *Order) GetDifferenceMinor() int64 {
 		return x.DifferenceMinor
 	}
 	return 0
+}
+
+func (x *Order) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
 }
 
 // BenefitState is the state of one benefit of an order.
@@ -5447,7 +5456,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x1a\n" +
 	"\breturned\x18\x06 \x01(\bR\breturnedB\x0f\n" +
 	"\r_amount_minorB\x11\n" +
-	"\x0f_standing_minor\"\xff\x03\n" +
+	"\x0f_standing_minor\"\x97\x04\n" +
 	"\x05Order\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x123\n" +
@@ -5464,7 +5473,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"holdsEnded\x121\n" +
 	"\averdict\x18\v \x01(\x0e2\x17.coffer.v1.OrderVerdictR\averdict\x12)\n" +
 	"\x10verdict_revision\x18\f \x01(\x04R\x0fverdictRevision\x12)\n" +
-	"\x10difference_minor\x18\r \x01(\x03R\x0fdifferenceMinorB\x0e\n" +
+	"\x10difference_minor\x18\r \x01(\x03R\x0fdifferenceMinor\x12\x16\n" +
+	"\x06region\x18\x0e \x01(\tR\x06regionB\x0e\n" +
 	"\f_total_minorB\f\n" +
 	"\n" +
 	"_due_minor\"\xff\x02\n" +

@@ -641,7 +641,9 @@ type Outcome struct {
 	// continue without the benefit.
 	Skipped bool `protobuf:"varint,16,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	// The part of what returned to a wallet that had expired, and is therefore not in its balance.
-	ExpiredMinor  int64 `protobuf:"varint,17,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
+	ExpiredMinor int64 `protobuf:"varint,17,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
+	// Set if the command has moved nothing, because the order or charge is in this other region. Send the call there.
+	Region        string `protobuf:"bytes,18,opt,name=region,proto3" json:"region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -793,6 +795,13 @@ func (x *Outcome) GetExpiredMinor() int64 {
 		return x.ExpiredMinor
 	}
 	return 0
+}
+
+func (x *Outcome) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
 }
 
 // Reservation is the current state of one attempt to reserve a benefit.
@@ -1893,7 +1902,10 @@ type ErrorDetail struct {
 	// The same delay as retry_after_ms. Use that field instead.
 	//
 	// Deprecated: Marked as deprecated in coffer/v1/types.proto.
-	RetryDelay    *durationpb.Duration `protobuf:"bytes,12,opt,name=retry_delay,json=retryDelay,proto3" json:"retry_delay,omitempty"`
+	RetryDelay *durationpb.Duration `protobuf:"bytes,12,opt,name=retry_delay,json=retryDelay,proto3" json:"retry_delay,omitempty"`
+	// The other region that has the order, wallet or code. With WRONG_REGION, send the call there. With another reason,
+	// the order belongs here, and cannot use what that region has.
+	Region        string `protobuf:"bytes,22,opt,name=region,proto3" json:"region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2074,6 +2086,13 @@ func (x *ErrorDetail) GetRetryDelay() *durationpb.Duration {
 		return x.RetryDelay
 	}
 	return nil
+}
+
+func (x *ErrorDetail) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
 }
 
 // BenefitError is the rejection of one benefit of an order.
@@ -2282,7 +2301,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0favailable_minor\x18\x02 \x01(\x03R\x0eavailableMinor\x12%\n" +
 	"\x0ereserved_minor\x18\x03 \x01(\x03R\rreservedMinor\x12'\n" +
 	"\x0fcommitted_minor\x18\x04 \x01(\x03R\x0ecommittedMinor\x12%\n" +
-	"\x0ereversed_minor\x18\x05 \x01(\x03R\rreversedMinor\"\xcd\x04\n" +
+	"\x0ereversed_minor\x18\x05 \x01(\x03R\rreversedMinor\"\xe5\x04\n" +
 	"\aOutcome\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1f\n" +
 	"\vbenefit_key\x18\x02 \x01(\tR\n" +
@@ -2304,7 +2323,8 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x04late\x18\x0e \x01(\bR\x04late\x12\x1a\n" +
 	"\breplayed\x18\x0f \x01(\bR\breplayed\x12\x18\n" +
 	"\askipped\x18\x10 \x01(\bR\askipped\x12#\n" +
-	"\rexpired_minor\x18\x11 \x01(\x03R\fexpiredMinor\"\xb6\x06\n" +
+	"\rexpired_minor\x18\x11 \x01(\x03R\fexpiredMinor\x12\x16\n" +
+	"\x06region\x18\x12 \x01(\tR\x06region\"\xb6\x06\n" +
 	"\vReservation\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1f\n" +
 	"\vbenefit_key\x18\x02 \x01(\tR\n" +
@@ -2416,7 +2436,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0fcorrelation_ids\x18\n" +
 	" \x03(\tR\x0ecorrelationIds\x12\x14\n" +
 	"\x05about\x18\v \x01(\tR\x05about\x12\x19\n" +
-	"\babout_id\x18\f \x01(\tR\aaboutId\"\xca\x05\n" +
+	"\babout_id\x18\f \x01(\tR\aaboutId\"\xe2\x05\n" +
 	"\vErrorDetail\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -2442,7 +2462,8 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"codeReason\x123\n" +
 	"\bbenefits\x18\x15 \x03(\v2\x17.coffer.v1.BenefitErrorR\bbenefits\x12>\n" +
 	"\vretry_delay\x18\f \x01(\v2\x19.google.protobuf.DurationB\x02\x18\x01R\n" +
-	"retryDelay\"_\n" +
+	"retryDelay\x12\x16\n" +
+	"\x06region\x18\x16 \x01(\tR\x06region\"_\n" +
 	"\fBenefitError\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12.\n" +

@@ -9,6 +9,129 @@ from .._codec import AsyncService, Duration, Timestamp
 from . import messages
 
 
+class LimitService(AsyncService):
+    """LimitService manages limits, which cap the number of uses or the amount spent in a period: per customer, per
+    code, or globally. Each budget and wallet lists the limits that apply to it, and several can share one limit. A
+    reservation, charge or hold counts immediately. Released, expired and refunded usage is credited back to the
+    period in which it was counted.
+    """
+
+    async def create_limit(
+        self,
+        *,
+        limit: messages.Limit,
+    ) -> messages.CreateLimitResponse:
+        """CreateLimit creates a limit. Repeating the call with the same values returns the original response.
+
+        limit: The limit to create. Its create_time, version and exceptions_truncated are ignored.
+        """
+        return await self._unary("LimitService/CreateLimit", messages.CreateLimitResponse, {
+            "limit": limit,
+        })
+
+    async def update_limit(
+        self,
+        *,
+        limit: str,
+        max: int | None = None,
+        paused: bool | None = None,
+        start_time: Timestamp | None = None,
+        end_time: Timestamp | None = None,
+        exceptions: List[messages.LimitException] | None = None,
+        alerts: messages.LimitAlerts | None = None,
+    ) -> messages.UpdateLimitResponse:
+        """UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a
+        lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the
+        maximum of a limit without attributes is the total across regions.
+
+        max: The new maximum. Like all fields of this request, it is left unchanged if unset.
+
+        exceptions: Exceptions to add. Each replaces any existing exception for the same subject. A max of -1
+        removes the exception.
+
+        alerts: Replaces the limit's alerts in this region. An empty list removes them.
+        """
+        return await self._unary("LimitService/UpdateLimit", messages.UpdateLimitResponse, {
+            "limit": limit,
+            "max": max,
+            "paused": paused,
+            "start_time": start_time,
+            "end_time": end_time,
+            "exceptions": exceptions,
+            "alerts": alerts,
+        })
+
+    async def delete_limit(
+        self,
+        *,
+        limit: str,
+    ) -> messages.DeleteLimitResponse:
+        """DeleteLimit deletes a limit. No budget or wallet may still list it.
+        """
+        return await self._unary("LimitService/DeleteLimit", messages.DeleteLimitResponse, {
+            "limit": limit,
+        })
+
+    async def get_limit(
+        self,
+        *,
+        limit: str,
+    ) -> messages.GetLimitResponse:
+        return await self._unary("LimitService/GetLimit", messages.GetLimitResponse, {
+            "limit": limit,
+        })
+
+    async def list_limits(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListLimitsResponse:
+        """page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("LimitService/ListLimits", messages.ListLimitsResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def list_limit_exceptions(
+        self,
+        *,
+        limit: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListLimitExceptionsResponse:
+        """ListLimitExceptions lists all exceptions of a limit, ordered by subject. It includes those that have
+        ended.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("LimitService/ListLimitExceptions", messages.ListLimitExceptionsResponse, {
+            "limit": limit,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def get_limit_usage(
+        self,
+        *,
+        limit: str,
+        attributes: Dict[str, str] | None = None,
+        time: Timestamp | None = None,
+    ) -> messages.GetLimitUsageResponse:
+        """GetLimitUsage returns a subject's usage and remaining allowance in a period.
+
+        attributes: The subject: a value for each attribute in the limit's "by" list.
+
+        time: Any time in the requested period. Defaults to now.
+        """
+        return await self._unary("LimitService/GetLimitUsage", messages.GetLimitUsageResponse, {
+            "limit": limit,
+            "attributes": attributes,
+            "time": time,
+        })
+
+
 class BudgetService(AsyncService):
     """BudgetService creates, funds and manages budgets.
     """
@@ -256,15 +379,20 @@ class BudgetService(AsyncService):
         *,
         budget: str,
         sync_region: str | None = None,
+        cutoff_times: List[Timestamp] | None = None,
     ) -> messages.GetSharesResponse:
         """GetShares returns each region's share of a shared budget and the amounts in transit between regions.
 
         sync_region: If set, the server fetches this region's changes before it responds, instead of waiting for its
         next poll. Requires the region or operator role.
+
+        cutoff_times: If set, the response has the serving region's share at each of these times, which must be in
+        ascending order and in the past. Requires the region or operator role.
         """
         return await self._unary("BudgetService/GetShares", messages.GetSharesResponse, {
             "budget": budget,
             "sync_region": sync_region,
+            "cutoff_times": cutoff_times,
         })
 
     async def send_share(
@@ -313,15 +441,20 @@ class BudgetService(AsyncService):
         *,
         budget: str,
         from_region: str,
+        all: bool | None = None,
     ) -> messages.RecoverShareResponse:
         """RecoverShare takes over the last known remaining funds of a permanently lost region. The region must be
         drained first, and the call may require approval. It takes effect only once.
 
         from_region: The lost region.
+
+        all: If true, also takes the funds of the region's open holds, and the rest of its parts of codes and global
+        limits. Those parts stay behind if changing a limit would require the caller to get approval.
         """
         return await self._unary("BudgetService/RecoverShare", messages.RecoverShareResponse, {
             "budget": budget,
             "from_region": from_region,
+            "all": all,
         })
 
 
@@ -423,6 +556,7 @@ class CreditService(AsyncService):
         keep_spent: bool | None = None,
         amount_minor: int | None = None,
         into_debt: bool | None = None,
+        up_to: bool | None = None,
     ) -> messages.VoidGrantResponse:
         """VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
         What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond
@@ -439,7 +573,11 @@ class CreditService(AsyncService):
         amount_minor: If set, takes back only this much of the unspent credits, and the grant stays valid.
 
         into_debt: Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first,
-        then expired ones, and then spent ones, which become debt. It excludes keep_spent.
+        then expired ones, and then spent ones, which become debt. It excludes keep_spent, but reaches what a void
+        with keep_spent has left.
+
+        up_to: Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It
+        requires into_debt.
         """
         return await self._unary("CreditService/VoidGrant", messages.VoidGrantResponse, {
             "wallet": wallet,
@@ -448,6 +586,7 @@ class CreditService(AsyncService):
             "keep_spent": keep_spent,
             "amount_minor": amount_minor,
             "into_debt": into_debt,
+            "up_to": up_to,
         })
 
     async def undo_void(
@@ -457,6 +596,7 @@ class CreditService(AsyncService):
         idempotency_key: str,
         grant: str,
         amount_minor: int | None = None,
+        up_to: bool | None = None,
     ) -> messages.UndoVoidResponse:
         """UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the
         void's debt is cancelled, and credits that have repaid it return too. What would have expired in the
@@ -468,12 +608,16 @@ class CreditService(AsyncService):
 
         amount_minor: If set, gives back this much of what partial voids have taken. Otherwise the grant must be
         void as a whole, and its partial voids stand.
+
+        up_to: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be
+        nothing.
         """
         return await self._unary("CreditService/UndoVoid", messages.UndoVoidResponse, {
             "wallet": wallet,
             "idempotency_key": idempotency_key,
             "grant": grant,
             "amount_minor": amount_minor,
+            "up_to": up_to,
         })
 
     async def update_grant(
@@ -773,7 +917,7 @@ class CreditService(AsyncService):
         never_expires: bool | None = None,
     ) -> messages.ExtendGiftCardResponse:
         """ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants
-        that last longer keep their end, unless all of them do.
+        that last longer keep their end, unless all of them do and none is void.
 
         wallet: The card's wallet.
 
@@ -854,6 +998,7 @@ class CreditService(AsyncService):
         by_day: bool | None = None,
         time_zone: str | None = None,
         include_archive: bool | None = None,
+        include_expired: bool | None = None,
     ) -> messages.StatementResponse:
         """Statement returns a page of a wallet's account statement up to a cutoff: its rows in either order, or its
         totals by day or by attribute.
@@ -886,6 +1031,9 @@ class CreditService(AsyncService):
         include_archive: If true, the statement also covers archived entries; newest_first and by_day imply it.
         Otherwise it starts after them and sets archive_omitted, and a from_time or cutoff_time among them is
         rejected with GONE.
+
+        include_expired: If true, each day has expired_minor. The call then reads all entries of its days. It
+        requires by_day, and excludes total_by.
         """
         return await self._unary("CreditService/Statement", messages.StatementResponse, {
             "wallet": wallet,
@@ -899,6 +1047,7 @@ class CreditService(AsyncService):
             "by_day": by_day,
             "time_zone": time_zone,
             "include_archive": include_archive,
+            "include_expired": include_expired,
         })
 
     async def charge(
@@ -2693,129 +2842,6 @@ class CaseService(AsyncService):
         })
 
 
-class LimitService(AsyncService):
-    """LimitService manages limits, which cap the number of uses or the amount spent in a period: per customer, per
-    code, or globally. Each budget and wallet lists the limits that apply to it, and several can share one limit. A
-    reservation, charge or hold counts immediately. Released, expired and refunded usage is credited back to the
-    period in which it was counted.
-    """
-
-    async def create_limit(
-        self,
-        *,
-        limit: messages.Limit,
-    ) -> messages.CreateLimitResponse:
-        """CreateLimit creates a limit. Repeating the call with the same values returns the original response.
-
-        limit: The limit to create. Its create_time, version and exceptions_truncated are ignored.
-        """
-        return await self._unary("LimitService/CreateLimit", messages.CreateLimitResponse, {
-            "limit": limit,
-        })
-
-    async def update_limit(
-        self,
-        *,
-        limit: str,
-        max: int | None = None,
-        paused: bool | None = None,
-        start_time: Timestamp | None = None,
-        end_time: Timestamp | None = None,
-        exceptions: List[messages.LimitException] | None = None,
-        alerts: messages.LimitAlerts | None = None,
-    ) -> messages.UpdateLimitResponse:
-        """UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a
-        lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the
-        maximum of a limit without attributes is the total across regions.
-
-        max: The new maximum. Like all fields of this request, it is left unchanged if unset.
-
-        exceptions: Exceptions to add. Each replaces any existing exception for the same subject. A max of -1
-        removes the exception.
-
-        alerts: Replaces the limit's alerts in this region. An empty list removes them.
-        """
-        return await self._unary("LimitService/UpdateLimit", messages.UpdateLimitResponse, {
-            "limit": limit,
-            "max": max,
-            "paused": paused,
-            "start_time": start_time,
-            "end_time": end_time,
-            "exceptions": exceptions,
-            "alerts": alerts,
-        })
-
-    async def delete_limit(
-        self,
-        *,
-        limit: str,
-    ) -> messages.DeleteLimitResponse:
-        """DeleteLimit deletes a limit. No budget or wallet may still list it.
-        """
-        return await self._unary("LimitService/DeleteLimit", messages.DeleteLimitResponse, {
-            "limit": limit,
-        })
-
-    async def get_limit(
-        self,
-        *,
-        limit: str,
-    ) -> messages.GetLimitResponse:
-        return await self._unary("LimitService/GetLimit", messages.GetLimitResponse, {
-            "limit": limit,
-        })
-
-    async def list_limits(
-        self,
-        *,
-        page_size: int | None = None,
-        page_token: str | None = None,
-    ) -> messages.ListLimitsResponse:
-        """page_size: Maximum number of results, up to 1000. Defaults to 100.
-        """
-        return await self._unary("LimitService/ListLimits", messages.ListLimitsResponse, {
-            "page_size": page_size,
-            "page_token": page_token,
-        })
-
-    async def list_limit_exceptions(
-        self,
-        *,
-        limit: str,
-        page_size: int | None = None,
-        page_token: str | None = None,
-    ) -> messages.ListLimitExceptionsResponse:
-        """ListLimitExceptions lists all exceptions of a limit, ordered by subject. It includes those that have
-        ended.
-
-        page_size: Maximum number of results, up to 1000. Defaults to 100.
-        """
-        return await self._unary("LimitService/ListLimitExceptions", messages.ListLimitExceptionsResponse, {
-            "limit": limit,
-            "page_size": page_size,
-            "page_token": page_token,
-        })
-
-    async def get_limit_usage(
-        self,
-        *,
-        limit: str,
-        attributes: Dict[str, str] | None = None,
-        time: Timestamp | None = None,
-    ) -> messages.GetLimitUsageResponse:
-        """GetLimitUsage returns a subject's usage and remaining allowance in a period.
-
-        attributes: The subject: a value for each attribute in the limit's "by" list.
-
-        time: Any time in the requested period. Defaults to now.
-        """
-        return await self._unary("LimitService/GetLimitUsage", messages.GetLimitUsageResponse, {
-            "limit": limit,
-            "attributes": attributes,
-            "time": time,
-        })
-
-
 class CouponService(AsyncService):
     """CouponService manages coupon codes and gift cards. A code belongs to one budget or wallet, and is redeemed by
     a reservation. Case, spaces and dashes in a code are ignored, and codes are unique within a tenant. Unique codes
@@ -2833,6 +2859,7 @@ class CouponService(AsyncService):
         kind: messages.CodeKind | None = None,
         customer: str | None = None,
         terms: messages.CodeTerms | None = None,
+        all_regions: bool | None = None,
     ) -> messages.CreateCodeResponse:
         """CreateCode creates one code. Repeating the call with the same values returns the same code. A service may
         create only generated codes: a wallet's first, and more for a wallet that it has created and that has no
@@ -2848,6 +2875,9 @@ class CouponService(AsyncService):
         ####-####-####.
 
         customer: The only customer who may redeem the code.
+
+        all_regions: If true, the other regions of the budget create a copy of this shared code, and terms.uses is
+        the total of all regions. It cannot be set later.
         """
         return await self._unary("CouponService/CreateCode", messages.CreateCodeResponse, {
             "budget": budget,
@@ -2857,6 +2887,7 @@ class CouponService(AsyncService):
             "kind": kind,
             "customer": customer,
             "terms": terms,
+            "all_regions": all_regions,
         })
 
     async def check_code(
@@ -3366,6 +3397,23 @@ class LedgerService(AsyncService):
             "grace": grace,
             "orders": orders,
             "page_token": page_token,
+        })
+
+    async def locate(
+        self,
+        *,
+        orders: List[messages.OrderQuestion] | None = None,
+        wallets: List[str] | None = None,
+        codes: List[str] | None = None,
+    ) -> messages.LocateResponse:
+        """Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call
+        it after they have missed one. Questions about unknown codes are limited, and are left unanswered beyond
+        that.
+        """
+        return await self._unary("LedgerService/Locate", messages.LocateResponse, {
+            "orders": orders,
+            "wallets": wallets,
+            "codes": codes,
         })
 
 
@@ -3963,6 +4011,7 @@ class ReportService(AsyncService):
         scope: messages.ReportScope | None = None,
         shares: bool | None = None,
         origins: bool | None = None,
+        all_regions: bool | None = None,
     ) -> messages.GetReportResponse:
         """GetReport returns the monthly roll-forward of budgets and funders, and the liability of wallets and gift
         cards.
@@ -3970,11 +4019,15 @@ class ReportService(AsyncService):
         shares: If true, the response has shares.
 
         origins: If true, the response has origins.
+
+        all_regions: If true, the server asks the other regions for their shares of its shared budgets at the same
+        cutoffs. The response then has regions, all_regions and missing_regions.
         """
         return await self._unary("ReportService/GetReport", messages.GetReportResponse, {
             "scope": scope,
             "shares": shares,
             "origins": origins,
+            "all_regions": all_regions,
         })
 
     def export(

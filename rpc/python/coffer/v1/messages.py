@@ -10,6 +10,140 @@ from .._codec import Duration, NotRequired, Timestamp
 Bytes = bytes  # an alias, because some messages have a field named "bytes"
 
 
+class LimitException(TypedDict, total=False):
+    """LimitException overrides the maximum for one subject.
+    """
+    #: The subject: a value for each attribute in the limit's "by" list.
+    attributes: Dict[str, str]
+    #: The subject's maximum. Always state it: if it is omitted, it is 0, which blocks the subject.
+    max: int
+    #: When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no
+    #: end.
+    end_time: Timestamp
+
+
+#: LimitPeriod is how often a limit resets.
+LimitPeriod = Literal[
+    # The limit never resets.
+    "LIMIT_PERIOD_UNSPECIFIED",
+    "LIMIT_PERIOD_HOUR",
+    "LIMIT_PERIOD_DAY",
+    # Weeks start on Monday.
+    "LIMIT_PERIOD_WEEK",
+    "LIMIT_PERIOD_MONTH",
+    "LIMIT_PERIOD_YEAR",
+]
+
+
+class Limit(TypedDict, total=False):
+    limit: str
+    #: The currency of a limit on amounts. If empty, the limit counts uses.
+    currency: str
+    #: The attributes whose values identify a subject, such as "customer". Usage is counted per subject. If empty,
+    #: the limit is global.
+    by: List[str]
+    #: The maximum per subject and period, in uses or minor units.
+    max: int
+    #: The subjects with a maximum of their own. CreateLimit takes up to 1000, and UpdateLimit adds any number. A
+    #: response has at most 256; see exceptions_truncated.
+    exceptions: List[LimitException]
+    per: LimitPeriod
+    #: The time zone of period boundaries, such as America/Sao_Paulo. Defaults to UTC.
+    time_zone: str
+    #: The limit applies from start_time until end_time. An unset time means no bound.
+    start_time: Timestamp
+    end_time: Timestamp
+    #: If true, the limit does not count usage.
+    paused: bool
+    create_time: Timestamp
+    #: Increases with every change.
+    version: int
+    #: If true, attribute values that differ only in case, surrounding white space or Unicode form identify the same
+    #: subject, and exceptions are stored in that folded form. Otherwise values are compared exactly.
+    fold: bool
+    #: If true, the limit does not apply to orders that lack an attribute in "by", such as those of guests.
+    #: Otherwise such orders are rejected.
+    skip_missing: bool
+    #: The start of one period. The others start on the same weekday or day of the month, at the same local time in
+    #: time_zone, or on the last day of a shorter month. If unset, periods follow the calendar.
+    anchor_time: Timestamp
+    #: If true, the limit has more exceptions than this response. ListLimitExceptions returns them all.
+    exceptions_truncated: bool
+    #: If above 1, a period lasts that many times "per", such as 5 hours, up to a year. It requires anchor_time.
+    per_count: int
+    #: Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event
+    #: coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
+    alert_percents: List[int]
+    #: If true, once a shared budget lists the limit, its other regions create a copy and list that, under their own
+    #: approval rules. The maximum of a global limit is then the total of all regions. It cannot be set later.
+    all_regions: bool
+    #: True for such a copy. CreateLimit ignores it.
+    copied: bool
+
+
+class CreateLimitResponse(TypedDict):
+    limit: NotRequired[Limit]
+    replayed: bool
+
+
+class LimitAlerts(TypedDict, total=False):
+    """LimitAlerts holds the value of Limit.alert_percents.
+    """
+    percents: List[int]
+
+
+class RegionConfirmations(TypedDict):
+    """RegionConfirmations lists which other regions have applied a change to a shared budget, its limits or codes.
+    """
+    confirmed: List[str]
+    #: These regions may still use the old value. They apply the change once they can reach a region that has it.
+    unconfirmed: List[str]
+
+
+class UpdateLimitResponse(TypedDict):
+    limit: NotRequired[Limit]
+    #: Set if the limit applies to a budget that is shared with other regions.
+    regions: NotRequired[RegionConfirmations]
+
+
+class DeleteLimitResponse(TypedDict):
+    pass
+
+
+class GetLimitResponse(TypedDict):
+    limit: NotRequired[Limit]
+
+
+class ListLimitsResponse(TypedDict):
+    limits: List[Limit]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class ListLimitExceptionsResponse(TypedDict):
+    exceptions: List[LimitException]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class LimitUsage(TypedDict):
+    """LimitUsage is a subject's remaining allowance under a limit.
+    """
+    limit: str
+    #: The attributes that identify the subject. Empty for a global limit.
+    attributes: Dict[str, str]
+    #: The remaining allowance, in uses or minor units. It is negative if the maximum was lowered below the usage.
+    left: int
+    max: int
+    currency: str
+    #: When the limit resets. Unset if it never does.
+    renew_time: NotRequired[str]
+
+
+class GetLimitUsageResponse(TypedDict):
+    usage: NotRequired[LimitUsage]
+
+
 #: LateCommit determines how a commit is handled after the hold has expired.
 LateCommit = Literal[
     # Defaults to REJECT.
@@ -84,7 +218,7 @@ class BudgetPolicy(TypedDict, total=False):
 
 class BudgetAlerts(TypedDict, total=False):
     """BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given
-    funded total.
+    funded total. A shared budget has them for this region's share, and for all regions together.
     """
     #: Alert when this percentage of the funds is spent or held. 0 disables the alert.
     spent_percent: int
@@ -181,14 +315,6 @@ class FundBudgetResponse(TypedDict):
 class DefundBudgetResponse(TypedDict):
     budget: NotRequired[Budget]
     replayed: bool
-
-
-class RegionConfirmations(TypedDict):
-    """RegionConfirmations lists which other regions have applied a change to a shared budget, its limits or codes.
-    """
-    confirmed: List[str]
-    #: These regions may still use the old value. They apply the change once they can reach a region that has it.
-    unconfirmed: List[str]
 
 
 class FreezeBudgetResponse(TypedDict):
@@ -349,6 +475,22 @@ class GetSpendingResponse(TypedDict):
     points: List[SpendingPoint]
 
 
+class RefusedAmount(TypedDict):
+    #: What the order needed, in uses or minor units.
+    amount: int
+    #: Set if the order would take less.
+    up_to: bool
+    #: When the order was last refused.
+    time: NotRequired[str]
+
+
+class ShareDemand(TypedDict):
+    """ShareDemand lists the orders that a region has refused in the last five minutes because its part was too
+    small.
+    """
+    refusals: List[RefusedAmount]
+
+
 class LimitShare(TypedDict):
     """LimitShare is one region's part of a global limit. Global limits are divided between regions in the same way
     as funds.
@@ -360,6 +502,10 @@ class LimitShare(TypedDict):
     #: The cumulative allowance given to and received from other regions, by region.
     given: Dict[str, int]
     got: Dict[str, int]
+    #: The region's hourly usage over the last few minutes, and the orders that its part could not admit. Both are
+    #: set only for the serving region, from store format 6 on.
+    used_per_hour: int
+    demand: NotRequired[ShareDemand]
 
 
 class SharedSetting(TypedDict):
@@ -395,6 +541,39 @@ class SharedCodes(TypedDict):
     expired: List[str]
 
 
+class CodeDefinition(TypedDict):
+    """CodeDefinition has the terms of a shared code in one region; see CodeTerms.
+    """
+    #: The code as created.
+    code: str
+    #: The region's part of the maximum, or -1 for unlimited.
+    uses: int
+    uses_per_customer: int
+    start_time: NotRequired[str]
+    end_time: NotRequired[str]
+    notice: NotRequired[str]
+    events: bool
+    fold: bool
+    paused: bool
+    #: Set only for a code that is to be copied. The hash is always set.
+    payload: str
+    payload_hash: int
+    #: As in Coupon.
+    all_regions: bool
+    copied: bool
+
+
+class ShareDefinitions(TypedDict):
+    """ShareDefinitions lets regions copy and compare their codes and limits.
+    """
+    #: The shared codes that have not ended.
+    codes: List[CodeDefinition]
+    #: The limits that the budget lists. Only one that is to be copied has its exceptions.
+    limits: List[Limit]
+    #: The number of approvals that the region requires to change a code or limit.
+    approvals: int
+
+
 class Share(TypedDict):
     """Share is one region's part of a shared budget.
     """
@@ -417,6 +596,10 @@ class Share(TypedDict):
     settings: List[SharedSetting]
     #: The budget's shared coupon codes. Set only for the serving region.
     codes: NotRequired[SharedCodes]
+    #: The orders that the share could not pay for. Set only for the serving region, from store format 6 on.
+    demand: NotRequired[ShareDemand]
+    #: The budget's shared codes and limits. Set only for the serving region.
+    definitions: NotRequired[ShareDefinitions]
 
 
 class MoneyInTransit(TypedDict):
@@ -433,6 +616,13 @@ class GetSharesResponse(TypedDict):
     funded_minor: int
     shares: List[Share]
     in_transit: List[MoneyInTransit]
+    #: The balances of all regions together. Amounts in transit count as available.
+    total: NotRequired[Balances]
+    #: The regions that do not respond. The totals have their last reported shares, if any.
+    missing_regions: List[str]
+    #: The serving region's share at each of the request's cutoff_times, with only its balances and its amounts sent
+    #: and received.
+    history: List[Share]
 
 
 class SendShareResponse(TypedDict):
@@ -447,9 +637,22 @@ class ReceiveShareResponse(TypedDict):
     replayed: bool
 
 
+class RecoveredLimit(TypedDict):
+    #: The name of a limit, or "code," and a code.
+    limit: str
+    #: In uses or minor units.
+    amount: int
+    #: False if the amount stays behind.
+    taken: bool
+
+
 class RecoverShareResponse(TypedDict):
     budget: NotRequired[Budget]
     amount_minor: int
+    #: The funds that stay behind in the lost region's open holds.
+    held_minor: int
+    #: What the lost region had left of each code and global limit.
+    limits: List[RecoveredLimit]
 
 
 class WalletPolicy(TypedDict, total=False):
@@ -588,7 +791,7 @@ class GrantResponse(TypedDict):
 class VoidGrantResponse(TypedDict):
     wallet: NotRequired[Wallet]
     replayed: bool
-    #: The amount by which the wallet's balance decreased.
+    #: The amount by which the balances of all affected wallets decreased.
     removed_minor: int
     #: The credits that had expired, and no longer count as breakage. They are not part of removed_minor.
     expired_minor: int
@@ -769,17 +972,20 @@ class StatementTotal(TypedDict):
 
 class StatementDay(TypedDict):
     """StatementDay sums the entries of one calendar day, as far as it lies in the period. Its balance is that of
-    the day before, plus funded_minor and refunded_minor, less spent_minor.
+    the day before, plus funded_minor and refunded_minor, less spent_minor and expired_minor.
     """
     #: Such as 2026-04-15.
     date: str
     spent_minor: int
     #: Refunds, less those that were undone. A refund counts on its own day, not on that of its charge.
     refunded_minor: int
-    #: The credits that arrived, less those that expired or were voided, withdrawn or transferred.
+    #: The credits that arrived, less those that were voided, withdrawn or transferred. Without include_expired,
+    #: those that expired are deducted here too.
     funded_minor: int
     #: The balance at the end of the day, including held credits.
     balance_minor: int
+    #: The credits that expired, less those that were restored. Set if the request has include_expired.
+    expired_minor: int
 
 
 class StatementResponse(TypedDict):
@@ -859,6 +1065,9 @@ class Outcome(TypedDict):
     skipped: bool
     #: The part of what returned to a wallet that had expired, and is therefore not in its balance.
     expired_minor: int
+    #: Set if the command has moved nothing, because the order or charge is in this other region. Send the call
+    #: there.
+    region: str
 
 
 class ChargeResponse(TypedDict):
@@ -870,7 +1079,8 @@ class RefundResponse(TypedDict):
 
 
 class CreditServiceReclaimResponse(TypedDict):
-    #: Its entry_seq is 0 if the job had not been refunded.
+    #: Its entry_seq is 0 if no credits have moved. If it has collected rejected settlements, it has their sum and
+    #: the last of their entries.
     outcome: NotRequired[Outcome]
 
 
@@ -1128,6 +1338,8 @@ class Event(TypedDict):
     #: The sequence number of the key's next event, or 0 if unknown.
     next_sequence: int
     currency: str
+    #: In the threshold entry of a shared budget, correlation_id says what has reached it: "share:" and the region,
+    #: or "all_regions", followed by a colon and the unreachable regions if there are any.
     entry: NotRequired[Entry]
     #: The attributes of the order or charge. Empty unless the filter asks for them.
     attributes: Dict[str, str]
@@ -1561,6 +1773,9 @@ class Order(TypedDict):
     #: How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a
     #: total.
     difference_minor: int
+    #: Set if a hold or release has changed no benefit, because the order is in this other region. Send the call
+    #: there.
+    region: str
 
 
 class HoldOrderResponse(TypedDict):
@@ -1691,20 +1906,6 @@ Resolution = Literal[
 ]
 
 
-class LimitUsage(TypedDict):
-    """LimitUsage is a subject's remaining allowance under a limit.
-    """
-    limit: str
-    #: The attributes that identify the subject. Empty for a global limit.
-    attributes: Dict[str, str]
-    #: The remaining allowance, in uses or minor units. It is negative if the maximum was lowered below the usage.
-    left: int
-    max: int
-    currency: str
-    #: When the limit resets. Unset if it never does.
-    renew_time: NotRequired[str]
-
-
 class BenefitError(TypedDict):
     """BenefitError is the rejection of one benefit of an order.
     """
@@ -1758,6 +1959,9 @@ class ErrorDetail(TypedDict):
     benefits: List[BenefitError]
     #: The same delay as retry_after_ms. Use that field instead.
     retry_delay: NotRequired[str]
+    #: The other region that has the order, wallet or code. With WRONG_REGION, send the call there. With another
+    #: reason, the order belongs here, and cannot use what that region has.
+    region: str
 
 
 class ResolveResponse(TypedDict):
@@ -2336,8 +2540,12 @@ class VoidGrantRequest(TypedDict, total=False):
     #: If set, takes back only this much of the unspent credits, and the grant stays valid.
     amount_minor: int
     #: Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired
-    #: ones, and then spent ones, which become debt. It excludes keep_spent.
+    #: ones, and then spent ones, which become debt. It excludes keep_spent, but reaches what a void with keep_spent
+    #: has left.
     into_debt: bool
+    #: Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires
+    #: into_debt.
+    up_to: bool
 
 
 class UpdateGrantRequest(TypedDict, total=False):
@@ -2450,6 +2658,8 @@ class UndoVoidRequest(TypedDict, total=False):
     #: If set, gives back this much of what partial voids have taken. Otherwise the grant must be void as a whole,
     #: and its partial voids stand.
     amount_minor: int
+    #: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
+    up_to: bool
 
 
 class CommandError(TypedDict):
@@ -2857,6 +3067,8 @@ class SubmitFactsResult(TypedDict):
     error: NotRequired[ErrorDetail]
     #: True if the fact is a duplicate. The result shows its current state.
     replayed: bool
+    #: Set if the fact cannot be applied, because its order is in this other region. Submit it there too.
+    region: str
 
 
 class SubmitFactsResponse(TypedDict):
@@ -3319,112 +3531,6 @@ class RestoreEventsResponse(TypedDict):
     events: int
 
 
-class LimitException(TypedDict, total=False):
-    """LimitException overrides the maximum for one subject.
-    """
-    #: The subject: a value for each attribute in the limit's "by" list.
-    attributes: Dict[str, str]
-    max: int
-    #: When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no
-    #: end.
-    end_time: Timestamp
-
-
-#: LimitPeriod is how often a limit resets.
-LimitPeriod = Literal[
-    # The limit never resets.
-    "LIMIT_PERIOD_UNSPECIFIED",
-    "LIMIT_PERIOD_HOUR",
-    "LIMIT_PERIOD_DAY",
-    # Weeks start on Monday.
-    "LIMIT_PERIOD_WEEK",
-    "LIMIT_PERIOD_MONTH",
-    "LIMIT_PERIOD_YEAR",
-]
-
-
-class Limit(TypedDict, total=False):
-    limit: str
-    #: The currency of a limit on amounts. If empty, the limit counts uses.
-    currency: str
-    #: The attributes whose values identify a subject, such as "customer". Usage is counted per subject. If empty,
-    #: the limit is global.
-    by: List[str]
-    #: The maximum per subject and period, in uses or minor units.
-    max: int
-    #: The subjects with a maximum of their own. CreateLimit takes up to 1000, and UpdateLimit adds any number. A
-    #: response has at most 256; see exceptions_truncated.
-    exceptions: List[LimitException]
-    per: LimitPeriod
-    #: The time zone of period boundaries, such as America/Sao_Paulo. Defaults to UTC.
-    time_zone: str
-    #: The limit applies from start_time until end_time. An unset time means no bound.
-    start_time: Timestamp
-    end_time: Timestamp
-    #: If true, the limit does not count usage.
-    paused: bool
-    create_time: Timestamp
-    #: Increases with every change.
-    version: int
-    #: If true, attribute values that differ only in case, surrounding white space or Unicode form identify the same
-    #: subject, and exceptions are stored in that folded form. Otherwise values are compared exactly.
-    fold: bool
-    #: If true, the limit does not apply to orders that lack an attribute in "by", such as those of guests.
-    #: Otherwise such orders are rejected.
-    skip_missing: bool
-    #: The start of one period. The others start on the same weekday or day of the month, at the same local time in
-    #: time_zone, or on the last day of a shorter month. If unset, periods follow the calendar.
-    anchor_time: Timestamp
-    #: If true, the limit has more exceptions than this response. ListLimitExceptions returns them all.
-    exceptions_truncated: bool
-    #: If above 1, a period lasts that many times "per", such as 5 hours, up to a year. It requires anchor_time.
-    per_count: int
-    #: Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event
-    #: coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
-    alert_percents: List[int]
-
-
-class CreateLimitResponse(TypedDict):
-    limit: NotRequired[Limit]
-    replayed: bool
-
-
-class LimitAlerts(TypedDict, total=False):
-    """LimitAlerts holds the value of Limit.alert_percents.
-    """
-    percents: List[int]
-
-
-class UpdateLimitResponse(TypedDict):
-    limit: NotRequired[Limit]
-    #: Set if the limit applies to a budget that is shared with other regions.
-    regions: NotRequired[RegionConfirmations]
-
-
-class DeleteLimitResponse(TypedDict):
-    pass
-
-
-class GetLimitResponse(TypedDict):
-    limit: NotRequired[Limit]
-
-
-class ListLimitsResponse(TypedDict):
-    limits: List[Limit]
-    #: Empty on the last page.
-    next_page_token: str
-
-
-class ListLimitExceptionsResponse(TypedDict):
-    exceptions: List[LimitException]
-    #: Empty on the last page.
-    next_page_token: str
-
-
-class GetLimitUsageResponse(TypedDict):
-    usage: NotRequired[LimitUsage]
-
-
 #: CodeKind says who may know a code.
 CodeKind = Literal[
     # A gift card for a wallet, unique if the code is generated or has a customer, and otherwise shared.
@@ -3524,11 +3630,18 @@ class Coupon(TypedDict):
     exceptions: List[LimitException]
     #: The ID of a later code with the same text, if there is one.
     successor_id: str
+    #: Whether the code was created for all regions, and whether this is the copy of another region's code.
+    all_regions: bool
+    copied: bool
 
 
 class CreateCodeResponse(TypedDict):
     coupon: NotRequired[Coupon]
     replayed: bool
+    #: For all_regions, the regions that have the code with the same terms, and those that do not yet.
+    regions: NotRequired[RegionConfirmations]
+    #: Set if the code was created, but cannot be redeemed in this region as it is.
+    problem: str
 
 
 class ExpiringCredits(TypedDict):
@@ -3901,6 +4014,46 @@ class ReconcileResponse(TypedDict):
     next_page_token: str
     #: The orders that have unreadable rows.
     unreadable: List[str]
+
+
+class OrderQuestion(TypedDict, total=False):
+    """OrderQuestion asks about an order or a charge.
+    """
+    order_id: str
+    #: The facts about it that the asking region could not apply.
+    facts: List[NewFact]
+
+
+class OrderAnswer(TypedDict):
+    """OrderAnswer is what a region has of an order. A misdirected call can leave a revision or an ended hold
+    behind, so the fields are in the order in which they decide whose order it is.
+    """
+    #: True if the order has accepted a benefit, and has not released it as a single benefit.
+    has_benefits: bool
+    #: The last revision that the order has accepted, or 0.
+    revision: int
+    has_released_holds: bool
+    #: For each fact of the question, whether the region has heard of the same event.
+    has_facts: List[bool]
+
+
+#: CodeAnswer is what a region knows of a code.
+CodeAnswer = Literal[
+    # The question was not answered, because too many were about unknown codes.
+    "CODE_ANSWER_UNSPECIFIED",
+    "CODE_ANSWER_UNKNOWN",
+    "CODE_ANSWER_USABLE",
+    # The code is revoked or has expired.
+    "CODE_ANSWER_ENDED",
+]
+
+
+class LocateResponse(TypedDict):
+    """LocateResponse has one entry for each of the request.
+    """
+    orders: List[OrderAnswer]
+    wallets: List[bool]
+    codes: List[CodeAnswer]
 
 
 class ExportCustomerResponse(TypedDict):
@@ -4570,6 +4723,10 @@ class ReportRow(TypedDict):
     #: BOUGHT, FREE or OVERDRAFT in a row of origins. Credits that repay a debt move its spending to their own
     #: origin.
     origin: str
+    #: Set in a row of regions.
+    region: str
+    #: In a row of all_regions, the part of closing_minor that was between two regions at the cutoff.
+    in_transit_minor: int
 
 
 class GetReportResponse(TypedDict):
@@ -4589,6 +4746,13 @@ class GetReportResponse(TypedDict):
     shares: List[ReportRow]
     #: The liabilities by origin; only spent_minor, refunded_minor and outstanding_minor are set.
     origins: List[ReportRow]
+    #: One row per shared budget, month and region.
+    regions: List[ReportRow]
+    #: One row per shared budget and month, for all regions and the funds in transit together.
+    all_regions: List[ReportRow]
+    #: The regions that did not report, because they are unreachable or run an earlier release. The rows lack their
+    #: shares, and funds that are not known to have reached them count as in transit.
+    missing_regions: List[str]
 
 
 #: ExportDataset selects the rows of an export.

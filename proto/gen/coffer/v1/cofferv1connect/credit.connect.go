@@ -291,7 +291,7 @@ type CreditServiceClient interface {
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
 	SellGiftCard(context.Context, *v1.SellGiftCardRequest) (*v1.SellGiftCardResponse, error)
 	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last
-	// longer keep their end, unless all of them do.
+	// longer keep their end, unless all of them do and none is void.
 	ExtendGiftCard(context.Context, *v1.ExtendGiftCardRequest) (*v1.ExtendGiftCardResponse, error)
 	// ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)
@@ -364,7 +364,7 @@ type CreditServiceHandler interface {
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
 	SellGiftCard(context.Context, *v1.SellGiftCardRequest) (*v1.SellGiftCardResponse, error)
 	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last
-	// longer keep their end, unless all of them do.
+	// longer keep their end, unless all of them do and none is void.
 	ExtendGiftCard(context.Context, *v1.ExtendGiftCardRequest) (*v1.ExtendGiftCardResponse, error)
 	// ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)

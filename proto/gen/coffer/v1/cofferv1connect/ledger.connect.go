@@ -36,6 +36,8 @@ const (
 	LedgerServiceVerifyChainProcedure = "/coffer.v1.LedgerService/VerifyChain"
 	// LedgerServiceReconcileProcedure is the procedure name of the LedgerService's Reconcile RPC.
 	LedgerServiceReconcileProcedure = "/coffer.v1.LedgerService/Reconcile"
+	// LedgerServiceLocateProcedure is the procedure name of the LedgerService's Locate RPC.
+	LedgerServiceLocateProcedure = "/coffer.v1.LedgerService/Locate"
 	// LedgerServiceListCasesProcedure is the procedure name of the LedgerService's ListCases RPC.
 	LedgerServiceListCasesProcedure = "/coffer.v1.LedgerService/ListCases"
 )
@@ -88,6 +90,14 @@ var (
 			Procedure:  LedgerServiceReconcileProcedure,
 		}
 	})
+	ledgerServiceLocateSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_ledger_proto.Services().ByName("LedgerService").Methods().ByName("Locate"),
+			Procedure:        LedgerServiceLocateProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
 	ledgerServiceListCasesSpec = sync.OnceValue(func() connect.Spec {
 		return connect.Spec{
 			StreamType:       connect.StreamTypeUnary,
@@ -116,6 +126,9 @@ type LedgerServiceClient interface {
 	// Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until
 	// next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
 	Reconcile(context.Context, *v1.ReconcileRequest) (*v1.ReconcileResponse, error)
+	// Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call it after
+	// they have missed one. Questions about unknown codes are limited, and are left unanswered beyond that.
+	Locate(context.Context, *v1.LocateRequest) (*v1.LocateResponse, error)
 	// ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.
 	//
 	// Deprecated: do not use.
@@ -146,6 +159,9 @@ type LedgerServiceHandler interface {
 	// Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until
 	// next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
 	Reconcile(context.Context, *v1.ReconcileRequest) (*v1.ReconcileResponse, error)
+	// Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call it after
+	// they have missed one. Questions about unknown codes are limited, and are left unanswered beyond that.
+	Locate(context.Context, *v1.LocateRequest) (*v1.LocateResponse, error)
 	// ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.
 	//
 	// Deprecated: do not use.
@@ -163,6 +179,7 @@ func RegisterLedgerServiceHandler(server *connect.Server, svc LedgerServiceHandl
 		connect.Method{Spec: ledgerServiceListRefusalsSpec(), Handler: adapter.listRefusals},
 		connect.Method{Spec: ledgerServiceVerifyChainSpec(), Handler: adapter.verifyChain},
 		connect.Method{Spec: ledgerServiceReconcileSpec(), Handler: adapter.reconcile},
+		connect.Method{Spec: ledgerServiceLocateSpec(), Handler: adapter.locate},
 		connect.Method{Spec: ledgerServiceListCasesSpec(), Handler: adapter.listCases},
 	)
 }
@@ -192,6 +209,10 @@ func (UnimplementedLedgerServiceHandler) VerifyChain(context.Context, *v1.Verify
 
 func (UnimplementedLedgerServiceHandler) Reconcile(context.Context, *v1.ReconcileRequest) (*v1.ReconcileResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.LedgerService.Reconcile is not implemented")
+}
+
+func (UnimplementedLedgerServiceHandler) Locate(context.Context, *v1.LocateRequest) (*v1.LocateResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.LedgerService.Locate is not implemented")
 }
 
 func (UnimplementedLedgerServiceHandler) ListCases(context.Context, *v1.ListCasesRequest) (*v1.ListCasesResponse, error) {
@@ -245,6 +266,14 @@ func (c *ledgerServiceClient) VerifyChain(ctx context.Context, req *v1.VerifyCha
 func (c *ledgerServiceClient) Reconcile(ctx context.Context, req *v1.ReconcileRequest) (*v1.ReconcileResponse, error) {
 	var res v1.ReconcileResponse
 	if err := c.client.CallUnary(ctx, ledgerServiceReconcileSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *ledgerServiceClient) Locate(ctx context.Context, req *v1.LocateRequest) (*v1.LocateResponse, error) {
+	var res v1.LocateResponse
+	if err := c.client.CallUnary(ctx, ledgerServiceLocateSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -326,6 +355,18 @@ func (h ledgerServiceHandler) reconcile(ctx context.Context, _ connect.Spec, str
 		return err
 	}
 	res, err := h.svc.Reconcile(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h ledgerServiceHandler) locate(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.LocateRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.Locate(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,8 @@
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { Limit } from "./limit_pb.js";
+import { file_coffer_v1_limit } from "./limit_pb.js";
 import type { Balances, EntryType, RegionConfirmations } from "./types_pb.js";
 import { file_coffer_v1_types } from "./types_pb.js";
 import type { Duration, Timestamp } from "@bufbuild/protobuf/wkt";
@@ -14,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/budget.proto.
  */
 export const file_coffer_v1_budget: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvYnVkZ2V0LnByb3RvEgljb2ZmZXIudjEiMwoKT3ZlckNvbW1pdBIPCgdwZXJjZW50GAEgASgFEhQKDGFtb3VudF9taW5vchgCIAEoAyLtAgoMQnVkZ2V0UG9saWN5EioKC2xhdGVfY29tbWl0GAEgASgOMhUuY29mZmVyLnYxLkxhdGVDb21taXQSKQoKZXhoYXVzdGlvbhgCIAEoDjIVLmNvZmZlci52MS5FeGhhdXN0aW9uEjAKDm9uX3VuYXZhaWxhYmxlGAMgASgOMhguY29mZmVyLnYxLk9uVW5hdmFpbGFibGUSKgoLb3Zlcl9jb21taXQYBCABKAsyFS5jb2ZmZXIudjEuT3ZlckNvbW1pdBIVCg1yZXZlcnNhbF9zaW5rGAUgASgJEi8KDG1heF9saWZldGltZRgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIiCgRyaXNrGAcgASgOMhQuY29mZmVyLnYxLlJpc2tDbGFzcxIsCglyZXRlbnRpb24YCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDgoGcmVnaW9uGAkgASgJIt0DCgZCdWRnZXQSDgoGYnVkZ2V0GAEgASgJEhAKCGN1cnJlbmN5GAIgASgJEiUKBXN0YXRlGAMgASgOMhYuY29mZmVyLnYxLkJ1ZGdldFN0YXRlEicKBnBvbGljeRgEIAEoCzIXLmNvZmZlci52MS5CdWRnZXRQb2xpY3kSDwoHYnVja2V0cxgFIAEoDRIVCg1yb3V0aW5nX2Vwb2NoGAYgASgNEi8KC2NyZWF0ZV90aW1lGAcgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIlCghiYWxhbmNlcxgIIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIjCgRraW5kGAkgASgOMhUuY29mZmVyLnYxLkJ1ZGdldEtpbmQSDgoGbGltaXRzGAogAygJEhQKDGRpc3BsYXlfbmFtZRgLIAEoCRIuCgpzdGFydF90aW1lGAwgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgNIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJwoGYWxlcnRzGA4gASgLMhcuY29mZmVyLnYxLkJ1ZGdldEFsZXJ0cxIPCgd2ZXJzaW9uGA8gASgEIlQKDEJ1ZGdldEFsZXJ0cxIVCg1zcGVudF9wZXJjZW50GAEgASgNEi0KCmRyeV93aXRoaW4YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24ifwoOQnVja2V0QmFsYW5jZXMSDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEiUKCGJhbGFuY2VzGAMgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzEhAKCGxhc3Rfc2VxGAQgASgEEg8KB3JldGlyZWQYBSABKAgingIKE0NyZWF0ZUJ1ZGdldFJlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhAKCGN1cnJlbmN5GAIgASgJEg8KB2J1Y2tldHMYAyABKA0SJwoGcG9saWN5GAQgASgLMhcuY29mZmVyLnYxLkJ1ZGdldFBvbGljeRIOCgZsaW1pdHMYBSADKAkSFAoMZGlzcGxheV9uYW1lGAYgASgJEi4KCnN0YXJ0X3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGVuZF90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBInCgZhbGVydHMYCSABKAsyFy5jb2ZmZXIudjEuQnVkZ2V0QWxlcnRzIksKFENyZWF0ZUJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgiIgoQR2V0QnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkiYgoRR2V0QnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIqCgdidWNrZXRzGAIgAygLMhkuY29mZmVyLnYxLkJ1Y2tldEJhbGFuY2VzIjsKEkxpc3RCdWRnZXRzUmVxdWVzdBIRCglwYWdlX3NpemUYASABKA0SEgoKcGFnZV90b2tlbhgCIAEoCSJSChNMaXN0QnVkZ2V0c1Jlc3BvbnNlEiIKB2J1ZGdldHMYASADKAsyES5jb2ZmZXIudjEuQnVkZ2V0EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJkChFGdW5kQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFAoMYW1vdW50X21pbm9yGAIgASgDEhAKCGN1cnJlbmN5GAMgASgJEhcKD2lkZW1wb3RlbmN5X2tleRgEIAEoCSJJChJGdW5kQnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIQCghyZXBsYXllZBgCIAEoCCJmChNEZWZ1bmRCdWRnZXRSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIUCgxhbW91bnRfbWlub3IYAiABKAMSEAoIY3VycmVuY3kYAyABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAQgASgJIksKFERlZnVuZEJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgiPgoTRnJlZXplQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAIgASgJInwKFEZyZWV6ZUJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgSLwoHcmVnaW9ucxgDIAEoCzIeLmNvZmZlci52MS5SZWdpb25Db25maXJtYXRpb25zIkAKFVVuZnJlZXplQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAIgASgJIn4KFlVuZnJlZXplQnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIQCghyZXBsYXllZBgCIAEoCBIvCgdyZWdpb25zGAMgASgLMh4uY29mZmVyLnYxLlJlZ2lvbkNvbmZpcm1hdGlvbnMiPQoSQ2xvc2VCdWRnZXRSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYAiABKAkiewoTQ2xvc2VCdWRnZXRSZXNwb25zZRIhCgZidWRnZXQYASABKAsyES5jb2ZmZXIudjEuQnVkZ2V0EhAKCHJlcGxheWVkGAIgASgIEi8KB3JlZ2lvbnMYAyABKAsyHi5jb2ZmZXIudjEuUmVnaW9uQ29uZmlybWF0aW9ucyLUAgoTVXBkYXRlQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAIgASgJEg8KB3ZlcnNpb24YAyABKAQSJwoGcG9saWN5GAQgASgLMhcuY29mZmVyLnYxLkJ1ZGdldFBvbGljeRIZCgxkaXNwbGF5X25hbWUYBSABKAlIAIgBARIuCgpzdGFydF90aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgHIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJwoGYWxlcnRzGAggASgLMhcuY29mZmVyLnYxLkJ1ZGdldEFsZXJ0cxInCgZsaW1pdHMYCSABKAsyFy5jb2ZmZXIudjEuQnVkZ2V0TGltaXRzQg8KDV9kaXNwbGF5X25hbWUiHQoMQnVkZ2V0TGltaXRzEg0KBW5hbWVzGAEgAygJIksKFFVwZGF0ZUJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgiUQoYTGlzdEJ1ZGdldENoYW5nZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIRCglwYWdlX3NpemUYAiABKA0SEgoKcGFnZV90b2tlbhgDIAEoCSJeChlMaXN0QnVkZ2V0Q2hhbmdlc1Jlc3BvbnNlEigKB2NoYW5nZXMYASADKAsyFy5jb2ZmZXIudjEuQnVkZ2V0Q2hhbmdlEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSK9AQoMQnVkZ2V0Q2hhbmdlEg8KB3ZlcnNpb24YASABKAQSIgoEdHlwZRgCIAEoDjIULmNvZmZlci52MS5FbnRyeVR5cGUSKAoEdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASFwoPaWRlbXBvdGVuY3lfa2V5GAQgASgJEiYKBmZpZWxkcxgFIAMoCzIWLmNvZmZlci52MS5GaWVsZENoYW5nZRINCgVhY3RvchgGIAEoCSI2CgtGaWVsZENoYW5nZRINCgVmaWVsZBgBIAEoCRIMCgRmcm9tGAIgASgJEgoKAnRvGAMgASgJIlAKFFJlc2hhcmRCdWRnZXRSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIPCgdidWNrZXRzGAIgASgNEhcKD2lkZW1wb3RlbmN5X2tleRgDIAEoCSJMChVSZXNoYXJkQnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIQCghyZXBsYXllZBgCIAEoCCIjChFHZXRCdWNrZXRzUmVxdWVzdBIOCgZidWRnZXQYASABKAkibwoSR2V0QnVja2V0c1Jlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSKAoHYnVja2V0cxgCIAMoCzIXLmNvZmZlci52MS5CdWNrZXRTdGF0dXMSDAoEc2tldxgDIAEoASK6AQoMQnVja2V0U3RhdHVzEisKCGJhbGFuY2VzGAEgASgLMhkuY29mZmVyLnYxLkJ1Y2tldEJhbGFuY2VzEg0KBXNoYXJlGAIgASgBEhcKD3JhdGVfcGVyX3NlY29uZBgDIAEoARIOCgZxdWV1ZWQYBCABKA0SEAoIY29tbWFuZHMYBSABKAQSDwoHYmF0Y2hlcxgGIAEoBBIRCgljb25mbGljdHMYByABKAQSDwoHcmV0cmllcxgIIAEoBCJfChJHZXRTcGVuZGluZ1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEikKBnBlcmlvZBgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZwb2ludHMYAyABKA0iUQoTR2V0U3BlbmRpbmdSZXNwb25zZRIQCghjdXJyZW5jeRgBIAEoCRIoCgZwb2ludHMYAiADKAsyGC5jb2ZmZXIudjEuU3BlbmRpbmdQb2ludCJgCg1TcGVuZGluZ1BvaW50EigKBHRpbWUYASABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiUKCGJhbGFuY2VzGAIgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzIjcKEEdldFNoYXJlc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhMKC3N5bmNfcmVnaW9uGAIgASgJIpwBChFHZXRTaGFyZXNSZXNwb25zZRIOCgZyZWdpb24YASABKAkSEAoIY3VycmVuY3kYAiABKAkSFAoMZnVuZGVkX21pbm9yGAMgASgDEiAKBnNoYXJlcxgEIAMoCzIQLmNvZmZlci52MS5TaGFyZRItCgppbl90cmFuc2l0GAUgAygLMhkuY29mZmVyLnYxLk1vbmV5SW5UcmFuc2l0IpIECgVTaGFyZRIOCgZyZWdpb24YASABKAkSJQoFc3RhdGUYAiABKA4yFi5jb2ZmZXIudjEuQnVkZ2V0U3RhdGUSJQoIYmFsYW5jZXMYAyABKAsyEy5jb2ZmZXIudjEuQmFsYW5jZXMSKAoEdGltZRgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMwoKc2VudF9taW5vchgFIAMoCzIfLmNvZmZlci52MS5TaGFyZS5TZW50TWlub3JFbnRyeRI7Cg5yZWNlaXZlZF9taW5vchgGIAMoCzIjLmNvZmZlci52MS5TaGFyZS5SZWNlaXZlZE1pbm9yRW50cnkSDwoHZHJhaW5lZBgHIAMoCRIcChRzcGVudF9wZXJfaG91cl9taW5vchgIIAEoAxIlCgZsaW1pdHMYCSADKAsyFS5jb2ZmZXIudjEuTGltaXRTaGFyZRIqCghzZXR0aW5ncxgKIAMoCzIYLmNvZmZlci52MS5TaGFyZWRTZXR0aW5nEiUKBWNvZGVzGAsgASgLMhYuY29mZmVyLnYxLlNoYXJlZENvZGVzGjAKDlNlbnRNaW5vckVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoAzoCOAEaNAoSUmVjZWl2ZWRNaW5vckVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoAzoCOAEiUAoLU2hhcmVkQ29kZXMSDgoGdXNhYmxlGAEgAygJEg8KB3Jldm9rZWQYAiADKAkSDwoHcGFydGlhbBgDIAEoCBIPCgdleHBpcmVkGAQgAygJIqICCg1TaGFyZWRTZXR0aW5nEg0KBWxpbWl0GAEgASgJEgwKBG5hbWUYAiABKAkSPAoKYXR0cmlidXRlcxgDIAMoCzIoLmNvZmZlci52MS5TaGFyZWRTZXR0aW5nLkF0dHJpYnV0ZXNFbnRyeRINCgV2YWx1ZRgEIAEoAxIoCgR0aW1lGAUgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIOCgZyZWdpb24YBiABKAkSDAoEdGV4dBgHIAEoCRIsCghlbmRfdGltZRgIIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAaMQoPQXR0cmlidXRlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEi7gEKCkxpbWl0U2hhcmUSDQoFbGltaXQYASABKAkSCwoDbWF4GAIgASgDEgwKBGxlZnQYAyABKAMSLwoFZ2l2ZW4YBCADKAsyIC5jb2ZmZXIudjEuTGltaXRTaGFyZS5HaXZlbkVudHJ5EisKA2dvdBgFIAMoCzIeLmNvZmZlci52MS5MaW1pdFNoYXJlLkdvdEVudHJ5GiwKCkdpdmVuRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgDOgI4ARoqCghHb3RFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAM6AjgBIk4KDk1vbmV5SW5UcmFuc2l0EhMKC2Zyb21fcmVnaW9uGAEgASgJEhEKCXRvX3JlZ2lvbhgCIAEoCRIUCgxhbW91bnRfbWlub3IYAyABKAMiZAoQU2VuZFNoYXJlUmVxdWVzdBIOCgZidWRnZXQYASABKAkSEQoJdG9fcmVnaW9uGAIgASgJEhQKDGFtb3VudF9taW5vchgDIAEoAxIXCg9pZGVtcG90ZW5jeV9rZXkYBCABKAkiYgoRU2VuZFNoYXJlUmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIQCghyZXBsYXllZBgCIAEoCBIYChBpbl90cmFuc2l0X21pbm9yGAMgASgDIo4BChNSZWNlaXZlU2hhcmVSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRITCgtmcm9tX3JlZ2lvbhgCIAEoCRIRCgl0b19yZWdpb24YAyABKAkSFAoMYW1vdW50X21pbm9yGAQgASgDEhAKCGN1cnJlbmN5GAUgASgJEhcKD2lkZW1wb3RlbmN5X2tleRgGIAEoCSIoChRSZWNlaXZlU2hhcmVSZXNwb25zZRIQCghyZXBsYXllZBgBIAEoCCI6ChNSZWNvdmVyU2hhcmVSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRITCgtmcm9tX3JlZ2lvbhgCIAEoCSJPChRSZWNvdmVyU2hhcmVSZXNwb25zZRIhCgZidWRnZXQYASABKAsyES5jb2ZmZXIudjEuQnVkZ2V0EhQKDGFtb3VudF9taW5vchgCIAEoAyp0CgtCdWRnZXRTdGF0ZRIcChhCVURHRVRfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFCVURHRVRfU1RBVEVfT1BFThABEhcKE0JVREdFVF9TVEFURV9GUk9aRU4QAhIXChNCVURHRVRfU1RBVEVfQ0xPU0VEEAMqcAoKTGF0ZUNvbW1pdBIbChdMQVRFX0NPTU1JVF9VTlNQRUNJRklFRBAAEhYKEkxBVEVfQ09NTUlUX1JFSkVDVBABEhcKE0xBVEVfQ09NTUlUX1JFQ0xBSU0QAhIUChBMQVRFX0NPTU1JVF9DQVNFEAMqVQoKRXhoYXVzdGlvbhIaChZFWEhBVVNUSU9OX1VOU1BFQ0lGSUVEEAASFAoQRVhIQVVTVElPTl9FWEFDVBABEhUKEUVYSEFVU1RJT05fU1RSSUNUEAIqcAoNT25VbmF2YWlsYWJsZRIeChpPTl9VTkFWQUlMQUJMRV9VTlNQRUNJRklFRBAAEh4KGk9OX1VOQVZBSUxBQkxFX0ZBSUxfQ0xPU0VEEAESHwobT05fVU5BVkFJTEFCTEVfU0tJUF9CRU5FRklUEAIqVgoJUmlza0NsYXNzEhoKFlJJU0tfQ0xBU1NfVU5TUEVDSUZJRUQQABIWChJSSVNLX0NMQVNTX0RFRkFVTFQQARIVChFSSVNLX0NMQVNTX1NUUklDVBACKlwKCkJ1ZGdldEtpbmQSGwoXQlVER0VUX0tJTkRfVU5TUEVDSUZJRUQQABIZChVCVURHRVRfS0lORF9QUk9NT1RJT04QARIWChJCVURHRVRfS0lORF9XQUxMRVQQAjL2CgoNQnVkZ2V0U2VydmljZRJPCgxDcmVhdGVCdWRnZXQSHi5jb2ZmZXIudjEuQ3JlYXRlQnVkZ2V0UmVxdWVzdBofLmNvZmZlci52MS5DcmVhdGVCdWRnZXRSZXNwb25zZRJLCglHZXRCdWRnZXQSGy5jb2ZmZXIudjEuR2V0QnVkZ2V0UmVxdWVzdBocLmNvZmZlci52MS5HZXRCdWRnZXRSZXNwb25zZSIDkAIBElEKC0xpc3RCdWRnZXRzEh0uY29mZmVyLnYxLkxpc3RCdWRnZXRzUmVxdWVzdBoeLmNvZmZlci52MS5MaXN0QnVkZ2V0c1Jlc3BvbnNlIgOQAgESSQoKRnVuZEJ1ZGdldBIcLmNvZmZlci52MS5GdW5kQnVkZ2V0UmVxdWVzdBodLmNvZmZlci52MS5GdW5kQnVkZ2V0UmVzcG9uc2USTwoMRGVmdW5kQnVkZ2V0Eh4uY29mZmVyLnYxLkRlZnVuZEJ1ZGdldFJlcXVlc3QaHy5jb2ZmZXIudjEuRGVmdW5kQnVkZ2V0UmVzcG9uc2USTwoMRnJlZXplQnVkZ2V0Eh4uY29mZmVyLnYxLkZyZWV6ZUJ1ZGdldFJlcXVlc3QaHy5jb2ZmZXIudjEuRnJlZXplQnVkZ2V0UmVzcG9uc2USVQoOVW5mcmVlemVCdWRnZXQSIC5jb2ZmZXIudjEuVW5mcmVlemVCdWRnZXRSZXF1ZXN0GiEuY29mZmVyLnYxLlVuZnJlZXplQnVkZ2V0UmVzcG9uc2USTAoLQ2xvc2VCdWRnZXQSHS5jb2ZmZXIudjEuQ2xvc2VCdWRnZXRSZXF1ZXN0Gh4uY29mZmVyLnYxLkNsb3NlQnVkZ2V0UmVzcG9uc2USTwoMVXBkYXRlQnVkZ2V0Eh4uY29mZmVyLnYxLlVwZGF0ZUJ1ZGdldFJlcXVlc3QaHy5jb2ZmZXIudjEuVXBkYXRlQnVkZ2V0UmVzcG9uc2USYwoRTGlzdEJ1ZGdldENoYW5nZXMSIy5jb2ZmZXIudjEuTGlzdEJ1ZGdldENoYW5nZXNSZXF1ZXN0GiQuY29mZmVyLnYxLkxpc3RCdWRnZXRDaGFuZ2VzUmVzcG9uc2UiA5ACARJSCg1SZXNoYXJkQnVkZ2V0Eh8uY29mZmVyLnYxLlJlc2hhcmRCdWRnZXRSZXF1ZXN0GiAuY29mZmVyLnYxLlJlc2hhcmRCdWRnZXRSZXNwb25zZRJOCgpHZXRCdWNrZXRzEhwuY29mZmVyLnYxLkdldEJ1Y2tldHNSZXF1ZXN0Gh0uY29mZmVyLnYxLkdldEJ1Y2tldHNSZXNwb25zZSIDkAIBElEKC0dldFNwZW5kaW5nEh0uY29mZmVyLnYxLkdldFNwZW5kaW5nUmVxdWVzdBoeLmNvZmZlci52MS5HZXRTcGVuZGluZ1Jlc3BvbnNlIgOQAgESSwoJR2V0U2hhcmVzEhsuY29mZmVyLnYxLkdldFNoYXJlc1JlcXVlc3QaHC5jb2ZmZXIudjEuR2V0U2hhcmVzUmVzcG9uc2UiA5ACARJGCglTZW5kU2hhcmUSGy5jb2ZmZXIudjEuU2VuZFNoYXJlUmVxdWVzdBocLmNvZmZlci52MS5TZW5kU2hhcmVSZXNwb25zZRJPCgxSZWNlaXZlU2hhcmUSHi5jb2ZmZXIudjEuUmVjZWl2ZVNoYXJlUmVxdWVzdBofLmNvZmZlci52MS5SZWNlaXZlU2hhcmVSZXNwb25zZRJPCgxSZWNvdmVyU2hhcmUSHi5jb2ZmZXIudjEuUmVjb3ZlclNoYXJlUmVxdWVzdBofLmNvZmZlci52MS5SZWNvdmVyU2hhcmVSZXNwb25zZUI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvYnVkZ2V0LnByb3RvEgljb2ZmZXIudjEiMwoKT3ZlckNvbW1pdBIPCgdwZXJjZW50GAEgASgFEhQKDGFtb3VudF9taW5vchgCIAEoAyLtAgoMQnVkZ2V0UG9saWN5EioKC2xhdGVfY29tbWl0GAEgASgOMhUuY29mZmVyLnYxLkxhdGVDb21taXQSKQoKZXhoYXVzdGlvbhgCIAEoDjIVLmNvZmZlci52MS5FeGhhdXN0aW9uEjAKDm9uX3VuYXZhaWxhYmxlGAMgASgOMhguY29mZmVyLnYxLk9uVW5hdmFpbGFibGUSKgoLb3Zlcl9jb21taXQYBCABKAsyFS5jb2ZmZXIudjEuT3ZlckNvbW1pdBIVCg1yZXZlcnNhbF9zaW5rGAUgASgJEi8KDG1heF9saWZldGltZRgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIiCgRyaXNrGAcgASgOMhQuY29mZmVyLnYxLlJpc2tDbGFzcxIsCglyZXRlbnRpb24YCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDgoGcmVnaW9uGAkgASgJIt0DCgZCdWRnZXQSDgoGYnVkZ2V0GAEgASgJEhAKCGN1cnJlbmN5GAIgASgJEiUKBXN0YXRlGAMgASgOMhYuY29mZmVyLnYxLkJ1ZGdldFN0YXRlEicKBnBvbGljeRgEIAEoCzIXLmNvZmZlci52MS5CdWRnZXRQb2xpY3kSDwoHYnVja2V0cxgFIAEoDRIVCg1yb3V0aW5nX2Vwb2NoGAYgASgNEi8KC2NyZWF0ZV90aW1lGAcgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIlCghiYWxhbmNlcxgIIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIjCgRraW5kGAkgASgOMhUuY29mZmVyLnYxLkJ1ZGdldEtpbmQSDgoGbGltaXRzGAogAygJEhQKDGRpc3BsYXlfbmFtZRgLIAEoCRIuCgpzdGFydF90aW1lGAwgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgNIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJwoGYWxlcnRzGA4gASgLMhcuY29mZmVyLnYxLkJ1ZGdldEFsZXJ0cxIPCgd2ZXJzaW9uGA8gASgEIlQKDEJ1ZGdldEFsZXJ0cxIVCg1zcGVudF9wZXJjZW50GAEgASgNEi0KCmRyeV93aXRoaW4YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24ifwoOQnVja2V0QmFsYW5jZXMSDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEiUKCGJhbGFuY2VzGAMgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzEhAKCGxhc3Rfc2VxGAQgASgEEg8KB3JldGlyZWQYBSABKAgingIKE0NyZWF0ZUJ1ZGdldFJlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhAKCGN1cnJlbmN5GAIgASgJEg8KB2J1Y2tldHMYAyABKA0SJwoGcG9saWN5GAQgASgLMhcuY29mZmVyLnYxLkJ1ZGdldFBvbGljeRIOCgZsaW1pdHMYBSADKAkSFAoMZGlzcGxheV9uYW1lGAYgASgJEi4KCnN0YXJ0X3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGVuZF90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBInCgZhbGVydHMYCSABKAsyFy5jb2ZmZXIudjEuQnVkZ2V0QWxlcnRzIksKFENyZWF0ZUJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgiIgoQR2V0QnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkiYgoRR2V0QnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIqCgdidWNrZXRzGAIgAygLMhkuY29mZmVyLnYxLkJ1Y2tldEJhbGFuY2VzIjsKEkxpc3RCdWRnZXRzUmVxdWVzdBIRCglwYWdlX3NpemUYASABKA0SEgoKcGFnZV90b2tlbhgCIAEoCSJSChNMaXN0QnVkZ2V0c1Jlc3BvbnNlEiIKB2J1ZGdldHMYASADKAsyES5jb2ZmZXIudjEuQnVkZ2V0EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJkChFGdW5kQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFAoMYW1vdW50X21pbm9yGAIgASgDEhAKCGN1cnJlbmN5GAMgASgJEhcKD2lkZW1wb3RlbmN5X2tleRgEIAEoCSJJChJGdW5kQnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIQCghyZXBsYXllZBgCIAEoCCJmChNEZWZ1bmRCdWRnZXRSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIUCgxhbW91bnRfbWlub3IYAiABKAMSEAoIY3VycmVuY3kYAyABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAQgASgJIksKFERlZnVuZEJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgiPgoTRnJlZXplQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAIgASgJInwKFEZyZWV6ZUJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgSLwoHcmVnaW9ucxgDIAEoCzIeLmNvZmZlci52MS5SZWdpb25Db25maXJtYXRpb25zIkAKFVVuZnJlZXplQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAIgASgJIn4KFlVuZnJlZXplQnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIQCghyZXBsYXllZBgCIAEoCBIvCgdyZWdpb25zGAMgASgLMh4uY29mZmVyLnYxLlJlZ2lvbkNvbmZpcm1hdGlvbnMiPQoSQ2xvc2VCdWRnZXRSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYAiABKAkiewoTQ2xvc2VCdWRnZXRSZXNwb25zZRIhCgZidWRnZXQYASABKAsyES5jb2ZmZXIudjEuQnVkZ2V0EhAKCHJlcGxheWVkGAIgASgIEi8KB3JlZ2lvbnMYAyABKAsyHi5jb2ZmZXIudjEuUmVnaW9uQ29uZmlybWF0aW9ucyLUAgoTVXBkYXRlQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAIgASgJEg8KB3ZlcnNpb24YAyABKAQSJwoGcG9saWN5GAQgASgLMhcuY29mZmVyLnYxLkJ1ZGdldFBvbGljeRIZCgxkaXNwbGF5X25hbWUYBSABKAlIAIgBARIuCgpzdGFydF90aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgHIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJwoGYWxlcnRzGAggASgLMhcuY29mZmVyLnYxLkJ1ZGdldEFsZXJ0cxInCgZsaW1pdHMYCSABKAsyFy5jb2ZmZXIudjEuQnVkZ2V0TGltaXRzQg8KDV9kaXNwbGF5X25hbWUiHQoMQnVkZ2V0TGltaXRzEg0KBW5hbWVzGAEgAygJIksKFFVwZGF0ZUJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgiUQoYTGlzdEJ1ZGdldENoYW5nZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIRCglwYWdlX3NpemUYAiABKA0SEgoKcGFnZV90b2tlbhgDIAEoCSJeChlMaXN0QnVkZ2V0Q2hhbmdlc1Jlc3BvbnNlEigKB2NoYW5nZXMYASADKAsyFy5jb2ZmZXIudjEuQnVkZ2V0Q2hhbmdlEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSK9AQoMQnVkZ2V0Q2hhbmdlEg8KB3ZlcnNpb24YASABKAQSIgoEdHlwZRgCIAEoDjIULmNvZmZlci52MS5FbnRyeVR5cGUSKAoEdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASFwoPaWRlbXBvdGVuY3lfa2V5GAQgASgJEiYKBmZpZWxkcxgFIAMoCzIWLmNvZmZlci52MS5GaWVsZENoYW5nZRINCgVhY3RvchgGIAEoCSI2CgtGaWVsZENoYW5nZRINCgVmaWVsZBgBIAEoCRIMCgRmcm9tGAIgASgJEgoKAnRvGAMgASgJIlAKFFJlc2hhcmRCdWRnZXRSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIPCgdidWNrZXRzGAIgASgNEhcKD2lkZW1wb3RlbmN5X2tleRgDIAEoCSJMChVSZXNoYXJkQnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIQCghyZXBsYXllZBgCIAEoCCIjChFHZXRCdWNrZXRzUmVxdWVzdBIOCgZidWRnZXQYASABKAkibwoSR2V0QnVja2V0c1Jlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSKAoHYnVja2V0cxgCIAMoCzIXLmNvZmZlci52MS5CdWNrZXRTdGF0dXMSDAoEc2tldxgDIAEoASK6AQoMQnVja2V0U3RhdHVzEisKCGJhbGFuY2VzGAEgASgLMhkuY29mZmVyLnYxLkJ1Y2tldEJhbGFuY2VzEg0KBXNoYXJlGAIgASgBEhcKD3JhdGVfcGVyX3NlY29uZBgDIAEoARIOCgZxdWV1ZWQYBCABKA0SEAoIY29tbWFuZHMYBSABKAQSDwoHYmF0Y2hlcxgGIAEoBBIRCgljb25mbGljdHMYByABKAQSDwoHcmV0cmllcxgIIAEoBCJfChJHZXRTcGVuZGluZ1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEikKBnBlcmlvZBgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZwb2ludHMYAyABKA0iUQoTR2V0U3BlbmRpbmdSZXNwb25zZRIQCghjdXJyZW5jeRgBIAEoCRIoCgZwb2ludHMYAiADKAsyGC5jb2ZmZXIudjEuU3BlbmRpbmdQb2ludCJgCg1TcGVuZGluZ1BvaW50EigKBHRpbWUYASABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiUKCGJhbGFuY2VzGAIgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzImkKEEdldFNoYXJlc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhMKC3N5bmNfcmVnaW9uGAIgASgJEjAKDGN1dG9mZl90aW1lcxgDIAMoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAi/AEKEUdldFNoYXJlc1Jlc3BvbnNlEg4KBnJlZ2lvbhgBIAEoCRIQCghjdXJyZW5jeRgCIAEoCRIUCgxmdW5kZWRfbWlub3IYAyABKAMSIAoGc2hhcmVzGAQgAygLMhAuY29mZmVyLnYxLlNoYXJlEi0KCmluX3RyYW5zaXQYBSADKAsyGS5jb2ZmZXIudjEuTW9uZXlJblRyYW5zaXQSIgoFdG90YWwYBiABKAsyEy5jb2ZmZXIudjEuQmFsYW5jZXMSFwoPbWlzc2luZ19yZWdpb25zGAcgAygJEiEKB2hpc3RvcnkYCCADKAsyEC5jb2ZmZXIudjEuU2hhcmUi7AQKBVNoYXJlEg4KBnJlZ2lvbhgBIAEoCRIlCgVzdGF0ZRgCIAEoDjIWLmNvZmZlci52MS5CdWRnZXRTdGF0ZRIlCghiYWxhbmNlcxgDIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIoCgR0aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIzCgpzZW50X21pbm9yGAUgAygLMh8uY29mZmVyLnYxLlNoYXJlLlNlbnRNaW5vckVudHJ5EjsKDnJlY2VpdmVkX21pbm9yGAYgAygLMiMuY29mZmVyLnYxLlNoYXJlLlJlY2VpdmVkTWlub3JFbnRyeRIPCgdkcmFpbmVkGAcgAygJEhwKFHNwZW50X3Blcl9ob3VyX21pbm9yGAggASgDEiUKBmxpbWl0cxgJIAMoCzIVLmNvZmZlci52MS5MaW1pdFNoYXJlEioKCHNldHRpbmdzGAogAygLMhguY29mZmVyLnYxLlNoYXJlZFNldHRpbmcSJQoFY29kZXMYCyABKAsyFi5jb2ZmZXIudjEuU2hhcmVkQ29kZXMSJgoGZGVtYW5kGAwgASgLMhYuY29mZmVyLnYxLlNoYXJlRGVtYW5kEjAKC2RlZmluaXRpb25zGA0gASgLMhsuY29mZmVyLnYxLlNoYXJlRGVmaW5pdGlvbnMaMAoOU2VudE1pbm9yRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgDOgI4ARo0ChJSZWNlaXZlZE1pbm9yRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgDOgI4ASI5CgtTaGFyZURlbWFuZBIqCghyZWZ1c2FscxgBIAMoCzIYLmNvZmZlci52MS5SZWZ1c2VkQW1vdW50IlgKDVJlZnVzZWRBbW91bnQSDgoGYW1vdW50GAEgASgDEg0KBXVwX3RvGAIgASgIEigKBHRpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wInEKEFNoYXJlRGVmaW5pdGlvbnMSKAoFY29kZXMYASADKAsyGS5jb2ZmZXIudjEuQ29kZURlZmluaXRpb24SIAoGbGltaXRzGAIgAygLMhAuY29mZmVyLnYxLkxpbWl0EhEKCWFwcHJvdmFscxgDIAEoDSLKAgoOQ29kZURlZmluaXRpb24SDAoEY29kZRgBIAEoCRIMCgR1c2VzGAIgASgDEhkKEXVzZXNfcGVyX2N1c3RvbWVyGAMgASgDEi4KCnN0YXJ0X3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGVuZF90aW1lGAUgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIpCgZub3RpY2UYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDgoGZXZlbnRzGAcgASgIEgwKBGZvbGQYCCABKAgSDgoGcGF1c2VkGAkgASgIEg8KB3BheWxvYWQYCiABKAkSFAoMcGF5bG9hZF9oYXNoGAsgASgGEhMKC2FsbF9yZWdpb25zGAwgASgIEg4KBmNvcGllZBgNIAEoCCJQCgtTaGFyZWRDb2RlcxIOCgZ1c2FibGUYASADKAkSDwoHcmV2b2tlZBgCIAMoCRIPCgdwYXJ0aWFsGAMgASgIEg8KB2V4cGlyZWQYBCADKAkiogIKDVNoYXJlZFNldHRpbmcSDQoFbGltaXQYASABKAkSDAoEbmFtZRgCIAEoCRI8CgphdHRyaWJ1dGVzGAMgAygLMiguY29mZmVyLnYxLlNoYXJlZFNldHRpbmcuQXR0cmlidXRlc0VudHJ5Eg0KBXZhbHVlGAQgASgDEigKBHRpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBnJlZ2lvbhgGIAEoCRIMCgR0ZXh0GAcgASgJEiwKCGVuZF90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKtAgoKTGltaXRTaGFyZRINCgVsaW1pdBgBIAEoCRILCgNtYXgYAiABKAMSDAoEbGVmdBgDIAEoAxIvCgVnaXZlbhgEIAMoCzIgLmNvZmZlci52MS5MaW1pdFNoYXJlLkdpdmVuRW50cnkSKwoDZ290GAUgAygLMh4uY29mZmVyLnYxLkxpbWl0U2hhcmUuR290RW50cnkSFQoNdXNlZF9wZXJfaG91chgGIAEoAxImCgZkZW1hbmQYByABKAsyFi5jb2ZmZXIudjEuU2hhcmVEZW1hbmQaLAoKR2l2ZW5FbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAM6AjgBGioKCEdvdEVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoAzoCOAEiTgoOTW9uZXlJblRyYW5zaXQSEwoLZnJvbV9yZWdpb24YASABKAkSEQoJdG9fcmVnaW9uGAIgASgJEhQKDGFtb3VudF9taW5vchgDIAEoAyJkChBTZW5kU2hhcmVSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIRCgl0b19yZWdpb24YAiABKAkSFAoMYW1vdW50X21pbm9yGAMgASgDEhcKD2lkZW1wb3RlbmN5X2tleRgEIAEoCSJiChFTZW5kU2hhcmVSZXNwb25zZRIhCgZidWRnZXQYASABKAsyES5jb2ZmZXIudjEuQnVkZ2V0EhAKCHJlcGxheWVkGAIgASgIEhgKEGluX3RyYW5zaXRfbWlub3IYAyABKAMijgEKE1JlY2VpdmVTaGFyZVJlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhMKC2Zyb21fcmVnaW9uGAIgASgJEhEKCXRvX3JlZ2lvbhgDIAEoCRIUCgxhbW91bnRfbWlub3IYBCABKAMSEAoIY3VycmVuY3kYBSABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAYgASgJIigKFFJlY2VpdmVTaGFyZVJlc3BvbnNlEhAKCHJlcGxheWVkGAEgASgIIkcKE1JlY292ZXJTaGFyZVJlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhMKC2Zyb21fcmVnaW9uGAIgASgJEgsKA2FsbBgDIAEoCCKOAQoUUmVjb3ZlclNoYXJlUmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIUCgxhbW91bnRfbWlub3IYAiABKAMSEgoKaGVsZF9taW5vchgDIAEoAxIpCgZsaW1pdHMYBCADKAsyGS5jb2ZmZXIudjEuUmVjb3ZlcmVkTGltaXQiPgoOUmVjb3ZlcmVkTGltaXQSDQoFbGltaXQYASABKAkSDgoGYW1vdW50GAIgASgDEg0KBXRha2VuGAMgASgIKnQKC0J1ZGdldFN0YXRlEhwKGEJVREdFVF9TVEFURV9VTlNQRUNJRklFRBAAEhUKEUJVREdFVF9TVEFURV9PUEVOEAESFwoTQlVER0VUX1NUQVRFX0ZST1pFThACEhcKE0JVREdFVF9TVEFURV9DTE9TRUQQAypwCgpMYXRlQ29tbWl0EhsKF0xBVEVfQ09NTUlUX1VOU1BFQ0lGSUVEEAASFgoSTEFURV9DT01NSVRfUkVKRUNUEAESFwoTTEFURV9DT01NSVRfUkVDTEFJTRACEhQKEExBVEVfQ09NTUlUX0NBU0UQAypVCgpFeGhhdXN0aW9uEhoKFkVYSEFVU1RJT05fVU5TUEVDSUZJRUQQABIUChBFWEhBVVNUSU9OX0VYQUNUEAESFQoRRVhIQVVTVElPTl9TVFJJQ1QQAipwCg1PblVuYXZhaWxhYmxlEh4KGk9OX1VOQVZBSUxBQkxFX1VOU1BFQ0lGSUVEEAASHgoaT05fVU5BVkFJTEFCTEVfRkFJTF9DTE9TRUQQARIfChtPTl9VTkFWQUlMQUJMRV9TS0lQX0JFTkVGSVQQAipWCglSaXNrQ2xhc3MSGgoWUklTS19DTEFTU19VTlNQRUNJRklFRBAAEhYKElJJU0tfQ0xBU1NfREVGQVVMVBABEhUKEVJJU0tfQ0xBU1NfU1RSSUNUEAIqXAoKQnVkZ2V0S2luZBIbChdCVURHRVRfS0lORF9VTlNQRUNJRklFRBAAEhkKFUJVREdFVF9LSU5EX1BST01PVElPThABEhYKEkJVREdFVF9LSU5EX1dBTExFVBACMvYKCg1CdWRnZXRTZXJ2aWNlEk8KDENyZWF0ZUJ1ZGdldBIeLmNvZmZlci52MS5DcmVhdGVCdWRnZXRSZXF1ZXN0Gh8uY29mZmVyLnYxLkNyZWF0ZUJ1ZGdldFJlc3BvbnNlEksKCUdldEJ1ZGdldBIbLmNvZmZlci52MS5HZXRCdWRnZXRSZXF1ZXN0GhwuY29mZmVyLnYxLkdldEJ1ZGdldFJlc3BvbnNlIgOQAgESUQoLTGlzdEJ1ZGdldHMSHS5jb2ZmZXIudjEuTGlzdEJ1ZGdldHNSZXF1ZXN0Gh4uY29mZmVyLnYxLkxpc3RCdWRnZXRzUmVzcG9uc2UiA5ACARJJCgpGdW5kQnVkZ2V0EhwuY29mZmVyLnYxLkZ1bmRCdWRnZXRSZXF1ZXN0Gh0uY29mZmVyLnYxLkZ1bmRCdWRnZXRSZXNwb25zZRJPCgxEZWZ1bmRCdWRnZXQSHi5jb2ZmZXIudjEuRGVmdW5kQnVkZ2V0UmVxdWVzdBofLmNvZmZlci52MS5EZWZ1bmRCdWRnZXRSZXNwb25zZRJPCgxGcmVlemVCdWRnZXQSHi5jb2ZmZXIudjEuRnJlZXplQnVkZ2V0UmVxdWVzdBofLmNvZmZlci52MS5GcmVlemVCdWRnZXRSZXNwb25zZRJVCg5VbmZyZWV6ZUJ1ZGdldBIgLmNvZmZlci52MS5VbmZyZWV6ZUJ1ZGdldFJlcXVlc3QaIS5jb2ZmZXIudjEuVW5mcmVlemVCdWRnZXRSZXNwb25zZRJMCgtDbG9zZUJ1ZGdldBIdLmNvZmZlci52MS5DbG9zZUJ1ZGdldFJlcXVlc3QaHi5jb2ZmZXIudjEuQ2xvc2VCdWRnZXRSZXNwb25zZRJPCgxVcGRhdGVCdWRnZXQSHi5jb2ZmZXIudjEuVXBkYXRlQnVkZ2V0UmVxdWVzdBofLmNvZmZlci52MS5VcGRhdGVCdWRnZXRSZXNwb25zZRJjChFMaXN0QnVkZ2V0Q2hhbmdlcxIjLmNvZmZlci52MS5MaXN0QnVkZ2V0Q2hhbmdlc1JlcXVlc3QaJC5jb2ZmZXIudjEuTGlzdEJ1ZGdldENoYW5nZXNSZXNwb25zZSIDkAIBElIKDVJlc2hhcmRCdWRnZXQSHy5jb2ZmZXIudjEuUmVzaGFyZEJ1ZGdldFJlcXVlc3QaIC5jb2ZmZXIudjEuUmVzaGFyZEJ1ZGdldFJlc3BvbnNlEk4KCkdldEJ1Y2tldHMSHC5jb2ZmZXIudjEuR2V0QnVja2V0c1JlcXVlc3QaHS5jb2ZmZXIudjEuR2V0QnVja2V0c1Jlc3BvbnNlIgOQAgESUQoLR2V0U3BlbmRpbmcSHS5jb2ZmZXIudjEuR2V0U3BlbmRpbmdSZXF1ZXN0Gh4uY29mZmVyLnYxLkdldFNwZW5kaW5nUmVzcG9uc2UiA5ACARJLCglHZXRTaGFyZXMSGy5jb2ZmZXIudjEuR2V0U2hhcmVzUmVxdWVzdBocLmNvZmZlci52MS5HZXRTaGFyZXNSZXNwb25zZSIDkAIBEkYKCVNlbmRTaGFyZRIbLmNvZmZlci52MS5TZW5kU2hhcmVSZXF1ZXN0GhwuY29mZmVyLnYxLlNlbmRTaGFyZVJlc3BvbnNlEk8KDFJlY2VpdmVTaGFyZRIeLmNvZmZlci52MS5SZWNlaXZlU2hhcmVSZXF1ZXN0Gh8uY29mZmVyLnYxLlJlY2VpdmVTaGFyZVJlc3BvbnNlEk8KDFJlY292ZXJTaGFyZRIeLmNvZmZlci52MS5SZWNvdmVyU2hhcmVSZXF1ZXN0Gh8uY29mZmVyLnYxLlJlY292ZXJTaGFyZVJlc3BvbnNlQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_coffer_v1_limit, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * OverCommit limits how far a commit may exceed the reserved amount. The larger of the two allowances applies. If both
@@ -209,7 +211,7 @@ export const BudgetSchema: GenMessage<Budget> = /*@__PURE__*/
 
 /**
  * BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given funded
- * total.
+ * total. A shared budget has them for this region's share, and for all regions together.
  *
  * @generated from message coffer.v1.BudgetAlerts
  */
@@ -1202,6 +1204,14 @@ export type GetSharesRequest = Message<"coffer.v1.GetSharesRequest"> & {
    * @generated from field: string sync_region = 2;
    */
   syncRegion: string;
+
+  /**
+   * If set, the response has the serving region's share at each of these times, which must be in ascending order and in
+   * the past. Requires the region or operator role.
+   *
+   * @generated from field: repeated google.protobuf.Timestamp cutoff_times = 3;
+   */
+  cutoffTimes: Timestamp[];
 };
 
 /**
@@ -1243,6 +1253,28 @@ export type GetSharesResponse = Message<"coffer.v1.GetSharesResponse"> & {
    * @generated from field: repeated coffer.v1.MoneyInTransit in_transit = 5;
    */
   inTransit: MoneyInTransit[];
+
+  /**
+   * The balances of all regions together. Amounts in transit count as available.
+   *
+   * @generated from field: coffer.v1.Balances total = 6;
+   */
+  total?: Balances | undefined;
+
+  /**
+   * The regions that do not respond. The totals have their last reported shares, if any.
+   *
+   * @generated from field: repeated string missing_regions = 7;
+   */
+  missingRegions: string[];
+
+  /**
+   * The serving region's share at each of the request's cutoff_times, with only its balances and its amounts sent and
+   * received.
+   *
+   * @generated from field: repeated coffer.v1.Share history = 8;
+   */
+  history: Share[];
 };
 
 /**
@@ -1328,6 +1360,20 @@ export type Share = Message<"coffer.v1.Share"> & {
    * @generated from field: coffer.v1.SharedCodes codes = 11;
    */
   codes?: SharedCodes | undefined;
+
+  /**
+   * The orders that the share could not pay for. Set only for the serving region, from store format 6 on.
+   *
+   * @generated from field: coffer.v1.ShareDemand demand = 12;
+   */
+  demand?: ShareDemand | undefined;
+
+  /**
+   * The budget's shared codes and limits. Set only for the serving region.
+   *
+   * @generated from field: coffer.v1.ShareDefinitions definitions = 13;
+   */
+  definitions?: ShareDefinitions | undefined;
 };
 
 /**
@@ -1336,6 +1382,180 @@ export type Share = Message<"coffer.v1.Share"> & {
  */
 export const ShareSchema: GenMessage<Share> = /*@__PURE__*/
   messageDesc(file_coffer_v1_budget, 38);
+
+/**
+ * ShareDemand lists the orders that a region has refused in the last five minutes because its part was too small.
+ *
+ * @generated from message coffer.v1.ShareDemand
+ */
+export type ShareDemand = Message<"coffer.v1.ShareDemand"> & {
+  /**
+   * @generated from field: repeated coffer.v1.RefusedAmount refusals = 1;
+   */
+  refusals: RefusedAmount[];
+};
+
+/**
+ * Describes the message coffer.v1.ShareDemand.
+ * Use `create(ShareDemandSchema)` to create a new message.
+ */
+export const ShareDemandSchema: GenMessage<ShareDemand> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_budget, 39);
+
+/**
+ * @generated from message coffer.v1.RefusedAmount
+ */
+export type RefusedAmount = Message<"coffer.v1.RefusedAmount"> & {
+  /**
+   * What the order needed, in uses or minor units.
+   *
+   * @generated from field: int64 amount = 1;
+   */
+  amount: bigint;
+
+  /**
+   * Set if the order would take less.
+   *
+   * @generated from field: bool up_to = 2;
+   */
+  upTo: boolean;
+
+  /**
+   * When the order was last refused.
+   *
+   * @generated from field: google.protobuf.Timestamp time = 3;
+   */
+  time?: Timestamp | undefined;
+};
+
+/**
+ * Describes the message coffer.v1.RefusedAmount.
+ * Use `create(RefusedAmountSchema)` to create a new message.
+ */
+export const RefusedAmountSchema: GenMessage<RefusedAmount> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_budget, 40);
+
+/**
+ * ShareDefinitions lets regions copy and compare their codes and limits.
+ *
+ * @generated from message coffer.v1.ShareDefinitions
+ */
+export type ShareDefinitions = Message<"coffer.v1.ShareDefinitions"> & {
+  /**
+   * The shared codes that have not ended.
+   *
+   * @generated from field: repeated coffer.v1.CodeDefinition codes = 1;
+   */
+  codes: CodeDefinition[];
+
+  /**
+   * The limits that the budget lists. Only one that is to be copied has its exceptions.
+   *
+   * @generated from field: repeated coffer.v1.Limit limits = 2;
+   */
+  limits: Limit[];
+
+  /**
+   * The number of approvals that the region requires to change a code or limit.
+   *
+   * @generated from field: uint32 approvals = 3;
+   */
+  approvals: number;
+};
+
+/**
+ * Describes the message coffer.v1.ShareDefinitions.
+ * Use `create(ShareDefinitionsSchema)` to create a new message.
+ */
+export const ShareDefinitionsSchema: GenMessage<ShareDefinitions> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_budget, 41);
+
+/**
+ * CodeDefinition has the terms of a shared code in one region; see CodeTerms.
+ *
+ * @generated from message coffer.v1.CodeDefinition
+ */
+export type CodeDefinition = Message<"coffer.v1.CodeDefinition"> & {
+  /**
+   * The code as created.
+   *
+   * @generated from field: string code = 1;
+   */
+  code: string;
+
+  /**
+   * The region's part of the maximum, or -1 for unlimited.
+   *
+   * @generated from field: int64 uses = 2;
+   */
+  uses: bigint;
+
+  /**
+   * @generated from field: int64 uses_per_customer = 3;
+   */
+  usesPerCustomer: bigint;
+
+  /**
+   * @generated from field: google.protobuf.Timestamp start_time = 4;
+   */
+  startTime?: Timestamp | undefined;
+
+  /**
+   * @generated from field: google.protobuf.Timestamp end_time = 5;
+   */
+  endTime?: Timestamp | undefined;
+
+  /**
+   * @generated from field: google.protobuf.Duration notice = 6;
+   */
+  notice?: Duration | undefined;
+
+  /**
+   * @generated from field: bool events = 7;
+   */
+  events: boolean;
+
+  /**
+   * @generated from field: bool fold = 8;
+   */
+  fold: boolean;
+
+  /**
+   * @generated from field: bool paused = 9;
+   */
+  paused: boolean;
+
+  /**
+   * Set only for a code that is to be copied. The hash is always set.
+   *
+   * @generated from field: string payload = 10;
+   */
+  payload: string;
+
+  /**
+   * @generated from field: fixed64 payload_hash = 11;
+   */
+  payloadHash: bigint;
+
+  /**
+   * As in Coupon.
+   *
+   * @generated from field: bool all_regions = 12;
+   */
+  allRegions: boolean;
+
+  /**
+   * @generated from field: bool copied = 13;
+   */
+  copied: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.CodeDefinition.
+ * Use `create(CodeDefinitionSchema)` to create a new message.
+ */
+export const CodeDefinitionSchema: GenMessage<CodeDefinition> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_budget, 42);
 
 /**
  * SharedCodes lists a region's shared coupon codes of one budget, in canonical form and without the expired ones. A
@@ -1372,7 +1592,7 @@ export type SharedCodes = Message<"coffer.v1.SharedCodes"> & {
  * Use `create(SharedCodesSchema)` to create a new message.
  */
 export const SharedCodesSchema: GenMessage<SharedCodes> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_budget, 39);
+  messageDesc(file_coffer_v1_budget, 43);
 
 /**
  * SharedSetting is the most recent value of a setting across all regions.
@@ -1442,7 +1662,7 @@ export type SharedSetting = Message<"coffer.v1.SharedSetting"> & {
  * Use `create(SharedSettingSchema)` to create a new message.
  */
 export const SharedSettingSchema: GenMessage<SharedSetting> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_budget, 40);
+  messageDesc(file_coffer_v1_budget, 44);
 
 /**
  * LimitShare is one region's part of a global limit. Global limits are divided between regions in the same way as
@@ -1479,6 +1699,19 @@ export type LimitShare = Message<"coffer.v1.LimitShare"> & {
    * @generated from field: map<string, int64> got = 5;
    */
   got: { [key: string]: bigint };
+
+  /**
+   * The region's hourly usage over the last few minutes, and the orders that its part could not admit. Both are set
+   * only for the serving region, from store format 6 on.
+   *
+   * @generated from field: int64 used_per_hour = 6;
+   */
+  usedPerHour: bigint;
+
+  /**
+   * @generated from field: coffer.v1.ShareDemand demand = 7;
+   */
+  demand?: ShareDemand | undefined;
 };
 
 /**
@@ -1486,7 +1719,7 @@ export type LimitShare = Message<"coffer.v1.LimitShare"> & {
  * Use `create(LimitShareSchema)` to create a new message.
  */
 export const LimitShareSchema: GenMessage<LimitShare> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_budget, 41);
+  messageDesc(file_coffer_v1_budget, 45);
 
 /**
  * @generated from message coffer.v1.MoneyInTransit
@@ -1513,7 +1746,7 @@ export type MoneyInTransit = Message<"coffer.v1.MoneyInTransit"> & {
  * Use `create(MoneyInTransitSchema)` to create a new message.
  */
 export const MoneyInTransitSchema: GenMessage<MoneyInTransit> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_budget, 42);
+  messageDesc(file_coffer_v1_budget, 46);
 
 /**
  * @generated from message coffer.v1.SendShareRequest
@@ -1547,7 +1780,7 @@ export type SendShareRequest = Message<"coffer.v1.SendShareRequest"> & {
  * Use `create(SendShareRequestSchema)` to create a new message.
  */
 export const SendShareRequestSchema: GenMessage<SendShareRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_budget, 43);
+  messageDesc(file_coffer_v1_budget, 47);
 
 /**
  * @generated from message coffer.v1.SendShareResponse
@@ -1577,7 +1810,7 @@ export type SendShareResponse = Message<"coffer.v1.SendShareResponse"> & {
  * Use `create(SendShareResponseSchema)` to create a new message.
  */
 export const SendShareResponseSchema: GenMessage<SendShareResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_budget, 44);
+  messageDesc(file_coffer_v1_budget, 48);
 
 /**
  * @generated from message coffer.v1.ReceiveShareRequest
@@ -1619,7 +1852,7 @@ export type ReceiveShareRequest = Message<"coffer.v1.ReceiveShareRequest"> & {
  * Use `create(ReceiveShareRequestSchema)` to create a new message.
  */
 export const ReceiveShareRequestSchema: GenMessage<ReceiveShareRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_budget, 45);
+  messageDesc(file_coffer_v1_budget, 49);
 
 /**
  * @generated from message coffer.v1.ReceiveShareResponse
@@ -1636,7 +1869,7 @@ export type ReceiveShareResponse = Message<"coffer.v1.ReceiveShareResponse"> & {
  * Use `create(ReceiveShareResponseSchema)` to create a new message.
  */
 export const ReceiveShareResponseSchema: GenMessage<ReceiveShareResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_budget, 46);
+  messageDesc(file_coffer_v1_budget, 50);
 
 /**
  * @generated from message coffer.v1.RecoverShareRequest
@@ -1653,6 +1886,14 @@ export type RecoverShareRequest = Message<"coffer.v1.RecoverShareRequest"> & {
    * @generated from field: string from_region = 2;
    */
   fromRegion: string;
+
+  /**
+   * If true, also takes the funds of the region's open holds, and the rest of its parts of codes and global limits.
+   * Those parts stay behind if changing a limit would require the caller to get approval.
+   *
+   * @generated from field: bool all = 3;
+   */
+  all: boolean;
 };
 
 /**
@@ -1660,7 +1901,7 @@ export type RecoverShareRequest = Message<"coffer.v1.RecoverShareRequest"> & {
  * Use `create(RecoverShareRequestSchema)` to create a new message.
  */
 export const RecoverShareRequestSchema: GenMessage<RecoverShareRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_budget, 47);
+  messageDesc(file_coffer_v1_budget, 51);
 
 /**
  * @generated from message coffer.v1.RecoverShareResponse
@@ -1675,6 +1916,20 @@ export type RecoverShareResponse = Message<"coffer.v1.RecoverShareResponse"> & {
    * @generated from field: int64 amount_minor = 2;
    */
   amountMinor: bigint;
+
+  /**
+   * The funds that stay behind in the lost region's open holds.
+   *
+   * @generated from field: int64 held_minor = 3;
+   */
+  heldMinor: bigint;
+
+  /**
+   * What the lost region had left of each code and global limit.
+   *
+   * @generated from field: repeated coffer.v1.RecoveredLimit limits = 4;
+   */
+  limits: RecoveredLimit[];
 };
 
 /**
@@ -1682,7 +1937,40 @@ export type RecoverShareResponse = Message<"coffer.v1.RecoverShareResponse"> & {
  * Use `create(RecoverShareResponseSchema)` to create a new message.
  */
 export const RecoverShareResponseSchema: GenMessage<RecoverShareResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_budget, 48);
+  messageDesc(file_coffer_v1_budget, 52);
+
+/**
+ * @generated from message coffer.v1.RecoveredLimit
+ */
+export type RecoveredLimit = Message<"coffer.v1.RecoveredLimit"> & {
+  /**
+   * The name of a limit, or "code," and a code.
+   *
+   * @generated from field: string limit = 1;
+   */
+  limit: string;
+
+  /**
+   * In uses or minor units.
+   *
+   * @generated from field: int64 amount = 2;
+   */
+  amount: bigint;
+
+  /**
+   * False if the amount stays behind.
+   *
+   * @generated from field: bool taken = 3;
+   */
+  taken: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.RecoveredLimit.
+ * Use `create(RecoveredLimitSchema)` to create a new message.
+ */
+export const RecoveredLimitSchema: GenMessage<RecoveredLimit> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_budget, 53);
 
 /**
  * BudgetState is the lifecycle state of a budget.

@@ -63,6 +63,9 @@ export type Event = Message<"coffer.v1.Event"> & {
   currency: string;
 
   /**
+   * In the threshold entry of a shared budget, correlation_id says what has reached it: "share:" and the region, or
+   * "all_regions", followed by a colon and the unreachable regions if there are any.
+   *
    * @generated from field: coffer.v1.Entry entry = 7;
    */
   entry?: Entry | undefined;

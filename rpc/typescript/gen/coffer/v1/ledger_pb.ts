@@ -6,6 +6,8 @@ import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobu
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
 import type { ListCasesRequestSchema, ListCasesResponseSchema } from "./case_pb.js";
 import { file_coffer_v1_case } from "./case_pb.js";
+import type { NewFact } from "./fact_pb.js";
+import { file_coffer_v1_fact } from "./fact_pb.js";
 import type { Balances, Entry, Reservation, TimelineEvent } from "./types_pb.js";
 import { file_coffer_v1_types } from "./types_pb.js";
 import type { Duration, Timestamp } from "@bufbuild/protobuf/wkt";
@@ -16,7 +18,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/ledger.proto.
  */
 export const file_coffer_v1_ledger: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvbGVkZ2VyLnByb3RvEgljb2ZmZXIudjEiawoSTGlzdEVudHJpZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRITCgZidWNrZXQYAiABKA1IAIgBARIRCglwYWdlX3NpemUYAyABKA0SEgoKcGFnZV90b2tlbhgEIAEoCUIJCgdfYnVja2V0IlEKE0xpc3RFbnRyaWVzUmVzcG9uc2USIQoHZW50cmllcxgBIAMoCzIQLmNvZmZlci52MS5FbnRyeRIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiUAoNUmVwbGF5UmVxdWVzdBIOCgZidWRnZXQYASABKAkSLwoLY3V0b2ZmX3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIvIBCgxCdWNrZXRSZXBsYXkSDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEgsKA3NlcRgDIAEoBBIPCgdlbnRyaWVzGAQgASgEEiUKCHJlcGxheWVkGAUgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzEiMKBnN0b3JlZBgGIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIPCgdwcm9ibGVtGAcgASgJEg4KBmJsb2NrcxgIIAEoBBIRCgloZWFkX2hhc2gYCSABKAwSDAoEa2luZBgKIAEoCRIRCglvZmZfbWlub3IYCyABKAMizwEKDlJlcGxheVJlc3BvbnNlEg4KBmJ1ZGdldBgBIAEoCRIQCghjdXJyZW5jeRgCIAEoCRIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKAoHYnVja2V0cxgEIAMoCzIXLmNvZmZlci52MS5CdWNrZXRSZXBsYXkSIgoFdG90YWwYBSABKAsyEy5jb2ZmZXIudjEuQmFsYW5jZXMSCgoCb2sYBiABKAgSEAoIc25hcHNob3QYByABKAgiPAoTRXhwbGFpbk9yZGVyUmVxdWVzdBIQCghvcmRlcl9pZBgBIAEoCRITCgtiZW5lZml0X2tleRgCIAEoCSKZAQoURXhwbGFpbk9yZGVyUmVzcG9uc2USEAoIb3JkZXJfaWQYASABKAkSLAoMcmVzZXJ2YXRpb25zGAIgAygLMhYuY29mZmVyLnYxLlJlc2VydmF0aW9uEioKCHRpbWVsaW5lGAMgAygLMhguY29mZmVyLnYxLlRpbWVsaW5lRXZlbnQSFQoNb3Blbl9jYXNlX2lkcxgEIAMoCSI3ChNMaXN0UmVmdXNhbHNSZXF1ZXN0EhAKCGN1c3RvbWVyGAEgASgJEg4KBmJ1ZGdldBgCIAEoCSJgChRMaXN0UmVmdXNhbHNSZXNwb25zZRIkCghyZWZ1c2FscxgBIAMoCzISLmNvZmZlci52MS5SZWZ1c2FsEiIKBmNvdW50cxgCIAMoCzISLmNvZmZlci52MS5SZWZ1c2FsIrwBCgdSZWZ1c2FsEg4KBnJlYXNvbhgBIAEoCRINCgVjYXVzZRgCIAEoCRINCgVjb3VudBgDIAEoBBItCglsYXN0X3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBmJ1ZGdldBgFIAEoCRIQCghvcmRlcl9pZBgGIAEoCRITCgtiZW5lZml0X2tleRgHIAEoCRIMCgR0ZXh0GAggASgJEg8KB2NvZGVfaWQYCSABKAkiJAoSVmVyaWZ5Q2hhaW5SZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCSKIAQoLQnVja2V0Q2hhaW4SDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEg4KBmJsb2NrcxgDIAEoBBIPCgdlbnRyaWVzGAQgASgEEhEKCWhlYWRfaGFzaBgFIAEoDBIPCgdwcm9ibGVtGAYgASgJEg8KB21pc3NpbmcYByABKAkiWgoTVmVyaWZ5Q2hhaW5SZXNwb25zZRIOCgZidWRnZXQYASABKAkSJwoHYnVja2V0cxgCIAMoCzIWLmNvZmZlci52MS5CdWNrZXRDaGFpbhIKCgJvaxgDIAEoCCKnAQoQUmVjb25jaWxlUmVxdWVzdBIvCgtjdXRvZmZfdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKAoFZ3JhY2UYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SJAoGb3JkZXJzGAMgAygLMhQuY29mZmVyLnYxLk9yZGVyTGluZRISCgpwYWdlX3Rva2VuGAQgASgJItgBCglPcmRlckxpbmUSEAoIb3JkZXJfaWQYASABKAkSJAoFc3RhdGUYAiABKA4yFS5jb2ZmZXIudjEuT3JkZXJTdGF0ZRIQCghjdXJyZW5jeRgDIAEoCRIXCgpwYWlkX21pbm9yGAQgASgDSACIAQESGwoOcmVmdW5kZWRfbWlub3IYBSABKANIAYgBARIpCghiZW5lZml0cxgGIAMoCzIXLmNvZmZlci52MS5PcmRlckJlbmVmaXRCDQoLX3BhaWRfbWlub3JCEQoPX3JlZnVuZGVkX21pbm9yIjkKDE9yZGVyQmVuZWZpdBITCgtiZW5lZml0X2tleRgBIAEoCRIUCgxhbW91bnRfbWlub3IYAiABKAMihwEKCkRpZmZlcmVuY2USDwoHY2FzZV9pZBgBIAEoCRIMCgRraW5kGAIgASgJEhAKCG9yZGVyX2lkGAMgASgJEg4KBmJ1ZGdldBgEIAEoCRIUCgxhbW91bnRfbWlub3IYBSABKAMSEAoIY3VycmVuY3kYBiABKAkSEAoIZXZpZGVuY2UYByABKAkivQEKEVJlY29uY2lsZVJlc3BvbnNlEi8KC2N1dG9mZl90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIOCgZvcmRlcnMYAiABKA0SDgoGbW92aW5nGAMgASgNEioKC2RpZmZlcmVuY2VzGAQgAygLMhUuY29mZmVyLnYxLkRpZmZlcmVuY2USFwoPbmV4dF9wYWdlX3Rva2VuGAUgASgJEhIKCnVucmVhZGFibGUYBiADKAkqWgoKT3JkZXJTdGF0ZRIbChdPUkRFUl9TVEFURV9VTlNQRUNJRklFRBAAEhQKEE9SREVSX1NUQVRFX1BBSUQQARIZChVPUkRFUl9TVEFURV9DQU5DRUxMRUQQAjK9BAoNTGVkZ2VyU2VydmljZRJRCgtMaXN0RW50cmllcxIdLmNvZmZlci52MS5MaXN0RW50cmllc1JlcXVlc3QaHi5jb2ZmZXIudjEuTGlzdEVudHJpZXNSZXNwb25zZSIDkAIBEkIKBlJlcGxheRIYLmNvZmZlci52MS5SZXBsYXlSZXF1ZXN0GhkuY29mZmVyLnYxLlJlcGxheVJlc3BvbnNlIgOQAgESVAoMRXhwbGFpbk9yZGVyEh4uY29mZmVyLnYxLkV4cGxhaW5PcmRlclJlcXVlc3QaHy5jb2ZmZXIudjEuRXhwbGFpbk9yZGVyUmVzcG9uc2UiA5ACARJUCgxMaXN0UmVmdXNhbHMSHi5jb2ZmZXIudjEuTGlzdFJlZnVzYWxzUmVxdWVzdBofLmNvZmZlci52MS5MaXN0UmVmdXNhbHNSZXNwb25zZSIDkAIBElEKC1ZlcmlmeUNoYWluEh0uY29mZmVyLnYxLlZlcmlmeUNoYWluUmVxdWVzdBoeLmNvZmZlci52MS5WZXJpZnlDaGFpblJlc3BvbnNlIgOQAgESRgoJUmVjb25jaWxlEhsuY29mZmVyLnYxLlJlY29uY2lsZVJlcXVlc3QaHC5jb2ZmZXIudjEuUmVjb25jaWxlUmVzcG9uc2USTgoJTGlzdENhc2VzEhsuY29mZmVyLnYxLkxpc3RDYXNlc1JlcXVlc3QaHC5jb2ZmZXIudjEuTGlzdENhc2VzUmVzcG9uc2UiBogCAZACAUI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_case, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvbGVkZ2VyLnByb3RvEgljb2ZmZXIudjEiawoSTGlzdEVudHJpZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRITCgZidWNrZXQYAiABKA1IAIgBARIRCglwYWdlX3NpemUYAyABKA0SEgoKcGFnZV90b2tlbhgEIAEoCUIJCgdfYnVja2V0IlEKE0xpc3RFbnRyaWVzUmVzcG9uc2USIQoHZW50cmllcxgBIAMoCzIQLmNvZmZlci52MS5FbnRyeRIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiUAoNUmVwbGF5UmVxdWVzdBIOCgZidWRnZXQYASABKAkSLwoLY3V0b2ZmX3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIvIBCgxCdWNrZXRSZXBsYXkSDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEgsKA3NlcRgDIAEoBBIPCgdlbnRyaWVzGAQgASgEEiUKCHJlcGxheWVkGAUgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzEiMKBnN0b3JlZBgGIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIPCgdwcm9ibGVtGAcgASgJEg4KBmJsb2NrcxgIIAEoBBIRCgloZWFkX2hhc2gYCSABKAwSDAoEa2luZBgKIAEoCRIRCglvZmZfbWlub3IYCyABKAMizwEKDlJlcGxheVJlc3BvbnNlEg4KBmJ1ZGdldBgBIAEoCRIQCghjdXJyZW5jeRgCIAEoCRIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKAoHYnVja2V0cxgEIAMoCzIXLmNvZmZlci52MS5CdWNrZXRSZXBsYXkSIgoFdG90YWwYBSABKAsyEy5jb2ZmZXIudjEuQmFsYW5jZXMSCgoCb2sYBiABKAgSEAoIc25hcHNob3QYByABKAgiPAoTRXhwbGFpbk9yZGVyUmVxdWVzdBIQCghvcmRlcl9pZBgBIAEoCRITCgtiZW5lZml0X2tleRgCIAEoCSKZAQoURXhwbGFpbk9yZGVyUmVzcG9uc2USEAoIb3JkZXJfaWQYASABKAkSLAoMcmVzZXJ2YXRpb25zGAIgAygLMhYuY29mZmVyLnYxLlJlc2VydmF0aW9uEioKCHRpbWVsaW5lGAMgAygLMhguY29mZmVyLnYxLlRpbWVsaW5lRXZlbnQSFQoNb3Blbl9jYXNlX2lkcxgEIAMoCSI3ChNMaXN0UmVmdXNhbHNSZXF1ZXN0EhAKCGN1c3RvbWVyGAEgASgJEg4KBmJ1ZGdldBgCIAEoCSJgChRMaXN0UmVmdXNhbHNSZXNwb25zZRIkCghyZWZ1c2FscxgBIAMoCzISLmNvZmZlci52MS5SZWZ1c2FsEiIKBmNvdW50cxgCIAMoCzISLmNvZmZlci52MS5SZWZ1c2FsIrwBCgdSZWZ1c2FsEg4KBnJlYXNvbhgBIAEoCRINCgVjYXVzZRgCIAEoCRINCgVjb3VudBgDIAEoBBItCglsYXN0X3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBmJ1ZGdldBgFIAEoCRIQCghvcmRlcl9pZBgGIAEoCRITCgtiZW5lZml0X2tleRgHIAEoCRIMCgR0ZXh0GAggASgJEg8KB2NvZGVfaWQYCSABKAkiJAoSVmVyaWZ5Q2hhaW5SZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCSKIAQoLQnVja2V0Q2hhaW4SDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEg4KBmJsb2NrcxgDIAEoBBIPCgdlbnRyaWVzGAQgASgEEhEKCWhlYWRfaGFzaBgFIAEoDBIPCgdwcm9ibGVtGAYgASgJEg8KB21pc3NpbmcYByABKAkiWgoTVmVyaWZ5Q2hhaW5SZXNwb25zZRIOCgZidWRnZXQYASABKAkSJwoHYnVja2V0cxgCIAMoCzIWLmNvZmZlci52MS5CdWNrZXRDaGFpbhIKCgJvaxgDIAEoCCKnAQoQUmVjb25jaWxlUmVxdWVzdBIvCgtjdXRvZmZfdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKAoFZ3JhY2UYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SJAoGb3JkZXJzGAMgAygLMhQuY29mZmVyLnYxLk9yZGVyTGluZRISCgpwYWdlX3Rva2VuGAQgASgJItgBCglPcmRlckxpbmUSEAoIb3JkZXJfaWQYASABKAkSJAoFc3RhdGUYAiABKA4yFS5jb2ZmZXIudjEuT3JkZXJTdGF0ZRIQCghjdXJyZW5jeRgDIAEoCRIXCgpwYWlkX21pbm9yGAQgASgDSACIAQESGwoOcmVmdW5kZWRfbWlub3IYBSABKANIAYgBARIpCghiZW5lZml0cxgGIAMoCzIXLmNvZmZlci52MS5PcmRlckJlbmVmaXRCDQoLX3BhaWRfbWlub3JCEQoPX3JlZnVuZGVkX21pbm9yIjkKDE9yZGVyQmVuZWZpdBITCgtiZW5lZml0X2tleRgBIAEoCRIUCgxhbW91bnRfbWlub3IYAiABKAMihwEKCkRpZmZlcmVuY2USDwoHY2FzZV9pZBgBIAEoCRIMCgRraW5kGAIgASgJEhAKCG9yZGVyX2lkGAMgASgJEg4KBmJ1ZGdldBgEIAEoCRIUCgxhbW91bnRfbWlub3IYBSABKAMSEAoIY3VycmVuY3kYBiABKAkSEAoIZXZpZGVuY2UYByABKAkivQEKEVJlY29uY2lsZVJlc3BvbnNlEi8KC2N1dG9mZl90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIOCgZvcmRlcnMYAiABKA0SDgoGbW92aW5nGAMgASgNEioKC2RpZmZlcmVuY2VzGAQgAygLMhUuY29mZmVyLnYxLkRpZmZlcmVuY2USFwoPbmV4dF9wYWdlX3Rva2VuGAUgASgJEhIKCnVucmVhZGFibGUYBiADKAkiWQoNTG9jYXRlUmVxdWVzdBIoCgZvcmRlcnMYASADKAsyGC5jb2ZmZXIudjEuT3JkZXJRdWVzdGlvbhIPCgd3YWxsZXRzGAIgAygJEg0KBWNvZGVzGAMgAygJIkQKDU9yZGVyUXVlc3Rpb24SEAoIb3JkZXJfaWQYASABKAkSIQoFZmFjdHMYAiADKAsyEi5jb2ZmZXIudjEuTmV3RmFjdCJvCg5Mb2NhdGVSZXNwb25zZRImCgZvcmRlcnMYASADKAsyFi5jb2ZmZXIudjEuT3JkZXJBbnN3ZXISDwoHd2FsbGV0cxgCIAMoCBIkCgVjb2RlcxgDIAMoDjIVLmNvZmZlci52MS5Db2RlQW5zd2VyImQKC09yZGVyQW5zd2VyEhQKDGhhc19iZW5lZml0cxgBIAEoCBIQCghyZXZpc2lvbhgCIAEoBBIaChJoYXNfcmVsZWFzZWRfaG9sZHMYAyABKAgSEQoJaGFzX2ZhY3RzGAQgAygIKloKCk9yZGVyU3RhdGUSGwoXT1JERVJfU1RBVEVfVU5TUEVDSUZJRUQQABIUChBPUkRFUl9TVEFURV9QQUlEEAESGQoVT1JERVJfU1RBVEVfQ0FOQ0VMTEVEEAIqcQoKQ29kZUFuc3dlchIbChdDT0RFX0FOU1dFUl9VTlNQRUNJRklFRBAAEhcKE0NPREVfQU5TV0VSX1VOS05PV04QARIWChJDT0RFX0FOU1dFUl9VU0FCTEUQAhIVChFDT0RFX0FOU1dFUl9FTkRFRBADMoEFCg1MZWRnZXJTZXJ2aWNlElEKC0xpc3RFbnRyaWVzEh0uY29mZmVyLnYxLkxpc3RFbnRyaWVzUmVxdWVzdBoeLmNvZmZlci52MS5MaXN0RW50cmllc1Jlc3BvbnNlIgOQAgESQgoGUmVwbGF5EhguY29mZmVyLnYxLlJlcGxheVJlcXVlc3QaGS5jb2ZmZXIudjEuUmVwbGF5UmVzcG9uc2UiA5ACARJUCgxFeHBsYWluT3JkZXISHi5jb2ZmZXIudjEuRXhwbGFpbk9yZGVyUmVxdWVzdBofLmNvZmZlci52MS5FeHBsYWluT3JkZXJSZXNwb25zZSIDkAIBElQKDExpc3RSZWZ1c2FscxIeLmNvZmZlci52MS5MaXN0UmVmdXNhbHNSZXF1ZXN0Gh8uY29mZmVyLnYxLkxpc3RSZWZ1c2Fsc1Jlc3BvbnNlIgOQAgESUQoLVmVyaWZ5Q2hhaW4SHS5jb2ZmZXIudjEuVmVyaWZ5Q2hhaW5SZXF1ZXN0Gh4uY29mZmVyLnYxLlZlcmlmeUNoYWluUmVzcG9uc2UiA5ACARJGCglSZWNvbmNpbGUSGy5jb2ZmZXIudjEuUmVjb25jaWxlUmVxdWVzdBocLmNvZmZlci52MS5SZWNvbmNpbGVSZXNwb25zZRJCCgZMb2NhdGUSGC5jb2ZmZXIudjEuTG9jYXRlUmVxdWVzdBoZLmNvZmZlci52MS5Mb2NhdGVSZXNwb25zZSIDkAIBEk4KCUxpc3RDYXNlcxIbLmNvZmZlci52MS5MaXN0Q2FzZXNSZXF1ZXN0GhwuY29mZmVyLnYxLkxpc3RDYXNlc1Jlc3BvbnNlIgaIAgGQAgFCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_case, file_coffer_v1_fact, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * @generated from message coffer.v1.ListEntriesRequest
@@ -722,6 +724,129 @@ export const ReconcileResponseSchema: GenMessage<ReconcileResponse> = /*@__PURE_
   messageDesc(file_coffer_v1_ledger, 17);
 
 /**
+ * @generated from message coffer.v1.LocateRequest
+ */
+export type LocateRequest = Message<"coffer.v1.LocateRequest"> & {
+  /**
+   * @generated from field: repeated coffer.v1.OrderQuestion orders = 1;
+   */
+  orders: OrderQuestion[];
+
+  /**
+   * @generated from field: repeated string wallets = 2;
+   */
+  wallets: string[];
+
+  /**
+   * @generated from field: repeated string codes = 3;
+   */
+  codes: string[];
+};
+
+/**
+ * Describes the message coffer.v1.LocateRequest.
+ * Use `create(LocateRequestSchema)` to create a new message.
+ */
+export const LocateRequestSchema: GenMessage<LocateRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_ledger, 18);
+
+/**
+ * OrderQuestion asks about an order or a charge.
+ *
+ * @generated from message coffer.v1.OrderQuestion
+ */
+export type OrderQuestion = Message<"coffer.v1.OrderQuestion"> & {
+  /**
+   * @generated from field: string order_id = 1;
+   */
+  orderId: string;
+
+  /**
+   * The facts about it that the asking region could not apply.
+   *
+   * @generated from field: repeated coffer.v1.NewFact facts = 2;
+   */
+  facts: NewFact[];
+};
+
+/**
+ * Describes the message coffer.v1.OrderQuestion.
+ * Use `create(OrderQuestionSchema)` to create a new message.
+ */
+export const OrderQuestionSchema: GenMessage<OrderQuestion> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_ledger, 19);
+
+/**
+ * LocateResponse has one entry for each of the request.
+ *
+ * @generated from message coffer.v1.LocateResponse
+ */
+export type LocateResponse = Message<"coffer.v1.LocateResponse"> & {
+  /**
+   * @generated from field: repeated coffer.v1.OrderAnswer orders = 1;
+   */
+  orders: OrderAnswer[];
+
+  /**
+   * @generated from field: repeated bool wallets = 2;
+   */
+  wallets: boolean[];
+
+  /**
+   * @generated from field: repeated coffer.v1.CodeAnswer codes = 3;
+   */
+  codes: CodeAnswer[];
+};
+
+/**
+ * Describes the message coffer.v1.LocateResponse.
+ * Use `create(LocateResponseSchema)` to create a new message.
+ */
+export const LocateResponseSchema: GenMessage<LocateResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_ledger, 20);
+
+/**
+ * OrderAnswer is what a region has of an order. A misdirected call can leave a revision or an ended hold behind, so the
+ * fields are in the order in which they decide whose order it is.
+ *
+ * @generated from message coffer.v1.OrderAnswer
+ */
+export type OrderAnswer = Message<"coffer.v1.OrderAnswer"> & {
+  /**
+   * True if the order has accepted a benefit, and has not released it as a single benefit.
+   *
+   * @generated from field: bool has_benefits = 1;
+   */
+  hasBenefits: boolean;
+
+  /**
+   * The last revision that the order has accepted, or 0.
+   *
+   * @generated from field: uint64 revision = 2;
+   */
+  revision: bigint;
+
+  /**
+   * @generated from field: bool has_released_holds = 3;
+   */
+  hasReleasedHolds: boolean;
+
+  /**
+   * For each fact of the question, whether the region has heard of the same event.
+   *
+   * @generated from field: repeated bool has_facts = 4;
+   */
+  hasFacts: boolean[];
+};
+
+/**
+ * Describes the message coffer.v1.OrderAnswer.
+ * Use `create(OrderAnswerSchema)` to create a new message.
+ */
+export const OrderAnswerSchema: GenMessage<OrderAnswer> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_ledger, 21);
+
+/**
  * OrderState is the final state of an order according to an order file.
  *
  * @generated from enum coffer.v1.OrderState
@@ -750,6 +875,43 @@ export enum OrderState {
  */
 export const OrderStateSchema: GenEnum<OrderState> = /*@__PURE__*/
   enumDesc(file_coffer_v1_ledger, 0);
+
+/**
+ * CodeAnswer is what a region knows of a code.
+ *
+ * @generated from enum coffer.v1.CodeAnswer
+ */
+export enum CodeAnswer {
+  /**
+   * The question was not answered, because too many were about unknown codes.
+   *
+   * @generated from enum value: CODE_ANSWER_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * @generated from enum value: CODE_ANSWER_UNKNOWN = 1;
+   */
+  UNKNOWN = 1,
+
+  /**
+   * @generated from enum value: CODE_ANSWER_USABLE = 2;
+   */
+  USABLE = 2,
+
+  /**
+   * The code is revoked or has expired.
+   *
+   * @generated from enum value: CODE_ANSWER_ENDED = 3;
+   */
+  ENDED = 3,
+}
+
+/**
+ * Describes the enum coffer.v1.CodeAnswer.
+ */
+export const CodeAnswerSchema: GenEnum<CodeAnswer> = /*@__PURE__*/
+  enumDesc(file_coffer_v1_ledger, 1);
 
 /**
  * LedgerService reads and verifies the ledger.
@@ -820,6 +982,17 @@ export const LedgerService: GenService<{
     methodKind: "unary";
     input: typeof ReconcileRequestSchema;
     output: typeof ReconcileResponseSchema;
+  },
+  /**
+   * Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call it after
+   * they have missed one. Questions about unknown codes are limited, and are left unanswered beyond that.
+   *
+   * @generated from rpc coffer.v1.LedgerService.Locate
+   */
+  locate: {
+    methodKind: "unary";
+    input: typeof LocateRequestSchema;
+    output: typeof LocateResponseSchema;
   },
   /**
    * ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.

@@ -1,0 +1,42 @@
+package store
+
+import (
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// noteDemand remembers a rejection that another region could remedy with funds or uses. budget and r may be nil.
+//
+// Its row is written without being read, so it costs no round trip and conflicts with nothing.
+func (b *batch) noteDemand(c *ledger.Command, budget *ledger.Budget, r *ledger.Rejection) error {
+	if r == nil || r.Replayed || budget == nil || budget.Policy.Region == "" || b.format < schema.Format6 {
+		return nil
+	}
+
+	shortages := region.Shortages(c, r)
+	if r.Code == ledger.CodeRefused && r.CodeReason == ledger.CodeUsedUp {
+		code, err := b.codes.Latest(redeem.Key{Tenant: c.Key.Tenant, ID: c.CodeID}) // the decision has loaded it
+		if err != nil || code == nil || code.Kind != coupon.Shared {
+			return err
+		}
+		shortages = []region.Shortage{{Name: region.CodeName(code), Amount: 1}}
+	}
+
+	for _, s := range shortages {
+		b.demand = append(b.demand, kv.KeyValue{
+			Key:   b.s.keys.RefusedAmounts(budget.ID).Str(s.Name).Uint(region.RefusalSlot(c)),
+			Value: schema.EncodeRefusedAmount(&region.Refusal{Amount: s.Amount, UpTo: c.UpTo, At: b.now}),
+		})
+	}
+	return nil
+}
+
+func writeDemand(tx kv.Tx, rows []kv.KeyValue) {
+	for _, row := range rows {
+		tx.Set(row.Key, row.Value)
+	}
+}

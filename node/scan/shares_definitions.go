@@ -1,0 +1,101 @@
+package scan
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/region"
+)
+
+// definitionStore is the part of a RegionStore that copies the codes and limits of other regions, and reports those that
+// differ. *regions.Regions implements it. A store without it has no copies, and so confirms none.
+type definitionStore interface {
+	CopyCode(ctx context.Context, req coupon.Request) error
+	// CopyLimit returns the command that makes the budget list the copy.
+	CopyLimit(ctx context.Context, id ledger.BudgetID, l *ledger.Limit) (ledger.Command, error)
+	AdoptUnlimited(ctx context.Context, id ledger.BudgetID, name string) error
+	ReportDifferences(ctx context.Context, id ledger.BudgetID, found region.Differences, comparedAll bool) error
+}
+
+// adoptPolled is adoptDefinitions for a poll of some regions.
+func (s *Shares) adoptPolled(ctx context.Context, id ledger.BudgetID, p poll) error {
+	shares, err := s.store.Shares(ctx, id)
+	if err != nil {
+		return err
+	}
+
+	p.addTo(shares)
+	return s.adoptDefinitions(ctx, id, shares, false)
+}
+
+// adoptDefinitions copies what other regions have created for all, and opens a case for whatever differs or cannot be
+// copied. complete is set if every region that is not drained has just responded.
+func (s *Shares) adoptDefinitions(ctx context.Context, id ledger.BudgetID, shares []region.Share, complete bool) error {
+	store, ok := s.store.(definitionStore)
+	if !ok {
+		return nil
+	}
+
+	found := region.Compare(shares)
+	var errs []error
+	note := func(name string, err error) {
+		var r *ledger.Rejection
+		switch {
+		case err == nil, errors.As(err, &r) && resolvesItself(r):
+		case r == nil || r.Code.Retryable() || r.Code.Info().Class == ledger.ClassInternal || isFenced(err):
+			errs = append(errs, err)
+		default:
+			found[name] = fmt.Sprintf("cannot be copied to region %s: %s; %s", shares[0].Region, r.Reason(), r.Advice())
+		}
+	}
+
+	for _, name := range region.BecomeUnlimited(shares) {
+		found[name] = "" // its uses no longer differ, and the next pass compares the rest
+		note(name, store.AdoptUnlimited(ctx, id, name))
+	}
+
+	copies := region.CopiesFor(id, shares)
+	for _, name := range slices.Sorted(maps.Keys(copies.Limits)) {
+		list, err := store.CopyLimit(ctx, id, copies.Limits[name])
+		if err == nil {
+			err = s.exec.DoAll(ctx, []ledger.Command{list})[0].Err
+		}
+		note(name, err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(copies.Codes)) {
+		note(name, store.CopyCode(ctx, copies.Codes[name]))
+	}
+
+	comparedAll := complete && len(errs) == 0
+	return errors.Join(append(errs, store.ReportDifferences(ctx, id, found, comparedAll))...)
+}
+
+// resolvesItself reports whether the rejection of a copy needs no case, because a later pass succeeds or an approval
+// request has its own.
+func resolvesItself(r *ledger.Rejection) bool {
+	return r.Code == ledger.ApprovalRequired || r.Code == ledger.UpgradeRequired || r.Code == ledger.BudgetChanged
+}
+
+// ShareCode makes the other regions fetch a budget's new shared code, given by its [region.CodeName], and adopts what
+// they have of it. It reports which regions have the code with the same terms.
+func (s *Shares) ShareCode(ctx context.Context, id ledger.BudgetID, name string) (confirmed, unconfirmed []string, err error) {
+	var p poll
+	confirmed, unconfirmed, err = s.confirm(ctx, id, func(own, other *region.Share) bool {
+		p.responses = append(p.responses, *other)
+		return own.HasCode(name, other)
+	})
+	if err != nil || len(p.responses) == 0 {
+		return confirmed, unconfirmed, err
+	}
+
+	// The code exists already, so a failure here must not fail its creation. The next pass tries again.
+	if err := s.adoptPolled(ctx, id, p); err != nil {
+		s.log.Warn().Err(err).Str("tenant", id.Tenant).Str("budget", id.String()).Msg("cannot copy the codes and limits of another region")
+	}
+	return confirmed, unconfirmed, nil
+}

@@ -1,0 +1,42 @@
+package importer
+
+import "testing"
+
+// A release has imported each of these files correctly. A new rule may warn of one, but must not stop it.
+func TestReleasedFilesStillImport(t *testing.T) {
+	const credit = "wallet:c-17 & balanceMinor:500,"
+
+	for _, c := range []struct {
+		kind       Kind
+		file, want string
+	}{
+		{Wallets, "customer,balance,currency,expires,next billing¶c-17,5.00,EUR,2099-06-30,2098-01-15", credit + " & expireTime:2099-07-01"},
+		{Wallets, "customer,balance,next billing¶c-17,5.00,2098-01-15¶c-18,1,2020-01-15", credit + " & !expireTime"},
+		{Wallets, "customer,balance,payment due¶c-17,5.00,2098-01-15", credit},
+		{Wallets, "customer,balance,Termin¶c-17,5.00,2098-01-15", credit + " & warning"},
+		{Wallets, "customer,balance,expires,event¶c-17,5.00,2099-06-30,2098-01-15", credit},
+		{Wallets, "customer,balance,subscription¶c-17,5.00,cancelled", credit},
+		{Wallets, "customer,balance,payout currency¶c-17,5.00,USD", credit},
+		{Wallets, "customer,balance,security check¶c-17,5.00,yes", credit},
+		{Wallets, "customer,balance,Última utilização¶c-17,5.00,2020-01-15", credit},
+		{Codes, "code,revenue¶A1,10.00¶A2,12.50", "code:A1 & code:A2"},
+		{Codes, "code,renewal¶A1,2098-01-15", "code:A1"},
+	} {
+		checkOutcome(t, c.file, outcome(t, Options{Kind: c.kind}, c.file), c.want)
+	}
+}
+
+func TestPayloadNeedsTheTypeOfItsDiscount(t *testing.T) {
+	const file = "code,discount_type,discount_value¶A1,percent,10¶A2,fixed,10"
+
+	opt := Options{Kind: Codes, Payload: []string{"discount_value"}}
+	checkOutcome(t, file, outcome(t, opt, file), `problem: column "discount_type"`)
+
+	opt.Payload = append(opt.Payload, "discount_type")
+	checkOutcome(t, file, outcome(t, opt, file), "discount_type:fixed & discount_type:percent")
+}
+
+func TestFractionsOfACent(t *testing.T) {
+	const file = "wallet,balance,currency¶lab,4.999232,USD/6"
+	checkOutcome(t, file, outcome(t, Options{Kind: Wallets}, file), "balanceMinor:4999232,")
+}

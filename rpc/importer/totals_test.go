@@ -1,0 +1,63 @@
+package importer
+
+import "testing"
+
+func TestTotalsAreKnownByArithmeticAndShape(t *testing.T) {
+	const (
+		cards   = "code,balance¶GC-1,10¶GC-2,5¶"
+		dated   = "code,balance,ends¶GC-1,10,2093-01-01¶GC-2,5,2093-01-01¶"
+		skipped = "!balanceMinor:1500 & it is left out"
+		refused = "problem: & looks like a total & --keep-ids"
+	)
+
+	for file, want := range map[string]string{
+		cards + "Total outstanding,15":                               skipped,
+		cards + "TOTAL OWED 2026,15":                                 skipped,
+		dated + "Noch offen,15,":                                     skipped,
+		"code,balance¶Total owed,15¶GC-1,10¶GC-2,5":                  skipped,
+		"customer,balance¶ann,10¶bob,5¶Total owed,15":                skipped,
+		"code,balance,currency¶A1,10,EUR¶A2,5,USD¶Both of them,15,":  skipped,
+		cards + "Sum north,15¶GC-3,1¶GC-4,2¶Sum south,3¶Sum all,18":  skipped + " & !Sum north, & !code:Sum",
+		"code,balance,ends¶North,15,¶A1,10,0¶A2,5,0¶South,3,¶A3,3,0": skipped + " & !code:South",
+
+		cards + "Noch offen,15":                          refused,
+		cards + "OFFEN,15":                               refused,
+		cards + "Total outstanding,12":                   refused,
+		cards + "Total owed,15¶Mittelwert,7.5":           refused,
+		"code,balance¶Noch offen,15¶GC-1,10¶GC-2,5":      refused,
+		"code,balance¶GC-0001,10¶GC-0002,5¶2,15":         refused,
+		"code,balance,ends¶A1,10,0¶A2,5,0¶Noch da,12,":   refused,
+		"customer,balance¶1001,10¶1002,5¶Alle Kunden,15": refused,
+
+		cards + "Total,15":                     "warning: line 4 & equals the sum & it is left out",
+		cards + "Total,99":                     "!9900 & warning: line 4 & is not the sum",
+		cards + "Total,15¶Number of cards,2":   refused,
+		cards + "Total,15¶GC-3,4¶GC-4,1¶Sum,5": "code:GC-4 & !problem & !is not the sum",
+
+		cards + "GC-3,15":                                     "balanceMinor:1500 & it is imported",
+		cards + "GC-3,15¶GC-4,1":                              "balanceMinor:1500 & !warning",
+		cards + "TOTAL-10,15":                                 "balanceMinor:1500",
+		"wallet,balance¶17,5¶Bob,5":                           "wallet:Bob",
+		cards + "BIRTHDAY,7":                                  "balanceMinor:700 & !warning",
+		dated + "GC-3,15,":                                    "balanceMinor:1500",
+		"code,balance¶GC-1,10¶GC-2,10":                        "GC-2 & !warning",
+		"code,balance¶K7QW2MXP,10¶9HTR4BZC,5¶WXKPQRTM,15":     "balanceMinor:1500",
+		"customer,balance¶Ann Lee,10¶Bo Chen,5¶Cy Young,15":   "balanceMinor:1500",
+		"customer,balance¶Acme Ltd,10¶Bo Inc,5¶Total Wine,20": "balanceMinor:2000",
+	} {
+		checkOutcome(t, file, outcome(t, Options{Kind: Wallets}, file), want)
+	}
+
+	for _, c := range []struct {
+		opt        Options
+		file, want string
+	}{
+		{Options{Kind: Wallets, KeepIDs: true}, cards + "OFFEN,15", "balanceMinor:1500 & it is imported"},
+		{Options{Kind: Wallets, KeepIDs: true}, cards + "Total outstanding,15", skipped},
+		{Options{Kind: Codes}, "code,used¶A1,1¶A2,1¶Total uses,2", "!code:Total & it is left out"},
+		{Options{Kind: Codes}, "code¶A1¶A2¶Total codes: 2", refused},
+		{Options{Kind: Codes}, "code¶A1¶A2¶Spring sale", "code:Springsale & !warning"},
+	} {
+		checkOutcome(t, c.file, outcome(t, c.opt, c.file), c.want)
+	}
+}
