@@ -26,6 +26,8 @@ const (
 	maxZipMembers = 1 << 16
 	// maxWorkbookBytes limits an unpacked workbook.
 	maxWorkbookBytes = 512 << 20
+	// maxPackedBytes limits the compressed lines of a workbook. They outgrow the workbook if its cells repeat long texts.
+	maxPackedBytes = 96 << 20
 	// Once decompressed content exceeds ratioExemptBytes, it may be at most maxRatio times its compressed size. Real
 	// exports have ratios below 50.
 	ratioExemptBytes = 16 << 20
@@ -164,14 +166,30 @@ func (f Format) unzip(in io.Reader) (io.Reader, error) {
 // convertWorkbook returns the lines of a workbook. Compressed, that takes about as much memory as the workbook, and the caller
 // has no temporary files to close.
 func (f Format) convertWorkbook(archive *zip.Reader) (io.Reader, error) {
-	var packed bytes.Buffer
+	var packed packedLines
 	out := gzip.NewWriter(&packed)
 
 	err := workbook.Convert(out, archive, f.Sheet, cmp.Or(f.WorkbookBytes, maxWorkbookBytes))
 	if err := cmp.Or(err, out.Close()); err != nil {
 		return nil, err
 	}
-	return gzip.NewReader(&packed)
+	return gzip.NewReader(io.MultiReader(packed.chunks...))
+}
+
+// packedLines holds up to maxPackedBytes in chunks, because a single buffer takes three times its size while it grows.
+type packedLines struct {
+	chunks []io.Reader
+	size   int
+}
+
+func (l *packedLines) Write(p []byte) (int, error) {
+	l.size += len(p)
+	if l.size > maxPackedBytes {
+		return 0, fmt.Errorf("its cells have more than %d MiB of text", maxPackedBytes>>20)
+	}
+
+	l.chunks = append(l.chunks, bytes.NewReader(bytes.Clone(p)))
+	return len(p), nil
 }
 
 // countingReader counts the bytes read from r.

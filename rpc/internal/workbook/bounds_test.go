@@ -97,3 +97,27 @@ func TestManyRowsLoad(t *testing.T) {
 		t.Errorf("got %d rows, want %d", got, rows)
 	}
 }
+
+func TestLongPartNameIsRefused(t *testing.T) {
+	raw := withParts(map[string][]repeated{
+		"_rels/.rels": {{`<Relationship Type="officeDocument" Target="`, 1}, {"a", 60_000}, {`/workbook.xml"/>`, 1}},
+	})
+
+	const want = "name of its main part"
+	if got := convertedWithin(raw, "", fullLimit); !strings.Contains(got, want) {
+		t.Errorf("got %.200q, want %q", got, want)
+	}
+}
+
+func TestMergedCellIsForgottenAfterItsRows(t *testing.T) {
+	w := &rowWriter{out: io.Discard, room: fullLimit, row: 3, size: 2}
+	w.cells = []Cell{{}, {Shown: "b"}}
+	w.merged = []mergedCell{{Cell{Shown: "a"}, 2}, {}}
+
+	if err := w.endRow(); err != nil {
+		t.Fatal(err)
+	}
+	if kept := w.merged[0].Shown; kept != "" {
+		t.Errorf("the text %q is still in memory", kept)
+	}
+}

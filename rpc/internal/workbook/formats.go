@@ -190,6 +190,11 @@ func (f *formats) number(value float64, style format) (c Cell, err error) {
 	default:
 		c.Shown = c.Stored
 	}
+
+	// A format such as ;;; hides the value. An end that passed for an empty cell would make its card valid for ever.
+	if value != 0 && strings.TrimSpace(c.Shown) == "" {
+		c.Shown = c.Stored
+	}
 	return c, err
 }
 

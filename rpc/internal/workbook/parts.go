@@ -21,6 +21,8 @@ const (
 	maxTokenBytes = 1 << 20 // of a tag or a cell's text
 	maxDepth      = 64
 	maxEntries    = 1 << 18 // of sheets, relationships, formats or styles
+	// maxNameBytes limits the name of the main part, whose folder is repeated in each of its relationships.
+	maxNameBytes = 128
 	// maxIndexBytes limits each part other than the sheets and their strings.
 	maxIndexBytes = 32 << 20
 	// maxStringBytes limits the shared strings, each of which counts with stringOverhead.
@@ -185,6 +187,9 @@ func openBook(archive *zip.Reader) (*book, error) {
 		return nil, err
 	}
 	main := cmp.Or(root["officeDocument"], "xl/workbook.xml")
+	if len(main) > maxNameBytes {
+		return nil, fmt.Errorf("the name of its main part has more than %d bytes", maxNameBytes)
+	}
 
 	targets, err := b.relationships(main)
 	if err != nil {

@@ -204,7 +204,11 @@ func (w *rowWriter) endRow() error {
 	}
 
 	for i, m := range w.merged {
-		if w.row > m.lastRow || w.cells[i] != (Cell{}) {
+		if w.row > m.lastRow {
+			w.merged[i] = mergedCell{} // or each column could keep a whole row's text in memory
+			continue
+		}
+		if w.cells[i] != (Cell{}) {
 			continue
 		}
 
