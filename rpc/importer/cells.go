@@ -76,7 +76,7 @@ func (r *row) text(field string) string {
 var (
 	guardedNumber = regexp.MustCompile(`^'[-+\d.,/:eE% ]+$`)
 	// convertedID matches a number that was read as a float or grouped, and the error of a spreadsheet's formula.
-	convertedID = regexp.MustCompile(`^(\d+[.,]0+|\d{1,3}(,\d{3})+|#(N/A|NV|REF!|VALUE!|NAME\?|NUM!|DIV/0!))$`)
+	convertedID = regexp.MustCompile(`^(\d+[.,]0+|\d{1,3}(,\d{3})+|#(N/A|NV|NAME\?|(REF|VALUE|NUM|DIV/0|NULL|SPILL|CALC|FIELD|ERROR)!))$`)
 	maskedCode  = regexp.MustCompile(`^(…|\.\.\.)|[•*]{3}|^(?i:xxxx[- ]?){2}`)
 	severalIDs  = regexp.MustCompile(`@.*@|^[^\s,;|]*\d( ?[,;|] ?[^\s,;|]*\d)+$|^\[.*]$|^a:\d+:\{`)
 	never       = regexp.MustCompile(`(?i)^(0|never|no expir\w+|unlimited|infinity|0000-00-00.*|9999-.*|.*[./]9999\b.*)$`)

@@ -27,6 +27,9 @@ var (
 	totalWord   = regexp.MustCompile(`(?i)(^|\PL)((sub|grand)?tota(l|ls|le|li|al|ux|lt|les|is)|sum|summary|outstanding|liabilit(y|ies)|` +
 		`balances?|average|count|overall|(zwischen|gesamt|end)?summe|(ins)?gesamt\pL*|ergebnis|somme|somma|soma|suma|summa|saldo|razem|ogółem|` +
 		`celkem|spolu|összesen|yhteensä|toplam|i alt|ukupno|σύνολο|итого|всего|разом|jumlah)($|\PL)|合计|总计|合計|總計|小计|小計|総計|汇总|합계|총계|Σ|∑`)
+	// periodLabel matches the date, quarter or year of a total. Its digits make it look like a serial number.
+	periodLabel = regexp.MustCompile(`(?i)^(\d\d?[./]\d\d?[./]20\d\d|20\d\d-\d\d-\d\d|` +
+		`(q[1-4]|fy|ytd|total|sum|summe)[ _/-]?20\d\d|20\d\d[ _/-]?(q[1-4]|total|sum|summe))$`)
 )
 
 func namesTotal(id string) bool {

@@ -48,13 +48,28 @@ type candidate struct {
 	labelled bool
 	// belowTotal is set if only rows with odd IDs lie between a total and the end of the file.
 	belowTotal bool
+	// summarizes is set if the row is above or below the usual rows, and has their number or the sum of a group of them.
+	summarizes bool
+	// isCode is set if the ID is a code. A wallet or a customer is far more often named by a word.
+	isCode bool
+	// short is set if the ID has digits like the others, but at most half their length.
+	short bool
+}
+
+func (c *candidate) isLabel() bool { return c.shape == phrase || c.shape == word }
+
+func (c *candidate) standsOut() bool { return c.odd && c.isLabel() && c.amongSerials }
+
+// isClearLabel reports whether a row stands out by more than its lack of digits.
+func (c *candidate) isClearLabel() bool {
+	return c.standsOut() && (c.shape == phrase || c.isCode && c.sparse)
 }
 
 func (c *candidate) verdict() verdict {
-	isLabel := c.shape == phrase || c.shape == word
+	isLabel, standsOut := c.isLabel(), c.standsOut()
+	mayBeName := c.shape == word && !c.isCode
 
 	// Two cards often have the same balance, so a match with one row needs a clear label.
-	standsOut := c.odd && isLabel && c.amongSerials
 	addsUp := c.sums > 1 || c.sums == 1 && (c.named || standsOut && (c.shape == phrase || c.sparse))
 
 	switch {
@@ -62,17 +77,21 @@ func (c *candidate) verdict() verdict {
 		return isTotal
 	case addsUp && c.named && c.shape != serial && (c.odd || c.sparse):
 		return isTotal
-	case addsUp && c.odd && isLabel && c.sparse:
+	case addsUp && c.odd && isLabel && c.sparse && c.isCode:
 		return isTotal
 
 	case c.formula, addsUp && (c.odd || c.named && c.shape != serial || c.sparse && (isLabel || c.named)):
 		return ambiguousTotal
 	case c.odd && c.named && (c.shape == phrase || c.sparse):
 		return ambiguousTotal
-	case c.odd && isLabel && (c.belowTotal || c.atEdge && c.exceeds && c.sparse):
+	case c.odd && isLabel && (c.belowTotal || c.atEdge && c.exceeds && c.sparse && !mayBeName):
+		return ambiguousTotal
+	case c.summarizes, c.sums > 1 && periodLabel.MatchString(c.id):
 		return ambiguousTotal
 
 	case addsUp && (c.atEdge || c.named), c.sums == 1 && standsOut, c.odd && (c.named || isLabel && c.atEdge && c.exceeds):
+		return mayBeTotal
+	case addsUp && c.short, c.isCode && c.isClearLabel():
 		return mayBeTotal
 	}
 	return isRecord
@@ -81,7 +100,7 @@ func (c *candidate) verdict() verdict {
 // describe names the row and the evidence. It shows no ID that may be a code.
 func (c *candidate) describe() string {
 	subject := "this row"
-	if c.odd && c.id != "" && (c.shape == phrase || c.shape == word) {
+	if c.odd && c.id != "" && c.isLabel() {
 		subject = fmt.Sprintf("%.60q", c.id)
 	}
 
@@ -95,6 +114,8 @@ func (c *candidate) describe() string {
 		return subject + " looks like a total: " + amount + " adds up its column"
 	case c.sums > 0:
 		return subject + " looks like a total: " + amount + " equals the sum of other rows"
+	case c.summarizes:
+		return subject + " looks like a total: " + amount + " equals the sum or the number of other rows"
 	case c.labelled:
 		return subject + " looks like a total, but " + amount + " is not the sum of the other rows"
 	case c.cell != "":
@@ -151,6 +172,7 @@ type totalFinder struct {
 	first, head *candidate
 	// footer has the odd rows since the last total, or is nil if another row has followed it.
 	footer []*candidate
+	groups rowGroups
 }
 
 // maxCandidates bounds the rows that are kept in memory.
@@ -193,7 +215,7 @@ func (t *totalFinder) visit(r *row) {
 	}
 
 	c.sums = t.all.match(c)
-	if c.sums == 0 && t.delimitsSections(c) {
+	if c.sums == 0 && (c.short || t.delimitsSections(c)) {
 		c.sums = t.section.match(c)
 	}
 
@@ -213,6 +235,13 @@ func (t *totalFinder) visit(r *row) {
 		t.first = c
 	}
 
+	t.groups.add(r, c, own)
+
+	mayBeSubtotal := c.short && c.sums > 1
+	if mayBeSubtotal {
+		t.endSection()
+		return
+	}
 	if !c.odd {
 		t.section.add(c.currency, own, 1)
 		t.footer = nil
@@ -258,6 +287,8 @@ func (t *totalFinder) candidateOf(r *row) (*candidate, tally) {
 	c.odd = t.shapes.isOdd(id, c.shape)
 	c.amongSerials = t.shapes.count[serial] > 0
 	c.sparse = t.shapes.isSparse(r.in, c.shape)
+	c.isCode = r.in.Get("code") != ""
+	c.short = c.isCode && c.shape == serial && 2*len(id) <= t.shapes.longest
 
 	own := tally{rows: 1}
 	if t.opt.Kind != Wallets {
@@ -320,6 +351,11 @@ func (t *totalFinder) finish() {
 
 	for _, c := range t.footer {
 		c.belowTotal = true
+		t.note(c)
+	}
+
+	for _, c := range slices.Concat(t.groups.above, t.groups.below) {
+		c.summarizes = t.groups.match(c, cmp.Or(c.currency, t.shapes.currency))
 		t.note(c)
 	}
 }

@@ -61,3 +61,38 @@ func TestTotalsAreKnownByArithmeticAndShape(t *testing.T) {
 		checkOutcome(t, c.file, outcome(t, c.opt, c.file), c.want)
 	}
 }
+
+func TestTotalsOfSomeRows(t *testing.T) {
+	const (
+		cards   = "code,balance¶GC-1,10¶GC-2,5¶"
+		states  = "code,balance,status¶GC-1,10,active¶GC-2,5,active¶GC-3,70,cancelled¶GC-4,1,inactive¶"
+		ends    = "code,balance,ends¶GC-1,10,2093-01-01¶GC-2,5,¶GC-3,70,2020-01-01¶"
+		shops   = "code,balance,shop¶GC-1,10,N¶GC-2,5,S¶GC-3,3,N¶GC-4,4,S¶"
+		long    = "code,balance¶CARD-4H7N-2W9R-01,10¶CARD-4H7N-2W9R-02,5¶"
+		teams   = "wallet,balance,note¶team-1,10,a¶team-2,5,b¶"
+		refused = "problem: & looks like a total & --keep-ids"
+	)
+
+	for _, c := range []struct{ file, want string }{
+		{states + "Noch offen,15,", refused},
+		{states + "Noch offen,16,", refused},
+		{ends + "Still valid,15,", refused},
+		{shops + "North,13,¶South,9,", refused},
+		{cards + "Anzahl Karten,2", refused},
+		{cards + "Anzahl Karten,2¶Total,15", refused},
+		{cards + "Mittelwert,7.5¶Noch offen,15", refused},
+		{"code,balance¶Noch offen,15¶Mittelwert,7.5¶GC-1,10¶GC-2,5", refused},
+		{cards + "31.12.2026,15", refused},
+		{cards + "Q4 2026,15", refused},
+		{cards + "2026_TOTAL,15", refused},
+		{teams + "Marketing,15,", refused},
+
+		{long + "Store-01,15¶CARD-4H7N-2W9R-03,3¶CARD-4H7N-2W9R-04,4¶Store-02,7", "warning: line 4 & warning: line 7"},
+		{cards + "Happy Birthday,7", "balanceMinor:700 & warning: line 4"},
+		{cards + "SUM2026,7", "balanceMinor:700 & !warning"},
+		{shops + "Happy Birthday,13,N¶GC-5,1,S", "balanceMinor:1300 & !problem"},
+		{teams + "Marketing,100,", "balanceMinor:10000 & !problem"},
+	} {
+		checkOutcome(t, c.file, outcome(t, Options{Kind: Wallets}, c.file), c.want)
+	}
+}

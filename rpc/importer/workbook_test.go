@@ -119,6 +119,8 @@ func TestWorkbooks(t *testing.T) {
 		"padded ID":       {codes, [][]any{{"code"}, {styled{123, "000000", ""}}}, nil, "code:000123"},
 		"end as month":    {wallets, [][]any{dated, {"A1", 1, styled{june2033, "mm/yy", ""}}}, nil, "expireTime:2033-07-01T00"},
 		"end as day":      {wallets, [][]any{dated, {"A1", 1, styled{june2033, "dd/mm/yy", ""}}}, nil, "expireTime:2033-06-02T00"},
+		"invisible end":   {wallets, [][]any{dated, {"A1", 1, styled{june2033, ";;;", ""}}}, nil, "problem: & serial number"},
+		"error as code":   {wallets, [][]any{head, {"A1", 1}, {"#SPILL!", 5}}, nil, "problem: & #SPILL!"},
 		"hidden row": {
 			wallets,
 			[][]any{head, {"A1", 1}, {"A2", 2}},
