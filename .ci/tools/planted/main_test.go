@@ -51,6 +51,8 @@ func TestVerdicts(t *testing.T) {
 	}{
 		{list: head + sum, want: "f: noticed by TestTotal", ok: true},
 		{list: head + "- price * count\n+ count * price", want: "no test notices it"},
+		{list: head + sum + "fault g\nfile shop.go\ntest . TestTotal\n- price * count\n+ count * price", want: "1 of 2 faults noticed"},
+		{list: head + "- price, count int) int {\n+ price, _ int) int { count := 1;", want: "f: noticed by TestTotal", ok: true},
 		{list: head + "- price * count\n+ prize", want: "does not compile"},
 		{list: head + sum + "env BROKEN=1", want: "the tests fail without it"},
 		{list: head + sum + "test . TestOther", want: "runs no test"},
