@@ -104,7 +104,7 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 		if err != nil {
 			return err
 		}
-		if pending || f.queued[k] {
+		if pending || f.queued[k] || f.waiting[k] {
 			cand.eligibility = deferred
 		}
 		return nil
@@ -131,6 +131,8 @@ type fileScope struct {
 	late []ledger.OrderKey
 	// queued marks the charges whose task is still open or is a dead letter. collectOrders sets it.
 	queued map[ledger.OrderKey]bool
+	// waiting marks the redemptions whose grant waits for approval. collectOrders sets it too.
+	waiting map[ledger.OrderKey]bool
 }
 
 // budgetOf returns the budget with which the file would archive a reservation, which may be nil.

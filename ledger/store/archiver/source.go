@@ -162,6 +162,11 @@ func (a *Archiver) collectOrders(ctx context.Context, f *fileScope, blocks iter.
 
 	var err error
 	f.queued, err = a.queuedCharges(ctx, f.Budget.Tenant, set.keys)
+	if err != nil {
+		return set, err
+	}
+
+	f.waiting, err = a.waitingRedemptions(ctx, f.Budget.Tenant)
 	return set, err
 }
 
