@@ -76,8 +76,12 @@ func quoteToApply(p *Change, l *revision.Line, a *ledger.Attempt) (q *ledger.Quo
 // The result then lists all lines, and the ledger deducts those that are still refunded.
 func withUndoneLines(q *ledger.Quote, l *revision.Line, a *ledger.Attempt) (_ *ledger.Quote, listsRefunded bool) {
 	unaware := l.StillRefunded(a) < l.Refunded && sum(amountsOfLines(*q)) == l.Amount-l.Refunded
+	if !unaware || l.Returned == nil {
+		return q, false
+	}
+
 	all := withLines(*q, l.Returned)
-	if !unaware || l.Returned == nil || len(all.Lines) > ledger.MaxQuoteLines {
+	if len(all.Lines) > ledger.MaxQuoteLines {
 		return q, false
 	}
 	return &all, true

@@ -37,6 +37,7 @@ const (
 	refused             // a rejected step rejects the command
 	needsSwap           // an increase may still fit after a decrease
 	needsQuotes         // the shares that have moved change what order lines are worth
+	needsCommit         // an undo has held a stand-in
 	outcomes
 )
 
@@ -67,7 +68,7 @@ var phases = [...]struct {
 	Trim:    {trimSteps, endTrim, transitions{}},
 
 	// RefundOrder and ReversePayment; see startRefund.
-	Refund:  {refundSteps, endRefund, transitions{needsQuotes: Requote}},
+	Refund:  {refundSteps, endRefund, transitions{needsCommit: Refund, needsQuotes: Requote}},
 	Requote: {requoteSteps, endRequote, transitions{}},
 
 	// CommitOrder without a history; see beginFormat3Commit.

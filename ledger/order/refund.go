@@ -42,8 +42,10 @@ func runRefund(c call) (ledger.Result, error) {
 		return c.ownPending(elsewhere, 0, replayed), err
 	}
 
+	r := c.History.Refund(c.command.ID)
 	res := c.result(replayed)
-	res.Order.Refund = refundView(c.Order, c.History.Refund(c.command.ID))
+	res.Order.Refund = refundView(c.Order, r)
+	noteProposedAmount(res.Order.Refund, c.command, r)
 	return res, nil
 }
 

@@ -54,7 +54,7 @@ func (f refunder) checkPaymentAmount(request *ledger.RefundRequest) *ledger.Reje
 // addPaymentAmount records the payment's amount if only the repeat of a refund states it.
 func (f refunder) addPaymentAmount(c *ledger.Command, r *revision.Refund) *ledger.Rejection {
 	repeat := c.Cart.Refund
-	if r.Request.PaymentAmount != nil || repeat.PaymentAmount == nil || r.Undone || c.By.Proposes {
+	if !addsPaymentAmount(repeat, r) || c.By.Proposes {
 		return nil
 	}
 
@@ -67,6 +67,23 @@ func (f refunder) addPaymentAmount(c *ledger.Command, r *revision.Refund) *ledge
 	r.Request.Payment = cmp.Or(r.Request.Payment, repeat.Payment)
 	r.Request.PaymentAmount = repeat.PaymentAmount
 	return nil
+}
+
+func addsPaymentAmount(repeat *ledger.RefundRequest, r *revision.Refund) bool {
+	return repeat.PaymentAmount != nil && r.Request.PaymentAmount == nil && !r.Undone
+}
+
+// noteProposedAmount tells a proposer that the amount of a repeat does not count. The refund's approval did not cover it.
+func noteProposedAmount(view *ledger.OrderRefund, c *ledger.Command, r *revision.Refund) {
+	proposesRefund := c.Op == ledger.OpRefundOrder && c.By.Proposes
+	if !proposesRefund || !addsPaymentAmount(c.Cart.Refund, r) {
+		return
+	}
+
+	if view.Note != "" {
+		view.Note += "; "
+	}
+	view.Note += "the payment's amount is not recorded, because a proposer cannot add it; have an operator repeat the refund"
 }
 
 // excessOf returns how much of a refund pays back an overpayment. If money alone lowered the total, the order would

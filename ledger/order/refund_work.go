@@ -32,11 +32,27 @@ func startRefundWork(c call) error {
 	}
 
 	if r.Undone && c.History.Format6 {
-		if err := f.requoteForUndo(r); err != nil {
-			return err
-		}
+		return f.startUndo(r)
 	}
 	f.startRefund(r)
+	return nil
+}
+
+// startUndo starts the steps of an undo, with the quotes and the stand-ins that store format 6 allows.
+func (f refunder) startUndo(r *revision.Refund) error {
+	if err := f.requoteForUndo(r); err != nil {
+		return err
+	}
+	standIns, err := f.planStandIns(r)
+	if err != nil {
+		return err
+	}
+
+	command := f.undoCommand(r, ledger.Caller{Person: r.By})
+	command.Cart.Benefits = standIns
+	f.tx.AddBenefits(command)
+
+	f.start(&Change{Command: *command, Revision: r.Revision, Phase: Refund})
 	return nil
 }
 
@@ -110,9 +126,14 @@ func refundSteps(o *Order) (steps []ledger.Command) {
 
 		step := o.step(r.Op(), res, a)
 		step.ID = r.ID
-		switch heir := revision.Benefits(o.Benefits).Heir(&s); {
+
+		standIn := o.Pending.requested(s.StandIn())
+		home, heir := revision.Benefits(o.Benefits).Heir(&s)
+		switch {
+		case standIn != nil:
+			step = standInStep(o, r, standIn, a)
 		case r.Undone && heir != nil && o.History.Format6:
-			step = o.step(ledger.OpCommit, res, heir)
+			step = o.step(ledger.OpCommit, home, heir)
 			step.ID, step.Amount, step.Increase = o.History.StepID(r), s.Amount, true
 		case r.Undone: // the refund's receipt has the amount and the lines
 		case s.Lines != 0:
@@ -127,6 +148,10 @@ func refundSteps(o *Order) (steps []ledger.Command) {
 
 // endRefund records which shares have moved. The others become the refund's problem, and reject nothing.
 func endRefund(o *Order, refusals []ledger.Refusal) outcome {
+	if holdsStandIn(o, refusals) {
+		return needsCommit
+	}
+
 	r := o.History.Refund(o.Pending.Command.ID)
 	r.Advance(revision.StepsRan)
 

@@ -109,22 +109,29 @@ func (f refunder) requoteForUndo(r *revision.Refund) error {
 
 // requoteHeir returns the requote that adds the lines of a share to the later attempt that takes it back, or nil.
 func (f refunder) requoteHeir(r *revision.Refund, s *revision.Share) (*revision.Requote, error) {
-	res := f.benefit(s.Benefit)
-	heir := revision.Benefits(f.Benefits).Heir(s)
-	if heir == nil || !heir.Quoted() || !res.Attempt(s.Attempt).Quoted() {
+	home, heir := revision.Benefits(f.Benefits).Heir(s)
+	if heir == nil || !heir.Quoted() || !f.benefit(s.Benefit).Attempt(s.Attempt).Quoted() {
 		return nil, nil
 	}
 
-	paid, err := f.allocation(res, heir)
+	paid, err := f.allocation(home, heir)
 	if err != nil {
 		return nil, err
 	}
-	earlier, split, err := f.tx.Split(res.Key, s.Attempt, r.ID)
+	next, err := f.withLinesOfShare(unrefunded(paid), r, s)
 	if err != nil {
 		return nil, err
+	}
+	return &revision.Requote{Benefit: home.Key.Benefit, Attempt: heir.Number, To: next, OfUndo: true}, nil
+}
+
+// withLinesOfShare adds to a quote what a share has refunded. The share's attempt must have a quote.
+func (f refunder) withLinesOfShare(next ledger.Quote, r *revision.Refund, s *revision.Share) (ledger.Quote, error) {
+	earlier, split, err := f.tx.Split(f.benefit(s.Benefit).Key, s.Attempt, r.ID)
+	if err != nil {
+		return next, err
 	}
 
-	next := unrefunded(paid)
 	for _, part := range split.Lines {
 		quoted := earlier.Quote.Lines[part.Index]
 		l := ledger.QuoteLine{ID: quoted.ID, Quantity: part.Quantity, Amount: part.Amount()}
@@ -135,7 +142,7 @@ func (f refunder) requoteHeir(r *revision.Refund, s *revision.Share) (*revision.
 		}
 		next = withLines(next, []ledger.QuoteLine{l})
 	}
-	return &revision.Requote{Benefit: s.Benefit, Attempt: heir.Number, To: next, OfUndo: true}, nil
+	return next, nil
 }
 
 // addRequote adds or replaces a benefit's requote. It leaves out one that has no amounts, or that the refund's row has no
@@ -158,11 +165,13 @@ func requoteSteps(o *Order) (steps []ledger.Command) {
 	r := o.History.Refund(o.Pending.Command.ID)
 	for i := range r.Requotes {
 		requote := &r.Requotes[i]
-		res, share := o.benefit(requote.Benefit), r.Share(requote.Benefit)
+		res := o.benefit(requote.Benefit)
 		a := res.Attempt(requote.Attempt)
 		id := o.History.StepID(r) + " quote"
 
-		moved := share == nil || share.Done
+		moved := !slices.ContainsFunc(r.Shares, func(s revision.Share) bool {
+			return !s.Done && (s.Benefit == requote.Benefit || s.StandIn() == requote.Benefit)
+		})
 		if a == nil || !moved || revision.NetSpent(a) == 0 || hasReceipt(a, ledger.OpCommit, id) {
 			continue
 		}

@@ -113,6 +113,9 @@ func (t orderTransaction) AreWallets(budgets []ledger.BudgetID) (wallets []bool,
 	return wallets, nil
 }
 
+// AddBenefits gives the order of c an empty reservation for each new benefit of c.
+func (t orderTransaction) AddBenefits(c *ledger.Command) { t.rows.AddBenefits(c) }
+
 // Admit returns a rejection if the refund or undo c, which moves the given shares, lacks an approval.
 func (t orderTransaction) Admit(c *ledger.Command, shares []ledger.BenefitAmount) error {
 	return t.review.AdmitRefund(c, t.rows.Order(c.Key).Benefits, shares)

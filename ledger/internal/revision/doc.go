@@ -31,6 +31,7 @@
 //   - waiting-refund: A refund waits for its payment (Awaits).
 //   - any-order: Refunds and undos have the same outcome in any order (Cover, Uncover).
 //   - later-attempt: An undo adds to a benefit that was spent again since its refund (Heir).
+//   - stand-in: If another budget or code has taken that benefit's key, the undo uses a key of its own (StandIn).
 //
 // From store format 6 on, a revision may state its total, and a payment its amount. The rules above still decide what
 // is spent. The equation in price.go then decides whether that is enough:
@@ -38,6 +39,7 @@
 //   - due: What is due is the total, less the benefits and the payments that stand (due).
 //   - verdict: Payments add up, and the order ships when exactly its total is given (compare, CheckAmount).
 //   - accepted-difference: A difference has one case, in which a person can accept it (OpenGap, AcceptGap).
+//   - blocked-reversal: A person can count a reversal whose benefits may not return (KeepBenefits).
 //   - refunded-goods: A refund of goods lowers both sides (refundedGoods).
 //   - reversal: A payment that goes back takes its purchase along, unless the others cover it (PlanReversal).
 //   - paid-again: Those benefits are spent again if the paid revision lacks them (needsShares).

@@ -27,3 +27,28 @@ func TestEditBesideAnArchivedBenefit(t *testing.T) {
 		t.Errorf("verdict = %d, want %d", got, ledger.VerdictReview)
 	}
 }
+
+func TestReversalBesideAnArchivedBenefitLeavesReview(t *testing.T) {
+	benefits := Benefits{{Key: ledger.OrderKey{Benefit: "coupon"}, Archive: 1}}
+	h := History{Accepted: 1, Decided: 1, Format5: true, Format6: true, Revisions: []Revision{{
+		Number: 1, Price: &Price{Total: 100, Currency: "USD", Due: 90},
+		Lines: []Line{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
+	}}}
+	h.Spent("p", 1, "", benefits)
+	h.Refunds = []Refund{{ID: "back", Code: ledger.Gone, Request: ledger.RefundRequest{Reversal: true, Everything: true, Payment: "p"}}}
+
+	r := h.Refund("back")
+	if !h.IsBlockedReversal(r, benefits) {
+		t.Fatal("the reversal is not blocked")
+	}
+
+	h.KeepBenefits(r)
+	if got := h.OpenGap(benefits).Verdict; got != ledger.VerdictReview {
+		t.Errorf("the order's case has the verdict %d, want %d", got, ledger.VerdictReview)
+	}
+
+	h.AcceptGap(benefits)
+	if got := h.Bill(time.Time{}, benefits).Verdict; got != ledger.VerdictShip {
+		t.Errorf("verdict = %d, want %d", got, ledger.VerdictShip)
+	}
+}

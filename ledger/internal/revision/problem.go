@@ -171,7 +171,8 @@ func (h *History) voidedCredits(p *Payment, benefits Benefits) (problem *Problem
 	isOwn := func(id string) bool {
 		spender := h.Payment(id)
 		inherited := spender != nil && !h.stands(spender)
-		return id == p.ID || id == "" && p.Anonymous || id == AnonymousID(p.Revision) || inherited
+		unnamed := id == "" && p.Anonymous || id == AnonymousID(p.Revision)
+		return id == p.ID || unnamed || inherited
 	}
 
 	benefits.eachSpent(func(benefit string, a *ledger.Attempt) {

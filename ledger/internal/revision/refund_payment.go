@@ -49,7 +49,9 @@ func (r *Refund) returns(p *Payment) bool {
 
 // takesBackPurchase reports whether r, unless it is undone, refunds the whole order with the revision that p has bought.
 func (r *Refund) takesBackPurchase(p *Payment) bool {
-	return r.ofEverything() && !r.Spare && r.Scope == WholeOrder && p.Bought && p.Revision <= r.Revision
+	ofWholeOrder := r.ofEverything() && !r.Spare && r.Scope == WholeOrder
+	boughtEarlier := p.Bought && p.Revision <= r.Revision
+	return ofWholeOrder && boughtEarlier
 }
 
 func (r *Refund) ofEverything() bool { return r.Priced && r.Request.Everything && r.Reversal == nil }

@@ -101,6 +101,22 @@ func (h *History) RecordReversal(r *Refund, plan *Plan) {
 	r.Reversal = &plan.Reversal
 }
 
+// IsBlockedReversal reports whether r is a reversal that waits only because its benefits may not return.
+func (h *History) IsBlockedReversal(r *Refund, benefits Benefits) bool {
+	return h.isBlocked(r) && h.IsReversal(&r.Request, benefits)
+}
+
+// KeepBenefits counts a blocked reversal against its payment, and leaves the benefits spent. The verdict then says what
+// the order lacks.
+func (h *History) KeepBenefits(r *Refund) {
+	h.RecordReversal(r, &Plan{Reversal: Reversal{LastHeld: h.Accepted}})
+
+	r.Advance(Fits)
+	r.Scope = NoBenefit
+	r.Revision, _ = h.Paid()
+	r.Code, r.Reason = "", ""
+}
+
 // retakeShares has the shares of one reversal spent again, if the paid revision lacks them.
 func (h *History) retakeShares(benefits Benefits) {
 	if h.findRefund((*Refund).Due) != nil {

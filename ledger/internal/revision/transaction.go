@@ -20,6 +20,8 @@ type RefundTransaction interface {
 	AreUnusable(attempts []*ledger.Attempt) ([]bool, error)
 	// AreWallets reports, for each of the budgets, whether it is a wallet.
 	AreWallets(budgets []ledger.BudgetID) ([]bool, error)
+	// AddBenefits gives the order of c an empty reservation for each new benefit of c.
+	AddBenefits(c *ledger.Command)
 	// Admit returns a rejection if c, which moves the given shares, lacks an approval.
 	Admit(c *ledger.Command, shares []ledger.BenefitAmount) error
 }

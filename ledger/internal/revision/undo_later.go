@@ -8,7 +8,23 @@ import (
 )
 
 // A benefit has one attempt with money at a time. If it was refunded in full and then spent again, the undo of that
-// refund therefore adds to the later attempt.
+// refund therefore adds to the later attempt. If that has another budget or code, the share is displaced, and the undo
+// spends it under a benefit key of its own: its stand-in.
+
+// StandIn returns the key of the share's stand-in. All shares of an attempt have the same, which keeps its lines together.
+func (s *Share) StandIn() string { return fmt.Sprintf("%s~%d", s.Benefit, s.Attempt) }
+
+// Displaced reports whether another budget or code has taken the benefit key of a share.
+func (b Benefits) Displaced(s *Share) bool {
+	res := b.Get(s.Benefit)
+	own := res.Attempt(s.Attempt)
+	if own == nil {
+		return false
+	}
+
+	a := Active(res)
+	return a != nil && !sameSource(a, own)
+}
 
 // StepID returns the command ID of a commit that the refund r, or its undo, leads to.
 func (h *History) StepID(r *Refund) string {
@@ -21,35 +37,51 @@ func (h *History) StepID(r *Refund) string {
 	return fmt.Sprintf("%s %s %d", AnonymousID(r.Revision), kind, position)
 }
 
-// Heir returns the later attempt that can take back a share, or nil. It has the same budget and code, and holds nothing.
-func (b Benefits) Heir(s *Share) *ledger.Attempt {
-	res := b.Get(s.Benefit)
-	own := res.Attempt(s.Attempt)
-	if own == nil || s.Amount == 0 {
-		return nil
+// Heir returns the later attempt that can take back a share, and its benefit, or nil. The attempt has the same budget
+// and code, and holds nothing.
+func (b Benefits) Heir(s *Share) (*ledger.Reservation, *ledger.Attempt) {
+	own := b.Get(s.Benefit).Attempt(s.Attempt)
+	if own == nil || own.State.HoldsMoney() || s.Amount == 0 {
+		return nil, nil
 	}
 
-	a := Active(res)
-	if a == nil || a == own || a.State == ledger.StateReserved || !sameSource(a, own) {
-		return nil
+	for _, res := range b.homesOf(s) {
+		a := Active(res)
+		if a != nil && a.State != ledger.StateReserved && sameSource(a, own) {
+			return res, a
+		}
 	}
-	return a
+	return nil, nil
+}
+
+// homesOf returns the benefit of a share and its stand-in, as far as they exist.
+func (b Benefits) homesOf(s *Share) Benefits {
+	homes := Benefits{b.Get(s.Benefit), b.Get(s.StandIn())}
+	return slices.DeleteFunc(homes, func(res *ledger.Reservation) bool { return res == nil })
 }
 
 // heirThatTook returns the later attempt that has taken back a share of the undone refund r, or nil.
-func (h *History) heirThatTook(r *Refund, s *Share, benefits Benefits) *ledger.Attempt {
-	res := benefits.Get(s.Benefit)
-	for i := 0; r.Undone && res != nil && i < len(res.Attempts); i++ {
-		if a := &res.Attempts[i]; a.Number != s.Attempt && Receipt(a, ledger.OpCommit, h.StepID(r)) != nil {
-			return a
+func (h *History) heirThatTook(r *Refund, s *Share, benefits Benefits) (benefit string, _ *ledger.Attempt) {
+	if !r.Undone {
+		return "", nil
+	}
+
+	own, id := benefits.Get(s.Benefit).Attempt(s.Attempt), h.StepID(r)
+	for _, res := range benefits.homesOf(s) {
+		for i := range res.Attempts {
+			a := &res.Attempts[i]
+			if a != own && Receipt(a, ledger.OpCommit, id) != nil {
+				return res.Key.Benefit, a
+			}
 		}
 	}
-	return nil
+	return "", nil
 }
 
 // moved reports whether the step of a share has taken effect.
 func (h *History) moved(r *Refund, s *Share, benefits Benefits) bool {
-	return r.Has(r.Op(), s, benefits) || h.heirThatTook(r, s, benefits) != nil
+	_, heir := h.heirThatTook(r, s, benefits)
+	return heir != nil || r.Has(r.Op(), s, benefits)
 }
 
 // MarkMoved records which shares of r have moved since the last call, and returns them.
@@ -62,18 +94,41 @@ func (h *History) MarkMoved(r *Refund, benefits Benefits) (moved []ledger.Benefi
 
 		s.Done = true
 		moved = append(moved, s.BenefitAmount)
-		if heir := h.heirThatTook(r, s, benefits); heir != nil {
-			h.addToLines(s, heir)
+
+		benefit, heir := h.heirThatTook(r, s, benefits)
+		if heir == nil {
+			continue
 		}
+		if benefit != s.Benefit {
+			h.stateStandIn(r.Revision, benefit, heir)
+		}
+		h.addToLines(benefit, heir, s.Amount)
 	}
 	return moved
 }
 
-// addToLines adds a share to every revision that states the attempt which has taken it back.
-func (h *History) addToLines(s *Share, heir *ledger.Attempt) {
+// stateStandIn gives a stand-in its line in the refunded revision and all later ones, so that it belongs to that purchase.
+func (h *History) stateStandIn(refunded uint64, benefit string, a *ledger.Attempt) {
+	line := Line{Benefit: benefit, Attempt: a.Number, State: Spent}
+
 	for i := range h.Revisions {
-		if l := h.Revisions[i].Line(s.Benefit); l != nil && l.Attempt == heir.Number {
-			l.Amount += s.Amount
+		r := &h.Revisions[i]
+		switch old := r.Line(benefit); {
+		case r.Number < refunded:
+		case old == nil:
+			r.Lines = append(r.Lines, line)
+			r.sortLines()
+		case old.Attempt != a.Number:
+			*old = line
+		}
+	}
+}
+
+// addToLines adds a share to every revision that states the attempt which has taken it back.
+func (h *History) addToLines(benefit string, heir *ledger.Attempt, amount int64) {
+	for i := range h.Revisions {
+		if l := h.Revisions[i].Line(benefit); l != nil && l.Attempt == heir.Number {
+			l.Amount += amount
 		}
 	}
 }
@@ -82,7 +137,8 @@ func (h *History) addToLines(s *Share, heir *ledger.Attempt) {
 func (h *History) retryUndos(benefits Benefits) {
 	blocked := func(s Share) bool {
 		a := Active(benefits.Get(s.Benefit))
-		return a != nil && a.Number != s.Attempt && benefits.Heir(&s) == nil
+		_, heir := benefits.Heir(&s)
+		return a != nil && a.Number != s.Attempt && heir == nil
 	}
 
 	for i := range h.Refunds {

@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -106,4 +108,34 @@ func (s *Store) acceptGap(tx kv.Tx, now time.Time, f *fact.Fact) error {
 		return err
 	}
 	return o.AcceptGap(tx, now)
+}
+
+// unblockReversal tells an order that a person has resolved the fact f, if that reports a reversal whose benefits may
+// not return. The order would otherwise stay in review without a case.
+func (s *Store) unblockReversal(tx kv.Tx, now time.Time, f *fact.Fact) error {
+	if f.Kind != fact.RefundSucceeded || f.Source != fact.SourcePayment {
+		return nil
+	}
+
+	id := approval.IDOf(&ledger.Command{Op: ledger.OpRefundOrder, Key: ledger.OrderKey{Order: f.Order}, ID: f.Ref})
+	requestRead := tx.Get(s.keys.Approval(f.Tenant, id))
+	o := history.ReadOrder(s.keys, tx, f.Tenant, f.Order)
+	if err := o.Wait(); err != nil {
+		return err
+	}
+
+	r := o.History.Refund(f.Ref)
+	if r == nil || fact.OfOrderRefund(f.Tenant, f.Order, r).ID != f.ID {
+		return nil
+	}
+
+	request, err := approvals.AwaitRequest(requestRead, f.Tenant, id)
+	if err != nil {
+		return err
+	}
+	mayStillRun := request != nil && (request.Status(now) == approval.Open || request.Status(now) == approval.Approved)
+	if mayStillRun {
+		return nil
+	}
+	return o.KeepBenefits(tx, now, r)
 }

@@ -128,3 +128,26 @@ func shareLines(s *solo) {
 	s.expectFunds(card, 51, 0)
 	s.expectFunds(budget, 950, 0)
 }
+
+// failRefundOfReplacedCard returns a coat, and buys more under the same benefit keys. Then the coat's refund fails.
+func failRefundOfReplacedCard(s *solo) {
+	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{})
+	wallet := s.ownWallet(nil)
+	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 500})
+
+	card := &cofferv1.CartBenefit{BenefitKey: "first", Wallet: wallet, AmountMinor: 100, Quote: coatAndHat(100, 0)}
+	coupon := benefit("second", budget, 30)
+	coupon.Quote = coatAndHat(30, 0)
+	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, card, coupon))
+	s.payRevision(1)
+	s.returnLine("failed", "coat")
+
+	card = &cofferv1.CartBenefit{BenefitKey: "second", Wallet: wallet, AmountMinor: 7}
+	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, benefit("first", budget, 5), card))
+	s.payRevision(2)
+
+	must(s.agent, (*api).RefundWholeOrder, s.undoRequest("failed"))
+	s.received[budget], s.received[wallet] = 35, 107
+	s.expectFunds(budget, 965, 0)
+	s.expectFunds(wallet, 393, 0)
+}

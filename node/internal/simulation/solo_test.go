@@ -70,6 +70,7 @@ var solos = map[string]func(*solo){
 	"wide carts":             payWithManyCards,
 	"younger gift cards":     becomeCardLater,
 	"withdrawn keys":         checkOutWithKey,
+	"replaced cards":         failRefundOfReplacedCard,
 	"won disputes":           winDisputes,
 }
 

@@ -28,6 +28,7 @@
 //	quote FILE LINE=MINOR[/UNITS] writes a quote with any number of lines
 //	file FILE 'TEXT'              writes any other file
 //	as ana|ben|cy COMMAND         runs a command as an operator and approver, as approvals require
+//	as pat COMMAND                runs a command as a proposer
 //	repeat N COMMAND              runs a command with {n} from 1 to N
 //	meanwhile COMMAND             runs a command after the first transaction of the line above
 //	wait DURATION                 is like "clock advance", but no scanner runs

@@ -8,8 +8,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// people are those who can send a command with the word "as". Each is an operator and an approver.
-var people = []string{"ana", "ben", "cy"}
+// people are those who can send a command with the word "as". Each is an operator and an approver, but for one.
+var people = []string{"ana", "ben", "cy", proposer}
+
+const proposer = "pat"
 
 // staff is a server that requires tokens, over the same store as the anonymous one.
 type staff struct {
@@ -27,6 +29,10 @@ func openStaff(config rpc.Config, deps rpc.Deps) (*staff, error) {
 		}
 
 		entry := access.Entry{ID: name, Tenant: tenant, Roles: access.Operator | access.Approver, Sum: sum}
+		if name == proposer {
+			entry.Roles = access.Proposer
+		}
+
 		s.tokens[name] = token
 		file += entry.YAML(2)
 	}
@@ -54,7 +60,7 @@ func runAs(n *node, args []string) error {
 		return err
 	}
 	if len(args) < 2 || s.tokens[args[0]] == "" {
-		return errors.New("usage: as ana|ben|cy COMMAND")
+		return errors.New("usage: as ana|ben|cy|pat COMMAND")
 	}
 
 	n.person = args[0]

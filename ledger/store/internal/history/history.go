@@ -239,6 +239,21 @@ func (o *Order) AcceptGap(tx kv.Tx, now time.Time) error {
 	return nil
 }
 
+// KeepBenefits counts r without its benefits, if it is a blocked reversal.
+func (o *Order) KeepBenefits(tx kv.Tx, now time.Time, r *revision.Refund) error {
+	benefits, err := o.benefits()
+	if err != nil || o.Overfull || !o.History.IsBlockedReversal(r, benefits) {
+		return err
+	}
+	if o.Unsettled() { // the reversal may be about to fit
+		return ledger.OrderIsPending(o.rows.id)
+	}
+
+	o.History.KeepBenefits(r)
+	o.store(tx, now, true)
+	return nil
+}
+
 // store writes the changes of the history, and makes the order due if they leave work.
 func (o *Order) store(tx kv.Tx, now time.Time, work bool) {
 	next := o.Row()

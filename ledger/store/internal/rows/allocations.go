@@ -31,6 +31,10 @@ func (s *Rows) split(c *ledger.Command) *cell.Cell[*ledger.Split] {
 
 // prefetchAllocations issues the reads of the allocations and splits that the batch's refunds and undos may need.
 func (s *Rows) prefetchAllocations(cmds []*ledger.Command) {
+	for _, o := range s.sortedOrders {
+		s.prefetchForRetakes(o)
+	}
+
 	for _, c := range cmds {
 		switch {
 		case c.Op == ledger.OpReverse, c.Op == ledger.OpReinstate:
@@ -41,6 +45,26 @@ func (s *Rows) prefetchAllocations(cmds []*ledger.Command) {
 			}
 		case c.Op.OnOrder():
 			s.prefetchForEdit(s.orders[c.Key], c)
+		}
+	}
+}
+
+// prefetchForRetakes issues the reads for the shares that any command may make the order spend again: those of a
+// reversal, and those that an undo has yet to take back.
+func (s *Rows) prefetchForRetakes(o *Order) {
+	if o.History == nil {
+		return
+	}
+
+	for i := range o.History.Refunds {
+		r := &o.History.Refunds[i]
+		for _, share := range r.Shares {
+			reversed := r.Reversal != nil && !r.Undone
+			owed := r.Undone && !share.Done
+			res := revision.Benefits(o.Benefits).Get(share.Benefit)
+			if res != nil && (reversed || owed) {
+				s.prefetchAllocationsOf(res, &ledger.Command{Op: ledger.OpReinstate, ID: r.ID})
+			}
 		}
 	}
 }

@@ -186,6 +186,14 @@ func (s *Rows) addBenefits(o *Order, c *ledger.Command) {
 	}
 }
 
+// AddBenefits is like addBenefits for a command that an order has started by itself, after the rows were loaded.
+func (s *Rows) AddBenefits(c *ledger.Command) {
+	if len(c.Cart.Benefits) > 0 {
+		s.addBenefits(s.orders[c.Key], c)
+		s.sort()
+	}
+}
+
 // flushOrders writes the order rows that changed. No row is written for a new order whose command was rejected as
 // invalid.
 func (s *Rows) flushOrders() {
