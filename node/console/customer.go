@@ -102,11 +102,13 @@ type refusalRow struct {
 // refusalLabels holds the labels of refusals. It is keyed by the refusal's reason or, if a coupon code was refused, by
 // its cause.
 var refusalLabels = map[string]string{
-	"INSUFFICIENT_BUDGET": "Not enough funds", "LIMIT_REACHED": "Limit reached", "BUDGET_FROZEN": "Campaign frozen", "BUDGET_CLOSED": "Campaign closed",
+	"INSUFFICIENT_BUDGET": "Not enough funds", "LIMIT_REACHED": "Limit reached",
+	"BUDGET_FROZEN": "Campaign or wallet frozen", "BUDGET_CLOSED": "Campaign or wallet closed",
 	"BUDGET_NOT_STARTED": "Campaign not started", "BUDGET_ENDED": "Campaign ended", "TOO_MANY_GUESSES": "Too many invalid codes",
 	"UNKNOWN": "Unknown code", "REVOKED": "Code revoked", "EXPIRED": "Code expired", "NOT_STARTED": "Code not valid yet", "USED_UP": "Code used up",
-	"OTHER_HOLDER": "Another customer's code", "OTHER_BUDGET": "Another campaign's code", "CUSTOMER_REQUIRED": "No customer ID", "CUSTOMER_LIMIT": "Limit reached",
-	"PAUSED": "Code paused", "REPEATED": "Code entered twice", "PAYMENT_IN_PROGRESS": "Payment in progress",
+	"OTHER_HOLDER": "Another customer's code", "OTHER_BUDGET": "Another campaign's code", "CUSTOMER_REQUIRED": "No customer ID",
+	"CUSTOMER_LIMIT": "Code used up by the customer",
+	"PAUSED":         "Code paused", "REPEATED": "Code entered twice", "PAYMENT_IN_PROGRESS": "Payment in progress",
 }
 
 // refusalLabel describes a refusal's reason or cause.

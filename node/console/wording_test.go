@@ -143,3 +143,61 @@ func TestNoDeadEnds(t *testing.T) {
 	b.open("close-case?id=HELD_TWICE/o-3/coupon").has(t, "<h1>Close case: Benefit held twice (o-3/coupon)<")
 	b.open("settle-payment?id=p-1").has(t, "99.90 BRL", "<option selected></option>") // no outcome is preselected
 }
+
+func TestLimitOfCodeIsNotTheCampaigns(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	b := newBrowser(t, serve(t, w.node(t)))
+	shop, ctx := w.client(b.at, ""), t.Context()
+
+	b.fill(b.open("create-campaign?id=B&amount=100&currency=BRL"))
+	w.must(shop.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: "B", Code: "HI", Terms: &cofferv1.CodeTerms{UsesPerCustomer: 1}}))
+	wantReason(t, "", redeem(ctx, shop, "o-1", "c", "HI"))
+	wantReason(t, ledger.CodeRefused, redeem(ctx, shop, "o-2", "c", "HI"))
+	w.catchUp()
+
+	p := b.open("budget?id=B")
+	p.has(t, "Code used up by the customer", "None on the whole campaign", "can also limit its own uses")
+	p.lacks(t, "Limit reached")
+}
+
+func TestWalletsAreNotCalledBudgets(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	b := newBrowser(t, serve(t, w.node(t)))
+	shop, ctx := w.client(b.at, ""), t.Context()
+
+	const code = "GIFT-3C5V-8W2Z-K7PA"
+	for _, wallet := range []string{"card", "credit"} {
+		b.fill(b.open("create-wallet"), "id", wallet, "currency", "BRL")
+		b.fill(b.open("grant?id="+wallet), "amount", "50", "reason", "sold")
+	}
+	w.must(shop.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: "card", Code: code}))
+
+	hold := func(order string, revision uint64, benefits ...*cofferv1.CartBenefit) (any, error) {
+		return shop.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
+			OrderId: order, Revision: revision, Currency: "BRL", Ttl: durationpb.New(time.Hour),
+			Attributes: map[string]string{"customer": "c"}, Benefits: benefits,
+		})
+	}
+	quote := &cofferv1.Quote{Lines: []*cofferv1.QuoteLine{{LineId: "hat", Quantity: 1, AmountMinor: 500}}}
+	card := &cofferv1.CartBenefit{BenefitKey: "gift", Code: code, AmountMinor: 500, Quote: quote}
+	credit := &cofferv1.CartBenefit{BenefitKey: "credit", Wallet: "credit", AmountMinor: 100}
+
+	w.must(hold("o-1", 1, card, credit))
+	w.must(hold("o-1", 2, card))
+	w.must(shop.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1"}))
+	w.must(shop.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "o-1", RefundId: "r", Everything: true}))
+
+	p := b.open("order?id=o-1")
+	p.has(t, "returned to the wallet", "to the gift card", `<td class="optional dim">card`)
+	p.lacks(t, "the budget")
+
+	b.fill(b.open("freeze-wallet?id=credit"), "reason", "fraud")
+	_, err := hold("o-2", 1, credit)
+	if err == nil {
+		t.Fatal("a frozen wallet has paid")
+	}
+	w.catchUp()
+	b.open("customer?id=c").has(t, "Campaign or wallet frozen")
+}

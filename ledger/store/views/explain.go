@@ -264,9 +264,9 @@ func describeBenefit(a *ledger.Attempt, rc *ledger.Receipt) string {
 		if o.State == ledger.StateCancelled {
 			return fmt.Sprintf("cancelled%s before any reserve arrived; a later reserve of this attempt is rejected", IDSuffix(rc))
 		}
-		return fmt.Sprintf("released %s%s back to the budget%s", amount, IDSuffix(rc), committedSuffix(o, cur))
+		return fmt.Sprintf("released %s%s back to %s%s", amount, IDSuffix(rc), payerOf(a), committedSuffix(o, cur))
 	case ledger.OpExpire:
-		return fmt.Sprintf("expired: %s returned to the budget%s", amount, committedSuffix(o, cur))
+		return fmt.Sprintf("expired: %s returned to %s%s", amount, payerOf(a), committedSuffix(o, cur))
 	case ledger.OpReclaim:
 		return fmt.Sprintf("reclaimed %s%s from available: the order was paid late", amount, IDSuffix(rc))
 	case ledger.OpReverse:
@@ -277,7 +277,8 @@ func describeBenefit(a *ledger.Attempt, rc *ledger.Receipt) string {
 			return fmt.Sprintf("refunded %s%s to bucket %s, because the budget is closed; %s of %s refunded",
 				amount, IDSuffix(rc), *rc.Sink, formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
 		}
-		return fmt.Sprintf("refunded %s%s to the budget; %s of %s refunded", amount, IDSuffix(rc), formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
+		return fmt.Sprintf("refunded %s%s to %s; %s of %s refunded",
+			amount, IDSuffix(rc), payerOf(a), formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
 	case ledger.OpReinstate:
 		from := "available"
 		if rc.Sink != nil {

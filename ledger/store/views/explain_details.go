@@ -172,15 +172,27 @@ func describeSplit(a *ledger.Attempt, alloc *Allocation, s *ledger.Split) string
 	return b.String()
 }
 
+// payerOf names what pays for an attempt. Below store format 5, an attempt does not record that a wallet does.
+func payerOf(a *ledger.Attempt) string {
+	switch {
+	case a.Charge == nil:
+		return "the budget"
+	case a.RedeemedCode() != "":
+		return "the gift card"
+	default:
+		return "the wallet"
+	}
+}
+
 // describeAdjustment returns text such as "after revision 4 it holds 15.00 BRL until …".
 func describeAdjustment(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, adj := &rc.Outcome, rc.Adjustment
 	text := fmt.Sprintf("after revision %d it holds %s until %s", adj.Revision, formatMoney(o.Held, a.Leg.Currency), FormatExpiry(o))
 	switch {
 	case adj.Discarded:
-		text = fmt.Sprintf("revision %d was rejected; %s returned to the budget", adj.Revision, formatMoney(o.Amount, a.Leg.Currency))
+		text = fmt.Sprintf("revision %d was rejected; %s returned to %s", adj.Revision, formatMoney(o.Amount, a.Leg.Currency), payerOf(a))
 	case o.State == ledger.StateReleased:
-		text = fmt.Sprintf("revision %d removed it from the cart; %s returned to the budget", adj.Revision, formatMoney(o.Amount, a.Leg.Currency))
+		text = fmt.Sprintf("revision %d removed it from the cart; %s returned to %s", adj.Revision, formatMoney(o.Amount, a.Leg.Currency), payerOf(a))
 	case o.State != ledger.StateReserved:
 		text = fmt.Sprintf("after revision %d it holds nothing more", adj.Revision)
 	}
