@@ -168,7 +168,7 @@ var settingDocs = map[string]string{
 	"shutdown.delay":   "How long the node reports \"not ready\" before it stops accepting requests (duration).",
 	"shutdown.timeout": "Timeout for finishing accepted commands after the delay (duration).",
 
-	"cluster.peers":            "Raft addresses of the voting nodes: ID=HOST:PORT,… A node that is not listed serves without a vote. Empty: this node is the leader without an election.",
+	"cluster.peers":            "Raft addresses of the voting nodes: ID=HOST:PORT,… A node that is not listed serves without a vote. Empty: this node takes the lead when it starts, without an election.",
 	"cluster.raft_listen":      "Raft listen address, host:port; empty: this node's address in peers.",
 	"cluster.data_dir":         "Directory of the Raft log, private to this node.",
 	"cluster.election_timeout": "How long a leader may be silent before the others elect a new one (duration).",

@@ -21,6 +21,7 @@ func TestWalletsAndJobs(t *testing.T) {
 	fails(t, exitFailed, "CHARGE took 11.00 BRL at ", "job", "release", "j", "--server", s.url)
 	s.cli(t, "job", "refund", "j")
 	s.cli(t, "job", "hold", "h", "--wallet", "w", "--amount", "10.00", "--ttl", "1h")
+	fails(t, exitFailed, "a case would be opened", "job", "reclaim", "j", "--dry-run", "--server", s.url)
 	fails(t, exitFailed, "DEBT_CAP", "job", "reclaim", "j", "--server", s.url)
 	contains(t, s.cli(t, "job", "release", "h"), "0.00")
 	contains(t, s.cli(t, "job", "release", "never"), "cancelled before it was charged: a later charge or hold for this attempt will be rejected")

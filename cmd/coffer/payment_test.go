@@ -1,6 +1,10 @@
 package main
 
-import "testing"
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
 
 // TestPaymentsByCommand follows a payment with a lost response through the CLI.
 func TestPaymentsByCommand(t *testing.T) {
@@ -44,4 +48,19 @@ func TestEarlyChargeback(t *testing.T) {
 		chargeback+"d-2 --minor 500 => \"deferred\":true\n"+inputPaid+
 		"payment get p-1 => \"rest_minor\":\"3500\"\n"+
 		chargeback+"d-3 --amount 1 --currency JPY => --currency is \"JPY\" (allowed: EUR,")
+}
+
+func TestCaseWithARepairDoesNotSuggestResolving(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	run := func(args string) string { return s.cli(t, strings.Fields(args)...) }
+
+	run("budget create A --currency USD")
+	run("budget fund A --amount 10 --key f")
+	run("order hold o --benefit a,budget=A,amount=10")
+	run("order release o")
+	run("order commit o --paid --payment p")
+
+	id := regexp.MustCompile(`FACT_EXCEPTION/[^"]+`).FindString(run("case list --json"))
+	contains(t, run("case get "+id), `once "coffer case repair" has`)
 }

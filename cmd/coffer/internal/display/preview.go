@@ -40,6 +40,8 @@ func Preview(ctx context.Context, c *cli.Context, s *cli.Server, command proto.M
 		return err
 	}
 	if rejection != nil {
+		// The advice is that of a real rejection.
+		rejection.Next = strings.Replace(rejection.GetNext(), "a case was opened", "a case would be opened", 1)
 		return cli.ItemError{Detail: rejection}
 	}
 	wait := ""

@@ -45,7 +45,7 @@ type Reconcile struct {
 func (Reconcile) Help() string {
 	return `Replays every budget and wallet up to one cutoff, and compares every order as of that time
 with its payments and with the facts reported by other systems. Each discrepancy opens a
-case, which closes automatically when the discrepancy disappears. The leader does this
+case, which closes automatically when the discrepancy disappears. The nodes do this
 continuously; run the command to get a report, use another cutoff or check an order file.
 
 An order file has one row per order or per benefit. Set --cutoff to the time at which the

@@ -156,7 +156,8 @@ type jobReclaim struct {
 // Help returns the extended help text.
 func (jobReclaim) Help() string {
 	return `Send this on every success. It reverses an earlier refund, putting the wallet into debt if
-necessary. If there was no refund, no money moves, and later failures are not refunded.
+necessary, and charges the price of a settlement that was rejected. If the job is already
+paid, no money moves. Later failures are not refunded.
 
 Example:
   coffer job reclaim j-1`

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
@@ -119,7 +120,7 @@ func (s *caseGet) Run(c *cli.Context) error {
 		return err
 	}
 	return c.Show(res, func() {
-		display.ShowCase(c, res.GetCase())
+		display.ShowCase(c, preferringRepair(res))
 		if res.GetRepairText() != "" {
 			c.Hintf("to repair it: %s (coffer case repair %s --dry-run)\n", res.GetRepairText(), paste.ShellQuote(s.Case))
 		}
@@ -191,6 +192,16 @@ func (r *caseRepair) Run(c *cli.Context) error {
 		}
 		return display.Outcome(ctx, c, s, results[0].GetOutcome())
 	})
+}
+
+// preferringRepair returns the case with its repair, if it has one, as the command that settles it. Resolving a fact would
+// close the case and leave the money where it is.
+func preferringRepair(res *cofferv1.GetCaseResponse) *cofferv1.Case {
+	k := proto.CloneOf(res.GetCase())
+	if res.GetRepair() != nil && k.GetSettleCommand() != "" {
+		k.SettleCommand = "coffer case repair"
+	}
+	return k
 }
 
 // manualAdvice returns the next step for a case that has no automatic repair.
