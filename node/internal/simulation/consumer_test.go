@@ -71,9 +71,9 @@ func (c *consumer) receive(rw http.ResponseWriter, r *http.Request) {
 		c.fail(c.topic, "an event cannot be read: %v", err)
 	}
 	if !c.seen[e.ID] && e.Type != sink.PingType {
-		// Order is guaranteed only within a bucket. After resharding, a benefit's next attempt may use another
-		// bucket.
-		stream := fmt.Sprint(e.PartitionKey, " in bucket ", e.Data.Bucket)
+		// Order is guaranteed only within a bucket. A benefit's next attempt may use another, after resharding or in
+		// another budget.
+		stream := fmt.Sprint(e.PartitionKey, " in bucket ", e.Data.Bucket, " of ", e.Data.Budget)
 		if last := c.sequence[stream]; e.Data.Sequence <= last {
 			c.fail(c.topic, "event %d of %s came after event %d", e.Data.Sequence, stream, last)
 		}
