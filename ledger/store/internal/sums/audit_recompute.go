@@ -62,25 +62,36 @@ func (a *audit) awaitCardStarts(ctx context.Context, ids []ledger.BucketID, buck
 		stored := buckets[id].stored
 		return stored.class != giftCards && stored.card == nil
 	})
+	if len(cards) == 0 {
+		return nil
+	}
 
-	rows, err := db.ReadEach(ctx, a.s.db, cards, stepBuckets, func(r kv.Reader, id ledger.BucketID) (*ledger.Budget, error) {
-		raw, _, err := r.Get(a.s.keys.Budget(id.Budget)).Wait()
-		if err != nil {
-			return nil, err
+	byKey := make(map[string]ledger.BucketID, len(cards))
+	for _, id := range cards {
+		byKey[string(a.s.keys.Budget(id.Budget))] = id
+	}
+
+	// Budgets have the order of their cursors, so one scan serves the page.
+	first, last := cards[0].Budget, cards[len(cards)-1].Budget
+	budgets := kv.Range{Begin: a.s.keys.Budget(first), End: kv.After(a.s.keys.Budget(last))}
+
+	return a.s.db.Scan(ctx, budgets, func(rows []kv.KeyValue) error {
+		for _, row := range rows {
+			id, isCard := byKey[string(row.Key)]
+			if !isCard {
+				continue
+			}
+
+			b, err := schema.DecodeBudget(id.Budget, row.Value)
+			if err != nil {
+				return schema.Corrupt("budget "+id.Budget.String(), err)
+			}
+			if b.BecameCard != nil {
+				buckets[id].computed.await(b.BecameCard)
+			}
 		}
-		b, err := schema.DecodeBudget(id.Budget, raw)
-		return b, schema.CorruptIf("budget "+id.Budget.String(), err)
+		return nil
 	})
-	if err != nil {
-		return err
-	}
-
-	for i, b := range rows {
-		if b.BecameCard != nil {
-			buckets[cards[i]].computed.await(b.BecameCard)
-		}
-	}
-	return nil
 }
 
 func (a *audit) emit(c *change) {
