@@ -41,7 +41,7 @@ func TestScale(t *testing.T) {
 
 	w := newLargeTenant(t, "tenant", nodes)
 	readLimits := map[string]time.Duration{}
-	var auditPerWallet time.Duration
+	auditPerWallet := map[string]float64{}
 	for _, size := range sizes {
 		w.importCards(size)
 		w.loadCheckouts(size / walletsPerCheckout)
@@ -50,15 +50,14 @@ func TestScale(t *testing.T) {
 		w.timeReads(month, readLimits)
 		w.timeScanners()
 
-		// Ten times the wallets may take twelve times as long.
-		took := w.timeAudit(auditPerWallet * time.Duration(size) * 12 / 10)
-		auditPerWallet = took / time.Duration(size)
+		w.timeAudit()
 		w.checkMemory()
+		w.countAudit(auditPerWallet)
 	}
 
 	w.measureArchive(control)
 	w.start(w.archiveSetting())
-	w.timeAudit(0)
+	w.timeAudit()
 	w.checkMemory()
 }
 
@@ -179,29 +178,6 @@ func (w *largeTenant) timeScanners() {
 	})
 }
 
-func (w *largeTenant) timeAudit(limit time.Duration) (took time.Duration) {
-	phases := map[string]time.Duration{}
-	checkouts := w.besideCheckouts(func() {
-		start, last := time.Now(), time.Now()
-		report, err := w.client(0).Audit(w.Context(), func(p *cofferv1.AuditProgress) {
-			phases[p.GetPhase()] += time.Since(last).Round(10 * time.Millisecond)
-			last = time.Now()
-		})
-		took = time.Since(start)
-
-		w.check(err)
-		for _, c := range report.GetChecks() {
-			if c.GetProblems() > 0 {
-				w.Errorf("the audit fails %s: %q", c.GetName(), c.GetExamples())
-			}
-		}
-		w.figure("audit", "ok: %t; %d entries; %v", report.GetOk(), report.GetEntries(), phases)
-	})
-
-	w.judge("audit", "%.1f s", took.Seconds(), limit.Seconds(), fmt.Sprintf("; beside %d checkouts", checkouts))
-	return took
-}
-
 func (w *largeTenant) checkMemory() {
 	for i, n := range w.nodes {
 		kib, err := strconv.ParseFloat(strings.TrimSuffix(peakMemory(n.cmd), " kB"), 64)
@@ -304,16 +280,22 @@ func (w *largeTenant) bytesPerCheckout(control *largeTenant) (total float64) {
 	return total
 }
 
-// bytesByTable sums keys and values. It omits the store's prefix, which is long in tests on a cluster.
-func (w *largeTenant) bytesByTable() map[string]float64 {
+// openEngine opens the store of stopped nodes for reading. The caller must close it.
+func (w *largeTenant) openEngine() (engine kv.Store, prefix []byte) {
 	location, err := cli.ParseStore(w.place)
 	w.check(err)
-	engine, err := location.Open(w.Context(), true)
+	engine, err = location.Open(w.Context(), true)
 	w.check(err)
+	return engine, []byte(cmp.Or(location.Prefix, schema.DefaultPrefix))
+}
+
+// bytesByTable sums keys and values. It omits the store's prefix, which is long in tests on a cluster.
+func (w *largeTenant) bytesByTable() map[string]float64 {
+	engine, prefix := w.openEngine()
 	defer engine.Close()
 
 	sizes, total := map[string]float64{}, 0
-	store := &db.DB{KV: engine, Keys: schema.Keys{Prefix: []byte(cmp.Or(location.Prefix, "coffer"))}}
+	store := &db.DB{KV: engine, Keys: schema.Keys{Prefix: prefix}}
 	w.check(store.Scan(w.Context(), schema.Key(store.Keys.Prefix).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			key := schema.KeyReader{B: store.Keys.Relative(row.Key)}

@@ -45,7 +45,7 @@ type Counter struct {
 	kv.Store
 	begins, commits, cancels                  atomic.Int64
 	gets, ranges, snapshotGets, snapshotRange atomic.Int64
-	rowsRead                                  atomic.Int64
+	rowsRead, bytesRead                       atomic.Int64
 	sets, clears, clearRanges, adds           atomic.Int64
 	stampedKeys, stampedValues                atomic.Int64
 	readConflicts, writeConflicts             atomic.Int64
@@ -67,6 +67,9 @@ func (c *Counter) Counts() Counts {
 		c.bytesWritten.Load(), c.watches.Load(),
 	}
 }
+
+// BytesRead returns the total size of the keys and values that reads have returned.
+func (c *Counter) BytesRead() int64 { return c.bytesRead.Load() }
 
 // Begin implements kv.Store.
 func (c *Counter) Begin(ctx context.Context) (kv.Tx, error) {
@@ -101,8 +104,27 @@ func (r *countedRows) Wait() ([]kv.KeyValue, bool, error) {
 	if !r.done {
 		r.done = true
 		r.c.rowsRead.Add(int64(len(rows)))
+		for _, row := range rows {
+			r.c.bytesRead.Add(int64(len(row.Key) + len(row.Value)))
+		}
 	}
 	return rows, more, err
+}
+
+// countedValue counts bytes at the first Wait.
+type countedValue struct {
+	kv.Value
+	c    *Counter
+	done bool
+}
+
+func (v *countedValue) Wait() ([]byte, bool, error) {
+	value, ok, err := v.Value.Wait()
+	if !v.done {
+		v.done = true
+		v.c.bytesRead.Add(int64(len(value)))
+	}
+	return value, ok, err
 }
 
 type countedSnapshot struct {
@@ -112,7 +134,7 @@ type countedSnapshot struct {
 
 func (s countedSnapshot) Get(key []byte) kv.Value {
 	s.c.snapshotGets.Add(1)
-	return s.Reader.Get(key)
+	return &countedValue{Value: s.Reader.Get(key), c: s.c}
 }
 
 func (s countedSnapshot) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
@@ -122,7 +144,7 @@ func (s countedSnapshot) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
 
 func (t *countedTx) Get(key []byte) kv.Value {
 	t.c.gets.Add(1)
-	return t.Tx.Get(key)
+	return &countedValue{Value: t.Tx.Get(key), c: t.c}
 }
 
 func (t *countedTx) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
