@@ -112,6 +112,33 @@ func (s *shop) heartbeat() {
 	s.must(whole(ledger.OpReleaseOrder, fmt.Sprint(time.Now().UnixNano()), 1))
 }
 
+func TestSharedBudgetKeepsTheRoundTrips(t *testing.T) {
+	atDistance(t, func(admin *shop) {
+		admin.must(storetest.Create("sale", 1, ledger.Policy{Region: "eu"}))
+		admin.must(storetest.OnBudget(ledger.OpFund, "sale", "fund", 1000))
+		admin.wallet("credit", 100)
+		shared := admin.code("SAVE20", "sale", coupon.Shared, coupon.Terms{Uses: 10_000, PerCustomer: 1})
+
+		atHome := func(c ledger.Command) ledger.Command {
+			c.Attributes = append(c.Attributes, ledger.Attribute{Name: ledger.HomeAttribute, Value: "eu"})
+			return c
+		}
+
+		s := openSoleNode(admin.t, admin.OpenPeer(admin.Engine, store.Options{Writer: "n2"}))
+		for i := range 8 {
+			s.must(atHome(own(fmt.Sprint("warm", i), 1, shared)))
+		}
+		s.heartbeat()
+
+		paid := whole(ledger.OpCommitOrder, "a", 1)
+		paid.ID, paid.Cart.Paid = "pay", true
+
+		s.runsIn(2, atHome(own("a", 1, card("credit", 10), shared)))
+		s.runsIn(2, paid)
+		s.want("a", "credit 0+10, sale 0+5")
+	})
+}
+
 func TestRoundTripsOfCheckout(t *testing.T) {
 	atDistance(t, func(admin *shop) {
 		s, shared := admin.sale()
