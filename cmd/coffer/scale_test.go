@@ -24,7 +24,7 @@ import (
 // reportAge is the age of a report's cutoff. With a later one, the call would wait for the second to end.
 const reportAge = 2 * time.Second
 
-// TestScale is the benchmark of a large tenant; see docs/performance.md. One store grows through the given sizes.
+// TestScale is the benchmark of a large tenant; see bench/README.md. One store grows through the given sizes.
 func TestScale(t *testing.T) {
 	if os.Getenv("COFFER_TEST_SCALE") == "" {
 		t.Skip("set COFFER_TEST_SCALE to numbers of wallets, such as 10000,100000,1000000")
