@@ -81,7 +81,7 @@ ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/stor
 ledger/store/cluster: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/coupons: ledger ledger/coupon ledger/kv ledger/store/db ledger/store/limits ledger/store/schema ledger/work ledger/approval ledger/region ledger/report ledger/store/approvals ledger/store/internal/sums
 ledger/store/db: ledger ledger/kv ledger/store/schema
-ledger/store/facts: ledger ledger/casefile ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/schema ledger/work
+ledger/store/facts: ledger ledger/approval ledger/casefile ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/schema ledger/work
 ledger/store/internal/books: ledger ledger/internal/lots ledger/event ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema ledger/store/internal/bundles
 ledger/store/internal/bundles: ledger ledger/event ledger/kv ledger/store/schema
 ledger/store/internal/catalog: ledger ledger/kv ledger/store/db ledger/store/schema
