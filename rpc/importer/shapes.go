@@ -30,11 +30,40 @@ var (
 	// periodLabel matches the date, quarter or year of a total. Its digits make it look like a serial number.
 	periodLabel = regexp.MustCompile(`(?i)^(\d\d?[./]\d\d?[./]20\d\d|20\d\d-\d\d-\d\d|` +
 		`(q[1-4]|fy|ytd|total|sum|summe)[ _/-]?20\d\d|20\d\d[ _/-]?(q[1-4]|total|sum|summe))$`)
+	// qualifier matches a word that says what a total is of.
+	qualifier = regexp.MustCompile(`(?i)^(all|amount|cards?|credits?|customers|due|gift|grand|of|open|owed|remaining|store|wallets)$`)
+	// givenName matches the words for a total that are also names of people.
+	givenName = regexp.MustCompile(`(?i)^s[ou]mm?a$`)
+	// fullName matches several capitalized words.
+	fullName = regexp.MustCompile(`^\p{Lu}\p{Ll}\S*(\s+\p{Lu}\S*)+$`)
 )
 
+// namesTotal reports whether an ID has a word for a total.
 func namesTotal(id string) bool {
 	mayHaveWord := strings.ContainsFunc(id, unicode.IsLetter) || strings.Contains(id, "∑")
-	return mayHaveWord && !strings.Contains(id, "@") && (shapeOf(id) != serial || startsWithTotal(id)) && totalWord.MatchString(id)
+	isAddress := strings.Contains(id, "@")
+	if !mayHaveWord || isAddress {
+		return false
+	}
+
+	isPlainSerial := shapeOf(id) == serial && !startsWithTotal(id)
+	return !isPlainSerial && totalWord.MatchString(id)
+}
+
+// mayBeName reports whether an ID could be that of a person or a company, such as Suma Rao or Total Wine. A code is rarely
+// a name, so it must also be written like one.
+func mayBeName(id string, isCode bool) bool {
+	if isCode && !fullName.MatchString(id) {
+		return false
+	}
+
+	for part := range strings.FieldsFuncSeq(id, func(r rune) bool { return !unicode.IsLetter(r) }) {
+		describesTotal := totalWord.MatchString(part) || qualifier.MatchString(part)
+		if !describesTotal || givenName.MatchString(part) {
+			return true
+		}
+	}
+	return false
 }
 
 // startsWithTotal spares most serial numbers the search for a word.
@@ -102,10 +131,13 @@ func (s *shapes) isOdd(id string, own shape) bool {
 	const shortestRandom = 8
 	isRandom := own != phrase && len(id) == s.longest && len(id) >= shortestRandom && !namesTotal(id)
 
+	// With a subtotal for each section, a small file can have more labels than cards.
+	hasManySerials := s.count[serial] > 0 && s.count[serial] >= s.count[phrase]/2
+
 	switch {
 	case own == serial, isRandom:
 		return false
-	case own == phrase && s.count[serial] >= s.count[phrase]/2 && s.count[serial] > 0:
+	case own == phrase && hasManySerials:
 		return true
 	}
 	return 2*s.count[own] <= s.rows
@@ -125,7 +157,8 @@ func (s *shapes) isSparse(r *table.Row, own shape) bool {
 		others--
 	}
 	for i, filled := range s.filled[usual] {
-		if r.Cells[i] == "" && others > 0 && filled == others {
+		othersFillIt := others > 0 && filled == others
+		if othersFillIt && r.Cells[i] == "" {
 			return true
 		}
 	}

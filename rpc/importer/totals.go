@@ -11,119 +11,6 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/table"
 )
 
-// A total that is taken for a card creates as much money as the whole file holds. No list has every label, so a row is also
-// judged by its amount, and by how it differs from the other rows.
-
-// verdict says whether a row is a total.
-type verdict int
-
-const (
-	isRecord       verdict = iota
-	mayBeTotal             // it is imported with a warning
-	ambiguousTotal         // it stops the import
-	isTotal                // it is skipped with a warning
-)
-
-// candidate is a row with the evidence for its being a total.
-type candidate struct {
-	line         int
-	id, currency string
-	amount       int64
-	// cell names the amount's cell in a workbook.
-	cell  string
-	shape shape
-
-	// odd is set if the ID is unlike the others, and named if it has a word for a total. sparse is set if the row lacks a
-	// cell that the others have.
-	odd, named, sparse bool
-	// amongSerials is set if the file has IDs with digits, beside which a label stands out.
-	amongSerials bool
-	// formula is set if the amount is a formula that adds up its column.
-	formula bool
-	// sums is the number of other rows that add up to the amount, or 0.
-	sums int
-	// atEdge is set for the first and the last row, and exceeds if no other row has as much.
-	atEdge, exceeds bool
-	// labelled is set if the table's reader skips the row for its label alone.
-	labelled bool
-	// belowTotal is set if only rows with odd IDs lie between a total and the end of the file.
-	belowTotal bool
-	// summarizes is set if the row is above or below the usual rows, and has their number or the sum of a group of them.
-	summarizes bool
-	// isCode is set if the ID is a code. A wallet or a customer is far more often named by a word.
-	isCode bool
-	// short is set if the ID has digits like the others, but at most half their length.
-	short bool
-}
-
-func (c *candidate) isLabel() bool { return c.shape == phrase || c.shape == word }
-
-func (c *candidate) standsOut() bool { return c.odd && c.isLabel() && c.amongSerials }
-
-// isClearLabel reports whether a row stands out by more than its lack of digits.
-func (c *candidate) isClearLabel() bool {
-	return c.standsOut() && (c.shape == phrase || c.isCode && c.sparse)
-}
-
-func (c *candidate) verdict() verdict {
-	isLabel, standsOut := c.isLabel(), c.standsOut()
-	mayBeName := c.shape == word && !c.isCode
-
-	// Two cards often have the same balance, so a match with one row needs a clear label.
-	addsUp := c.sums > 1 || c.sums == 1 && (c.named || standsOut && (c.shape == phrase || c.sparse))
-
-	switch {
-	case c.labelled, c.formula && (c.odd || c.named || c.sparse):
-		return isTotal
-	case addsUp && c.named && c.shape != serial && (c.odd || c.sparse):
-		return isTotal
-	case addsUp && c.odd && isLabel && c.sparse && c.isCode:
-		return isTotal
-
-	case c.formula, addsUp && (c.odd || c.named && c.shape != serial || c.sparse && (isLabel || c.named)):
-		return ambiguousTotal
-	case c.odd && c.named && (c.shape == phrase || c.sparse):
-		return ambiguousTotal
-	case c.odd && isLabel && (c.belowTotal || c.atEdge && c.exceeds && c.sparse && !mayBeName):
-		return ambiguousTotal
-	case c.summarizes, c.sums > 1 && periodLabel.MatchString(c.id):
-		return ambiguousTotal
-
-	case addsUp && (c.atEdge || c.named), c.sums == 1 && standsOut, c.odd && (c.named || isLabel && c.atEdge && c.exceeds):
-		return mayBeTotal
-	case addsUp && c.short, c.isCode && c.isClearLabel():
-		return mayBeTotal
-	}
-	return isRecord
-}
-
-// describe names the row and the evidence. It shows no ID that may be a code.
-func (c *candidate) describe() string {
-	subject := "this row"
-	if c.odd && c.id != "" && c.isLabel() {
-		subject = fmt.Sprintf("%.60q", c.id)
-	}
-
-	amount := "its amount"
-	if c.cell != "" {
-		amount = "cell " + c.cell
-	}
-
-	switch {
-	case c.formula:
-		return subject + " looks like a total: " + amount + " adds up its column"
-	case c.sums > 0:
-		return subject + " looks like a total: " + amount + " equals the sum of other rows"
-	case c.summarizes:
-		return subject + " looks like a total: " + amount + " equals the sum or the number of other rows"
-	case c.labelled:
-		return subject + " looks like a total, but " + amount + " is not the sum of the other rows"
-	case c.cell != "":
-		return subject + " looks like a total, with " + amount
-	}
-	return subject + " looks like a total"
-}
-
 // tally is the sum of some rows.
 type tally struct {
 	sum, rows int64
@@ -166,8 +53,11 @@ type totalFinder struct {
 	*File
 	// all sums the rows that are no totals, and section those of them since the last total or odd row.
 	all, section tallies
-	largest      int64
 	rows         int
+	// largest is the largest amount so far, and largestLater the same without the first row.
+	largest, largestLater int64
+	// hasShortCodes is set if a row with a short ID adds up nothing.
+	hasShortCodes bool
 	// first is the first row, and head the odd row above the section. Each is nil if it is a total of earlier rows.
 	first, head *candidate
 	// footer has the odd rows since the last total, or is nil if another row has followed it.
@@ -181,7 +71,9 @@ const maxCandidates = 100_000
 // findTotals sets f.totals.
 func (f *File) findTotals(ctx context.Context) error {
 	f.totals = map[int]*candidate{}
-	if f.opt.Kind == Usage || f.opt.Kind != Wallets && f.shapes.count[phrase] == 0 {
+
+	mayHaveTotals := f.opt.Kind == Wallets || f.opt.Kind != Usage && f.shapes.count[phrase] > 0
+	if !mayHaveTotals {
 		return nil
 	}
 
@@ -193,7 +85,9 @@ func (f *File) findTotals(ctx context.Context) error {
 
 	err := f.eachRow(ctx, nil, func(in *table.Row) error {
 		t.rows++
-		if r := (&row{File: f, in: in}); in.Err == nil && r.passesFilters() {
+
+		r := &row{File: f, in: in}
+		if in.Err == nil && r.passesFilters() {
 			t.visit(r)
 		}
 
@@ -209,7 +103,11 @@ func (f *File) findTotals(ctx context.Context) error {
 
 func (t *totalFinder) visit(r *row) {
 	c, own := t.candidateOf(r)
-	if c.id == "" && !c.formula || t.opt.Kind != Wallets && !(c.named && c.shape == phrase) {
+
+	// A list without balances has too little arithmetic, so only a phrase that names a total is judged there.
+	isJudged := t.opt.Kind == Wallets || c.named && c.shape == phrase
+	isBlank := c.id == "" && !c.formula
+	if isBlank || !isJudged {
 		t.all.add(c.currency, own, 1)
 		return
 	}
@@ -233,9 +131,15 @@ func (t *totalFinder) visit(r *row) {
 	t.largest = max(t.largest, c.amount)
 	if t.rows == 1 {
 		t.first = c
+	} else {
+		t.largestLater = max(t.largestLater, c.amount)
 	}
 
 	t.groups.add(r, c, own)
+
+	if c.short && c.sums == 0 {
+		t.hasShortCodes = true
+	}
 
 	mayBeSubtotal := c.short && c.sums > 1
 	if mayBeSubtotal {
@@ -278,7 +182,8 @@ func (t *totalFinder) visitSummary(in *table.Row) {
 
 // delimitsSections reports whether a row may be a subtotal. Among IDs of all shapes, short sections would match by chance.
 func (t *totalFinder) delimitsSections(c *candidate) bool {
-	return c.named || c.odd && 2*t.shapes.count[serial] >= t.shapes.rows
+	mostAreSerials := 2*t.shapes.count[serial] >= t.shapes.rows
+	return c.named || c.odd && mostAreSerials
 }
 
 func (t *totalFinder) candidateOf(r *row) (*candidate, tally) {
@@ -301,10 +206,11 @@ func (t *totalFinder) candidateOf(r *row) (*candidate, tally) {
 	cell := r.in.At(t.fields["balance"])
 	c.currency = r.currency()
 	c.amount = r.amount("balance", cmp.Or(c.currency, t.shapes.currency))
-	c.cell, c.formula, c.exceeds = cell.Name(), cell.IsSum(), c.amount > t.largest && t.rows > 1
+	c.cell, c.formula = cell.Name(), cell.IsSum()
+	c.exceeds = c.amount > t.largest && t.rows > 1
 
-	// The number of rows in place of an ID.
-	c.odd = c.odd || id == strconv.Itoa(t.rows-1) && len(id)+2 < t.shapes.longest
+	isRowCount := id == strconv.Itoa(t.rows-1) && len(id)+2 < t.shapes.longest
+	c.odd = c.odd || isRowCount
 
 	own.sum = c.amount
 	if r.in.WasRounded() {
@@ -340,13 +246,20 @@ func (t *totalFinder) finish() {
 	if c := t.first; c != nil && c.sums == 0 {
 		t.all.add(c.currency, tally{sum: c.amount, rows: 1}, -1)
 		c.sums = t.all.match(c)
-		c.exceeds = c.amount == t.largest && t.rows > 2
+		c.exceeds = c.amount > t.largestLater && t.rows > 2
 
 		// Of two equal rows, the second is the total if either is.
 		if c.sums == 1 && len(t.totals) > 0 && t.totals[c.line] == nil {
 			c.sums = 0
 		}
 		t.note(c)
+	}
+
+	// Short IDs such as Store-01 are unlikely to be an older kind of code if each of them adds up other rows.
+	for _, c := range t.totals {
+		if c.short && !t.hasShortCodes {
+			c.odd = true
+		}
 	}
 
 	for _, c := range t.footer {

@@ -87,7 +87,12 @@ func TestTotalsOfSomeRows(t *testing.T) {
 		{cards + "2026_TOTAL,15", refused},
 		{teams + "Marketing,15,", refused},
 
-		{long + "Store-01,15¶CARD-4H7N-2W9R-03,3¶CARD-4H7N-2W9R-04,4¶Store-02,7", "warning: line 4 & warning: line 7"},
+		{long + "Store-01,15¶CARD-4H7N-2W9R-03,3¶CARD-4H7N-2W9R-04,4¶Store-02,7", refused + " & !balanceMinor:1500 & !balanceMinor:700"},
+		{long + "OLD-01,15¶CARD-4H7N-2W9R-03,3¶CARD-4H7N-2W9R-04,4¶OLD-02,7¶OLD-03,1", "warning: line 4 & warning: line 7"},
+		{cards + "Noch offen,12", refused},
+		{cards + "Razem,12", refused},
+		{"code,balance¶Noch offen,12¶GC-1,10¶GC-2,5", refused},
+		{"code,balance¶Happy Birthday,10¶GC-1,10¶GC-2,5", "code:HappyBirthday & warning: line 2"},
 		{cards + "Happy Birthday,7", "balanceMinor:700 & warning: line 4"},
 		{cards + "SUM2026,7", "balanceMinor:700 & !warning"},
 		{shops + "Happy Birthday,13,N¶GC-5,1,S", "balanceMinor:1300 & !problem"},
@@ -95,4 +100,21 @@ func TestTotalsOfSomeRows(t *testing.T) {
 	} {
 		checkOutcome(t, c.file, outcome(t, Options{Kind: Wallets}, c.file), c.want)
 	}
+}
+
+func TestHolderIsNotLeftOutAsATotal(t *testing.T) {
+	for _, file := range []string{
+		"customer,balance¶1001,10¶1002,5¶Suma Rao,15",
+		"customer,balance¶1001,10¶1002,5¶SUMA RAO,15",
+		"customer,balance,note¶Ann Lee,10,a¶Bo Chen,5,b¶Suma Rao,15,",
+		"wallet,balance¶acme,10¶initech,5¶Total Wine,15",
+		"code,balance¶GC-1,10¶GC-2,5¶Suma Rao,15",
+		"code,balance,note¶GC-1,10,a¶GC-2,5,b¶Ann Lee,15,",
+	} {
+		checkOutcome(t, file, outcome(t, Options{Kind: Wallets}, file), "problem: & looks like a total & --keep-ids")
+		checkOutcome(t, file, outcome(t, Options{Kind: Wallets, KeepIDs: true}, file), "balanceMinor:1500 & it is imported")
+	}
+
+	const givenName = "customer,balance¶1001,10¶1002,5¶Suma,15"
+	checkOutcome(t, givenName, outcome(t, Options{Kind: Wallets, KeepIDs: true}, givenName), "wallet:Suma")
 }

@@ -105,6 +105,12 @@ func TestWorkbooks(t *testing.T) {
 			wallets, [][]any{dated, {"A1", 10, "2020-01-31"}, {"A2", 20}}, merge("C2", "C3"), "balanceMinor:2000,currency:EUR,expireTime:2020-02-01",
 		},
 		"merged amount": {wallets, [][]any{head, {"A1", 10}, {"A2"}}, merge("B2", "B3"), "problem: cell B3 & merged"},
+		"amount merged across columns": {
+			wallets, [][]any{dated, {"A1", 10}}, merge("B2", "C2"), "balanceMinor:1000, & !expireTime",
+		},
+		"code merged over its amount": {
+			wallets, [][]any{head, {"A1", 10}, {4711}}, merge("A3", "B3"), "problem: & balance & !471100",
+		},
 		"tall row": {
 			wallets,
 			[][]any{{"code", "balance", "note"}, {"A1", 10, "a"}, {nil, nil, "b"}},
