@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -251,6 +252,11 @@ func (v *visit) loadWallets(d *customerData) error {
 			res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id})
 			if res.GetWallet().GetWallet() == id { // the customer's ID also finds the goodwill wallet
 				wallets[i] = res.GetWallet()
+			}
+
+			isElsewhere := detailOf(err).GetReason() == string(ledger.WrongRegion)
+			if isElsewhere {
+				return nil
 			}
 			return ignoreFailedLookup(err)
 		})

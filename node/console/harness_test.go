@@ -54,6 +54,7 @@ type world struct {
 	codeID string                      // of the personal code that populate creates
 
 	provider access.Provider // of the next node; may be nil
+	locator  rpc.Locator     // likewise
 }
 
 // newWorld creates a store, and one token per role with the role as its id.
@@ -107,6 +108,7 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 		Sharing: silentRegion{}, Sessions: w.Cluster, Log: zerolog.Nop(), Status: func(context.Context) rpc.Status { return rpc.Status{Version: "v0", NodeID: "n1"} },
 	}
 	deps.Keys, deps.Provider = w.DB(), w.provider
+	deps.Locator = w.locator
 	if w.set != nil {
 		deps.Tokens = w.set.Load
 	}

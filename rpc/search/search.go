@@ -150,6 +150,8 @@ func codes(all ...*cofferv1.Coupon) (matches []Match) {
 func (s Services) budget(ctx context.Context, id string) ([]Match, error) {
 	res, err := s.Budgets.GetBudget(ctx, &cofferv1.GetBudgetRequest{Budget: id})
 	switch b := res.GetBudget(); {
+	case connect.CodeOf(err) == connect.CodeFailedPrecondition: // another region's wallet must not hide the local matches
+		return nil, nil
 	case err != nil:
 		return nil, err
 	case b.GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET:
