@@ -140,7 +140,7 @@ func foundNothing(f *fact.Row) bool {
 	return len(f.Effects) == 0 && (f.State.Open() || releases)
 }
 
-// lookups lists the procedures that can miss an order, a charge or a wallet without having run a command.
+// lookups lists the procedures that can miss an order, a charge, a wallet or a code without having run a command.
 var lookups = map[string]bool{
 	cofferv1connect.ReservationServiceGetOrderProcedure:       true,
 	cofferv1connect.ReservationServiceGetReservationProcedure: true,
@@ -152,6 +152,9 @@ var lookups = map[string]bool{
 	cofferv1connect.CreditServiceRedeemCodeProcedure:          true,
 	cofferv1connect.CreditServiceExtendGiftCardProcedure:      true,
 	cofferv1connect.CreditServiceReplaceGiftCardProcedure:     true,
+	cofferv1connect.CouponServiceGetCodeProcedure:             true,
+	cofferv1connect.CouponServiceUpdateCodeProcedure:          true,
+	cofferv1connect.CouponServiceRevokeCodeProcedure:          true,
 }
 
 // interceptor redirects the lookups that find nothing.
@@ -172,12 +175,44 @@ func (l locator) interceptor(next connect.ServerFunc) connect.ServerFunc {
 			return err
 		}
 
+		if m, namesCode := request.(codeRequest); namesCode {
+			return l.explainCode(ctx, m.GetCode(), r)
+		}
+
 		c, missed := commandLike(tenantOf(ctx), request, r)
 		if redirected := l.redirect(ctx, c, ledger.Reply{Err: missed}).Err; errors.Is(redirected, &ledger.Rejection{Code: ledger.WrongRegion}) {
 			return redirected
 		}
 		return err
 	}
+}
+
+// codeRequest is a request that names a code by its text or its ID.
+type codeRequest interface {
+	GetCode() string
+	GetCodeId() string
+}
+
+// explainCode adds the region that has a code to the rejection r. The reason stays, so that no client follows: callers ask
+// whether a text is free here, and another region may use the same text for an unrelated campaign.
+func (l locator) explainCode(ctx context.Context, text string, r *ledger.Rejection) *ledger.Rejection {
+	if r.Code != ledger.CodeNotFound {
+		return r
+	}
+
+	use := ledger.Command{Op: ledger.OpReserve, Key: ledger.OrderKey{Tenant: tenantOf(ctx)}, Code: text}
+	unknown := &ledger.Rejection{Code: ledger.CodeRefused, CodeReason: ledger.CodeUnknown}
+	reply := l.redirect(ctx, use, ledger.Reply{Err: unknown})
+
+	found, rejected := errors.AsType[*ledger.Rejection](reply.Err)
+	if !rejected || found.Code != ledger.WrongRegion {
+		return r
+	}
+
+	explained := *r
+	explained.Region, explained.Address = found.Region, found.Address
+	explained.Instead = "region " + found.Region + " has the code; use its server, at " + found.Address
+	return &explained
 }
 
 // commandLike returns a command that would miss the same as a lookup that was rejected with r, and its rejection.

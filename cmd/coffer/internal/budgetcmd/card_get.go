@@ -79,6 +79,10 @@ func (k *cardGet) find(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, *c
 
 // namesNothing reports whether a lookup has failed because its argument is something else.
 func namesNothing(err error) bool {
+	if e, failed := errors.AsType[*client.Error](err); failed && e.Region() != "" {
+		return false
+	}
+
 	switch client.ReasonOf(err) {
 	case ledger.BudgetNotFound, ledger.BudgetKindMismatch, ledger.CodeNotFound, ledger.InvalidArgument:
 		return true
