@@ -234,3 +234,27 @@ func TestErasureWaitsForGoodwillThatAwaitsApproval(t *testing.T) {
 		t.Errorf("the erasure waits for %s, want the request %s", got, want)
 	}
 }
+
+func TestErasureListsOldDataOnlyInOldStores(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		format      uint64
+		raise, want bool
+	}{
+		"new":    {format: schema.Format6},
+		"old":    {format: schema.Format4, want: true},
+		"raised": {format: schema.Format4, raise: true, want: true},
+	} {
+		w := newDesk(t, c.format)
+		if c.raise {
+			w.RaiseFormat()
+		}
+
+		remaining := strings.Join(w.eraseAna().Remaining, "\n")
+		for _, old := range []string{"before release 0.4.0", "before store format 5"} {
+			if got := strings.Contains(remaining, old); got != c.want {
+				t.Errorf("the %s store lists %q: %t, want %t", name, old, got, c.want)
+			}
+		}
+	}
+}

@@ -159,6 +159,14 @@ func (s *Store) Advance(ctx context.Context) (found bool, err error) {
 	if err != nil || task == nil {
 		return false, err
 	}
+
+	// The format comes first, so that a raise between the two reads counts.
+	hasOldFormat := !s.KeepsApart()
+	wasRaised, err := s.PredatesAssignedWallets(ctx)
+	if err != nil {
+		return false, err
+	}
+
 	if task.Stage == "" {
 		task.Waiting, task.Remaining = nil, nil
 	}
@@ -167,7 +175,7 @@ func (s *Store) Advance(ctx context.Context) (found bool, err error) {
 	now := s.db.Now()
 	switch {
 	case done:
-		task.Ended, task.Due, task.Remaining = now, time.Time{}, r.unreached()
+		task.Ended, task.Due, task.Remaining = now, time.Time{}, r.unreached(hasOldFormat || wasRaised)
 		task.Values, task.Wallets, task.Stage = nil, nil, ""
 	case stepErr != nil:
 		task.Due = now.Add(minRetry)

@@ -231,8 +231,8 @@ func note(list *[]string, text string) {
 	}
 }
 
-// unreached lists where the subject's data may remain after an erasure.
-func (r *run) unreached() []string {
+// unreached lists where the subject's data may remain after an erasure. isOld is set if the store began before format 5.
+func (r *run) unreached(isOld bool) []string {
 	var shared []string
 	for _, v := range r.task.Values {
 		if v.Shared {
@@ -243,13 +243,19 @@ func (r *run) unreached() []string {
 	if len(shared) > 0 {
 		all = append(all, "other orders with the same "+strings.Join(shared, " or "))
 	}
-	return append(all,
+	all = append(all,
 		"IDs and keys that callers chose, such as those of orders and wallets",
 		"orders and charges that do not name the customer, even if their wallet paid",
 		"names and settings, such as those of campaigns, limits and sinks",
-		"payloads of batches, and of codes that the customer does not hold",
-		"ledger entries from before release 0.4.0 that name a customer",
-		"reasons that were typed into the console before store format 5",
+		"payloads of batches, and of codes that the customer does not hold")
+
+	if isOld {
+		all = append(all,
+			"ledger entries from before release 0.4.0 that name a customer",
+			"reasons that were typed into the console before store format 5")
+	}
+
+	return append(all,
 		"backups, logs, earlier exports, delivered events and other regions",
 		"overwritten rows in the store's files (coffer store compact)")
 }
