@@ -97,8 +97,6 @@ func regionOfResponse(response any) string {
 		return m.GetRegion()
 	case *cofferv1.Outcome:
 		return m.GetRegion()
-	case *cofferv1.SubmitFactsResult:
-		return m.GetRegion()
 	case *cofferv1.ResolveResponse:
 		return m.GetOutcome().GetRegion()
 	case *cofferv1.CheckCodeResponse:
@@ -123,17 +121,33 @@ func regionOfRejection(d *cofferv1.ErrorDetail) string {
 func (c *Client) followFacts(
 	ctx context.Context, facts []*cofferv1.NewFact, results []*cofferv1.SubmitFactsResult,
 ) ([]*cofferv1.SubmitFactsResult, error) {
+	byRegion := map[string][]int{}
 	for i := range min(len(facts), len(results)) {
-		there, follows := c.redirect(ctx, results[i], nil)
+		if name := results[i].GetRegion(); name != "" {
+			byRegion[name] = append(byRegion[name], i)
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(byRegion)) {
+		there, follows := c.toRegion(ctx, name)
 		if !follows {
 			continue
 		}
 
-		res, err := callInRegion(there, c, kindCommand, c.facts.SubmitFacts, &cofferv1.SubmitFactsRequest{Facts: facts[i : i+1]})
+		indexes := byRegion[name]
+		req := &cofferv1.SubmitFactsRequest{}
+		for _, i := range indexes {
+			req.Facts = append(req.Facts, facts[i])
+		}
+
+		res, err := callInRegion(there, c, kindCommand, c.facts.SubmitFacts, req)
 		if err != nil {
 			return nil, err
 		}
-		copy(results[i:i+1], res.GetResults())
+
+		for n := range min(len(indexes), len(res.GetResults())) {
+			results[indexes[n]] = res.GetResults()[n]
+		}
 	}
 	return results, nil
 }

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -56,5 +57,65 @@ func TestFollowsOnceWithTheRegionsOwnToken(t *testing.T) {
 			t.Errorf("%s: eu has seen the tokens %q, want %q", name, *seen, c.want)
 		}
 		shop.Close()
+	}
+}
+
+// factRegion returns a server that takes a fact's source for its region, and the number of facts in each of its requests.
+func factRegion(t *testing.T, name string) (url string, sizes *[]int) {
+	t.Helper()
+	sizes = new([]int)
+
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		req, res := &cofferv1.SubmitFactsRequest{}, &cofferv1.SubmitFactsResponse{}
+		if err := proto.Unmarshal(body, req); err != nil {
+			t.Error(err)
+		}
+		*sizes = append(*sizes, len(req.GetFacts()))
+
+		for _, f := range req.GetFacts() {
+			result := &cofferv1.SubmitFactsResult{Result: &cofferv1.SubmitFactsResult_Fact{Fact: &cofferv1.Fact{Reason: f.GetEventId() + " in " + name}}}
+			if f.GetSource() != name {
+				result.Region = f.GetSource()
+			}
+			res.Results = append(res.Results, result)
+		}
+
+		body, _ = proto.Marshal(res)
+		w.Header().Set("Content-Type", "application/proto")
+		w.Write(body)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL, sizes
+}
+
+func TestFactsFollowInOneRequestForEachRegion(t *testing.T) {
+	t.Parallel()
+	us, _ := factRegion(t, "us")
+	br, _ := factRegion(t, "br")
+	eu, sizes := factRegion(t, "eu")
+	shop := New(us, WithRegion("eu", eu, ""), WithRegion("br", br, ""), WithAttemptTimeout(0))
+	defer shop.Close()
+
+	results, err := shop.SubmitFacts(t.Context(),
+		&cofferv1.NewFact{EventId: "a", Source: "eu"},
+		&cofferv1.NewFact{EventId: "b", Source: "us"},
+		&cofferv1.NewFact{EventId: "c", Source: "br"},
+		&cofferv1.NewFact{EventId: "d", Source: "eu"},
+		&cofferv1.NewFact{EventId: "e", Source: "unknown"},
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var got []string
+	for _, r := range results {
+		got = append(got, r.GetFact().GetReason())
+	}
+	if want := []string{"a in eu", "b in us", "c in br", "d in eu", "e in us"}; !slices.Equal(got, want) {
+		t.Errorf("the results are %q, want %q", got, want)
+	}
+	if want := []int{2}; !slices.Equal(*sizes, want) {
+		t.Errorf("eu has had requests with %v facts, want %v", *sizes, want)
 	}
 }
