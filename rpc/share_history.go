@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -70,12 +71,19 @@ func (s *reportService) addAllRegions(ctx context.Context, q reports.Query, res 
 
 	// A region that is missing once is not asked again, or each budget would wait for it.
 	var missing []string
+	var mu sync.Mutex
 	rows, err := s.reports.AllRegions(ctx, q, func(ctx context.Context, id ledger.BudgetID, times []time.Time) (*region.Histories, error) {
-		h, err := collector.Histories(ctx, id, times, missing)
+		mu.Lock()
+		skip := slices.Clone(missing)
+		mu.Unlock()
+
+		h, err := collector.Histories(ctx, id, times, skip)
 		if err != nil {
 			return nil, err
 		}
 
+		mu.Lock()
+		defer mu.Unlock()
 		for i := range h.Missing {
 			if name := h.Missing[i].Region; !slices.Contains(missing, name) {
 				missing = append(missing, name)

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -21,12 +23,16 @@ type RegionRow struct {
 	InTransit int64
 }
 
-// HistoriesFunc returns the shares of all regions of a budget at the given times.
-type HistoriesFunc func(ctx context.Context, id ledger.BudgetID, times []time.Time) (*region.Histories, error)
+// budgetsAtOnce is the number of budgets whose shares a report fetches concurrently.
+const budgetsAtOnce = 8
 
 // AllRegions returns the rows of the shared budgets that q selects, by budget and month. The rows of a month's regions
 // precede their total. Rows whose figures are all zero are omitted.
-func (s *Reports) AllRegions(ctx context.Context, q Query, historiesOf HistoriesFunc) (rows []RegionRow, err error) {
+//
+// historiesOf returns the shares of all regions of a budget at the given times. It must be safe for concurrent use.
+func (s *Reports) AllRegions(
+	ctx context.Context, q Query, historiesOf func(context.Context, ledger.BudgetID, []time.Time) (*region.Histories, error),
+) (rows []RegionRow, err error) {
 	months, rej := q.Months()
 	if rej != nil {
 		return nil, rej
@@ -36,27 +42,18 @@ func (s *Reports) AllRegions(ctx context.Context, q Query, historiesOf Histories
 		return nil, err
 	}
 
-	for i := range budgets {
-		b := &budgets[i].Budget
-		h, err := historiesOf(ctx, b.ID, boundariesOf(months))
+	for chunk := range slices.Chunk(budgets, budgetsAtOnce) {
+		histories := make([]*region.Histories, len(chunk))
+		err := db.Overlap(ctx, len(chunk), budgetsAtOnce, func(i int) (err error) {
+			histories[i], err = historiesOf(ctx, chunk[i].Budget.ID, boundariesOf(months))
+			return err
+		})
 		if err != nil {
 			return nil, err
 		}
 
-		for m, month := range months {
-			add := func(name string, opening, closing ledger.Balances, inTransit int64) {
-				group := report.Group{Month: month.Month(), Funder: b.ID.Funder, Budget: b.ID.String(), Kind: report.Promotion, Currency: b.Currency}
-				row := report.Row{Group: group, Period: month, Count: 1, Figures: report.RollForward(opening, closing, 0)}
-				if row.Figures != (report.Figures{}) {
-					rows = append(rows, RegionRow{row, name, inTransit})
-				}
-			}
-
-			for _, history := range h.Reported {
-				add(history[m].Region, history[m].Balances, history[m+1].Balances, 0)
-			}
-			closing := h.SumAt(m + 1)
-			add("", h.SumAt(m).Total(), closing.Total(), closing.Moving())
+		for i := range chunk {
+			rows = append(rows, regionRows(&chunk[i].Budget, months, histories[i])...)
 		}
 
 		if len(rows) > report.MaxRows {
@@ -66,6 +63,26 @@ func (s *Reports) AllRegions(ctx context.Context, q Query, historiesOf Histories
 		}
 	}
 	return rows, nil
+}
+
+// regionRows returns the rows of one budget.
+func regionRows(b *ledger.Budget, months []report.Period, h *region.Histories) (rows []RegionRow) {
+	for m, month := range months {
+		add := func(name string, opening, closing ledger.Balances, inTransit int64) {
+			group := report.Group{Month: month.Month(), Funder: b.ID.Funder, Budget: b.ID.String(), Kind: report.Promotion, Currency: b.Currency}
+			row := report.Row{Group: group, Period: month, Count: 1, Figures: report.RollForward(opening, closing, 0)}
+			if row.Figures != (report.Figures{}) {
+				rows = append(rows, RegionRow{row, name, inTransit})
+			}
+		}
+
+		for _, history := range h.Reported {
+			add(history[m].Region, history[m].Balances, history[m+1].Balances, 0)
+		}
+		closing := h.SumAt(m + 1)
+		add("", h.SumAt(m).Total(), closing.Total(), closing.Moving())
+	}
+	return rows
 }
 
 // sharedBudgets returns the shared budgets that q selects, in name order. It includes those that were created after the
