@@ -208,7 +208,8 @@ func (v *visit) changeLimit() (string, error) {
 func (v *visit) confirmPauseLimit() (*confirmation, error) {
 	form, _, err := v.limitForm("Pause", "pause")
 	if err == nil {
-		form.Danger, form.Text = true, form.Text+" While it is paused, it refuses no orders and does not count them. To stop orders, freeze the campaign instead."
+		form.Danger = true
+		form.Text += " While it is paused, it refuses no orders and does not count them. To stop orders, freeze the campaign instead."
 	}
 	return form, err
 }
@@ -247,8 +248,11 @@ func (v *visit) confirmExtraUse() (*confirmation, error) {
 	if err != nil || v.r.Method != http.MethodPost {
 		raised = max(used, u.GetMax()) + 1
 	}
-	form.Title, form.Area, form.Button, form.Back = "Allow "+customer+" one more use", "Customers", "Allow one more use", v.To("customer", "id", customer)
-	if form.Text += " Only this customer's maximum changes."; u.GetRenewTime() != nil {
+
+	form.Title, form.Button = "Allow "+customer+" one more use", "Allow one more use"
+	form.Area, form.Back = "Customers", v.To("customer", "id", customer)
+	form.Text += " Only this customer's maximum changes."
+	if u.GetRenewTime() != nil {
 		form.Text += " It stays higher in later periods."
 	}
 	form.Text += " A refused order stays refused, so ask the customer to check out again."
@@ -265,7 +269,8 @@ func (v *visit) confirmExtraUse() (*confirmation, error) {
 // allowanceOf returns a customer's allowance of the limit or code with the given ID, which must count uses per customer.
 func (v *visit) allowanceOf(id, customer string) (a allowance, err error) {
 	if coupon.IsID(id) {
-		if a, err = v.codeAllowance(id, customer); err == nil && a.Usage == nil {
+		a, err = v.codeAllowance(id, customer)
+		if err == nil && a.Usage == nil {
 			err = formError("The code does not count uses per customer.")
 		}
 		return a, err

@@ -79,32 +79,52 @@ func (l FileLayout) Open(r io.Reader) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	t, err := l.format().Open(r, opt)
-	var missing *table.MissingError
-	switch {
-	case errors.Is(err, table.ErrEmpty):
-		return nil, fmt.Errorf("file is empty; its first line must be a header with the columns %s", strings.Join(importColumns[:4], ","))
-	case errors.As(err, &missing):
-		var names []string
-		for _, c := range missing.Missing {
-			names = append(names, c.Names[0])
-		}
-		return nil, fmt.Errorf("line %d: column %s is missing (found: %.200q); nothing was sent; %s", missing.Line, strings.Join(names, ", "), strings.Join(missing.Found, ","), missing.Advice())
-	case err != nil:
-		return nil, fmt.Errorf("%w; nothing was sent", err)
+	if err != nil {
+		return nil, explainHeader(err)
 	}
-	f := &File{Head: t.Header, layout: l, table: t, numbers: table.NewNumbers(l.DecimalComma, l.DecimalPoint), attributes: map[string]int{}}
+
+	numbers := table.NewNumbers(l.DecimalComma, l.DecimalPoint)
+	return &File{Head: t.Header, layout: l, table: t, numbers: numbers, attributes: l.attributeColumns(t)}, nil
+}
+
+// explainHeader adds advice to the error of opening a table.
+func explainHeader(err error) error {
+	if errors.Is(err, table.ErrEmpty) {
+		return fmt.Errorf("file is empty; its first line must be a header with the columns %s", strings.Join(importColumns[:4], ","))
+	}
+
+	missing, lacksColumns := errors.AsType[*table.MissingError](err)
+	if !lacksColumns {
+		return fmt.Errorf("%w; nothing was sent", err)
+	}
+
+	var names []string
+	for _, c := range missing.Missing {
+		names = append(names, c.Names[0])
+	}
+	return fmt.Errorf("line %d: column %s is missing (found: %.200q); nothing was sent; %s",
+		missing.Line, strings.Join(names, ", "), strings.Join(missing.Found, ","), missing.Advice())
+}
+
+// attributeColumns returns the position of each attribute. A column that the layout names takes precedence.
+func (l FileLayout) attributeColumns(t *table.Reader) map[string]int {
+	columns := map[string]int{}
 	for i, heading := range t.Header {
-		if prefix, name, ok := strings.Cut(heading, "."); ok && strings.TrimSuffix(strings.ToLower(prefix), "s")+"." == attributePrefix {
-			f.attributes[strings.ToLower(name)] = i
+		prefix, name, hasDot := strings.Cut(strings.ToLower(heading), ".")
+		isAttribute := prefix == "attribute" || prefix == "attributes"
+		if hasDot && isAttribute {
+			columns[name] = i
 		}
 	}
+
 	for key := range l.Columns {
 		if name, ok := strings.CutPrefix(key, attributePrefix); ok {
-			f.attributes[name] = t.Index(key)
+			columns[name] = t.Index(key)
 		}
 	}
-	return f, nil
+	return columns
 }
 
 // Mapping returns how the file's columns are read. It leaves out those that a rejects file has added.
@@ -129,6 +149,7 @@ func (f *File) amountKey() string {
 func (l FileLayout) options() (table.Options, error) {
 	opt := table.Options{IsData: func(r *table.Row) bool { return r.Get("order_id") != "" && r.Get("benefit_key") != "" }}
 	heading := func(key string) []string { return []string{cmp.Or(l.Columns[key], key)} }
+
 	amount := table.Column{Key: "amount_minor", Names: heading("amount_minor")}
 	switch {
 	case l.Columns["amount"] != "" && l.Columns["amount_minor"] != "":
@@ -139,8 +160,15 @@ func (l FileLayout) options() (table.Options, error) {
 		opt.Columns = []table.Column{{Key: "amount_minor", Names: amount.Names, Optional: true}}
 		amount = table.Column{Key: "amount", Names: []string{"amount_minor", "amount"}}
 	}
-	opt.Columns = append(opt.Columns, table.Column{Key: "order_id", Names: heading("order_id")}, table.Column{Key: "benefit_key", Names: heading("benefit_key")},
-		amount, table.Column{Key: "currency", Names: heading("currency"), Optional: l.Currency != "" && l.Columns["currency"] == ""})
+
+	hasDefaultCurrency := l.Currency != "" && l.Columns["currency"] == ""
+	opt.Columns = append(opt.Columns,
+		table.Column{Key: "order_id", Names: heading("order_id")},
+		table.Column{Key: "benefit_key", Names: heading("benefit_key")},
+		amount,
+		table.Column{Key: "currency", Names: heading("currency"), Optional: hasDefaultCurrency},
+	)
+
 	for _, key := range slices.Sorted(maps.Keys(l.Columns)) {
 		if strings.HasPrefix(key, attributePrefix) {
 			opt.Columns = append(opt.Columns, table.Column{Key: key, Names: heading(key)})
@@ -161,12 +189,14 @@ func (f *File) next() (row, *Reject, error) {
 	if in.Err != nil {
 		return row{}, &Reject{Line: in.Line, Code: codeBrokenRow, Reason: in.Err.Error(), raw: in.Text}, nil //nolint:nilerr // the error rejects only this row
 	}
+
 	out := row{line: in.Line, order: in.Get("order_id"), benefit: in.Get("benefit_key"), currency: currencyOf(in, f.layout.Currency), raw: in.Text}
 	out.record = in.Exact(f.amountKey())
 	field, err := f.parseFields(&out, in)
 	if err == nil {
 		return out, nil, nil
 	}
+
 	rej := &Reject{Line: in.Line, Field: field, Code: "INVALID_ARGUMENT", Reason: err.Error(), record: out.record, raw: in.Text}
 	if utf8.ValidString(out.order + out.benefit) {
 		rej.Order, rej.Key = out.order, out.benefit
@@ -181,6 +211,7 @@ func (f *File) parseFields(out *row, in *table.Row) (field string, err error) {
 			return field, err
 		}
 	}
+
 	for name, i := range f.attributes {
 		if err := cmp.Or(in.At(i).Check(), table.CheckID(attributePrefix+name, in.Cells[i], f.layout.KeepIDs)); err != nil {
 			return attributePrefix + name, err
@@ -192,12 +223,15 @@ func (f *File) parseFields(out *row, in *table.Row) (field string, err error) {
 			out.attributes[name] = in.Cells[i]
 		}
 	}
+
 	if !f.table.Has("amount_minor") {
 		// A negative amount keeps its sign, so that the server rejects the row.
 		out.amount, err = f.numbers.Read("amount", in.Cell("amount"), out.currency, table.InMajorUnits)
 		return "amount", err
 	}
-	if out.amount, err = f.numbers.Read("amount_minor", in.Cell("amount_minor"), out.currency, table.InMinorUnits); err != nil {
+
+	out.amount, err = f.numbers.Read("amount_minor", in.Cell("amount_minor"), out.currency, table.InMinorUnits)
+	if err != nil {
 		err = fmt.Errorf("%w (allowed: 1 to 9223372036854775807)", err)
 	}
 	return "amount_minor", err

@@ -144,21 +144,27 @@ func (r *Reconcile) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var fileSum *ingest.OrdersSum
 	if r.Orders != "" {
 		heap.SaveMemory()
-		var remove func()
-		if file.Path, remove, err = (table.Format{Sheet: r.Sheet}).Spool(r.Orders); err == nil {
-			defer remove()
-			fileSum, err = file.Read(io.Discard, nil)
-		}
+
+		path, remove, err := table.Format{Sheet: r.Sheet}.Spool(r.Orders)
 		if err != nil {
-			noteRowErrors(c, err)
-			return fmt.Errorf("order file %s: %w; nothing was compared", r.Orders, err)
+			return r.notCompared(c, err)
 		}
+		defer remove()
+
+		file.Path = path
+		fileSum, err = file.Read(io.Discard, nil)
+		if err != nil {
+			return r.notCompared(c, err)
+		}
+
 		c.NoteColumns(file.Mapping, false)
 		c.NoteWarnings(file.Warnings)
 	}
+
 	s, err := c.Dial(client.WithAttemptTimeout(c.Timeout))
 	if err != nil {
 		return err
@@ -173,6 +179,12 @@ func (r *Reconcile) Run(c *cli.Context) error {
 		return fmt.Errorf("reconciliation stopped early: %w; run it again (discrepancies found so far have cases)", err)
 	}
 	return c.ShowCheck(sum, len(sum.Differences)+len(sum.Unreadable) == 0, func() { printReconcileSummary(c, sum) })
+}
+
+// notCompared reports an order file that cannot be read.
+func (r *Reconcile) notCompared(c *cli.Context, err error) error {
+	noteRowErrors(c, err)
+	return fmt.Errorf("order file %s: %w; nothing was compared", r.Orders, err)
 }
 
 // compare sends one request, adds the response to sum and returns the next page token.

@@ -124,17 +124,20 @@ func (p *statementImport) layout(name string) (l ingest.Layout, err error) {
 // Run executes "coffer statement import".
 func (p *statementImport) Run(c *cli.Context) error {
 	heap.SaveMemory()
-	file := &ingest.Statement{From: p.From, To: p.To}
-	var err error
-	if file.Layout, err = p.layout(p.Layout); err != nil {
+	notBooked := func(err error) error { return fmt.Errorf("statement %s: %w; nothing was booked", p.File, err) }
+
+	layout, err := p.layout(p.Layout)
+	if err != nil {
 		return err
 	}
-	notBooked := func(err error) error { return fmt.Errorf("statement %s: %w; nothing was booked", p.File, err) }
-	var remove func()
-	if file.Path, remove, err = (table.Format{Sheet: p.Sheet}).Spool(p.File); err != nil {
+
+	path, remove, err := table.Format{Sheet: p.Sheet}.Spool(p.File)
+	if err != nil {
 		return notBooked(err)
 	}
 	defer remove()
+
+	file := &ingest.Statement{Path: path, Layout: layout, From: p.From, To: p.To}
 	recognized := ""
 	if p.Layout == "none" && !file.Layout.Complete() {
 		recognized = file.Recognize()
