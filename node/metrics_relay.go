@@ -21,7 +21,7 @@ var sinkStats = stats[relay.SinkStatus]{
 	sinkStat("coffer_sink_delivered_total", "Events that the sink's receiver accepted.", prometheus.CounterValue, func(s *relay.SinkStatus) float64 { return float64(s.Delivered) }),
 	sinkStat("coffer_sink_failed_total", "Failed delivery attempts.", prometheus.CounterValue, func(s *relay.SinkStatus) float64 { return float64(s.Failed) }),
 	sinkStat("coffer_sink_parked_total", "Events parked under their key to be retried separately.", prometheus.CounterValue, func(s *relay.SinkStatus) float64 { return float64(s.Parked) }),
-	sinkStat("coffer_sink_lag_blocks", "Undelivered blocks of the sink in this node's partitions, counted up to 1000 per partition.", prometheus.GaugeValue, func(s *relay.SinkStatus) float64 { return float64(s.Behind) }),
+	sinkStat("coffer_sink_lag_blocks", "Blocks that the sink has yet to pass in this node's partitions, with or without events for it, counted up to 1000 per partition.", prometheus.GaugeValue, func(s *relay.SinkStatus) float64 { return float64(s.Behind) }),
 	sinkStat("coffer_sink_lag_seconds", "Age of the sink's oldest undelivered block in this node's partitions.", prometheus.GaugeValue, func(s *relay.SinkStatus) float64 { return s.Lag.Seconds() }),
 }
 

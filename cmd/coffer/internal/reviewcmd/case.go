@@ -32,7 +32,7 @@ type caseList struct {
 	Kind            string        `help:"Only cases of this kind, such as HELD_TWICE." placeholder:"KIND"`
 	Severity        string        `help:"Only cases of this severity: ${enum} (default: any)." enum:"notice,warning,critical,any" default:"any" placeholder:"SEVERITY"`
 	Order           string        `help:"Only the cases of this order." placeholder:"ORDER"`
-	Budget          string        `help:"Only the cases of this budget." placeholder:"BUDGET"`
+	Budget          string        `help:"Only the cases that name this budget. Those of facts name only an order; use --order." placeholder:"BUDGET"`
 	Older           time.Duration `help:"Only cases opened at least this long ago." placeholder:"24h" range:"0s or more"`
 	cli.PageFlags   `embed:""`
 }
