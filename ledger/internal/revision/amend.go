@@ -125,10 +125,24 @@ func (h *History) ensureCommit(id string, r *Revision, benefits Benefits) {
 	}
 
 	p := h.ensure(id, r.Number)
+
+	// As a buyer, a repair would keep the order paid after its real payment has gone back.
+	isRepair := p.Outcome != Succeeded && r.reclaimsOwed(id, benefits)
+	if isRepair {
+		return
+	}
+
 	if complete && !p.Bought && p.Revision == r.Number {
 		h.buy(p, r, benefits)
 		p.Settled = true
 	}
+}
+
+// reclaimsOwed reports whether id is that of a reclaim of something that the purchase of r could not spend.
+func (r *Revision) reclaimsOwed(id string, benefits Benefits) bool {
+	return slices.ContainsFunc(r.Lines, func(l Line) bool {
+		return l.State == Owed && Receipt(benefits.Attempt(&l), ledger.OpReclaim, id) != nil
+	})
 }
 
 // Adopt starts the history of an order that has reservations from before it had one: those of commands on single

@@ -21,6 +21,7 @@
 //   - largest-need: The order holds the most that its current or a pinned revision needs (surplus).
 //   - final-failure: A final failure ends its revision, unless another payment may buy it (fail).
 //   - reported-success: A success is never rejected. What it cannot spend is a problem (succeed, faultOf, Problem).
+//   - manual-reclaim: A reclaim of what a purchase could not spend is no further payment (reclaimsOwed).
 //   - void-revision: A purchase voids each later revision that lowers or removes anything (voidLesser).
 //   - plain-commit: A plain commit needs the current revision, or one that it pins (Commit, keptByOwnPin).
 //   - unpaid-revision: An unpaid revision is nobody's debt (Release, Unspent).
