@@ -129,13 +129,24 @@ func (s *Store) unblockReversal(tx kv.Tx, now time.Time, f *fact.Fact) error {
 		return nil
 	}
 
+	blocked, err := o.IsBlockedReversal(r)
+	if err != nil || !blocked {
+		return err
+	}
+
 	request, err := approvals.AwaitRequest(requestRead, f.Tenant, id)
 	if err != nil {
 		return err
 	}
+
+	// The order does not learn of a denial or an expiry, so the case must outlast the request.
 	mayStillRun := request != nil && (request.Status(now) == approval.Open || request.Status(now) == approval.Approved)
 	if mayStillRun {
-		return nil
+		return &ledger.Rejection{
+			Code: ledger.FactIllegalState, State: fact.Exception.String(),
+			Message: "reversal " + ledger.Excerpt(r.ID) + " still waits for approval",
+			Instead: "approve or reject request " + id + " first",
+		}
 	}
 	return o.KeepBenefits(tx, now, r)
 }

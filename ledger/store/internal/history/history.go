@@ -239,12 +239,17 @@ func (o *Order) AcceptGap(tx kv.Tx, now time.Time) error {
 	return nil
 }
 
-// KeepBenefits counts r without its benefits, if it is a blocked reversal.
-func (o *Order) KeepBenefits(tx kv.Tx, now time.Time, r *revision.Refund) error {
+// IsBlockedReversal reports whether r is a reversal that waits only because its benefits may not return.
+func (o *Order) IsBlockedReversal(r *revision.Refund) (bool, error) {
 	benefits, err := o.benefits()
-	if err != nil || o.Overfull || !o.History.IsBlockedReversal(r, benefits) {
-		return err
+	if err != nil || o.Overfull {
+		return false, err
 	}
+	return o.History.IsBlockedReversal(r, benefits), nil
+}
+
+// KeepBenefits counts the blocked reversal r without its benefits.
+func (o *Order) KeepBenefits(tx kv.Tx, now time.Time, r *revision.Refund) error {
 	if o.Unsettled() { // the reversal may be about to fit
 		return ledger.OrderIsPending(o.rows.id)
 	}
