@@ -68,7 +68,8 @@ func accept(v *View, c *Command, ch change) Decision {
 
 // checkAddedUsage rejects a command that takes the attempt a beyond a limit. counts is the result of [limitDeltas].
 func checkAddedUsage(v *View, c *Command, a *Attempt, counts []int64) *Rejection {
-	if c.Op.Opens() || v.reclaiming { // a new attempt has passed checkLimits
+	// A new attempt has passed checkLimits, and a reclaim collects the price of delivered work, even above its hold.
+	if c.Op.Opens() || v.reclaiming {
 		return nil
 	}
 

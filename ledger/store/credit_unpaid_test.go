@@ -188,6 +188,25 @@ func TestReclaimCollectsASettlementAboveALimit(t *testing.T) {
 	b.wantUnpaid(t, 0)
 }
 
+func TestReclaimCollectsAPriceAboveItsHoldAndALimit(t *testing.T) {
+	t.Parallel()
+	w := withLimits(t, ledger.Limit{Name: "each", By: []string{"customer"}, Currency: "BRL", Max: 100})
+	acme := wallet("acme", ledger.Policy{LateCommit: ledger.LateReclaim})
+	acme.Limits = []string{"each"}
+	hold := job(ledger.OpHold, "j", 80)
+	hold.Attributes = []ledger.Attribute{{Name: "customer", Value: "ann"}}
+
+	b := &bench{Store: w.Store}
+	b.Must(acme, onBudget(ledger.OpFund, "acme", "grant", 200), hold, job(ledger.OpRelease, "j", 0))
+	b.Refused(ledger.OverCommitRefused, job(ledger.OpSettle, "j", 120))
+
+	b.Must(job(ledger.OpReclaimCharge, "j", 0))
+	if got := w.taken("each", "ann"); got != 120 {
+		t.Errorf("%d of the limit are taken, want 120", got)
+	}
+	b.wantUnpaid(t, 0)
+}
+
 // A later part has left less than the rejected settlement asks for.
 func TestReclaimCollectsASettlementThatNoLongerFits(t *testing.T) {
 	t.Parallel()

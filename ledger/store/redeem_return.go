@@ -53,11 +53,16 @@ func (b *batch) runReturn(c *ledger.Command, out *Applied) error {
 		return nil
 	}
 
+	request, err := b.review.Waiting(c.Grant)
+	if err != nil {
+		return err
+	}
+
 	// A grant from before format 6 is not linked to its order.
 	granted := b.rows.Receipt(c.Key.Tenant, c.Grant.ID).Value.IsPaidBy(c.Key)
-	waiting, err := b.review.Waiting(c.Grant)
-	if err != nil || granted || waiting != nil && isPaidBy(waiting, c.Key) {
-		return err
+	waits := request != nil && isPaidBy(request, c.Key)
+	if granted || waits {
+		return nil
 	}
 
 	abandoned := &ledger.RedeemedGrant{Wallet: c.Grant.Budget, Key: c.Grant.ID, Abandoned: true}
