@@ -78,7 +78,10 @@ func (t EntryType) Opens() bool { return t == EntryReserve || t == EntryCharge |
 
 // OfBudget reports whether the entry records a budget command rather than a command on an order or charge.
 func (t EntryType) OfBudget() bool {
-	return (t >= EntryCreate && t <= EntryClose) || (t >= EntryReshard && t <= EntryCheckpoint) || (t >= EntryBreakage && t <= EntryUndoVoid)
+	ofLifecycle := t >= EntryCreate && t <= EntryClose
+	ofUpkeep := t >= EntryReshard && t <= EntryCheckpoint
+	ofGrant := t >= EntryBreakage && t <= EntryUndoVoid
+	return ofLifecycle || ofUpkeep || ofGrant
 }
 
 // Entry is one immutable ledger row.

@@ -13,17 +13,15 @@ import (
 //
 // Its row is written without being read, so it costs no round trip and conflicts with nothing.
 func (b *batch) noteDemand(c *ledger.Command, budget *ledger.Budget, r *ledger.Rejection) error {
-	if r == nil || r.Replayed || budget == nil || budget.Policy.Region == "" || b.format < schema.Format6 {
+	newlyRejected := r != nil && !r.Replayed
+	sharedByRegions := budget != nil && budget.Policy.Region != ""
+	if !newlyRejected || !sharedByRegions || b.format < schema.Format6 {
 		return nil
 	}
 
-	shortages := region.Shortages(c, r)
-	if r.Code == ledger.CodeRefused && r.CodeReason == ledger.CodeUsedUp {
-		code, err := b.codes.Latest(redeem.Key{Tenant: c.Key.Tenant, ID: c.CodeID}) // the decision has loaded it
-		if err != nil || code == nil || code.Kind != coupon.Shared {
-			return err
-		}
-		shortages = []region.Shortage{{Name: region.CodeName(code), Amount: 1}}
+	shortages, err := b.shortages(c, r)
+	if err != nil {
+		return err
 	}
 
 	for _, s := range shortages {
@@ -33,6 +31,20 @@ func (b *batch) noteDemand(c *ledger.Command, budget *ledger.Budget, r *ledger.R
 		})
 	}
 	return nil
+}
+
+// shortages returns what the rejected command c has lacked, of the things that regions can send each other.
+func (b *batch) shortages(c *ledger.Command, r *ledger.Rejection) ([]region.Shortage, error) {
+	codeUsedUp := r.Code == ledger.CodeRefused && r.CodeReason == ledger.CodeUsedUp
+	if !codeUsedUp {
+		return region.Shortages(c, r), nil
+	}
+
+	code, err := b.codes.Latest(redeem.Key{Tenant: c.Key.Tenant, ID: c.CodeID}) // the decision has loaded it
+	if err != nil || code == nil || code.Kind != coupon.Shared {
+		return nil, err
+	}
+	return []region.Shortage{{Name: region.CodeName(code), Amount: 1}}, nil
 }
 
 func writeDemand(tx kv.Tx, rows []kv.KeyValue) {

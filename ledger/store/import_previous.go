@@ -160,12 +160,16 @@ func (w *balanceImport) storedCard() *coupon.Code {
 // removes those funds.
 func (m *importer) repeatsOldFreeze(w *balanceImport) (bool, error) {
 	hasEnded := w.Disabled || w.Expired
-	if m.req.Update || !w.inferred || w.code != nil || !hasEnded || w.last.Voided {
+	isOldStoreCredit := w.inferred && w.code == nil
+	if m.req.Update || !isOldStoreCredit || !hasEnded || w.last.Voided {
 		return false, nil
 	}
 
-	wallet, err := m.books.Budget(w.Wallet)
-	return wallet != nil && wallet.Currency == w.Currency && w.hasFrozen(wallet), err
+	wallet, err := m.books.Budget(w.Wallet) // prefetched when the record was planned
+	if err != nil || wallet == nil {
+		return false, err
+	}
+	return wallet.Currency == w.Currency && w.hasFrozen(wallet), nil
 }
 
 // freezeKey returns the idempotency key of the wallet's present or next freeze.

@@ -42,8 +42,7 @@ func (h *History) nextBuyer(benefits Benefits) *Payment {
 
 	for i := range h.Payments {
 		p := &h.Payments[i]
-		revisionArrived := p.Bound && p.Revision <= h.Decided
-		if p.Settled || !revisionArrived {
+		if p.Settled || !h.arrived(p) {
 			continue
 		}
 
