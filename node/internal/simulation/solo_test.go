@@ -71,6 +71,7 @@ var solos = map[string]func(*solo){
 	"younger gift cards":     becomeCardLater,
 	"withdrawn keys":         checkOutWithKey,
 	"replaced cards":         failRefundOfReplacedCard,
+	"undone saga payments":   compensateCommit,
 	"won disputes":           winDisputes,
 }
 
