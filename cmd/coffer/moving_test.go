@@ -80,6 +80,10 @@ func runStories(t *testing.T, stories map[string]string) {
 			s.script(t, strings.ReplaceAll(name, " ", "-"), regexp.MustCompile(`<\S+>`).ReplaceAllStringFunc(story, write))
 		})
 	}
+
+	if t.Failed() {
+		t.Logf("the server's log:\n%s", s.log)
+	}
 	s.cli(t, "audit")
 }
 
