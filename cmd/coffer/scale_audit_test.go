@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv/kvtest"
@@ -12,9 +13,17 @@ import (
 // auditGrowth is how much more the audit may read for each wallet than at the first size. Larger numbers make longer keys.
 const auditGrowth = 1.1
 
-// timeAudit has no limit, because its time depends on how much of the store fits into the engine's cache.
-func (w *largeTenant) timeAudit() {
-	var took time.Duration
+// timeAudits prints the median of three audits. It has no limit, because the time depends on how much of the store
+// fits into the engine's cache.
+func (w *largeTenant) timeAudits() {
+	times := []time.Duration{w.audit(), w.audit(), w.audit()}
+	slices.Sort(times)
+
+	w.figure("median audit", "%.1f s", times[1].Seconds())
+}
+
+// audit runs one audit beside checkouts, and requires that it passes.
+func (w *largeTenant) audit() (took time.Duration) {
 	phases := map[string]time.Duration{}
 	checkouts := w.besideCheckouts(func() {
 		start, last := time.Now(), time.Now()
@@ -34,6 +43,7 @@ func (w *largeTenant) timeAudit() {
 	})
 
 	w.figure("audit", "%.1f s; beside %d checkouts", took.Seconds(), checkouts)
+	return took
 }
 
 // countAudit judges what an audit reads. It stops the nodes meanwhile, because an embedded store has one process at a time.

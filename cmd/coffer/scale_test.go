@@ -50,14 +50,14 @@ func TestScale(t *testing.T) {
 		w.timeReads(month, readLimits)
 		w.timeScanners()
 
-		w.timeAudit()
+		w.timeAudits()
 		w.checkMemory()
 		w.countAudit(auditPerWallet)
 	}
 
 	w.measureArchive(control)
 	w.start(w.archiveSetting())
-	w.timeAudit()
+	w.audit()
 	w.checkMemory()
 }
 

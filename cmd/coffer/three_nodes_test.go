@@ -357,9 +357,11 @@ func (w *threeNodes) end() {
 	if m := b.GetBudget().GetBalances(); err != nil || m.GetCommittedMinor() != paid || m.GetReservedMinor() != 0 || m.GetAvailableMinor() != 1e9-paid {
 		w.Errorf("balances %v, %v, want %d committed and none reserved", m, err, paid)
 	}
-	patient := client.New(alive.url, client.WithAttemptTimeout(patience))
-	w.checkouts.verify(w.T, patient)
-	patient.Close()
+	if w.checkoutCallers > 0 {
+		patient := client.New(alive.url, client.WithAttemptTimeout(patience))
+		w.checkouts.verify(w.T, patient)
+		patient.Close()
+	}
 	w.Logf("%d orders paid, %d holds expired", len(w.paid), len(w.held))
 	for _, n := range w.nodes {
 		if n.gone {
