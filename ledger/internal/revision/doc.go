@@ -42,6 +42,7 @@
 //   - accepted-difference: A difference has one case, in which a person can accept it (OpenGap, AcceptGap).
 //   - blocked-reversal: A person can count a reversal whose benefits may not return (KeepBenefits).
 //   - refunded-goods: A refund of goods lowers both sides (refundedGoods).
+//   - registered-refund: Money goes back once, whether the order or its payment is told (deductRegistered, statesMoney).
 //   - reversal: A payment that goes back takes its purchase along, unless the others cover it (PlanReversal).
 //   - paid-again: Those benefits are spent again if the paid revision lacks them (needsShares).
 //

@@ -109,7 +109,13 @@ func (h *History) ExplainsRefunds() bool {
 		return false
 	}
 
-	statesMoney := func(r *Refund) bool { return r.reversesNow() || r.inEffect() && r.Request.PaymentAmount != nil }
 	namesBenefits := slices.ContainsFunc(h.Returns, func(r Return) bool { return r.Kind == OfGoods })
-	return !namesBenefits && (h.findRefund(statesMoney) != nil || h.HasTotal() && len(h.Returns) > 0)
+	return !namesBenefits && (h.findRefund((*Refund).statesMoney) != nil || h.HasTotal() && len(h.Returns) > 0)
+}
+
+// statesMoney reports whether r says what a payment has given back.
+func (r *Refund) statesMoney() bool {
+	statesAmount := r.inEffect() && r.Request.PaymentAmount != nil
+	statesAll := r.Whole() && r.Request.Payment != ""
+	return r.reversesNow() || statesAmount || statesAll
 }
