@@ -64,3 +64,25 @@ func TestCaseWithARepairDoesNotSuggestResolving(t *testing.T) {
 	id := regexp.MustCompile(`FACT_EXCEPTION/[^"]+`).FindString(run("case list --json"))
 	contains(t, run("case get "+id), `once "coffer case repair" has`)
 }
+
+func TestCasesOfADuplicateWarnOfCostlySteps(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	run := func(args string) string { return s.cli(t, strings.Fields(args)...) }
+
+	run("budget create A --currency USD")
+	run("budget fund A --amount 10 --key f")
+	run("order hold o --revision 1 --total 100 --benefit a,budget=A,amount=10")
+	run("payment start p1 --order o --revision 1 --amount 90 --currency USD --channel bank")
+	run("payment start p2 --order o --revision 1 --amount 90 --currency USD --channel bank --supersedes p1")
+	run("payment report p1 --result succeeded")
+	run("payment report p2 --result succeeded")
+	contains(t, run("case get PART_PAID_TWICE/p2 --json"), "check that the order has not given one back already")
+
+	var id string
+	until(t, "the order's case", func() bool {
+		id = regexp.MustCompile(`OVERPAID/[^"]+`).FindString(run("case list --json"))
+		return id != ""
+	})
+	contains(t, run("case get "+id), "accepts the difference")
+}

@@ -131,7 +131,8 @@ func (f *caseFinder) checkConsistency(all []Payment) {
 	}
 
 	if first := earlierDuplicate(all, f.Payment); first != nil {
-		const format = "payment %s has paid the same part of the order"
+		// A payment does not learn of a reversal that was reported only to its order.
+		const format = "payment %s has paid the same part of the order; before you refund either, check that the order has not given one back already"
 		f.addUnlessAccepted(casefile.PartPaidTwice, f.Unrefunded(), format, excerpt(first.ID))
 	}
 }

@@ -127,6 +127,9 @@ func (s *caseGet) Run(c *cli.Context) error {
 		if k := res.GetCase(); k.GetCloseTime() == nil && k.GetSettleCommand() == "" {
 			c.Hintf("if no action is required: coffer case close %s --seen %s --reason …\n", paste.ShellQuote(s.Case), k.GetDigest())
 		}
+		if isOpenDifference(res.GetCase()) {
+			c.Printf("\"coffer fact resolve\" moves no money: it accepts the difference, and the order may then be shipped\n")
+		}
 		if len(res.GetReservations()) > 0 {
 			c.Printf("\n")
 			display.ReservationTable(c, res.GetReservations())
@@ -192,6 +195,12 @@ func (r *caseRepair) Run(c *cli.Context) error {
 		}
 		return display.Outcome(ctx, c, s, results[0].GetOutcome())
 	})
+}
+
+// isOpenDifference reports whether k keeps an underpaid or overpaid order from being shipped.
+func isOpenDifference(k *cofferv1.Case) bool {
+	isDifference := k.GetKind() == "UNDERPAID" || k.GetKind() == "OVERPAID"
+	return isDifference && k.GetCloseTime() == nil
 }
 
 // preferringRepair returns the case with its repair, if it has one, as the command that settles it. Resolving a fact would
