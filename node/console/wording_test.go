@@ -191,7 +191,8 @@ func TestWalletsAreNotCalledBudgets(t *testing.T) {
 
 	p := b.open("order?id=o-1")
 	p.has(t, "returned to the wallet", "to the gift card", `<td class="optional dim">card`)
-	p.lacks(t, "the budget")
+	p.has(t, "of gift card card", "of wallet credit")
+	p.lacks(t, "the budget", "of budget")
 
 	b.fill(b.open("freeze-wallet?id=credit"), "reason", "fraud")
 	_, err := hold("o-2", 1, credit)

@@ -264,9 +264,9 @@ func describeBenefit(a *ledger.Attempt, rc *ledger.Receipt) string {
 		if o.State == ledger.StateCancelled {
 			return fmt.Sprintf("cancelled%s before any reserve arrived; a later reserve of this attempt is rejected", IDSuffix(rc))
 		}
-		return fmt.Sprintf("released %s%s back to %s%s", amount, IDSuffix(rc), payerOf(a), committedSuffix(o, cur))
+		return fmt.Sprintf("released %s%s back to the %s%s", amount, IDSuffix(rc), payerOf(a), committedSuffix(o, cur))
 	case ledger.OpExpire:
-		return fmt.Sprintf("expired: %s returned to %s%s", amount, payerOf(a), committedSuffix(o, cur))
+		return fmt.Sprintf("expired: %s returned to the %s%s", amount, payerOf(a), committedSuffix(o, cur))
 	case ledger.OpReclaim:
 		return fmt.Sprintf("reclaimed %s%s from available: the order was paid late", amount, IDSuffix(rc))
 	case ledger.OpReverse:
@@ -277,7 +277,7 @@ func describeBenefit(a *ledger.Attempt, rc *ledger.Receipt) string {
 			return fmt.Sprintf("refunded %s%s to bucket %s, because the budget is closed; %s of %s refunded",
 				amount, IDSuffix(rc), *rc.Sink, formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
 		}
-		return fmt.Sprintf("refunded %s%s to %s; %s of %s refunded",
+		return fmt.Sprintf("refunded %s%s to the %s; %s of %s refunded",
 			amount, IDSuffix(rc), payerOf(a), formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
 	case ledger.OpReinstate:
 		from := "available"
@@ -309,7 +309,7 @@ func describeExtend(a *ledger.Attempt, rc *ledger.Receipt) string {
 func describeReserve(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	if rc.Rejection != "" {
-		return describeRejection(a, rc, "budget")
+		return describeRejection(a, rc, payerOf(a))
 	}
 	amount := formatMoney(o.Amount, cur)
 	switch {
@@ -318,7 +318,8 @@ func describeReserve(a *ledger.Attempt, rc *ledger.Receipt) string {
 	case rc.UpTo():
 		amount += " (up to " + formatMoney(rc.RequestedAmount(), cur) + ")"
 	}
-	return fmt.Sprintf("reserved %s of budget %s for %s, until %s", amount, o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), FormatExpiry(o))
+	return fmt.Sprintf("reserved %s of %s %s for %s, until %s",
+		amount, payerOf(a), o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), FormatExpiry(o))
 }
 
 func describeCommit(a *ledger.Attempt, rc *ledger.Receipt) string {

@@ -54,7 +54,7 @@ func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 	}
 }
 
-// describeRejection returns the text for a recorded rejection. The argument source is the word "budget" or "wallet".
+// describeRejection returns the text for a recorded rejection. The argument source is a word such as "budget" or "wallet".
 func describeRejection(a *ledger.Attempt, rc *ledger.Receipt, source string) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	if rc.Rejection == ledger.InsufficientBudget {
@@ -176,11 +176,11 @@ func describeSplit(a *ledger.Attempt, alloc *Allocation, s *ledger.Split) string
 func payerOf(a *ledger.Attempt) string {
 	switch {
 	case a.Charge == nil:
-		return "the budget"
+		return "budget"
 	case a.RedeemedCode() != "":
-		return "the gift card"
+		return "gift card"
 	default:
-		return "the wallet"
+		return "wallet"
 	}
 }
 
@@ -190,9 +190,9 @@ func describeAdjustment(a *ledger.Attempt, rc *ledger.Receipt) string {
 	text := fmt.Sprintf("after revision %d it holds %s until %s", adj.Revision, formatMoney(o.Held, a.Leg.Currency), FormatExpiry(o))
 	switch {
 	case adj.Discarded:
-		text = fmt.Sprintf("revision %d was rejected; %s returned to %s", adj.Revision, formatMoney(o.Amount, a.Leg.Currency), payerOf(a))
+		text = fmt.Sprintf("revision %d was rejected; %s returned to the %s", adj.Revision, formatMoney(o.Amount, a.Leg.Currency), payerOf(a))
 	case o.State == ledger.StateReleased:
-		text = fmt.Sprintf("revision %d removed it from the cart; %s returned to %s", adj.Revision, formatMoney(o.Amount, a.Leg.Currency), payerOf(a))
+		text = fmt.Sprintf("revision %d removed it from the cart; %s returned to the %s", adj.Revision, formatMoney(o.Amount, a.Leg.Currency), payerOf(a))
 	case o.State != ledger.StateReserved:
 		text = fmt.Sprintf("after revision %d it holds nothing more", adj.Revision)
 	}
