@@ -48,6 +48,12 @@ func (t tallies) match(c *candidate) int {
 	return max(t[c.currency].match(c.amount), t[""].match(c.amount))
 }
 
+// isNear reports whether the amount of c is between half and twice the sum of its currency.
+func (t tallies) isNear(c *candidate) bool {
+	sum := t[c.currency].sum
+	return c.amount >= sum/2 && c.amount/2 <= sum
+}
+
 // totalFinder compares each row with those above it, and a row that may head others with those below it.
 type totalFinder struct {
 	*File
@@ -113,6 +119,7 @@ func (t *totalFinder) visit(r *row) {
 	}
 
 	c.sums = t.all.match(c)
+	c.nearSum = t.all.isNear(c)
 	if c.sums == 0 && (c.short || t.delimitsSections(c)) {
 		c.sums = t.section.match(c)
 	}
@@ -246,6 +253,7 @@ func (t *totalFinder) finish() {
 	if c := t.first; c != nil && c.sums == 0 {
 		t.all.add(c.currency, tally{sum: c.amount, rows: 1}, -1)
 		c.sums = t.all.match(c)
+		c.nearSum = t.all.isNear(c)
 		c.exceeds = c.amount > t.largestLater && t.rows > 2
 
 		// Of two equal rows, the second is the total if either is.

@@ -33,6 +33,8 @@ type candidate struct {
 	formula bool
 	// sums is the number of other rows that add up to the amount, or 0.
 	sums int
+	// nearSum is set if the amount is close enough to the sum of the other rows to be an older one.
+	nearSum bool
 	// atEdge is set for the first and the last row, and exceeds if no other row has as much.
 	atEdge, exceeds bool
 	// labelled is set if the table's reader skips the row for its label alone.
@@ -129,7 +131,10 @@ func (c *candidate) look() look {
 func (c *candidate) arithmetic() arithmetic {
 	// Two cards often have the same balance, so a match with one row needs a label.
 	hasLabel := c.named || c.standsOut() && (c.shape == phrase || c.sparse)
-	mayBeOutdated := c.odd && c.isLabel() && c.atEdge && c.exceeds
+
+	// Some card has the largest amount, and a sorted file has it at an edge, so that alone shows nothing.
+	isLargestLabel := c.odd && c.isLabel() && c.atEdge && c.exceeds
+	mayBeOutdated := isLargestLabel && (c.nearSum || c.sparse)
 
 	switch {
 	case c.formula:
