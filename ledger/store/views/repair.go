@@ -2,6 +2,7 @@ package views
 
 import (
 	"context"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
@@ -14,8 +15,13 @@ import (
 // Repair returns the command that fixes a case of the explained order, with its description; see [casefile.Case.Repair].
 func (ex *Explanation) Repair(c *casefile.Case) (cmd ledger.Command, text string, ok bool) {
 	if !c.Kind.OfFact() {
-		return c.Repair(ex.Reservations)
+		cmd, text, ok = c.Repair(ex.Reservations)
+		if ok && ex.repeatsFact(c, &cmd) {
+			return ledger.Command{}, "", false
+		}
+		return cmd, text, ok
 	}
+
 	ex.payments.Reservations = ex.Reservations
 	for i := range ex.payments.Facts {
 		f := &ex.payments.Facts[i]
@@ -32,7 +38,34 @@ func (ex *Explanation) Repair(c *casefile.Case) (cmd ledger.Command, text string
 	return cmd, "", false
 }
 
-// readPurchases reads what [Explanation.Repair] needs for the cases of facts.
+// causingFacts maps a kind of case to the kind of fact that causes it by not being applied yet.
+var causingFacts = map[casefile.Kind]fact.Kind{
+	casefile.PaidNotCommitted:  fact.PaymentSucceeded,
+	casefile.RefundNotReversed: fact.RefundSucceeded,
+}
+
+// repeatsFact reports whether a fact may still move the amount that the repair of c moves. The two commands have
+// different IDs, so both would take effect. A fact without an amount moves only what is left.
+func (ex *Explanation) repeatsFact(c *casefile.Case, repair *ledger.Command) bool {
+	kind, causedByFact := causingFacts[c.Kind]
+	if !causedByFact || repair.Op == ledger.OpRelease {
+		return false
+	}
+
+	statesAmount := func(l fact.Line) bool { return l.Benefit == repair.Key.Benefit && l.Amount > 0 }
+	return slices.ContainsFunc(ex.payments.Facts, func(f fact.Row) bool {
+		mayApply := f.State == fact.Pending || f.State == fact.Exception && fact.Transient(f.Code)
+		return f.Kind == kind && mayApply && slices.ContainsFunc(f.Lines, statesAmount)
+	})
+}
+
+// needsFacts reports whether the repair of a case depends on its order's facts.
+func needsFacts(c casefile.Case) bool {
+	_, causedByFact := causingFacts[c.Kind]
+	return c.State == casefile.Open && (c.Kind.OfFact() || causedByFact)
+}
+
+// readPurchases reads what [Explanation.Repair] needs for those cases.
 func (s *Views) readPurchases(ctx context.Context, ex *Explanation, tenant string) error {
 	return s.db.Read(ctx, func(r kv.Reader) (err error) {
 		awaitHistory := history.Read(s.keys, r, tenant, ex.Order)

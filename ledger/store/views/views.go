@@ -78,7 +78,7 @@ type Explanation struct {
 	// OpenCases holds the IDs of the order's open cases, other than requests for approval.
 	OpenCases []string
 
-	// payments holds the facts and the history of an order that has the open case of a fact.
+	// payments holds the facts and the history of the order, if the repair of an open case depends on them.
 	payments fact.View
 }
 
