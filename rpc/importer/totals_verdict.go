@@ -113,14 +113,21 @@ func (c *candidate) look() look {
 	// A customer's name is a phrase too, so a phrase needs a place where a name is not expected.
 	isOutOfPlace := c.isCode && c.amongSerials || c.atEdge && c.sparse
 
+	// A word for a total counts for more with each way in which its row differs from the others.
+	differs := c.odd || c.sparse
+	differsClearly := isOddPhrase || c.odd && c.sparse
+
+	isBareLabelAmongCodes := isOddLabel && c.isCode && c.sparse
+	isBareWord := c.sparse && (c.isLabel() || c.named)
+
 	switch {
-	case saysTotal && isOddPhrase, saysTotal && c.odd && c.sparse:
+	case saysTotal && differsClearly:
 		return totalLabel
-	case saysTotal && (c.odd || c.sparse), isOddLabel && c.isCode && c.sparse:
+	case saysTotal && differs, isBareLabelAmongCodes:
 		return strongLabel
 	case isOddPhrase && isOutOfPlace, c.isInSummary():
 		return weakLabel
-	case c.odd, saysTotal, c.sparse && (c.isLabel() || c.named), periodLabel.MatchString(c.id):
+	case c.odd, saysTotal, isBareWord, periodLabel.MatchString(c.id):
 		return unusualRow
 	case c.atEdge, c.named, c.short:
 		return exposedRow
