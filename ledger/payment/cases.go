@@ -131,7 +131,7 @@ func (f *caseFinder) checkConsistency(all []Payment) {
 	}
 
 	if first := earlierDuplicate(all, f.Payment); first != nil {
-		// A payment does not learn of a reversal that was reported only to its order.
+		// A payment learns of a reversal that was reported only to its order with the next reconciliation.
 		const format = "payment %s has paid the same part of the order; before you refund either, check that the order has not given one back already"
 		f.addUnlessAccepted(casefile.PartPaidTwice, f.Unrefunded(), format, excerpt(first.ID))
 	}
@@ -154,26 +154,4 @@ func (p *Payment) accept(v *View) {
 			p.Accepted = append(p.Accepted, Accepted{c.Kind, c.Amount})
 		}
 	}
-}
-
-// earlierDuplicate returns an earlier payment that p duplicates, or nil. Two payments are duplicates if they pay the
-// same part of the order, or if they disagree on the number of parts. Fully refunded payments are ignored.
-func earlierDuplicate(all []Payment, p *Payment) *Payment {
-	if p.Unrefunded() == 0 {
-		return nil
-	}
-
-	for i := range all {
-		o := &all[i]
-		if o.ID == p.ID || o.Round != p.Round {
-			continue
-		}
-
-		overlaps := o.Part == p.Part || o.Parts != p.Parts
-		earlier := cmp.Or(o.Settled.Compare(p.Settled), cmp.Compare(o.ID, p.ID)) < 0
-		if overlaps && earlier && o.Unrefunded() > 0 {
-			return o
-		}
-	}
-	return nil
 }

@@ -89,3 +89,14 @@ func (h *History) IsSpare(payment string) bool {
 	}
 	return !p.Pays() || len(h.duplicates(p, p.purchase())) > 0
 }
+
+// GaveBack reports whether a refund or reversal has named a payment, and nothing of that payment stands. h may be nil.
+func (h *History) GaveBack(payment string) bool {
+	named := func(r *Refund) bool { return r.Request.Payment == payment }
+	if h.findRefund(named) == nil {
+		return false
+	}
+
+	p := h.Payment(payment)
+	return p != nil && h.BalanceOf(p).Returned
+}

@@ -110,7 +110,9 @@ func (h *History) ExplainsRefunds() bool {
 	}
 
 	namesBenefits := slices.ContainsFunc(h.Returns, func(r Return) bool { return r.Kind == OfGoods })
-	return !namesBenefits && (h.findRefund((*Refund).statesMoney) != nil || h.HasTotal() && len(h.Returns) > 0)
+	toldToOrder := h.findRefund((*Refund).statesMoney) != nil
+	toldToPayment := h.HasTotal() && len(h.Returns) > 0
+	return !namesBenefits && (toldToOrder || toldToPayment)
 }
 
 // statesMoney reports whether r says what a payment has given back.

@@ -111,7 +111,7 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 			results[i].Differences, results[i].Moving = v.found, v.unsettled
 			results[i].HasExceptions = slices.ContainsFunc(o.Facts, func(f fact.Row) bool { return f.State == fact.Exception })
 			closing, reopening := o.lateCommits()
-			casesChanged[i] = v.needsWrite(o.open) || len(closing)+len(reopening) > 0
+			casesChanged[i] = v.needsWrite(o.open) || len(closing)+len(reopening) > 0 || len(o.settledDuplicates()) > 0
 		}
 		return nil
 	})
@@ -186,6 +186,9 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened 
 			}
 		}
 		if err := r.changeLateCommits(tx, now, stored); err != nil {
+			return err
+		}
+		if err := r.closeDuplicates(tx, now, stored); err != nil {
 			return err
 		}
 		return r.cases.Change(tx, now, nil, v.cases, "")
