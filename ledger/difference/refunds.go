@@ -2,6 +2,7 @@ package difference
 
 import (
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
@@ -19,6 +20,7 @@ func (f *finder) checkRefunds(b *benefit) {
 	spent := b.spent()
 	refunded, source := f.refunded(b)
 	unreturned := f.unreturned(b)
+	reversed := b.Leg.Reversed - f.correctedExcess(b)
 
 	// A full refund is reported in two rounds. The first case covers the amounts that the refunds list for this
 	// benefit. Once that case is repaired, a second case covers whatever is still spent. An archived benefit cannot be
@@ -26,9 +28,9 @@ func (f *finder) checkRefunds(b *benefit) {
 	singleCase := extent == allRefunded && b.archived
 
 	switch {
-	case refunded > b.Leg.Reversed && spent > 0 && !singleCase:
+	case refunded > reversed && spent > 0 && !singleCase:
 		const format = "%s refunded %s of it to the customer, and %s"
-		f.add(casefile.RefundNotReversed, b, min(refunded-b.Leg.Reversed, spent), format, source, b.money(refunded), b.describe())
+		f.add(casefile.RefundNotReversed, b, min(refunded-reversed, spent), format, source, b.money(refunded), b.describe())
 
 	case extent == allRefunded && spent > 0:
 		const format = "the order was fully refunded to the customer, and %s"
@@ -38,10 +40,37 @@ func (f *finder) checkRefunds(b *benefit) {
 		const format = "the payment for %s of it was fully refunded to the customer, and %s"
 		f.add(casefile.RefundNotReversed, b, unreturned, format, b.money(unreturned), b.describe())
 
-	case extent == noneRefunded && refunded == 0 && b.Leg.Reversed > 0:
+	case extent == noneRefunded && refunded == 0 && reversed > 0:
 		const format = "%s was returned to budget %s, but the customer was not refunded"
-		f.add(casefile.ReversedNotRefunded, b, b.Leg.Reversed, format, b.money(b.Leg.Reversed), b.Leg.Bucket.Budget)
+		f.add(casefile.ReversedNotRefunded, b, reversed, format, b.money(reversed), b.Leg.Bucket.Budget)
 	}
+}
+
+// correctedExcess returns what repairs have returned of b because the order file has less of it. The customer has never
+// had that part, so it is not expected to be refunded.
+func (f *finder) correctedExcess(b *benefit) int64 {
+	i := slices.IndexFunc(f.claims, func(s claim) bool { return s.fromFile && s.Kind == fact.PaymentSucceeded })
+
+	// Without the file, the time tells: a repair from before a success may have rested on payments that had failed.
+	if i < 0 {
+		return b.returnedAsUnpaid(f.lastSuccess())
+	}
+
+	claimed, listed := f.claims[i].appliesTo(b)
+	if listed && claimed == 0 { // the file states no amount
+		return 0
+	}
+	return min(b.returnedAsUnpaid(time.Time{}), max(0, b.Leg.Committed-claimed))
+}
+
+// lastSuccess returns when the order's last registered payment succeeded, or the zero time if none has.
+func (f *finder) lastSuccess() (at time.Time) {
+	for i := range f.Payments {
+		if p := &f.Payments[i]; p.State == payment.Succeeded {
+			at = ledger.Later(at, p.Settled)
+		}
+	}
+	return at
 }
 
 // unreturned returns how much of b is still spent for one of an edited order's payments that has gone back in full.

@@ -98,6 +98,9 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 		return 0, ""
 	}
 
+	// A repair is a refund, which does not lower the committed amount. The same excess must not be returned again.
+	committed := b.Leg.Committed - b.returnedAsUnpaid(time.Time{})
+
 	// Any success outweighs the failures and cancellations. The order file is the last claim, and takes precedence.
 	for i := range slices.Backward(f.claims) {
 		s := &f.claims[i]
@@ -108,8 +111,8 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 		switch claimed, applies := s.appliesTo(b); {
 		case s.fromFile && !applies && b.current:
 			return spent, s.source + " does not list it"
-		case s.fromFile && claimed > 0 && b.Leg.Committed > claimed:
-			return min(spent, b.Leg.Committed-claimed), s.source + " has " + b.money(claimed) + " of it"
+		case s.fromFile && claimed > 0 && committed > claimed:
+			return min(spent, committed-claimed), s.source + " has " + b.money(claimed) + " of it"
 		case applies:
 			return 0, ""
 		}

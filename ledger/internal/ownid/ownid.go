@@ -4,7 +4,10 @@
 // exact form counts: a caller's "case:123" or "revision fee" is an ordinary ID. The manual lists these forms.
 package ownid
 
-import "regexp"
+import (
+	"regexp"
+	"strings"
+)
 
 var (
 	fact     = regexp.MustCompile(`^fact:([^/]+/.|[0-9a-f]{64}$)`)
@@ -20,3 +23,6 @@ func OfRevision(id string) bool { return revision.MatchString(id) }
 
 // OfRepair reports whether id is that of the repair of a case.
 func OfRepair(id string) bool { return repair.MatchString(id) }
+
+// OfRepairOf reports whether id is that of the repair of a case of the named kind.
+func OfRepairOf(kind, id string) bool { return OfRepair(id) && strings.HasPrefix(id, "case:"+kind+"/") }
