@@ -99,12 +99,8 @@ func (s *seeder) reports(id string, r payment.Report) {
 
 // refunds schedules a payment refund that includes part of a benefit.
 func (s *seeder) refunds(at int, order, id string, amount int64) {
-	s.returns(at, id, payment.Return{ID: "r-" + order, Amount: 100, Lines: []fact.Line{{Benefit: "a", Amount: amount}}})
-}
-
-// returns schedules a successful refund of a payment.
-func (s *seeder) returns(at int, id string, r payment.Return) {
 	s.steps[at].do = append(s.steps[at].do, func() {
+		r := payment.Return{ID: "r-" + order, Amount: 100, Lines: []fact.Line{{Benefit: "a", Amount: amount}}}
 		if _, err := s.store.Jobs.RefundPayment(context.Background(), jobs.PaymentKey{Tenant: "default", ID: id}, r); err != nil {
 			s.Fatal(storetest.Causes(err))
 		}
@@ -191,11 +187,15 @@ var faultyOrders = map[casefile.Kind]func(s *seeder, o string, amount int64) (be
 		return "a", amount
 	},
 	casefile.RefundNotReversed: func(s *seeder, o string, amount int64) (string, int64) {
-		s.command(0, ledger.OpReserve, o, "a", "", amount)
+		const booked, kept = 3, 7
+		s.command(0, ledger.OpReserve, o, "a", "", booked+amount+kept)
 		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
 		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
-		s.returns(3, "p-"+o, payment.Return{ID: "r-" + o, Amount: 10_000}) // it names no benefit, so no fact will return one
-		s.ends(0, amount, amount)
+
+		// The shop has booked too little under the refund's ID, so its fact will never return the rest.
+		s.refunds(3, o, "p-"+o, booked+amount)
+		s.command(4, ledger.OpReverse, o, "a", "r-"+o, booked)
+		s.ends(0, booked+amount+kept, booked+amount)
 		return "a", amount
 	},
 	casefile.ReversedNotRefunded: func(s *seeder, o string, amount int64) (string, int64) {

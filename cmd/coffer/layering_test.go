@@ -50,7 +50,7 @@ ledger/casefile: ledger ledger/money
 ledger/coupon: ledger
 ledger/difference: ledger/internal/ownid ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/payment
 ledger/event: ledger
-ledger/fact: ledger ledger/casefile ledger/internal/revision ledger/money ledger/work
+ledger/fact: ledger ledger/casefile ledger/internal/ownid ledger/internal/revision ledger/money ledger/work
 ledger/internal/revision: ledger/internal/ownid ledger ledger/money
 ledger/invariant:
 ledger/kv:

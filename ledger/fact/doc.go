@@ -1,5 +1,5 @@
 // Package fact turns events that other systems report about an order into ledger commands. It is pure, and imports
-// ledger, ledger/casefile, ledger/money, ledger/work and ledger/internal/revision.
+// ledger, ledger/casefile, ledger/money, ledger/work, ledger/internal/ownid and ledger/internal/revision.
 //
 // A fact is identified by (tenant, source, event ID). Facts arrive at least once, possibly late and in any order.
 // Each is stored before it is processed and is never dropped:
@@ -54,6 +54,7 @@
 //	a failure of a payment that was committed             exception
 //	a payment after the order's cancellation was applied  reclaim*, waits for its refund
 //	a payment of 40 after a commit without a payment ID   -, but a further payment is an exception
+//	a payment of 15 after a case's repair has spent 15    -, but a larger payment is an exception
 //
 // A zero-cost benefit never receives a refund, so a cancellation reverses it directly instead of waiting.
 //

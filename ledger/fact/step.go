@@ -47,6 +47,8 @@ func (p *planner) act(s *subject, r *rule) step {
 	switch {
 	case s.attempt == nil:
 		return r.on[ledger.StateNone](s)
+	case s.repaired > 0:
+		return matchRepair(s)
 	case p.paidWithoutEdit(s):
 		const format = "%s: %s was already committed, and this payment does not cover the later edit"
 		return step{reason: fmt.Sprintf(format, s.name(), s.money(s.attempt.Leg.Committed))}

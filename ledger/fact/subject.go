@@ -28,6 +28,8 @@ type subject struct {
 	coveredBy string
 	// unattributed is the amount committed without a payment ID, less the part already matched to other payments.
 	unattributed int64
+	// repaired is the part of unattributed that repairs have spent.
+	repaired int64
 }
 
 // subject gathers what the order's other records say about one line of f.
@@ -66,7 +68,7 @@ func (p *planner) subject(f *Row, l Line) *subject {
 	}
 
 	if f.Kind == PaymentSucceeded && l.Amount > 0 {
-		s.unattributed = p.unattributed(s)
+		s.unattributed, s.repaired = p.unattributed(s)
 	}
 	return s
 }
@@ -90,49 +92,6 @@ func (p *planner) registeredRefundApplied(refundID string) bool {
 		registeredRefund := r.Kind == RefundSucceeded && r.Source == SourcePayment
 		return registeredRefund && r.Ref == refundID && r.State == Applied
 	})
-}
-
-// unattributed returns how much of the attempt's committed amount no payment accounts for yet. An applied payment that
-// has no commit of its own was matched to the spending without a payment ID, and so has used up its part of that.
-func (p *planner) unattributed(s *subject) int64 {
-	left := p.spentWithoutPayment(s.attempt)
-
-	seen := map[string]bool{s.id(ledger.OpCommit): true}
-	for i := 0; i < len(p.facts) && left > 0; i++ {
-		f := &p.facts[i]
-		if f.Kind != PaymentSucceeded || f.State != Applied {
-			continue
-		}
-
-		other := subject{fact: f, attempt: s.attempt}
-		id := other.id(ledger.OpCommit)
-		if other.hasCommit() || seen[id] {
-			continue
-		}
-		seen[id] = true
-
-		for _, l := range f.Lines {
-			if l.key() == s.line.key() {
-				left -= l.Amount
-			}
-		}
-	}
-	return left
-}
-
-// spentWithoutPayment returns the sum of the commits, reclaims and increases of a that name no payment.
-func (p *planner) spentWithoutPayment(a *ledger.Attempt) (sum int64) {
-	for i := range a.Receipts {
-		rc := &a.Receipts[i]
-		spends := rc.Op == ledger.OpCommit || rc.Op == ledger.OpReclaim
-		anonymous := spends && rc.ID == "" && !rc.Void
-		unmatchedIncrease := rc.Increases() && !slices.ContainsFunc(p.facts, func(f Row) bool { return f.Ref == rc.ID })
-
-		if anonymous || unmatchedIncrease {
-			sum += rc.Outcome.Amount
-		}
-	}
-	return sum
 }
 
 // name describes the line's benefit and attempt for messages.

@@ -41,7 +41,8 @@
 //   - release: A release ends what is unpaid, and is rejected if all is paid. (beginRelease)
 //   - check-code: CheckCode answers as the next revision would. (Trial)
 //   - refund: A refund fits as a whole. A provider's report waits until it does. (divide, hearRefund)
-//   - repair-beside-a-fact: A case has no repair while a fact may still move the same money. The store sees to that.
+//   - repair-beside-a-fact: A case's repair and a fact never both move the same money. The store and package fact see to that.
+//   - repair-once: A repair that returns an excess is needed once, and is no refund to the customer. (package difference)
 //   - refunded-line: A refunded line takes no part in later scaling. (withoutRefunds)
 //   - line-shares: The shares of benefits with one total never exceed a line. (divideTogether)
 //   - undo-beside-edit: An undo adds its amount and its lines to an unpaid edit. (draft.record)

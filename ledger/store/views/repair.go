@@ -38,31 +38,54 @@ func (ex *Explanation) Repair(c *casefile.Case) (cmd ledger.Command, text string
 	return cmd, "", false
 }
 
-// causingFacts maps a kind of case to the kind of fact that causes it by not being applied yet.
-var causingFacts = map[casefile.Kind]fact.Kind{
-	casefile.PaidNotCommitted:  fact.PaymentSucceeded,
-	casefile.RefundNotReversed: fact.RefundSucceeded,
-}
-
 // repeatsFact reports whether a fact may still move the amount that the repair of c moves. The two commands have
 // different IDs, so both would take effect. A fact without an amount moves only what is left.
 func (ex *Explanation) repeatsFact(c *casefile.Case, repair *ledger.Command) bool {
-	kind, causedByFact := causingFacts[c.Kind]
-	if !causedByFact || repair.Op == ledger.OpRelease {
+	if repair.Op == ledger.OpRelease {
 		return false
 	}
 
 	statesAmount := func(l fact.Line) bool { return l.Benefit == repair.Key.Benefit && l.Amount > 0 }
 	return slices.ContainsFunc(ex.payments.Facts, func(f fact.Row) bool {
-		mayApply := f.State == fact.Pending || f.State == fact.Exception && fact.Transient(f.Code)
-		return f.Kind == kind && mayApply && slices.ContainsFunc(f.Lines, statesAmount)
+		switch {
+		case !slices.ContainsFunc(f.Lines, statesAmount):
+			return false
+		case f.Kind == fact.PaymentSucceeded:
+			return c.Kind == casefile.PaidNotCommitted && isBeingTried(&f)
+		case f.Kind == fact.RefundSucceeded:
+			return c.Kind == casefile.RefundNotReversed && ex.awaitsRefund(&f, repair.Key)
+		default:
+			return false
+		}
+	})
+}
+
+// isBeingTried reports whether the command of a payment's fact may be on its way, or wait for approval. If it is sent
+// only after the repair, the fact counts that repair as its own commit.
+func isBeingTried(f *fact.Row) bool {
+	return f.State == fact.Pending || f.State == fact.Exception && fact.Transient(f.Code)
+}
+
+// awaitsRefund reports whether the refund that f reports has yet to reach a benefit. No repair can stand in for it,
+// because a later cancellation finds the refund by its ID.
+func (ex *Explanation) awaitsRefund(f *fact.Row, key ledger.OrderKey) bool {
+	stored := ex.payments.History.Refund(f.Ref)
+	passedToOrder := stored != nil && !stored.Cancelled()
+	if !f.State.Open() && !passedToOrder {
+		return false
+	}
+
+	appliedOrVoid := func(r ledger.Receipt) bool { return r.Op == ledger.OpReverse && r.ID == f.Ref && r.Rejection == "" }
+	reached := func(a ledger.Attempt) bool { return slices.ContainsFunc(a.Receipts, appliedOrVoid) }
+	return !slices.ContainsFunc(ex.Reservations, func(r ledger.Reservation) bool {
+		return r.Key == key && slices.ContainsFunc(r.Attempts, reached)
 	})
 }
 
 // needsFacts reports whether the repair of a case depends on its order's facts.
 func needsFacts(c casefile.Case) bool {
-	_, causedByFact := causingFacts[c.Kind]
-	return c.State == casefile.Open && (c.Kind.OfFact() || causedByFact)
+	factMayRepeat := c.Kind == casefile.PaidNotCommitted || c.Kind == casefile.RefundNotReversed
+	return c.State == casefile.Open && (c.Kind.OfFact() || factMayRepeat)
 }
 
 // readPurchases reads what [Explanation.Repair] needs for those cases.

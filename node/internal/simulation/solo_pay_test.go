@@ -1,10 +1,6 @@
 package simulation
 
 import (
-	"time"
-
-	"google.golang.org/protobuf/types/known/durationpb"
-
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -82,28 +78,4 @@ func payByInstalmentFacts(s *solo) {
 	s.tellFact(cofferv1.FactKind_FACT_KIND_REFUND_CANCELLED, "overtaken")
 	s.tellFact(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, "overtaken", part(100))
 	s.received[budget] = 500
-}
-
-// mendFromOrderFile forgets to commit a paid order and to refund a cancelled one. The shop's order file reveals both.
-func mendFromOrderFile(s *solo) {
-	budget, cancelled := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.another("cancelled")
-	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 400))
-	s.received[budget] = 400
-	must(s.agent, (*api).Reserve, cancelled.reserveRequest(budget, 250))
-	must(s.agent, (*api).Commit, cancelled.commitRequest("", 0))
-	file := &cofferv1.ReconcileRequest{Grace: durationpb.New(time.Second), Orders: []*cofferv1.OrderLine{
-		{
-			OrderId: s.id, State: cofferv1.OrderState_ORDER_STATE_PAID, Currency: currency,
-			Benefits: []*cofferv1.OrderBenefit{{BenefitKey: s.benefit, AmountMinor: 400}},
-		},
-		{OrderId: cancelled.id, State: cofferv1.OrderState_ORDER_STATE_CANCELLED, Currency: currency},
-	}}
-	s.until("the ledger to agree with the order file", func() bool {
-		res := must(s.operator, (*api).Reconcile, file)
-		for _, d := range res.GetDifferences() {
-			s.operator.repair(&cofferv1.Case{CaseId: d.GetCaseId(), OrderId: s.topic})
-		}
-		return res.GetMoving() == 0 && len(res.GetDifferences()) == 0
-	})
-	s.expectFunds(budget, 600, 0)
 }

@@ -220,6 +220,9 @@ func manualAdvice(k *cofferv1.Case) string {
 		return "it is closed"
 	case settle != "":
 		return settle + " resolves its cause"
+	case k.GetKind() == "PAID_NOT_COMMITTED", k.GetKind() == "REFUND_NOT_REVERSED":
+		return "if a payment or refund of its order still waits (coffer fact list, coffer approval list), let it apply, which closes the case; " +
+			"otherwise investigate it, then close it with a reason (coffer case close)"
 	}
 	return "investigate it, then close it with a reason (coffer case close)"
 }

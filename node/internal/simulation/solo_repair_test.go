@@ -1,0 +1,122 @@
+package simulation
+
+import (
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// mendFromOrderFile forgets to commit a paid order and to refund a cancelled one. The shop's order file reveals both.
+func mendFromOrderFile(s *solo) {
+	budget, cancelled := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.another("cancelled")
+	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 400))
+	s.received[budget] = 400
+	must(s.agent, (*api).Reserve, cancelled.reserveRequest(budget, 250))
+	must(s.agent, (*api).Commit, cancelled.commitRequest("", 0))
+
+	s.repairUntilAgreed(
+		s.paidLine(400),
+		&cofferv1.OrderLine{OrderId: cancelled.id, State: cofferv1.OrderState_ORDER_STATE_CANCELLED, Currency: currency},
+	)
+	s.expectFunds(budget, 600, 0)
+}
+
+// mendParts has two orders that used less than they held. One has committed all of it. The payment of the other is
+// reported only after an order file has repaired both.
+func mendParts(s *solo) {
+	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{
+		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM},
+	})
+	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 500))
+	s.received[budget] = 200
+
+	excessive := s.another("excessive")
+	must(s.agent, (*api).Reserve, excessive.reserveRequest(budget, 250))
+	must(s.agent, (*api).Commit, excessive.commitRequest("", 0))
+	excessive.received[budget] = 150
+
+	s.repairUntilAgreed(s.paidLine(200), excessive.paidLine(150))
+	s.expectFunds(budget, 650, 0)
+
+	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "late", &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: 200})
+	s.expectFunds(budget, 650, 0)
+}
+
+// paidLine returns the line of an order file that says how much of its benefit the order has used.
+func (s *solo) paidLine(amount int64) *cofferv1.OrderLine {
+	return &cofferv1.OrderLine{
+		OrderId: s.id, State: cofferv1.OrderState_ORDER_STATE_PAID, Currency: currency,
+		Benefits: []*cofferv1.OrderBenefit{{BenefitKey: s.benefit, AmountMinor: amount}},
+	}
+}
+
+// repairUntilAgreed sends every repair that an order file leads to.
+func (s *solo) repairUntilAgreed(lines ...*cofferv1.OrderLine) {
+	file := &cofferv1.ReconcileRequest{Grace: durationpb.New(time.Second), Orders: lines}
+	s.until("the ledger to agree with the order file", func() bool {
+		res := must(s.operator, (*api).Reconcile, file)
+		for _, d := range res.GetDifferences() {
+			s.operator.repair(&cofferv1.Case{CaseId: d.GetCaseId(), OrderId: s.topic})
+		}
+		return res.GetMoving() == 0 && len(res.GetDifferences()) == 0
+	})
+}
+
+// reclaimByHand pays a cancelled order, and reclaims its benefit under an ID of its own. That is no second payment, so
+// the chargeback of the real one returns the benefit.
+func reclaimByHand(s *solo) {
+	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{
+		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_REJECT},
+	})
+	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, benefit(s.benefit, budget, 100)))
+	sendOnce(s.agent, (*api).ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: s.id, Revision: 1})
+	s.payRevision(1)
+
+	// The operator may have repaired the payment's case first.
+	reclaim := &cofferv1.ReclaimRequest{OrderId: s.id, BenefitKey: s.benefit, OperationId: "by hand"}
+	s.until("the reclaim", func() bool {
+		_, refused := sendOnce(s.agent, (*api).Reclaim, reclaim, ledger.ApprovalRequired, ledger.IllegalState)
+		return refused != ledger.ApprovalRequired
+	})
+	s.awaitFunds(budget, 900, 0)
+
+	s.returnPayment("back", 1, true)
+	s.awaitFunds(budget, 1000, 0)
+}
+
+// returnRegisteredPayments registers two payments for one cart, and tells only the order that they go back: first the
+// duplicate, and then the other with all goods. No case may stay open, or suggest spending the benefit again.
+func returnRegisteredPayments(s *solo) {
+	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{})
+	cart := s.cartRequest(1, longHold, benefit(s.benefit, budget, 100))
+	cart.TotalMinor = new(int64(1000))
+	must(s.agent, (*api).HoldOrder, cart)
+
+	payments := []string{s.id + "-first", s.id + "-second"}
+	superseded := ""
+	for _, id := range payments {
+		must(s.agent, (*api).StartPayment, &cofferv1.StartPaymentRequest{
+			PaymentId: id, OrderId: s.id, Revision: 1, AmountMinor: 900, Currency: currency, Channel: "bank", Supersedes: superseded,
+		})
+		superseded = id
+	}
+	for _, id := range payments {
+		must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: id, Result: succeeded})
+	}
+	s.awaitCriticalCases(2)
+
+	duplicate := s.rng.IntN(2)
+	must(s.agent, (*api).ReversePayment, &cofferv1.ReversePaymentRequest{
+		OrderId: s.id, ReversalId: "duplicate", PaymentId: payments[duplicate], Wallets: returnWallets,
+	})
+	s.awaitCriticalCases(0)
+	s.expectFunds(budget, 900, 0)
+
+	must(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{
+		OrderId: s.id, RefundId: "goods", PaymentId: payments[1-duplicate], Everything: true,
+	})
+	s.awaitFunds(budget, 1000, 0)
+}
