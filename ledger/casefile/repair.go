@@ -52,7 +52,7 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 		cmd, text, ok = build(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
 		return cmd, text, ok || a.ZeroCost() && a.Reclaimable()
 	case ReversedNotRefunded:
-		if r := lastRefund(a); r != nil {
+		if r := refundToUndo(a, c.Amount); r != nil {
 			cmd, text, ok = build(ledger.OpReinstate, r.Outcome.Amount, "undo the refund of")
 			cmd.ID, cmd.Amount = r.ID, 0 // a reinstatement takes the refund's ID and no amount
 			return cmd, text, ok
@@ -152,17 +152,21 @@ func namesOwnCase(c *ledger.Command, kind Kind) bool {
 	return c.Correlation == ledger.Truncate(own.ID(), ledger.MaxIDBytes)
 }
 
-// lastRefund returns the latest refund that was not reinstated, or nil.
-func lastRefund(a *ledger.Attempt) *ledger.Receipt {
+// refundToUndo returns the latest standing refund of the given amount, or else the latest of less, or nil. A case need not
+// concern all of an attempt's refunds, and the others must stay.
+func refundToUndo(a *ledger.Attempt, amount int64) (smaller *ledger.Receipt) {
 	undone := map[string]bool{}
 	for i := range slices.Backward(a.Receipts) {
 		switch r := &a.Receipts[i]; {
 		case r.Void || r.Rejection != "":
 		case r.Op == ledger.OpReinstate:
 			undone[r.ID] = true
-		case r.Op == ledger.OpReverse && !undone[r.ID]:
+		case r.Op != ledger.OpReverse || undone[r.ID]:
+		case r.Outcome.Amount == amount:
 			return r
+		case r.Outcome.Amount < amount && smaller == nil:
+			smaller = r
 		}
 	}
-	return nil
+	return smaller
 }

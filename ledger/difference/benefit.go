@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/casefile"
-	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
@@ -29,21 +27,6 @@ type benefit struct {
 // spent returns the committed amount less refunds.
 func (b *benefit) spent() int64        { return b.Leg.Committed - b.Leg.Reversed }
 func (b *benefit) heldAndSpent() int64 { return b.Leg.Held + b.spent() }
-
-// returnedAsUnpaid returns what the repairs of the benefit's COMMITTED_NOT_PAID case have returned after the given time, and
-// have not undone.
-func (b *benefit) returnedAsUnpaid(since time.Time) (sum int64) {
-	for i := range b.Receipts {
-		r := &b.Receipts[i]
-		isRepair := r.Op == ledger.OpReverse && tookEffect(r) && ownid.OfRepairOf(casefile.CommittedNotPaid.String(), r.ID)
-		undoes := func(o ledger.Receipt) bool { return o.Op == ledger.OpReinstate && tookEffect(&o) && o.ID == r.ID }
-
-		if isRepair && r.Outcome.At.After(since) && !slices.ContainsFunc(b.Receipts, undoes) {
-			sum += r.Outcome.Amount
-		}
-	}
-	return sum
-}
 
 // holdEnded returns when the hold was released or expired, or the zero time if neither happened. The result released
 // distinguishes a release from an expiry.

@@ -2,7 +2,6 @@ package difference
 
 import (
 	"slices"
-	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
@@ -20,7 +19,8 @@ func (f *finder) checkRefunds(b *benefit) {
 	spent := b.spent()
 	refunded, source := f.refunded(b)
 	unreturned := f.unreturned(b)
-	reversed := b.Leg.Reversed - f.correctedExcess(b)
+	reversed := b.Leg.Reversed - f.returnedExcess(b)
+	wronglyRepaired := f.wronglyRepaired(b)
 
 	// A full refund is reported in two rounds. The first case covers the amounts that the refunds list for this
 	// benefit. Once that case is repaired, a second case covers whatever is still spent. An archived benefit cannot be
@@ -43,34 +43,11 @@ func (f *finder) checkRefunds(b *benefit) {
 	case extent == noneRefunded && refunded == 0 && reversed > 0:
 		const format = "%s was returned to budget %s, but the customer was not refunded"
 		f.add(casefile.ReversedNotRefunded, b, reversed, format, b.money(reversed), b.Leg.Bucket.Budget)
-	}
-}
 
-// correctedExcess returns what repairs have returned of b because the order file has less of it. The customer has never
-// had that part, so it is not expected to be refunded.
-func (f *finder) correctedExcess(b *benefit) int64 {
-	i := slices.IndexFunc(f.claims, func(s claim) bool { return s.fromFile && s.Kind == fact.PaymentSucceeded })
-
-	// Without the file, the time tells: a repair from before a success may have rested on payments that had failed.
-	if i < 0 {
-		return b.returnedAsUnpaid(f.lastSuccess())
+	case extent != allRefunded && wronglyRepaired > 0:
+		const format = "a repair has returned %s to budget %s as unpaid, but the order file has it"
+		f.add(casefile.ReversedNotRefunded, b, wronglyRepaired, format, b.money(wronglyRepaired), b.Leg.Bucket.Budget)
 	}
-
-	claimed, listed := f.claims[i].appliesTo(b)
-	if listed && claimed == 0 { // the file states no amount
-		return 0
-	}
-	return min(b.returnedAsUnpaid(time.Time{}), max(0, b.Leg.Committed-claimed))
-}
-
-// lastSuccess returns when the order's last registered payment succeeded, or the zero time if none has.
-func (f *finder) lastSuccess() (at time.Time) {
-	for i := range f.Payments {
-		if p := &f.Payments[i]; p.State == payment.Succeeded {
-			at = ledger.Later(at, p.Settled)
-		}
-	}
-	return at
 }
 
 // unreturned returns how much of b is still spent for one of an edited order's payments that has gone back in full.
@@ -104,6 +81,15 @@ func (f *finder) refunded(b *benefit) (sum int64, source string) {
 	for i := range f.claims {
 		if s := &f.claims[i]; s.Kind == fact.RefundCancelled && s.concerns(b) {
 			delete(refunds, s.Ref)
+		}
+	}
+
+	// A registered refund that has failed is cancelled, even if only a fact has named its benefits.
+	for i := range f.Payments {
+		for _, r := range f.Payments[i].Refunds {
+			if r.State == payment.Failed || r.State == payment.Closed {
+				delete(refunds, r.ID)
+			}
 		}
 	}
 

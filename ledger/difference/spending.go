@@ -98,8 +98,8 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 		return 0, ""
 	}
 
-	// A repair is a refund, which does not lower the committed amount. The same excess must not be returned again.
-	committed := b.Leg.Committed - b.returnedAsUnpaid(time.Time{})
+	// A refund does not lower the committed amount, but an excess that it has returned must not be returned again.
+	committed := b.Leg.Committed - f.corrections(b)
 
 	// Any success outweighs the failures and cancellations. The order file is the last claim, and takes precedence.
 	for i := range slices.Backward(f.claims) {

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 )
 
 // This file finds what the ledger has already done for a fact; see rule.findEffect.
@@ -112,12 +114,29 @@ func findRefund(s *subject) (step, bool) {
 
 func findReinstatement(s *subject) (step, bool) {
 	if s.voided(s.fact.Ref) {
-		return step{reason: fmt.Sprintf("%s: refund %.40q was voided", s.name(), s.fact.Ref)}, true
+		return s.voidedRefund(), true
 	}
 	if _, reversed := s.receipt(ledger.OpReverse, s.fact.Ref); s.refundApplied && !reversed {
 		return step{reason: fmt.Sprintf("%s: refund %.40q had no amount to reverse", s.name(), s.fact.Ref)}, true
 	}
 	return s.doneStep(ledger.OpReinstate, s.fact.Ref)
+}
+
+// voidedRefund returns the step for the cancellation of a refund that never took effect. A repair may have returned the
+// benefit in its place, and only a person can tell.
+func (s *subject) voidedRefund() step {
+	for i := range s.attempt.Receipts {
+		id := s.attempt.Receipts[i].ID
+		_, reversed := s.receipt(ledger.OpReverse, id)
+		_, reinstated := s.receipt(ledger.OpReinstate, id)
+
+		if reversed && !reinstated && ownid.OfRepairOf(casefile.RefundNotReversed.String(), id) {
+			const format = "%s: refund %.40q is cancelled, but a repair has returned the benefit; " +
+				"if it stood for this refund, reinstate refund %q, and otherwise resolve this fact"
+			return step{permanent: true, reason: fmt.Sprintf(format, s.name(), s.fact.Ref, id)}
+		}
+	}
+	return step{reason: fmt.Sprintf("%s: refund %.40q was voided", s.name(), s.fact.Ref)}
 }
 
 // findDelivery finds the charge's reclaim, or its last settlement once nothing is held.

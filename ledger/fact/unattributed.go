@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 )
 
-// Some spending names no payment: a commit without an ID, and the repair of a PAID_NOT_COMMITTED case. This file matches
-// it to the payments that facts report afterwards, so that they do not spend the same money again.
+// Some spending names no payment: a commit without an ID, and the repair of a case. This file matches it to the
+// payments that facts report afterwards, so that they do not spend the same money again.
 
 // unattributed returns how much of the attempt's committed amount no payment accounts for yet, and how much of that is
 // due to repairs.
@@ -69,12 +69,14 @@ func (p *planner) spentWithoutPayment(a *ledger.Attempt) (sum int64) {
 	return sum
 }
 
-// spentByRepairs returns the sum that the repairs of a's PAID_NOT_COMMITTED case have spent.
+// spentByRepairs returns the sum that the repairs of a's PAID_NOT_COMMITTED and LATE_COMMIT cases have spent.
 func spentByRepairs(a *ledger.Attempt) (sum int64) {
 	for i := range a.Receipts {
 		rc := &a.Receipts[i]
 		accepted := !rc.Void && rc.Rejection == ""
-		if accepted && ownid.OfRepairOf(casefile.PaidNotCommitted.String(), rc.ID) {
+		isRepair := ownid.OfRepairOf(casefile.PaidNotCommitted.String(), rc.ID) || ownid.OfRepairOf(casefile.LateCommit.String(), rc.ID)
+
+		if accepted && isRepair {
 			sum += rc.Outcome.Amount
 		}
 	}

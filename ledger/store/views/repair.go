@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -18,6 +19,9 @@ func (ex *Explanation) Repair(c *casefile.Case) (cmd ledger.Command, text string
 		cmd, text, ok = c.Repair(ex.Reservations)
 		if ok && ex.repeatsFact(c, &cmd) {
 			return ledger.Command{}, "", false
+		}
+		if ok && c.Kind == casefile.LateCommit {
+			return ex.withinPayments(*c, &cmd).Repair(ex.Reservations)
 		}
 		return cmd, text, ok
 	}
@@ -82,10 +86,40 @@ func (ex *Explanation) awaitsRefund(f *fact.Row, key ledger.OrderKey) bool {
 	})
 }
 
+// withinPayments lowers the amount of a LATE_COMMIT case, which is all that has expired, to what the benefit's payments
+// state beyond its commits. It changes nothing unless facts report them, each with its amount.
+func (ex *Explanation) withinPayments(c casefile.Case, repair *ledger.Command) *casefile.Case {
+	payments := map[string]int64{} // by ID, because several facts may report one
+	for _, f := range ex.payments.Facts {
+		i := slices.IndexFunc(f.Lines, func(l fact.Line) bool { return l.Benefit == repair.Key.Benefit })
+		concernsBenefit := i >= 0 || len(f.Lines) == 0
+		if f.Kind != fact.PaymentSucceeded || !concernsBenefit {
+			continue
+		}
+
+		if i < 0 || f.Lines[i].Amount == 0 {
+			return &c
+		}
+		payments[cmp.Or(f.Ref, fact.CommandID(f.ID))] = f.Lines[i].Amount
+	}
+	if len(payments) == 0 {
+		return &c
+	}
+
+	i := slices.IndexFunc(ex.Reservations, func(r ledger.Reservation) bool { return r.Key == repair.Key })
+	owed := -ex.Reservations[i].Attempt(repair.Attempt).Leg.Committed
+	for _, amount := range payments {
+		owed += amount
+	}
+
+	c.Amount = min(c.Amount, max(0, owed))
+	return &c
+}
+
 // needsFacts reports whether the repair of a case depends on its order's facts.
 func needsFacts(c casefile.Case) bool {
-	factMayRepeat := c.Kind == casefile.PaidNotCommitted || c.Kind == casefile.RefundNotReversed
-	return c.State == casefile.Open && (c.Kind.OfFact() || factMayRepeat)
+	mayStemFromFact := c.Kind == casefile.PaidNotCommitted || c.Kind == casefile.RefundNotReversed || c.Kind == casefile.LateCommit
+	return c.State == casefile.Open && (c.Kind.OfFact() || mayStemFromFact)
 }
 
 // readPurchases reads what [Explanation.Repair] needs for those cases.

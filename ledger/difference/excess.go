@@ -1,0 +1,81 @@
+package difference
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
+	"github.com/coffer-ledger/coffer/ledger/payment"
+)
+
+// An excess is what a benefit has committed beyond its amount in the order file. It goes back as a refund, although the
+// customer has never had it. This file tells such refunds from the customer's.
+
+// excess returns the excess of b. ok is false unless an order file says what the paid order has of b.
+func (f *finder) excess(b *benefit) (amount int64, ok bool) {
+	i := slices.IndexFunc(f.claims, func(s claim) bool { return s.fromFile && s.Kind == fact.PaymentSucceeded })
+	if i < 0 {
+		return 0, false
+	}
+
+	claimed, listed := f.claims[i].appliesTo(b)
+	statesNoAmount := listed && claimed == 0
+	return max(0, b.Leg.Committed-claimed), !statesNoAmount
+}
+
+// corrections returns what has gone back of b without a record of the customer's refund: by a repair, or by hand.
+func (f *finder) corrections(b *benefit) int64 {
+	refunded, _ := f.refunded(b)
+	return max(b.returnedAsUnpaid(time.Time{}), b.Leg.Reversed-refunded)
+}
+
+// returnedExcess returns how much of b's refunds has returned an excess.
+func (f *finder) returnedExcess(b *benefit) int64 {
+	if excess, ok := f.excess(b); ok {
+		return min(excess, f.corrections(b))
+	}
+
+	// Without the file, only repairs count. One that has left nothing may rest on failed payments instead, and a later
+	// success then contradicts it.
+	if b.spent() == 0 {
+		return b.returnedAsUnpaid(f.lastSuccess())
+	}
+	return b.returnedAsUnpaid(time.Time{})
+}
+
+// wronglyRepaired returns what repairs have returned of b beyond its excess, as after the correction of an order file.
+func (f *finder) wronglyRepaired(b *benefit) int64 {
+	excess, ok := f.excess(b)
+	if !ok {
+		return 0
+	}
+	return max(0, b.returnedAsUnpaid(time.Time{})-excess)
+}
+
+// lastSuccess returns when the order's last registered payment succeeded, or the zero time if none has.
+func (f *finder) lastSuccess() (at time.Time) {
+	for i := range f.Payments {
+		if p := &f.Payments[i]; p.State == payment.Succeeded {
+			at = ledger.Later(at, p.Settled)
+		}
+	}
+	return at
+}
+
+// returnedAsUnpaid returns what the repairs of the benefit's COMMITTED_NOT_PAID case have returned after the given time,
+// unless they were undone.
+func (b *benefit) returnedAsUnpaid(since time.Time) (sum int64) {
+	for i := range b.Receipts {
+		r := &b.Receipts[i]
+		isRepair := r.Op == ledger.OpReverse && tookEffect(r) && ownid.OfRepairOf(casefile.CommittedNotPaid.String(), r.ID)
+		undoes := func(o ledger.Receipt) bool { return o.Op == ledger.OpReinstate && tookEffect(&o) && o.ID == r.ID }
+
+		if isRepair && r.Outcome.At.After(since) && !slices.ContainsFunc(b.Receipts, undoes) {
+			sum += r.Outcome.Amount
+		}
+	}
+	return sum
+}
