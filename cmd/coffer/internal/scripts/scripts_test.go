@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 func TestMain(m *testing.M) { testengine.Main(m) }
@@ -24,6 +25,15 @@ var rulePackages = []string{"ledger/order", "ledger/internal/revision", "ledger/
 var explorers = []string{"node/internal/explorer", "ledger/internal/explorer"}
 
 func TestScripts(t *testing.T) {
+	long.Test(t)
+	runScripts(t, func(*script, string) {})
+}
+
+// The variants cost several times as much as the node that gives the result, so the quick tier runs only that one.
+func TestRulesWithoutVariants(t *testing.T) { runScripts(t, (*script).dropVariants) }
+
+// runScripts runs each file in a subtest, after a call of configure.
+func runScripts(t *testing.T, configure func(s *script, file string)) {
 	t.Parallel()
 	for _, dir := range slices.Concat(rulePackages, explorers) {
 		files, _ := filepath.Glob(filepath.Join(root, dir, "testdata", "*"))
@@ -31,6 +41,7 @@ func TestScripts(t *testing.T) {
 			name := filepath.Base(dir) + "/" + strings.TrimSuffix(filepath.Base(file), ".txt")
 			t.Run(name, func(t *testing.T) {
 				withScript(t, func(s *script) {
+					configure(s, file)
 					datadriven.RunTest(s.t, file, s.directive)
 					s.endStory()
 				})
@@ -63,6 +74,8 @@ type script struct {
 	files map[string]string
 	// sent holds the request for each command line of the current step.
 	sent map[string]exchange
+	// withoutVariants is set if only the first node's result is checked.
+	withoutVariants bool
 }
 
 func newScript(t *testing.T) *script {
@@ -92,6 +105,10 @@ func (s *script) directive(_ *testing.T, d *datadriven.TestData) string {
 
 	result, err := s.run(newStep(lines, detail))
 	s.must(err)
+
+	if s.withoutVariants {
+		return result + resultsOfVariants(d.Expected)
+	}
 	return result
 }
 
