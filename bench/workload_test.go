@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 const ordersCSV = "order_id,benefit_key,amount_minor,budget,note\na,coupon:A,100,spring,x\nb,coupon:A,250,spring,\nc,coupon:B,300,summer,\na,coupon:A,100,spring,again\n"
@@ -78,6 +79,7 @@ func make200(t *testing.T, cfg Config, backwards bool) []task {
 
 // Each workload runs on the executor with a fake clock and passes its audit.
 func TestWorkloadsOnTheExecutor(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, name := range Workloads() {
 		t.Run(name, func(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 func TestStatementNamesTransfersAndSumsDays(t *testing.T) {
@@ -51,6 +53,7 @@ func TestStatementShowsExpiriesAndKeys(t *testing.T) {
 }
 
 func TestErasureReachesTheSpellingsThatALimitFolds(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	for _, args := range []string{

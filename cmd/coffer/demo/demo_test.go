@@ -93,6 +93,7 @@ func TestWaitsInSpiteOfFault(t *testing.T) {
 
 // With Visit set, every console page has data, and the nodes run until the context is cancelled.
 func TestVisit(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	ctx, leave := context.WithCancel(t.Context())
 	var out bytes.Buffer

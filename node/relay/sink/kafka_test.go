@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 const testTopic = "coffer.events"
@@ -136,6 +137,7 @@ func TestKafkaBatchTooLarge(t *testing.T) {
 
 // During a broker outage a key's later events are held back. Afterwards all arrive once, in order.
 func TestKafkaDown(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	c := kafkaCluster(t)
 	// Use a long timeout: on a slow machine, a timeout after the outage would cause a duplicate.

@@ -4,20 +4,24 @@ import (
 	"context"
 )
 
-// What only some engines can do. engine_test.go checks which.
+// What only some engines can do. The tests of cmd/coffer check which.
 
-type checksumVerifier interface {
+// ChecksumVerifier is an engine that can check all of its files.
+type ChecksumVerifier interface {
 	Verify(ctx context.Context, progress func(done, total int64)) error
 }
 
-type riskReporter interface {
+// RiskReporter is an engine whose configuration may put commits at risk.
+type RiskReporter interface {
 	Warnings() []string
 }
 
-type versionReporter interface {
+// VersionReporter is an engine that knows its version.
+type VersionReporter interface {
 	Version() string
 }
 
-type copyDetector interface {
+// CopyDetector is an engine that notices when its files are a copy.
+type CopyDetector interface {
 	Settle(func() error) error
 }

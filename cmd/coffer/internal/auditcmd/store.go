@@ -153,7 +153,7 @@ func (s *storeCheck) verify(c *cli.Context, loc storage.Location, rep *storeRepo
 	if err != nil {
 		return err
 	}
-	v, ok := engine.(checksumVerifier)
+	v, ok := engine.(ChecksumVerifier)
 	if !ok {
 		return engine.Close()
 	}
@@ -203,7 +203,7 @@ func inspect(c *cli.Context, l storage.Location, rep *storeReport, step func(str
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	rep.Version = engineVersion(l.Kind, engine)
-	if e, ok := engine.(riskReporter); ok {
+	if e, ok := engine.(RiskReporter); ok {
 		rep.Warnings = e.Warnings()
 	}
 	step("read the store's metadata")
@@ -230,7 +230,7 @@ func millis(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
 // engineVersion returns the name and version of the storage engine.
 func engineVersion(kind string, engine kv.Store) string {
-	if v, ok := engine.(versionReporter); ok {
+	if v, ok := engine.(VersionReporter); ok {
 		return v.Version()
 	}
 	const module = "github.com/cockroachdb/pebble/v2"

@@ -121,7 +121,7 @@ func openSource(ctx context.Context, loc storage.Location) (kv.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e, ok := engine.(copyDetector); ok {
+	if e, ok := engine.(CopyDetector); ok {
 		err = e.Settle(func() error {
 			_, _, err := ledger.Cluster.NextIncarnation(ctx)
 			return err

@@ -55,7 +55,7 @@ func (clusterStatus) Run(c *cli.Context) error {
 		}
 		c.Printf("leader   %s\n", leader)
 		if len(res.GetVoters()) > 0 {
-			c.Printf("voters   %s\n", voters(res))
+			c.Printf("voters   %s\n", Voters(res))
 		}
 		c.Printf("overdue  %s\nformat   %s\nvia      %s\n\n", seconds(res.GetOldestOverdueSeconds()), storeFormat(res), res.GetNodeId())
 		if len(res.GetNodes()) == 0 {
@@ -70,8 +70,8 @@ func (clusterStatus) Run(c *cli.Context) error {
 	})
 }
 
-// voters lists the voting nodes. It marks those that are not live, which also reveals a misspelled id.
-func voters(res *cofferv1.GetClusterResponse) string {
+// Voters lists the voting nodes. It marks those that are not live, which also reveals a misspelled id.
+func Voters(res *cofferv1.GetClusterResponse) string {
 	live := map[string]bool{}
 	for _, n := range res.GetNodes() {
 		live[n.GetNodeId()] = n.GetLive()
