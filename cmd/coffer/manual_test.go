@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/node"
 )
 
@@ -154,6 +155,7 @@ func (s *shellSession) run(t *testing.T, command string) (succeeded bool, output
 // The console blocks of each page, run in order against an empty store, print the documented output and leave a
 // consistent ledger.
 func TestManualCommands(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	commands := 0
 	for path, page := range markdownPages(t) {

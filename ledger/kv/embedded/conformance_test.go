@@ -14,6 +14,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/kvtest"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 func TestMain(m *testing.M) {
@@ -141,6 +142,7 @@ func TestConformanceInMemory(t *testing.T) {
 }
 
 func TestConformanceOnDisk(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	kvtest.Run(t, func(t *testing.T) kvtest.Harness { return openHarness(t, nil) })
 }
