@@ -58,3 +58,19 @@ func TestOfArchivedOrder(t *testing.T) {
 		}
 	}
 }
+
+// An archived order has no history. What its payment did not spend was an unpaid revision, and is nobody's debt.
+func TestArchivedCartOwesNoUnpaidHold(t *testing.T) {
+	t.Parallel()
+	part := func(c *ledger.Command) { c.Partial = true }
+
+	for inCart, want := range map[bool]int{true: 0, false: 1} {
+		o := tell(holds("a"), does(commits, "a", "p", 1000, part), hears(fact.PaymentSucceeded, fact.Applied, "p"), does(ledger.OpRelease, "a", "", 0))
+		o.Reservations[0].Archive = 1
+		o.Reservations[0].InCart = inCart
+
+		if got := Of(o); len(got) != want {
+			t.Errorf("in a cart: %t: got the cases %v, want %d", inCart, got, want)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
@@ -113,10 +114,17 @@ func (f *finder) isSettledFailure(m *fact.Fact) bool {
 	return bound && !bought
 }
 
-// wasBound is like isBound for an archived order. Its history is gone, but its payments remember that they had one.
+// wasBound is like isBound for an archived order. Its history is gone, but its payments and benefits remember that
+// they had one.
 func (f *finder) wasBound(m *fact.Fact) bool {
-	if m.Source != fact.SourcePayment || f.History.Started() {
+	if f.History.Started() {
 		return false
+	}
+
+	if m.Source != fact.SourcePayment {
+		paysCart := m.Kind == fact.PaymentSucceeded && len(m.Lines) == 0
+		wasInCart := func(r ledger.Reservation) bool { return r.Archive != 0 && r.InCart }
+		return paysCart && slices.ContainsFunc(f.Reservations, wasInCart)
 	}
 	return slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == m.Ref && p.Revision != 0 })
 }
