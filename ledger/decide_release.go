@@ -93,6 +93,7 @@ func endHold(v *View, c *Command, a *Attempt, entry EntryType, to State) Decisio
 		next.State = refundState(&next.Leg)
 	}
 	next.openUnpaidCase()
+	next.forgetRejectedCommits()
 
 	return accept(v, c, change{attempt: next, entry: entry, amount: held, delta: Balances{Available: held, Reserved: -held}})
 }

@@ -121,10 +121,18 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 		amount = a.Leg.Lapsed
 	}
 
-	if v.Budget.Policy.LateCommit == LateReclaim {
-		return spendLate(v, c, a, amount)
+	if d := refuseReclaimed(c, a); d != nil {
+		return *d
 	}
-	return refuseLate(v, a, true)
+
+	switch v.Budget.Policy.LateCommit {
+	case LateReclaim:
+		return spendLate(v, c, a, amount)
+	case LateCase:
+		return refuseWithCase(v, a, RejectedCommit{ID: c.ID, Amount: amount, Final: !c.Partial})
+	default:
+		return reject(refuseLate(a))
+	}
 }
 
 // checkLateAmount rejects a late commit or settlement of more than its hold allowed.
@@ -183,6 +191,7 @@ func reclaim(v *View, c *Command, a *Attempt) Decision {
 
 	next := *a
 	next.Leg.Lapsed = max(0, next.Leg.Lapsed-amount)
+	next.RejectedCommits = a.reclaimedCommits(c.ID, amount)
 	return commitReturned(v, c, &next, amount, false)
 }
 

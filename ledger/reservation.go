@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -73,6 +74,8 @@ type Attempt struct {
 	Unpaid *UnpaidSettlement
 	// UnpaidParts holds the partial settlements before Unpaid. It requires store format 6.
 	UnpaidParts []UnpaidSettlement
+	// RejectedCommits lists the late commits that its case is about, oldest first. It requires store format 6.
+	RejectedCommits []RejectedCommit
 	// Charge records which of a wallet's credits pay for the attempt, or is nil. It requires store format 5.
 	Charge *lots.Charge
 	// Grant is the grant that a redemption has paid for, or has abandoned, or nil. It requires store format 6.
@@ -131,6 +134,9 @@ func (r *Reservation) size() (n int) {
 		a := &r.Attempts[i]
 		for _, s := range a.RejectedSettlements() {
 			n += len(s.ID) + 16
+		}
+		for _, c := range a.RejectedCommits {
+			n += len(c.ID) + 16
 		}
 		n += len(a.Correlation) + len(canonicalAttributes(a.Attributes)) + a.Charge.Size() + 64
 		for j := range a.Uses {
@@ -250,6 +256,20 @@ func (a *Attempt) lastSpending() *Receipt {
 		}
 	}
 	return nil
+}
+
+// StandingRefunds returns the receipts of the refunds that have taken effect and were not undone, oldest first.
+func (a *Attempt) StandingRefunds() (refunds []*Receipt) {
+	for i := range a.Receipts {
+		switch r := &a.Receipts[i]; {
+		case r.Void || r.Rejection != "":
+		case r.Op == OpReverse:
+			refunds = append(refunds, r)
+		case r.Op == OpReinstate:
+			refunds = slices.DeleteFunc(refunds, func(refund *Receipt) bool { return refund.ID == r.ID })
+		}
+	}
+	return refunds
 }
 
 // Returned returns the maximum that Reclaim may take: the amount that was released or expired and is not yet reclaimed.

@@ -12,7 +12,7 @@ func retake(v *View, c *Command, a *Attempt) Decision {
 		return reject(holdsMoneyRejection(h))
 	}
 	if v.Budget.Policy.LateCommit != LateReclaim {
-		return refuseLate(v, a, !c.Step.Reported && a.State != StateReleased)
+		return refuseRetake(v, c, a)
 	}
 	if v.needsCode(a) {
 		return Decision{Need: NeedCode}
@@ -37,26 +37,19 @@ func retake(v *View, c *Command, a *Attempt) Decision {
 	return acceptAdjustment(v, c, a, &next)
 }
 
-// refuseLate rejects a commit whose hold has ended, under a policy that does not reclaim. Under LateCase it also opens
-// the attempt's case if openCase is set.
-func refuseLate(v *View, a *Attempt, openCase bool) Decision {
-	r := &Rejection{
-		Code: LateCommitRejected, State: a.State.String(), Attempt: a.Number,
-		Message: fmt.Sprintf("the hold of attempt %d was released", a.Number),
+// refuseRetake rejects a retake under a policy that does not reclaim. A reported success has its own case.
+func refuseRetake(v *View, c *Command, a *Attempt) Decision {
+	opensCase := v.Budget.Policy.LateCommit == LateCase && !c.Step.Reported && a.State != StateReleased
+	if !opensCase {
+		return reject(refuseLate(a))
 	}
-	if a.State == StateExpired || a.Leg.Lapsed > 0 {
-		r.Message = fmt.Sprintf("the hold of attempt %d expired at %s", a.Number, formatTime(a.Expires))
-	}
-	if v.Budget.Policy.LateCommit != LateCase || !openCase {
-		return reject(r)
-	}
-	r.Code = LateCommitCase
+
+	// The step states a total, of which commits of this benefit alone may have asked for a part.
+	lacking := c.Amount - a.Leg.Held - a.Leg.Committed
 	if a.CaseOpened {
-		return reject(r)
+		lacking -= a.OwedCommits()
 	}
-	next := *a
-	next.CaseOpened = true
-	return Decision{Rejection: r, Attempt: &next}
+	return refuseWithCase(v, a, RejectedCommit{ID: fmt.Sprint("revision ", c.Step.Revision), Amount: lacking, Final: true})
 }
 
 // needsCode reports whether the state of the attempt's coupon code is still to be loaded.

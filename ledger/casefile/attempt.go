@@ -29,9 +29,12 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	}
 	c := Case{
 		Tenant: k.Tenant, Kind: LateCommit, Subject: SubjectOf(k, a.Number), Order: k.Order,
-		Budget: a.Leg.Bucket.Budget, Amount: a.Leg.Lapsed, Currency: a.Leg.Currency,
+		Budget: a.Leg.Bucket.Budget, Amount: a.OwedCommits(), Currency: a.Leg.Currency,
 	}
 	format := "the order was paid after its hold of %s had expired, and the budget requires manual review"
+	if c.Amount < a.Leg.Lapsed {
+		format = "%s was paid after its hold had expired, and the budget requires manual review"
+	}
 	if k.IsJob() {
 		c.Kind, format = UnpaidWork, "work was delivered, and its cost of %s exceeds the wallet's debt limit"
 		switch {

@@ -155,13 +155,8 @@ func namesOwnCase(c *ledger.Command, kind Kind) bool {
 // refundToUndo returns the latest standing refund of the given amount, or else the latest of less, or nil. A case need not
 // concern all of an attempt's refunds, and the others must stay.
 func refundToUndo(a *ledger.Attempt, amount int64) (smaller *ledger.Receipt) {
-	undone := map[string]bool{}
-	for i := range slices.Backward(a.Receipts) {
-		switch r := &a.Receipts[i]; {
-		case r.Void || r.Rejection != "":
-		case r.Op == ledger.OpReinstate:
-			undone[r.ID] = true
-		case r.Op != ledger.OpReverse || undone[r.ID]:
+	for _, r := range slices.Backward(a.StandingRefunds()) {
+		switch {
 		case r.Outcome.Amount == amount:
 			return r
 		case r.Outcome.Amount < amount && smaller == nil:

@@ -26,20 +26,14 @@ func (f *finder) excess(b *benefit) (amount int64, ok bool) {
 	return max(0, b.Leg.Committed-claimed), !statesNoAmount
 }
 
-// corrections returns what has gone back of b without a record of the customer's refund: by a repair, or by hand.
-func (f *finder) corrections(b *benefit) int64 {
-	refunded, _ := f.refunded(b)
-	return max(b.returnedAsUnpaid(time.Time{}), b.Leg.Reversed-refunded)
-}
-
-// returnedExcess returns how much of b's refunds has returned an excess.
+// returnedExcess returns how much of b's refunds has returned an excess. Only repairs count, because any other refund
+// may be the customer's.
 func (f *finder) returnedExcess(b *benefit) int64 {
 	if excess, ok := f.excess(b); ok {
-		return min(excess, f.corrections(b))
+		return min(excess, b.returnedAsUnpaid(time.Time{}))
 	}
 
-	// Without the file, only repairs count. One that has left nothing may rest on failed payments instead, and a later
-	// success then contradicts it.
+	// A repair that has left nothing may rest on failed payments instead, and a later success then contradicts it.
 	if b.spent() == 0 {
 		return b.returnedAsUnpaid(f.lastSuccess())
 	}
@@ -68,12 +62,8 @@ func (f *finder) lastSuccess() (at time.Time) {
 // returnedAsUnpaid returns what the repairs of the benefit's COMMITTED_NOT_PAID case have returned after the given time,
 // unless they were undone.
 func (b *benefit) returnedAsUnpaid(since time.Time) (sum int64) {
-	for i := range b.Receipts {
-		r := &b.Receipts[i]
-		isRepair := r.Op == ledger.OpReverse && tookEffect(r) && ownid.OfRepairOf(casefile.CommittedNotPaid.String(), r.ID)
-		undoes := func(o ledger.Receipt) bool { return o.Op == ledger.OpReinstate && tookEffect(&o) && o.ID == r.ID }
-
-		if isRepair && r.Outcome.At.After(since) && !slices.ContainsFunc(b.Receipts, undoes) {
+	for _, r := range b.StandingRefunds() {
+		if ownid.OfRepairOf(casefile.CommittedNotPaid.String(), r.ID) && r.Outcome.At.After(since) {
 			sum += r.Outcome.Amount
 		}
 	}

@@ -21,6 +21,7 @@ func (f *finder) checkRefunds(b *benefit) {
 	unreturned := f.unreturned(b)
 	reversed := b.Leg.Reversed - f.returnedExcess(b)
 	wronglyRepaired := f.wronglyRepaired(b)
+	failed := f.failedRefund(b)
 
 	// A full refund is reported in two rounds. The first case covers the amounts that the refunds list for this
 	// benefit. Once that case is repaired, a second case covers whatever is still spent. An archived benefit cannot be
@@ -44,10 +45,35 @@ func (f *finder) checkRefunds(b *benefit) {
 		const format = "%s was returned to budget %s, but the customer was not refunded"
 		f.add(casefile.ReversedNotRefunded, b, reversed, format, b.money(reversed), b.Leg.Bucket.Budget)
 
+	case extent != allRefunded && failed != nil:
+		const format = "%s was returned to budget %s for refund %s, which has failed"
+		f.add(casefile.ReversedNotRefunded, b, failed.Outcome.Amount, format, b.money(failed.Outcome.Amount), b.Leg.Bucket.Budget, quote(failed.ID))
+
 	case extent != allRefunded && wronglyRepaired > 0:
 		const format = "a repair has returned %s to budget %s as unpaid, but the order file has it"
 		f.add(casefile.ReversedNotRefunded, b, wronglyRepaired, format, b.money(wronglyRepaired), b.Leg.Bucket.Budget)
 	}
+}
+
+// failedRefund returns the receipt of a refund of b that only a fact has named the benefit for, and whose registered
+// refund has failed since, or nil. Nothing else takes that money back.
+func (f *finder) failedRefund(b *benefit) *ledger.Receipt {
+	for _, id := range payment.FailedRefunds(f.Payments) {
+		reports := func(kind fact.Kind) bool {
+			return slices.ContainsFunc(f.claims, func(s claim) bool { return s.Kind == kind && s.Ref == id && s.concerns(b) })
+		}
+		undoesItself := reports(fact.RefundCancelled) || f.History.Refund(id) != nil
+		if !reports(fact.RefundSucceeded) || undoesItself {
+			continue
+		}
+
+		for _, r := range b.StandingRefunds() {
+			if r.ID == id && r.Outcome.Amount > 0 {
+				return r
+			}
+		}
+	}
+	return nil
 }
 
 // unreturned returns how much of b is still spent for one of an edited order's payments that has gone back in full.
@@ -85,12 +111,8 @@ func (f *finder) refunded(b *benefit) (sum int64, source string) {
 	}
 
 	// A registered refund that has failed is cancelled, even if only a fact has named its benefits.
-	for i := range f.Payments {
-		for _, r := range f.Payments[i].Refunds {
-			if r.State == payment.Failed || r.State == payment.Closed {
-				delete(refunds, r.ID)
-			}
-		}
+	for _, id := range payment.FailedRefunds(f.Payments) {
+		delete(refunds, id)
 	}
 
 	for id, amount := range refunds {

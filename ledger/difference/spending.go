@@ -30,7 +30,7 @@ func (f *finder) checkSpending(b *benefit) {
 
 // owed returns the amount of a benefit that was paid for but not committed, and the source that shows it.
 func (f *finder) owed(b *benefit) (owed int64, source string) {
-	if b.replaced || b.CaseOpened {
+	if b.replaced || b.hasLateCommitCase() {
 		return 0, "" // duplicate payments and late commits have their own cases
 	}
 	if f.refundExtent(b) == allRefunded {
@@ -85,10 +85,19 @@ func (f *finder) unspent(s *claim, b *benefit) (sum int64) {
 	// An order file does not say when the payment was made, so a released benefit is assumed to have left the cart before.
 	_, released := b.holdEnded()
 	leftCart := s.fromFile && released
-	if !leftCart {
+
+	// Rejected commits have said how much of an expired hold was paid for.
+	if !leftCart && !b.CaseOpened {
 		sum += b.Returned()
 	}
 	return sum
+}
+
+// hasLateCommitCase reports whether what is owed of b is left to its LATE_COMMIT case. That ends once the case's
+// commits are paid, which is known only if they were recorded.
+func (b *benefit) hasLateCommitCase() bool {
+	paid := len(b.RejectedCommits) > 0 && b.OwedCommits() == 0
+	return b.CaseOpened && !paid
 }
 
 // unpaid returns the amount of a benefit that is spent although the order was not paid, and the evidence.
@@ -98,8 +107,9 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 		return 0, ""
 	}
 
-	// A refund does not lower the committed amount, but an excess that it has returned must not be returned again.
-	committed := b.Leg.Committed - f.corrections(b)
+	// A refund does not lower the committed amount, but an excess that a repair has returned must not be returned again.
+	repaired := b.returnedAsUnpaid(time.Time{})
+	committed := b.Leg.Committed - repaired
 
 	// Any success outweighs the failures and cancellations. The order file is the last claim, and takes precedence.
 	for i := range slices.Backward(f.claims) {
@@ -112,7 +122,11 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 		case s.fromFile && !applies && b.current:
 			return spent, s.source + " does not list it"
 		case s.fromFile && claimed > 0 && committed > claimed:
-			return min(spent, committed-claimed), s.source + " has " + b.money(claimed) + " of it"
+			reason = s.source + " has " + b.money(claimed) + " of it"
+			if refunded := b.Leg.Reversed - repaired; refunded > 0 {
+				reason += "; " + b.money(refunded) + " was refunded besides, so close this case if that returned the difference"
+			}
+			return min(spent, committed-claimed), reason
 		case applies:
 			return 0, ""
 		}

@@ -2,6 +2,7 @@ package fact
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
@@ -33,10 +34,14 @@ const needsRefund = "it is paid for: a cancelled order requires a full refund"
 // payment ID account for that amount.
 func payRemainder(s *subject) step {
 	a := s.attempt
+
+	// A final commit gives up the rest of the hold, also if a reclaim has stood in for it.
+	forfeited := slices.ContainsFunc(a.RejectedCommits, func(c ledger.RejectedCommit) bool { return c.Final && c.Reclaimed == c.Amount })
+
 	switch {
-	case a.Leg.Lapsed > 0:
+	case a.Leg.Lapsed > 0 && !forfeited:
 		return step{send: s.command(ledger.OpCommit)}
-	case a.Returned() > 0:
+	case a.Returned() > 0 && !forfeited:
 		return reclaim(s)
 	case s.line.Amount <= s.unattributed:
 		const format = "%s: %s was already committed, so nothing was left to commit"

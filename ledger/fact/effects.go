@@ -125,15 +125,11 @@ func findReinstatement(s *subject) (step, bool) {
 // voidedRefund returns the step for the cancellation of a refund that never took effect. A repair may have returned the
 // benefit in its place, and only a person can tell.
 func (s *subject) voidedRefund() step {
-	for i := range s.attempt.Receipts {
-		id := s.attempt.Receipts[i].ID
-		_, reversed := s.receipt(ledger.OpReverse, id)
-		_, reinstated := s.receipt(ledger.OpReinstate, id)
-
-		if reversed && !reinstated && ownid.OfRepairOf(casefile.RefundNotReversed.String(), id) {
+	for _, r := range s.attempt.StandingRefunds() {
+		if ownid.OfRepairOf(casefile.RefundNotReversed.String(), r.ID) {
 			const format = "%s: refund %.40q is cancelled, but a repair has returned the benefit; " +
 				"if it stood for this refund, reinstate refund %q, and otherwise resolve this fact"
-			return step{permanent: true, reason: fmt.Sprintf(format, s.name(), s.fact.Ref, id)}
+			return step{permanent: true, reason: fmt.Sprintf(format, s.name(), s.fact.Ref, r.ID)}
 		}
 	}
 	return step{reason: fmt.Sprintf("%s: refund %.40q was voided", s.name(), s.fact.Ref)}

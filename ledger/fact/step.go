@@ -47,6 +47,8 @@ func (p *planner) act(s *subject, r *rule) step {
 	switch {
 	case s.attempt == nil:
 		return r.on[ledger.StateNone](s)
+	case s.fact.Kind == PaymentSucceeded && s.reclaimed() > 0:
+		return matchReclaim(s)
 	case s.repaired > 0:
 		return matchRepair(s)
 	case p.paidWithoutEdit(s):

@@ -15,14 +15,18 @@ import (
 // unattributed returns how much of the attempt's committed amount no payment accounts for yet, and how much of that is
 // due to repairs.
 func (p *planner) unattributed(s *subject) (left, repaired int64) {
-	matched, paidInFull := p.matchedByOthers(s)
-
-	// A payment without an amount accounts for every repair.
-	if !paidInFull {
-		repaired = spentByRepairs(s.attempt)
+	anonymous, repaired := p.spentWithoutPayment(s.attempt), spentByRepairs(s.attempt)
+	if anonymous+repaired == 0 {
+		return 0, 0
 	}
 
-	left = p.spentWithoutPayment(s.attempt) + repaired - matched
+	// A payment without an amount accounts for every repair.
+	matched, paidInFull := p.matchedByOthers(s)
+	if paidInFull {
+		repaired = 0
+	}
+
+	left = anonymous + repaired - matched
 	return left, min(repaired, left)
 }
 
@@ -38,7 +42,7 @@ func (p *planner) matchedByOthers(s *subject) (sum int64, paidInFull bool) {
 
 		other := subject{fact: f, attempt: s.attempt}
 		id := other.id(ledger.OpCommit)
-		if other.hasCommit() || seen[id] {
+		if other.hasCommit() || other.reclaimed() > 0 || seen[id] {
 			continue
 		}
 		seen[id] = true
@@ -69,18 +73,51 @@ func (p *planner) spentWithoutPayment(a *ledger.Attempt) (sum int64) {
 	return sum
 }
 
-// spentByRepairs returns the sum that the repairs of a's PAID_NOT_COMMITTED and LATE_COMMIT cases have spent.
-func spentByRepairs(a *ledger.Attempt) (sum int64) {
+// spentByRepairs returns what the repairs of a's PAID_NOT_COMMITTED and LATE_COMMIT cases have spent, other than for
+// rejected commits that name their payment.
+func spentByRepairs(a *ledger.Attempt) int64 {
+	late := spentByRepairsOf(a, casefile.LateCommit)
+
+	if len(a.RejectedCommits) > 0 {
+		var withoutPayment int64
+		for _, c := range a.RejectedCommits {
+			if c.ID == "" || ownid.OfRevision(c.ID) {
+				withoutPayment += c.Reclaimed
+			}
+		}
+		late = min(late, withoutPayment)
+	}
+	return late + spentByRepairsOf(a, casefile.PaidNotCommitted)
+}
+
+func spentByRepairsOf(a *ledger.Attempt, kind casefile.Kind) (sum int64) {
 	for i := range a.Receipts {
 		rc := &a.Receipts[i]
 		accepted := !rc.Void && rc.Rejection == ""
-		isRepair := ownid.OfRepairOf(casefile.PaidNotCommitted.String(), rc.ID) || ownid.OfRepairOf(casefile.LateCommit.String(), rc.ID)
 
-		if accepted && isRepair {
+		if accepted && ownid.OfRepairOf(kind.String(), rc.ID) {
 			sum += rc.Outcome.Amount
 		}
 	}
 	return sum
+}
+
+// reclaimed returns the amount of the payment's own rejected commit if reclaims have spent all of it, and otherwise 0.
+func (s *subject) reclaimed() int64 {
+	for _, c := range s.attempt.RejectedCommits {
+		if c.ID == s.id(ledger.OpCommit) && c.Reclaimed == c.Amount {
+			return c.Amount
+		}
+	}
+	return 0
+}
+
+// matchReclaim handles a payment for whose rejected commit a reclaim has stood in.
+func matchReclaim(s *subject) step {
+	if s.line.Amount != 0 && s.line.Amount != s.reclaimed() {
+		return s.amountConflict("payment", s.reclaimed())
+	}
+	return s.unlessCancelled(step{reason: s.name() + ": a reclaim has already committed this payment"})
 }
 
 // matchRepair handles a payment for a benefit on which a repair has spent money that no other payment accounts for. A

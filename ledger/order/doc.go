@@ -42,6 +42,7 @@
 //   - check-code: CheckCode answers as the next revision would. (Trial)
 //   - refund: A refund fits as a whole. A provider's report waits until it does. (divide, hearRefund)
 //   - repair-beside-a-fact: A case's repair and a fact never both move the same money. The store and package fact see to that.
+//   - repair-late-commit: The repair of a late commit takes what the rejected commits asked for, once. (package ledger)
 //   - repair-once: A repair that returns an excess is needed once, and is no refund to the customer. (package difference)
 //   - refunded-line: A refunded line takes no part in later scaling. (withoutRefunds)
 //   - line-shares: The shares of benefits with one total never exceed a line. (divideTogether)

@@ -17,8 +17,13 @@ func (o *order) settledDuplicates() []payment.Payment {
 
 // closeDuplicates stores those payments, and closes their cases.
 func (r *Reconciler) closeDuplicates(tx kv.Tx, now time.Time, o *order) error {
+	settled := o.settledDuplicates()
+	if len(settled) == 0 {
+		return nil
+	}
+
 	view := payment.View{All: o.Payments}
-	for _, next := range o.settledDuplicates() {
+	for _, next := range settled {
 		schema.Payments.Put(r.keys, tx, view.Find(next.ID), &next)
 		view.All = view.With(&next)
 	}

@@ -65,6 +65,7 @@ const (
 	reservationVoided
 	reservationUnpaidParts
 	reservationGrant
+	reservationRejectedCommits
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {

@@ -65,6 +65,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	e.voided(r)
 	e.unpaidParts(r)
 	e.redeemedGrant(r)
+	e.rejectedCommits(r)
 	return e
 }
 
@@ -181,6 +182,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	d.voided(r)
 	d.unpaidParts(r)
 	d.redeemedGrant(r)
+	d.rejectedCommits(r)
 	return d.end()
 }
 

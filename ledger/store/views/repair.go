@@ -1,7 +1,6 @@
 package views
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -9,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -20,8 +20,8 @@ func (ex *Explanation) Repair(c *casefile.Case) (cmd ledger.Command, text string
 		if ok && ex.repeatsFact(c, &cmd) {
 			return ledger.Command{}, "", false
 		}
-		if ok && c.Kind == casefile.LateCommit {
-			return ex.withinPayments(*c, &cmd).Repair(ex.Reservations)
+		if ok && c.Kind == casefile.ReversedNotRefunded {
+			cmd.ID = ex.failedInPlaceOf(&cmd)
 		}
 		return cmd, text, ok
 	}
@@ -86,47 +86,39 @@ func (ex *Explanation) awaitsRefund(f *fact.Row, key ledger.OrderKey) bool {
 	})
 }
 
-// withinPayments lowers the amount of a LATE_COMMIT case, which is all that has expired, to what the benefit's payments
-// state beyond its commits. It changes nothing unless facts report them, each with its amount.
-func (ex *Explanation) withinPayments(c casefile.Case, repair *ledger.Command) *casefile.Case {
-	payments := map[string]int64{} // by ID, because several facts may report one
-	for _, f := range ex.payments.Facts {
-		i := slices.IndexFunc(f.Lines, func(l fact.Line) bool { return l.Benefit == repair.Key.Benefit })
-		concernsBenefit := i >= 0 || len(f.Lines) == 0
-		if f.Kind != fact.PaymentSucceeded || !concernsBenefit {
-			continue
+// failedInPlaceOf returns the ID of the refund that a repair is to undo. Of several with the same amount, that is one
+// whose registered refund has failed, because its case would otherwise stay open.
+func (ex *Explanation) failedInPlaceOf(undo *ledger.Command) string {
+	i := slices.IndexFunc(ex.Reservations, func(r ledger.Reservation) bool { return r.Key == undo.Key })
+	refunds := ex.Reservations[i].Attempt(undo.Attempt).StandingRefunds()
+	chosen := refunds[slices.IndexFunc(refunds, func(r *ledger.Receipt) bool { return r.ID == undo.ID })]
+
+	for _, r := range refunds {
+		if r.Outcome.Amount == chosen.Outcome.Amount && slices.Contains(ex.failedRefunds, r.ID) {
+			return r.ID
 		}
-
-		if i < 0 || f.Lines[i].Amount == 0 {
-			return &c
-		}
-		payments[cmp.Or(f.Ref, fact.CommandID(f.ID))] = f.Lines[i].Amount
 	}
-	if len(payments) == 0 {
-		return &c
-	}
-
-	i := slices.IndexFunc(ex.Reservations, func(r ledger.Reservation) bool { return r.Key == repair.Key })
-	owed := -ex.Reservations[i].Attempt(repair.Attempt).Leg.Committed
-	for _, amount := range payments {
-		owed += amount
-	}
-
-	c.Amount = min(c.Amount, max(0, owed))
-	return &c
+	return undo.ID
 }
 
-// needsFacts reports whether the repair of a case depends on its order's facts.
-func needsFacts(c casefile.Case) bool {
-	mayStemFromFact := c.Kind == casefile.PaidNotCommitted || c.Kind == casefile.RefundNotReversed || c.Kind == casefile.LateCommit
-	return c.State == casefile.Open && (c.Kind.OfFact() || mayStemFromFact)
+// needsPurchases reports whether the repair of a case depends on its order's facts or payments.
+func needsPurchases(c casefile.Case) bool {
+	kinds := []casefile.Kind{casefile.PaidNotCommitted, casefile.RefundNotReversed, casefile.ReversedNotRefunded}
+	return c.State == casefile.Open && (c.Kind.OfFact() || slices.Contains(kinds, c.Kind))
 }
 
 // readPurchases reads what [Explanation.Repair] needs for those cases.
 func (s *Views) readPurchases(ctx context.Context, ex *Explanation, tenant string) error {
-	return s.db.Read(ctx, func(r kv.Reader) (err error) {
+	return s.db.Read(ctx, func(r kv.Reader) error {
 		awaitHistory := history.Read(s.keys, r, tenant, ex.Order)
 		facts := r.Range(s.keys.FactsOf(tenant, ex.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder})
+
+		registered, err := s.jobs.OrderPayments(r, tenant, ex.Order)
+		if err != nil {
+			return err
+		}
+		ex.failedRefunds = payment.FailedRefunds(registered)
+
 		if ex.payments.Facts, err = schema.Facts.DecodeAll(s.keys, facts); err != nil {
 			return err
 		}

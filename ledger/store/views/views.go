@@ -80,6 +80,8 @@ type Explanation struct {
 
 	// payments holds the facts and the history of the order, if the repair of an open case depends on them.
 	payments fact.View
+	// failedRefunds holds the IDs of the registered refunds that have failed.
+	failedRefunds []string
 }
 
 // Statement is one page of a wallet's statement. Each row's available amount is the running balance.

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -25,7 +26,7 @@ func mendFromOrderFile(s *solo) {
 }
 
 // mendParts has two orders that used less than they held. One has committed all of it. The payment of the other is
-// reported only after an order file has repaired both.
+// reported only after an order file has repaired both. A corrected file then undoes the first repair.
 func mendParts(s *solo) {
 	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{
 		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM},
@@ -43,6 +44,38 @@ func mendParts(s *solo) {
 
 	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "late", &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: 200})
 	s.expectFunds(budget, 650, 0)
+
+	// The file was wrong about the excess.
+	excessive.received[budget] = 250
+	s.repairUntilAgreed(excessive.paidLine(250))
+	s.expectFunds(budget, 550, 0)
+}
+
+// payLateInParts pays for a part of an expired hold in two commits, each of which opens or reopens the budget's case.
+func payLateInParts(s *solo) {
+	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{
+		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_CASE},
+	})
+	reserve := s.reserveRequest(budget, 500)
+	reserve.Ttl = durationpb.New(time.Minute)
+	must(s.agent, (*api).Reserve, reserve)
+	s.awaitFunds(budget, 1000, 0)
+
+	// A retry can arrive after the operator's repair.
+	for payment, amount := range []int64{150, 50} {
+		commit := s.commitRequest(fmt.Sprint("p", payment), amount)
+		commit.Partial = true
+		send(s.agent, (*api).Commit, commit, ledger.LateCommitCase, ledger.IllegalState)
+	}
+	s.received[budget] = 200
+
+	s.until("the repairs", func() bool {
+		s.operator.repair(&cofferv1.Case{CaseId: "LATE_COMMIT/" + s.id + "/" + s.benefit, OrderId: s.topic})
+		return s.balances(budget).GetAvailableMinor() == 800
+	})
+
+	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "p0", &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: 150})
+	s.expectFunds(budget, 800, 0)
 }
 
 // paidLine returns the line of an order file that says how much of its benefit the order has used.

@@ -42,6 +42,7 @@ var solos = map[string]func(*solo){
 	"instalments by facts":   payByInstalmentFacts,
 	"order files":            mendFromOrderFile,
 	"parts from order files": mendParts,
+	"parts paid late":        payLateInParts,
 	"reclaims by hand":       reclaimByHand,
 	"registered duplicates":  returnRegisteredPayments,
 	"limits on money":        spendUpToLimit,

@@ -105,7 +105,7 @@ func (s *Desk) prefetchCases() error {
 		res := s.reservations.Reservation(c.Key)
 		for i := 0; res != nil && i < len(res.Attempts); i++ {
 			attempt := res.Attempts[i]
-			attempt.CaseOpened, attempt.Unpaid = true, nil
+			attempt.CaseOpened, attempt.Unpaid, attempt.RejectedCommits = true, nil, nil
 			attempt.Leg.Lapsed++ // OfAttempt omits a case with a zero amount; the amount does not affect the ID
 			possible = append(possible, casefile.OfAttempt(res.Key, &attempt)...)
 			subject := casefile.SubjectOf(res.Key, attempt.Number)

@@ -1,0 +1,134 @@
+package ledger
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// RejectedCommit is a commit that was rejected with LATE_COMMIT_CASE. Only it says how much of the hold was paid for.
+type RejectedCommit struct {
+	// ID is the payment ID, if the commit had one. For a commit of the whole order, it names the revision.
+	ID string
+	// Reclaimed is the part of Amount that reclaims have spent since.
+	Amount, Reclaimed int64
+	// Final is set unless the commit was partial. In time, it would have ended the hold, so no record follows it.
+	Final bool
+}
+
+// OwedCommits returns how much of the expired amount the attempt's rejected commits still ask for. That is all of it if
+// they were not recorded.
+func (a *Attempt) OwedCommits() (sum int64) {
+	if len(a.RejectedCommits) == 0 {
+		return a.Leg.Lapsed
+	}
+
+	for _, r := range a.RejectedCommits {
+		sum = addCapped(sum, a.owedFor(r))
+	}
+	return min(sum, a.Leg.Lapsed)
+}
+
+// owedFor returns what r still asks for. Its retry may have been accepted under another policy.
+func (a *Attempt) owedFor(r RejectedCommit) int64 {
+	if retry := a.receipt(OpCommit, r.ID); retry != nil && !retry.Void {
+		return 0
+	}
+	return r.Amount - r.Reclaimed
+}
+
+// rejectedCommit returns the record of the rejected commit with the given ID, or nil.
+func (a *Attempt) rejectedCommit(id string) *RejectedCommit {
+	for i := range a.RejectedCommits {
+		if r := &a.RejectedCommits[i]; r.ID == id {
+			return r
+		}
+	}
+	return nil
+}
+
+// finalCommit returns the record of the rejected commit that would have ended the hold, or nil.
+func (a *Attempt) finalCommit() *RejectedCommit {
+	if n := len(a.RejectedCommits); n > 0 && a.RejectedCommits[n-1].Final {
+		return &a.RejectedCommits[n-1]
+	}
+	return nil
+}
+
+// refuseLate rejects a commit whose hold has ended, under a policy that does not reclaim.
+func refuseLate(a *Attempt) *Rejection {
+	r := &Rejection{
+		Code: LateCommitRejected, State: a.State.String(), Attempt: a.Number,
+		Message: fmt.Sprintf("the hold of attempt %d was released", a.Number),
+	}
+	if a.State == StateExpired || a.Leg.Lapsed > 0 {
+		r.Message = fmt.Sprintf("the hold of attempt %d expired at %s", a.Number, formatTime(a.Expires))
+	}
+	return r
+}
+
+// refuseWithCase is like refuseLate under LateCase. It opens the attempt's case, and records what the commit asks for.
+func refuseWithCase(v *View, a *Attempt, asked RejectedCommit) Decision {
+	d := reject(refuseLate(a))
+	d.Rejection.Code = LateCommitCase
+
+	next := *a
+	next.CaseOpened = true
+
+	// A settlement has its own record. If an earlier commit has none, a sum would leave that commit out.
+	afterUnrecorded := a.CaseOpened && len(a.RejectedCommits) == 0
+	recordable := v.atLeast(6) && !v.Row.Key.IsJob() && asked.Amount > 0 && !afterUnrecorded
+
+	// Only a commit that would have been accepted in time asks for more. The first request of an ID stands.
+	asksForMore := a.rejectedCommit(asked.ID) == nil && a.finalCommit() == nil && len(a.RejectedCommits) < MaxRepeats
+
+	switch {
+	case recordable && asksForMore:
+		next.RejectedCommits = append(slices.Clip(a.RejectedCommits), asked)
+	case a.CaseOpened:
+		return d
+	}
+
+	d.Attempt = &next
+	return d
+}
+
+// refuseReclaimed returns a decision if c repeats a rejected commit, or follows a final one, for which a reclaim has
+// spent money since. That reclaim has another receipt, so a policy that accepts late commits would spend the money again.
+func refuseReclaimed(c *Command, a *Attempt) *Decision {
+	if r := cmp.Or(a.rejectedCommit(c.ID), a.finalCommit()); r == nil || r.Reclaimed == 0 {
+		return nil
+	}
+
+	d := illegalState(c, a, "RESERVED")
+	d.Rejection.Instead = "if the order was paid more than has been reclaimed, reclaim the rest (coffer order reclaim)"
+	return &d
+}
+
+// forgetRejectedCommits is called when a hold ends. Any records concern an earlier hold, which this one has replaced.
+func (a *Attempt) forgetRejectedCommits() {
+	if len(a.RejectedCommits) > 0 {
+		a.RejectedCommits, a.CaseOpened = nil, false
+	}
+}
+
+// reclaimedCommits returns the attempt's rejected commits after a reclaim. It pays first for the commit whose ID it has,
+// and then for the oldest.
+func (a *Attempt) reclaimedCommits(id string, amount int64) []RejectedCommit {
+	all := slices.Clone(a.RejectedCommits)
+	pay := func(r *RejectedCommit) {
+		part := min(amount, a.owedFor(*r))
+		r.Reclaimed += part
+		amount -= part
+	}
+
+	for i := range all {
+		if all[i].ID == id {
+			pay(&all[i])
+		}
+	}
+	for i := range all {
+		pay(&all[i])
+	}
+	return all
+}
