@@ -104,7 +104,7 @@ func (b Benefits) spent(currency string) (sum int64) {
 func (b Benefits) eachRefund(visit func(*ledger.Attempt, *ledger.Receipt)) {
 	for _, res := range b {
 		for i := range res.Attempts {
-			for _, rc := range refundsInEffect(&res.Attempts[i]) {
+			for _, rc := range res.Attempts[i].StandingRefunds() {
 				visit(&res.Attempts[i], rc)
 			}
 		}

@@ -96,7 +96,7 @@ func (h *History) costs(benefit string, a *ledger.Attempt, registered map[string
 
 	// A refund that names its payment lowers what that payment bought.
 	rest := a.Leg.Reversed
-	for _, rc := range refundsInEffect(a) {
+	for _, rc := range a.StandingRefunds() {
 		p := h.Payment(cmp.Or(registered[rc.ID], h.paymentOfRefund(rc.ID)))
 		amount := rc.Outcome.Amount
 		for i := range costs {
@@ -127,18 +127,4 @@ func (h *History) paymentOfRefund(id string) string {
 		return r.Request.Payment
 	}
 	return ""
-}
-
-// refundsInEffect returns the receipts of the refunds that are not undone.
-func refundsInEffect(a *ledger.Attempt) (refunds []*ledger.Receipt) {
-	for i := range a.Receipts {
-		rc := &a.Receipts[i]
-		if rc.Op != ledger.OpReverse || rc.Void {
-			continue
-		}
-		if undo := Receipt(a, ledger.OpReinstate, rc.ID); undo == nil || undo.Void {
-			refunds = append(refunds, rc)
-		}
-	}
-	return refunds
 }
