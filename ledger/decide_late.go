@@ -101,7 +101,8 @@ func refuseReclaimed(c *Command, a *Attempt) *Decision {
 	}
 
 	d := illegalState(c, a, "RESERVED")
-	d.Rejection.Instead = "if the order was paid more than has been reclaimed, reclaim the rest (coffer order reclaim)"
+	d.Rejection.Message = fmt.Sprintf("attempt %d was reclaimed in place of its late commit, and has spent %d minor units", a.Number, a.Leg.Committed)
+	d.Rejection.Instead = "see what has been spent for each payment (coffer order explain)"
 	return &d
 }
 

@@ -16,9 +16,8 @@ const maxRepairID = ledger.MaxIDBytes - 8
 // order. A repair is an ordinary ledger command: it only appends entries and is subject to the usual permissions and
 // approvals. Repair returns false if no command applies or nothing is left to fix.
 func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, text string, ok bool) {
-	key, a := c.attempt(reservations)
-	archived := slices.ContainsFunc(reservations, func(r ledger.Reservation) bool { return r.Key == key && r.Archive != 0 })
-	if a == nil || c.State != Open || archived {
+	key, a := c.repairable(reservations)
+	if a == nil {
 		return cmd, "", false
 	}
 	spent, currency := a.Leg.Committed-a.Leg.Reversed, a.Leg.Currency
@@ -53,14 +52,32 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 		return cmd, text, ok || a.ZeroCost() && a.Reclaimable()
 	case ReversedNotRefunded:
 		if r := refundToUndo(a, c.Amount); r != nil {
-			cmd, text, ok = build(ledger.OpReinstate, r.Outcome.Amount, "undo the refund of")
-			cmd.ID, cmd.Amount = r.ID, 0 // a reinstatement takes the refund's ID and no amount
-			return cmd, text, ok
+			return c.RepairRefund(reservations, r.ID)
 		}
 	case UnpaidWork:
 		cmd.Op, cmd.ID = ledger.OpReclaimCharge, ""
 		wouldReplay := slices.ContainsFunc(a.Receipts, func(r ledger.Receipt) bool { return r.Op == cmd.Op })
 		return cmd, fmt.Sprintf("charge %s for job %s", money.Text(c.Amount, currency), key.Order), !wouldReplay
+	}
+	return cmd, "", false
+}
+
+// RepairRefund is like [Case.Repair] for a REVERSED_NOT_REFUNDED case that is about the refund with the given ID.
+func (c *Case) RepairRefund(reservations []ledger.Reservation, refundID string) (cmd ledger.Command, text string, ok bool) {
+	key, a := c.repairable(reservations)
+	if a == nil {
+		return cmd, "", false
+	}
+
+	for _, r := range a.StandingRefunds() {
+		if r.ID != refundID {
+			continue
+		}
+
+		// A reinstatement takes the refund's ID and no amount.
+		cmd = ledger.Command{Op: ledger.OpReinstate, Key: key, Attempt: a.Number, ID: r.ID, Correlation: ledger.Truncate(c.ID(), ledger.MaxIDBytes)}
+		text = fmt.Sprintf("undo the refund of %s for %s of order %s", money.Text(r.Outcome.Amount, a.Leg.Currency), key.Benefit, key.Order)
+		return cmd, text, r.Outcome.Amount > 0
 	}
 	return cmd, "", false
 }
@@ -95,6 +112,16 @@ func (c *Case) DescribeResolution(reservations []ledger.Reservation) string {
 		}
 	}
 	return "the discrepancy no longer exists"
+}
+
+// repairable is like attempt, but returns nil if the case is closed or its benefit is archived.
+func (c *Case) repairable(reservations []ledger.Reservation) (ledger.OrderKey, *ledger.Attempt) {
+	key, a := c.attempt(reservations)
+	archived := slices.ContainsFunc(reservations, func(r ledger.Reservation) bool { return r.Key == key && r.Archive != 0 })
+	if c.State != Open || archived {
+		return key, nil
+	}
+	return key, a
 }
 
 // attempt returns the attempt that the case concerns, or nil.

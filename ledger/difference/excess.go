@@ -22,8 +22,33 @@ func (f *finder) excess(b *benefit) (amount int64, ok bool) {
 	}
 
 	claimed, listed := f.claims[i].appliesTo(b)
-	statesNoAmount := listed && claimed == 0
-	return max(0, b.Leg.Committed-claimed), !statesNoAmount
+	switch {
+	case listed && claimed == 0: // the file states no amount
+		return 0, false
+	case !listed && f.isWallet(b): // a means of payment is no discount, so a file need not list it
+		return 0, false
+	case listed && f.omitsEarlierRefunds(b, claimed):
+		claimed = b.Leg.Committed - b.returnedAsUnpaid(time.Time{})
+	}
+	return max(0, b.Leg.Committed-claimed), true
+}
+
+// omitsEarlierRefunds reports whether an order file's amount for b differs from the ledger's only by the refunds before
+// the order's last purchase. After an exchange, the ledger counts both the old and the new goods, and the shop does not.
+func (f *finder) omitsEarlierRefunds(b *benefit, claimed int64) bool {
+	if !f.hasPaidRevision() {
+		return false
+	}
+
+	paid, _ := f.History.Paid()
+	l := f.History.Find(paid).Line(b.key)
+	if l == nil || l.Attempt != b.Number {
+		return false
+	}
+
+	// Repairs are no refunds of goods.
+	hasRefundedGoods := l.Refunded > b.returnedAsUnpaid(time.Time{})
+	return hasRefundedGoods && claimed == b.Leg.Committed-l.Refunded
 }
 
 // returnedExcess returns how much of b's refunds has returned an excess. Only repairs count, because any other refund
@@ -62,10 +87,16 @@ func (f *finder) lastSuccess() (at time.Time) {
 // returnedAsUnpaid returns what the repairs of the benefit's COMMITTED_NOT_PAID case have returned after the given time,
 // unless they were undone.
 func (b *benefit) returnedAsUnpaid(since time.Time) (sum int64) {
-	for _, r := range b.StandingRefunds() {
-		if ownid.OfRepairOf(casefile.CommittedNotPaid.String(), r.ID) && r.Outcome.At.After(since) {
+	for _, r := range b.repairsOfUnpaid() {
+		if r.Outcome.At.After(since) {
 			sum += r.Outcome.Amount
 		}
 	}
 	return sum
+}
+
+// repairsOfUnpaid returns the receipts of those repairs, oldest first.
+func (b *benefit) repairsOfUnpaid() []*ledger.Receipt {
+	isOther := func(r *ledger.Receipt) bool { return !ownid.OfRepairOf(casefile.CommittedNotPaid.String(), r.ID) }
+	return slices.DeleteFunc(b.StandingRefunds(), isOther)
 }

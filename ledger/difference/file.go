@@ -1,6 +1,11 @@
 package difference
 
-import "github.com/coffer-ledger/coffer/ledger/fact"
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+)
 
 // Line is an order's record in an order file.
 type Line struct {
@@ -43,6 +48,31 @@ func (l *Line) benefitTotal() (sum int64, ok bool) {
 		return 0, false
 	}
 	return l.Benefits[0].Amount, true
+}
+
+// mayOmit reports whether the file states benefits, but not all that the reservations have spent. l may be nil.
+func (l *Line) mayOmit(reservations []ledger.Reservation) bool {
+	if l == nil || len(l.Benefits) == 0 {
+		return false
+	}
+
+	var total int64
+	var unlisted bool
+	for i := range reservations {
+		res := &reservations[i]
+		listed := slices.ContainsFunc(l.Benefits, func(b fact.Line) bool { return b.Benefit == res.Key.Benefit })
+
+		for j := range res.Attempts {
+			leg := &res.Attempts[j].Leg
+			total += leg.Held + leg.Committed
+			unlisted = unlisted || leg.Committed > 0 && !listed
+		}
+	}
+
+	if stated, totalOnly := l.benefitTotal(); totalOnly {
+		return total > stated
+	}
+	return unlisted
 }
 
 // collectClaims returns what the order file says about the order. l may be nil.

@@ -69,13 +69,16 @@ func (f *finder) add(kind casefile.Kind, b *benefit, amount int64, format string
 		evidence += "; the order is archived, so correct the budget manually (coffer budget fund) and close this case"
 	}
 
-	subject := f.ID
-	if b.key != "" {
-		subject = casefile.SubjectOf(ledger.OrderKey{Order: f.ID, Benefit: b.key}, b.Number)
-	}
-
 	f.out = append(f.out, casefile.Case{
-		Tenant: f.Tenant, Kind: kind, Subject: subject, Order: f.ID, Budget: b.Leg.Bucket.Budget,
+		Tenant: f.Tenant, Kind: kind, Subject: f.subject(b), Order: f.ID, Budget: b.Leg.Bucket.Budget,
 		Amount: amount, Currency: b.Leg.Currency, Evidence: evidence,
 	})
+}
+
+// subject returns the subject of the cases about b.
+func (f *finder) subject(b *benefit) string {
+	if b.key == "" {
+		return f.ID
+	}
+	return casefile.SubjectOf(ledger.OrderKey{Order: f.ID, Benefit: b.key}, b.Number)
 }

@@ -34,13 +34,14 @@ func (o *Order) view() *fact.View {
 }
 
 // MeansOfPayment returns the budgets whose kind [Of] needs to know. A wallet is a means of payment, not a discount, so it
-// is not expected to follow the failure or the refund of another payment. Most orders have neither.
+// is not expected to follow the failure or the refund of another payment, or to be in an order file. Most orders agree
+// without knowing that.
 func (o *Order) MeansOfPayment() (budgets []ledger.BudgetID) {
 	failed := slices.ContainsFunc(o.Facts, func(f fact.Row) bool { return f.Kind == fact.PaymentFailed })
 	refunded := slices.ContainsFunc(o.Payments, func(p payment.Payment) bool { return len(p.Refunds) > 0 })
 	refundedInFile := o.File != nil && o.File.Refunded > 0
 
-	spendingInDoubt := failed || refunded || refundedInFile
+	spendingInDoubt := failed || refunded || refundedInFile || o.File.mayOmit(o.Reservations)
 	refundsAreKnown := len(o.Payments) > 0 || o.File != nil
 
 	for i := range o.Reservations {

@@ -41,10 +41,6 @@ func (f *finder) checkRefunds(b *benefit) {
 		const format = "the payment for %s of it was fully refunded to the customer, and %s"
 		f.add(casefile.RefundNotReversed, b, unreturned, format, b.money(unreturned), b.describe())
 
-	case extent == noneRefunded && refunded == 0 && reversed > 0:
-		const format = "%s was returned to budget %s, but the customer was not refunded"
-		f.add(casefile.ReversedNotRefunded, b, reversed, format, b.money(reversed), b.Leg.Bucket.Budget)
-
 	case extent != allRefunded && failed != nil:
 		const format = "%s was returned to budget %s for refund %s, which has failed"
 		f.add(casefile.ReversedNotRefunded, b, failed.Outcome.Amount, format, b.money(failed.Outcome.Amount), b.Leg.Bucket.Budget, quote(failed.ID))
@@ -52,28 +48,11 @@ func (f *finder) checkRefunds(b *benefit) {
 	case extent != allRefunded && wronglyRepaired > 0:
 		const format = "a repair has returned %s to budget %s as unpaid, but the order file has it"
 		f.add(casefile.ReversedNotRefunded, b, wronglyRepaired, format, b.money(wronglyRepaired), b.Leg.Bucket.Budget)
-	}
-}
 
-// failedRefund returns the receipt of a refund of b that only a fact has named the benefit for, and whose registered
-// refund has failed since, or nil. Nothing else takes that money back.
-func (f *finder) failedRefund(b *benefit) *ledger.Receipt {
-	for _, id := range payment.FailedRefunds(f.Payments) {
-		reports := func(kind fact.Kind) bool {
-			return slices.ContainsFunc(f.claims, func(s claim) bool { return s.Kind == kind && s.Ref == id && s.concerns(b) })
-		}
-		undoesItself := reports(fact.RefundCancelled) || f.History.Refund(id) != nil
-		if !reports(fact.RefundSucceeded) || undoesItself {
-			continue
-		}
-
-		for _, r := range b.StandingRefunds() {
-			if r.ID == id && r.Outcome.Amount > 0 {
-				return r
-			}
-		}
+	case extent == noneRefunded && refunded == 0 && reversed > 0:
+		const format = "%s was returned to budget %s, but the customer was not refunded"
+		f.add(casefile.ReversedNotRefunded, b, reversed, format, b.money(reversed), b.Leg.Bucket.Budget)
 	}
-	return nil
 }
 
 // unreturned returns how much of b is still spent for one of an edited order's payments that has gone back in full.
@@ -111,7 +90,7 @@ func (f *finder) refunded(b *benefit) (sum int64, source string) {
 	}
 
 	// A registered refund that has failed is cancelled, even if only a fact has named its benefits.
-	for _, id := range payment.FailedRefunds(f.Payments) {
+	for _, id := range f.failedRefundIDs() {
 		delete(refunds, id)
 	}
 

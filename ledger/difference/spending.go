@@ -108,8 +108,8 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 	}
 
 	// A refund does not lower the committed amount, but an excess that a repair has returned must not be returned again.
+	excess, _ := f.excess(b)
 	repaired := b.returnedAsUnpaid(time.Time{})
-	committed := b.Leg.Committed - repaired
 
 	// Any success outweighs the failures and cancellations. The order file is the last claim, and takes precedence.
 	for i := range slices.Backward(f.claims) {
@@ -119,14 +119,14 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 		}
 
 		switch claimed, applies := s.appliesTo(b); {
-		case s.fromFile && !applies && b.current:
+		case s.fromFile && !applies && b.current && !f.isWallet(b):
 			return spent, s.source + " does not list it"
-		case s.fromFile && claimed > 0 && committed > claimed:
+		case s.fromFile && applies && excess > repaired:
 			reason = s.source + " has " + b.money(claimed) + " of it"
-			if refunded := b.Leg.Reversed - repaired; refunded > 0 {
-				reason += "; " + b.money(refunded) + " was refunded besides, so close this case if that returned the difference"
+			if b.Leg.Reversed > repaired {
+				reason += ", but " + b.money(b.Leg.Committed-repaired) + " was spent before refunds; close this case if one of them has returned the difference"
 			}
-			return min(spent, committed-claimed), reason
+			return min(spent, excess-repaired), reason
 		case applies:
 			return 0, ""
 		}

@@ -3,6 +3,7 @@ package difference
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 )
@@ -15,10 +16,16 @@ func (f *finder) checkTotal() {
 		return
 	}
 
-	f.attributeExcess(stated)
+	// A means of payment is no discount, so a file need not count it.
+	counted := slices.DeleteFunc(slices.Clone(f.benefits), f.isWallet)
+	if held, committed := totals(counted); held+committed != stated {
+		counted = f.benefits
+	}
 
-	_, committed := f.totals()
-	committed += f.attributeShortfall(stated - committed)
+	attributeExcess(counted, stated)
+
+	_, committed := totals(counted)
+	committed += attributeShortfall(counted, stated-committed)
 
 	order := wholeOrder(f.File.Currency)
 	switch {
@@ -31,42 +38,42 @@ func (f *finder) checkTotal() {
 	}
 }
 
-// totals adds up the benefits that are no duplicates.
-func (f *finder) totals() (held, committed int64) {
-	for _, b := range f.benefits {
+// totals adds up the benefits that are no duplicates, without what repairs have returned as unpaid.
+func totals(benefits []*benefit) (held, committed int64) {
+	for _, b := range benefits {
 		if b.duplicate == "" {
 			held += b.Leg.Held
-			committed += b.Leg.Committed
+			committed += b.Leg.Committed - b.returnedAsUnpaid(time.Time{})
 		}
 	}
 	return held, committed
 }
 
 // attributeExcess marks each benefit that looks like a duplicate as one, if the others still reach the stated total.
-func (f *finder) attributeExcess(stated int64) {
-	held, committed := f.totals()
+func attributeExcess(benefits []*benefit, stated int64) {
+	held, committed := totals(benefits)
 	excess := held + committed - stated
 
-	for _, b := range f.benefits {
+	for _, b := range benefits {
 		if b.duplicate != "" || b.heldAndSpent() > excess {
 			continue
 		}
 
 		original := func(o *benefit) bool { return o.duplicate == "" && looksDuplicate(o, b) && isOriginal(o, b) }
-		i := slices.IndexFunc(f.benefits, original)
+		i := slices.IndexFunc(benefits, original)
 		if i < 0 {
 			continue
 		}
 
 		const format = "%s, in addition to %s, and the order file's benefits total %s"
-		b.duplicate = fmt.Sprintf(format, b.describe(), quote(f.benefits[i].key), b.money(stated))
+		b.duplicate = fmt.Sprintf(format, b.describe(), quote(benefits[i].key), b.money(stated))
 		excess -= b.Leg.Held + b.Leg.Committed
 	}
 }
 
 // attributeShortfall divides a shortfall over the held and expired benefits, and returns how much of it they explain.
-func (f *finder) attributeShortfall(shortfall int64) (explained int64) {
-	for _, b := range f.benefits {
+func attributeShortfall(benefits []*benefit, shortfall int64) (explained int64) {
+	for _, b := range benefits {
 		if explained >= shortfall {
 			break
 		}

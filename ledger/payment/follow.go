@@ -48,10 +48,11 @@ func (p *Payment) Facts() []fact.Fact {
 // Undos returns a fact for each refund that fails with the change to next, if a RefundOrder has the same ID.
 func (v *View) Undos(next *Payment) (facts []fact.Fact) {
 	old := v.Find(next.ID)
+	failed := func(r *Refund) bool { return r.State == Failed || r.State == Closed }
 	for i := range next.Refunds {
 		r := &next.Refunds[i]
-		failedBefore := old != nil && i < len(old.Refunds) && old.Refunds[i].failed()
-		if r.failed() && !failedBefore && v.History.Refund(r.ID) != nil {
+		failedBefore := old != nil && i < len(old.Refunds) && failed(&old.Refunds[i])
+		if failed(r) && !failedBefore && v.History.Refund(r.ID) != nil {
 			facts = append(facts, fact.Fact{
 				ID: next.factID(r.ID, fmt.Sprint("undo-", next.Version)), Kind: fact.RefundCancelled,
 				Order: next.Order, Ref: r.ID, Correlation: next.Correlation,
@@ -60,20 +61,6 @@ func (v *View) Undos(next *Payment) (facts []fact.Fact) {
 	}
 	return facts
 }
-
-// FailedRefunds returns the IDs of the payments' refunds that have ended without reaching the customer.
-func FailedRefunds(payments []Payment) (ids []string) {
-	for i := range payments {
-		for j := range payments[i].Refunds {
-			if r := &payments[i].Refunds[j]; r.failed() {
-				ids = append(ids, r.ID)
-			}
-		}
-	}
-	return ids
-}
-
-func (r *Refund) failed() bool { return r.State == Failed || r.State == Closed }
 
 // undone reports whether the benefits of a refund have been taken back, which is final.
 func (v *View) undone(r *Refund) bool {

@@ -4,12 +4,18 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// refundedInFull is the resolution of a case whose order was refunded.
-const refundedInFull = "the payment was refunded in full"
+// Resolutions of LATE_COMMIT cases.
+const (
+	refundedInFull = "the payment was refunded in full"
+	paidAgain      = "a later attempt of the benefit has been spent instead"
+)
 
 // lateCommits returns the LATE_COMMIT cases to close because the order was refunded, and those to reopen because that
 // refund failed. The ledger opens such a case when it rejects a late commit. Closing the case is left to the
@@ -34,8 +40,46 @@ func (o *order) lateCommits() (closing, reopening []casefile.Case) {
 	return nil, reopening
 }
 
-// changeLateCommits closes and reopens the cases that lateCommits returns.
+// replacedLateCommits returns the open LATE_COMMIT cases whose purchase has spent a later attempt. Their repairs would
+// spend the benefit a second time, once that attempt is refunded. The ledger decides on one attempt at a time, so this
+// too is left to the reconciler.
+func (o *order) replacedLateCommits() (closing []casefile.Case) {
+	for _, c := range o.lateCommitCases {
+		for i := range o.Reservations {
+			res := &o.Reservations[i]
+			replaced := func(a ledger.Attempt) bool {
+				return casefile.SubjectOf(res.Key, a.Number) == c.Subject && isReplaced(res, &a)
+			}
+
+			if c.State == casefile.Open && slices.ContainsFunc(res.Attempts, replaced) {
+				closing = append(closing, c)
+			}
+		}
+	}
+	return closing
+}
+
+// isReplaced reports whether a later attempt has been spent in place of all of a's rejected commits.
+func isReplaced(res *ledger.Reservation, a *ledger.Attempt) bool {
+	return len(a.RejectedCommits) > 0 && slices.ContainsFunc(res.Attempts, func(later ledger.Attempt) bool {
+		stands := func(c ledger.RejectedCommit) bool {
+			// The commit of a paid cart is never rejected, so a rejected one stands for no payment.
+			if ownid.OfRevision(c.ID) {
+				return false
+			}
+			repeated := revision.Receipt(&later, ledger.OpCommit, c.ID)
+			return repeated == nil || repeated.Void
+		}
+
+		return later.Number > a.Number && later.Paid() && !slices.ContainsFunc(a.RejectedCommits, stands)
+	})
+}
+
+// changeLateCommits closes and reopens the cases that lateCommits and replacedLateCommits return.
 func (r *Reconciler) changeLateCommits(tx kv.Tx, now time.Time, o *order) error {
 	closing, reopening := o.lateCommits()
-	return r.cases.Change(tx, now, closing, reopening, refundedInFull)
+	if err := r.cases.Change(tx, now, closing, reopening, refundedInFull); err != nil {
+		return err
+	}
+	return r.cases.Change(tx, now, o.replacedLateCommits(), nil, paidAgain)
 }

@@ -111,7 +111,8 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 			results[i].Differences, results[i].Moving = v.found, v.unsettled
 			results[i].HasExceptions = slices.ContainsFunc(o.Facts, func(f fact.Row) bool { return f.State == fact.Exception })
 			closing, reopening := o.lateCommits()
-			casesChanged[i] = v.needsWrite(o.open) || len(closing)+len(reopening) > 0 || len(o.settledDuplicates()) > 0
+			changesLateCommits := len(closing)+len(reopening)+len(o.replacedLateCommits()) > 0
+			casesChanged[i] = v.needsWrite(o.open) || changesLateCommits || len(o.settledDuplicates()) > 0
 		}
 		return nil
 	})

@@ -6,22 +6,23 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Repair returns the command that fixes a case of the explained order, with its description; see [casefile.Case.Repair].
 func (ex *Explanation) Repair(c *casefile.Case) (cmd ledger.Command, text string, ok bool) {
+	if id := ex.refundToUndo(c); id != "" {
+		return c.RepairRefund(ex.Reservations, id)
+	}
+
 	if !c.Kind.OfFact() {
 		cmd, text, ok = c.Repair(ex.Reservations)
 		if ok && ex.repeatsFact(c, &cmd) {
 			return ledger.Command{}, "", false
-		}
-		if ok && c.Kind == casefile.ReversedNotRefunded {
-			cmd.ID = ex.failedInPlaceOf(&cmd)
 		}
 		return cmd, text, ok
 	}
@@ -86,22 +87,19 @@ func (ex *Explanation) awaitsRefund(f *fact.Row, key ledger.OrderKey) bool {
 	})
 }
 
-// failedInPlaceOf returns the ID of the refund that a repair is to undo. Of several with the same amount, that is one
-// whose registered refund has failed, because its case would otherwise stay open.
-func (ex *Explanation) failedInPlaceOf(undo *ledger.Command) string {
-	i := slices.IndexFunc(ex.Reservations, func(r ledger.Reservation) bool { return r.Key == undo.Key })
-	refunds := ex.Reservations[i].Attempt(undo.Attempt).StandingRefunds()
-	chosen := refunds[slices.IndexFunc(refunds, func(r *ledger.Receipt) bool { return r.ID == undo.ID })]
-
-	for _, r := range refunds {
-		if r.Outcome.Amount == chosen.Outcome.Amount && slices.Contains(ex.failedRefunds, r.ID) {
-			return r.ID
-		}
+// refundToUndo returns the ID of the one refund that c is about, or "".
+func (ex *Explanation) refundToUndo(c *casefile.Case) string {
+	if c.Kind != casefile.ReversedNotRefunded {
+		return ""
 	}
-	return undo.ID
+
+	return difference.RefundToUndo(&difference.Order{
+		Tenant: c.Tenant, ID: c.Order, Reservations: ex.Reservations,
+		Payments: ex.registered, Facts: ex.payments.Facts, History: ex.payments.History, File: ex.file,
+	}, c)
 }
 
-// needsPurchases reports whether the repair of a case depends on its order's facts or payments.
+// needsPurchases reports whether the repair of a case depends on its order's facts, payments or order file.
 func needsPurchases(c casefile.Case) bool {
 	kinds := []casefile.Kind{casefile.PaidNotCommitted, casefile.RefundNotReversed, casefile.ReversedNotRefunded}
 	return c.State == casefile.Open && (c.Kind.OfFact() || slices.Contains(kinds, c.Kind))
@@ -109,20 +107,28 @@ func needsPurchases(c casefile.Case) bool {
 
 // readPurchases reads what [Explanation.Repair] needs for those cases.
 func (s *Views) readPurchases(ctx context.Context, ex *Explanation, tenant string) error {
-	return s.db.Read(ctx, func(r kv.Reader) error {
+	return s.db.Read(ctx, func(r kv.Reader) (err error) {
 		awaitHistory := history.Read(s.keys, r, tenant, ex.Order)
 		facts := r.Range(s.keys.FactsOf(tenant, ex.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder})
+		file := r.Get(s.keys.OrderFile(tenant, ex.Order))
 
-		registered, err := s.jobs.OrderPayments(r, tenant, ex.Order)
-		if err != nil {
+		if ex.registered, err = s.jobs.OrderPayments(r, tenant, ex.Order); err != nil {
 			return err
 		}
-		ex.failedRefunds = payment.FailedRefunds(registered)
-
 		if ex.payments.Facts, err = schema.Facts.DecodeAll(s.keys, facts); err != nil {
 			return err
 		}
-		ex.payments.History, err = awaitHistory()
-		return err
+		if ex.payments.History, err = awaitHistory(); err != nil {
+			return err
+		}
+
+		raw, hasFile, err := file.Wait()
+		if err != nil || !hasFile {
+			return err
+		}
+		if ex.file, err = schema.DecodeOrderFile(raw); err != nil {
+			return schema.Corrupt("line of an order file", err)
+		}
+		return nil
 	})
 }

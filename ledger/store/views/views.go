@@ -5,7 +5,9 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -80,8 +82,9 @@ type Explanation struct {
 
 	// payments holds the facts and the history of the order, if the repair of an open case depends on them.
 	payments fact.View
-	// failedRefunds holds the IDs of the registered refunds that have failed.
-	failedRefunds []string
+	// registered and file are the order's registered payments and its line in an order file, under the same condition.
+	registered []payment.Payment
+	file       *difference.Line
 }
 
 // Statement is one page of a wallet's statement. Each row's available amount is the running balance.
