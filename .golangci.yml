@@ -4,6 +4,8 @@ version: "2"
 run:
   timeout: 20m
   tests: true
+  build-tags:
+    - long
 
 linters:
   default: none

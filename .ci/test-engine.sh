@@ -16,7 +16,7 @@ chmod a+x "$tmp" # PostgreSQL runs as another user
 export TMPDIR=$tmp
 
 # Few tests at a time: the single server process is the bottleneck.
-tests() { go test -tags "$tags" -count=1 -v -p 2 -parallel 2 "$@" | tee -a "$tmp/log" | .ci/report; }
+tests() { go test -tags "long,$tags" -count=1 -v -p 2 -parallel 2 "$@" | tee -a "$tmp/log" | .ci/report; }
 
 # table prints the results of each package. It counts top-level tests.
 table() {
@@ -44,7 +44,7 @@ only() {
 
 # every_package ENGINE tests the engine's package and every package that uses a store.
 every_package() {
-  mapfile -t packages < <(go list -tags "$tags" -test -f '{{.ImportPath}} {{.Deps}}' ./... |
+  mapfile -t packages < <(go list -tags "long,$tags" -test -f '{{.ImportPath}} {{.Deps}}' ./... |
     awk -v engine="/$1.test " '(/\/testengine[] ]/ || index($0, engine)) && sub(/\.test$/, "", $1) { print $1 }')
   [ ${#packages[@]} -gt 0 ] || { echo "no package uses the test engine" >&2; exit 1; }
   sizes=()

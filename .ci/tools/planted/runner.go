@@ -114,7 +114,7 @@ func (r *runner) build(pkg string, sources map[string]string) (string, error) {
 	}
 
 	binary := filepath.Join(dir, "planted.test")
-	output, err := r.run(exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-w", "-overlay="+overlay, "-o", binary, pkg))
+	output, err := r.run(exec.Command("go", "test", "-c", "-tags=long", "-vet=off", "-ldflags=-w", "-overlay="+overlay, "-o", binary, pkg))
 	if err != nil {
 		return "", fmt.Errorf("it does not compile, or another fault of its build does not:\n%s", tail(output))
 	}

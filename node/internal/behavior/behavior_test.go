@@ -1,3 +1,5 @@
+//go:build long
+
 // Package behavior_test is the compatibility gate for results. It replays the calls of each release's recipes and
 // end-to-end tests, and compares the responses with those that the release gave.
 //
