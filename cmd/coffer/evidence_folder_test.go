@@ -1,13 +1,16 @@
-package evidence
+package main
 
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/evidence"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -15,8 +18,14 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// export exports the evidence for order o2, whose bucket has both earlier and later entries.
-func export(t *testing.T, s *storetest.Store) (folder, fingerprint string) {
+// The files of an evidence folder, spelled out because its readers depend on the names.
+const (
+	caseFile = "case.json"
+	sumsFile = "SHA256SUMS"
+)
+
+// exportEvidence exports the evidence for order o2, whose bucket has both earlier and later entries.
+func exportEvidence(t *testing.T, s *storetest.Store) (folder, fingerprint string) {
 	t.Helper()
 	ctx := context.Background()
 	expected, err := s.Explain(ctx, "t1", "o2", "")
@@ -25,7 +34,7 @@ func export(t *testing.T, s *storetest.Store) (folder, fingerprint string) {
 	}
 	story := convert.ExplanationOf(s.Now(), expected)
 	folder = filepath.Join(t.TempDir(), "evidence")
-	w, err := Create(folder)
+	w, err := evidence.Create(folder)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,17 +60,18 @@ func export(t *testing.T, s *storetest.Store) (folder, fingerprint string) {
 	return folder, fingerprint
 }
 
-func book(t *testing.T) *storetest.Store {
+func storeWithEvidence(t *testing.T) *storetest.Store {
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 10_000), storetest.Reserve("spring", "o1", 100))
 	s.Must(storetest.Reserve("spring", "o2", 3000), storetest.On(ledger.OpCommit, "o2", "", 0), storetest.Reserve("spring", "o3", 50))
 	return s
 }
 
-func TestVerify(t *testing.T) {
-	s := book(t)
-	folder, fingerprint := export(t, s)
-	r, err := Verify(folder)
+func TestEvidenceIsVerified(t *testing.T) {
+	t.Parallel()
+	s := storeWithEvidence(t)
+	folder, fingerprint := exportEvidence(t, s)
+	r, err := evidence.Verify(folder)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,8 +85,9 @@ func TestVerify(t *testing.T) {
 }
 
 // Verify detects any single changed byte and names its file.
-func TestChangedFolders(t *testing.T) {
-	folder, _ := export(t, book(t))
+func TestChangedEvidence(t *testing.T) {
+	t.Parallel()
+	folder, _ := exportEvidence(t, storeWithEvidence(t))
 	for _, name := range []string{caseFile, "ledger-1.jsonl", sumsFile} {
 		path := filepath.Join(folder, name)
 		was, err := os.ReadFile(path)
@@ -89,7 +100,7 @@ func TestChangedFolders(t *testing.T) {
 			if err := os.WriteFile(path, changed, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := Verify(folder); err == nil || name != sumsFile && !strings.HasPrefix(err.Error(), name+" was changed") {
+			if _, err := evidence.Verify(folder); err == nil || name != sumsFile && !strings.HasPrefix(err.Error(), name+" was changed") {
 				t.Errorf("byte %d of %s was changed: %v", at, name, err)
 			}
 		}
@@ -100,30 +111,31 @@ func TestChangedFolders(t *testing.T) {
 }
 
 // A forgery with updated checksums is detected by the hash chain or by comparing entries.
-func TestForgedFolders(t *testing.T) {
-	s := book(t)
+func TestForgedEvidence(t *testing.T) {
+	t.Parallel()
+	s := storeWithEvidence(t)
 	for _, tc := range []struct{ file, old, forged, want string }{
 		{caseFile, `"committed_minor": "3000"`, `"committed_minor": "2000"`, "case.json was changed: entry 5 of bucket"},
 		{caseFile, `"seq": "4"`, `"seq": "7"`, "case.json refers to entry 7 of bucket spring#0, which is not in the exported ledgers"},
 	} {
-		folder, _ := export(t, s)
+		folder, _ := exportEvidence(t, s)
 		raw, err := os.ReadFile(filepath.Join(folder, tc.file))
 		if err != nil {
 			t.Fatal(err)
 		}
 		forge(t, folder, tc.file, []byte(strings.ReplaceAll(strings.ReplaceAll(string(raw), ":  ", ": "), tc.old, tc.forged)))
-		if _, err := Verify(folder); err == nil || !strings.HasPrefix(err.Error(), tc.want) {
+		if _, err := evidence.Verify(folder); err == nil || !strings.HasPrefix(err.Error(), tc.want) {
 			t.Errorf("%s: %v", tc.forged, err)
 		}
 	}
-	folder, _ := export(t, s)
+	folder, _ := exportEvidence(t, s)
 	raw, err := os.ReadFile(filepath.Join(folder, "ledger-1.jsonl"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.SplitAfter(string(raw), "\n")
 	forge(t, folder, "ledger-1.jsonl", []byte(lines[0]+strings.Join(lines[2:], "")))
-	if r, err := Verify(folder); err == nil {
+	if r, err := evidence.Verify(folder); err == nil {
 		t.Errorf("a block was left out: %+v", r)
 	}
 }
@@ -145,4 +157,9 @@ func forge(t *testing.T, folder, name string, content []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func sha256Hex(b []byte) string {
+	sum := sha256.Sum256(b)
+	return hex.EncodeToString(sum[:])
 }

@@ -1,4 +1,4 @@
-package locate
+package node_test
 
 import (
 	"context"
@@ -13,10 +13,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/node/internal/locate"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
-
-func TestMain(m *testing.M) { testengine.Main(m) }
 
 const validCode = "VALID"
 
@@ -37,7 +36,7 @@ func (p *countingPeer) Locate(_ context.Context, _ region.Region, _ string, q *c
 	return res, nil
 }
 
-func inFakeTime(t *testing.T, test func(*testing.T, *Locator, *countingPeer)) {
+func withLocator(t *testing.T, test func(*testing.T, *locate.Locator, *countingPeer)) {
 	t.Helper()
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 
@@ -49,12 +48,12 @@ func inFakeTime(t *testing.T, test func(*testing.T, *Locator, *countingPeer)) {
 		}
 
 		peer := &countingPeer{}
-		test(t, New(s.Store, peer), peer)
+		test(t, locate.New(s.Store, peer), peer)
 	})
 }
 
 func TestWrongCodesCannotFloodAPeer(t *testing.T) {
-	inFakeTime(t, func(t *testing.T, l *Locator, peer *countingPeer) {
+	withLocator(t, func(t *testing.T, l *locate.Locator, peer *countingPeer) {
 		try := func(tenant, code string, times, wantAsked int) {
 			t.Helper()
 			peer.codes = 0
@@ -78,7 +77,9 @@ func TestWrongCodesCannotFloodAPeer(t *testing.T) {
 }
 
 func TestGuessesOfAPeerAreLimited(t *testing.T) {
-	inFakeTime(t, func(t *testing.T, l *Locator, _ *countingPeer) {
+	withLocator(t, func(t *testing.T, l *locate.Locator, _ *countingPeer) {
+		const maxCodes = 64 // of one question
+
 		answered := 0
 		for i := range 10 {
 			question := &cofferv1.LocateRequest{Codes: slices.Repeat([]string{fmt.Sprint("GUESS-", i)}, maxCodes)}
