@@ -26,22 +26,22 @@ var explorers = []string{"node/internal/explorer", "ledger/internal/explorer"}
 
 func TestScripts(t *testing.T) {
 	long.Test(t)
-	runScripts(t, func(*script, string) {})
+	runScripts(t, func(s *script, _ string) { s.startNodes() })
 }
 
 // The variants cost several times as much as the node that gives the result, so the quick tier runs only that one.
-func TestRulesWithoutVariants(t *testing.T) { runScripts(t, (*script).dropVariants) }
+func TestRulesWithoutVariants(t *testing.T) { runScripts(t, (*script).startWithoutVariants) }
 
-// runScripts runs each file in a subtest, after a call of configure.
-func runScripts(t *testing.T, configure func(s *script, file string)) {
+// runScripts runs each file in a subtest, on the nodes that startNodes starts for it.
+func runScripts(t *testing.T, startNodes func(s *script, file string)) {
 	t.Parallel()
 	for _, dir := range slices.Concat(rulePackages, explorers) {
 		files, _ := filepath.Glob(filepath.Join(root, dir, "testdata", "*"))
 		for _, file := range files {
 			name := filepath.Base(dir) + "/" + strings.TrimSuffix(filepath.Base(file), ".txt")
 			t.Run(name, func(t *testing.T) {
-				withScript(t, func(s *script) {
-					configure(s, file)
+				withEmptyScript(t, func(s *script) {
+					startNodes(s, file)
 					datadriven.RunTest(s.t, file, s.directive)
 					s.endStory()
 				})
@@ -50,12 +50,21 @@ func runScripts(t *testing.T, configure func(s *script, file string)) {
 	}
 }
 
-// withScript calls f with a new script, in parallel with other tests. No timeout or backoff takes real time.
+// withScript calls f with a new script that has the nodes of all variants.
 func withScript(t *testing.T, f func(*script)) {
+	withEmptyScript(t, func(s *script) {
+		s.startNodes()
+		f(s)
+	})
+}
+
+// withEmptyScript calls f with a script that has no nodes yet, in parallel with other tests. No timeout or backoff takes
+// real time.
+func withEmptyScript(t *testing.T, f func(*script)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Second) // a finished progress bar ends its goroutine at its next tick
-		f(newScript(t))
+		f(&script{t: t, files: map[string]string{}})
 	})
 }
 
@@ -76,12 +85,6 @@ type script struct {
 	sent map[string]exchange
 	// withoutVariants is set if only the first node's result is checked.
 	withoutVariants bool
-}
-
-func newScript(t *testing.T) *script {
-	s := &script{t: t, files: map[string]string{}}
-	s.startNodes()
-	return s
 }
 
 // headings holds the words that can start a block in place of a command.

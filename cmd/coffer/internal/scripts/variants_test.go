@@ -70,17 +70,19 @@ func (s *script) startNodes() {
 	}
 }
 
-// dropVariants keeps the first node, and those of the older formats that a story of the file selects.
-func (s *script) dropVariants(file string) {
+// startWithoutVariants starts the first node, and those of the older formats that a story of the file selects.
+func (s *script) startWithoutVariants(file string) {
 	text, err := os.ReadFile(file)
 	s.must(err)
 
-	first := s.nodes[0]
-	s.nodes = slices.DeleteFunc(s.nodes, func(n *node) bool {
-		selected := n.isOld() && bytes.Contains(text, fmt.Append(nil, "format=", n.format))
-		return n != first && !selected
-	})
-	s.withoutVariants = true
+	first := newNode(s, schema.MaxFormat)
+	s.nodes, s.newest, s.withoutVariants = []*node{first}, first.services, true
+
+	for format := uint64(schema.Format2); format < schema.MaxFormat; format++ {
+		if bytes.Contains(text, fmt.Append(nil, "format=", format)) {
+			s.nodes = append(s.nodes, newNode(s, format))
+		}
+	}
 }
 
 // selectNodes applies the options since and format. Only a story has other arguments, which are its title.
