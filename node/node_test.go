@@ -25,7 +25,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-func TestMain(m *testing.M) { testengine.Main(m) }
+func TestMain(m *testing.M) {
+	testengine.MoreParallel()
+	testengine.Main(m)
+}
 
 // waitTimeout bounds every wait in the tests.
 const waitTimeout = 2 * time.Minute

@@ -115,6 +115,7 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) *wor
 		w.leave()
 		w.client.Close()
 		srv.Close()
+		srv = nil // package testing keeps the cleanups of a parallel test until all tests end, and a handler takes a megabyte
 		if err := w.exec.Drain(context.Background()); err != nil {
 			t.Error(err)
 		}
