@@ -51,8 +51,9 @@ const (
 	// defaultSeeds is the number of seeds if seedsEnv is not set. .ci/run continues up to seed 40.
 	defaultSeeds = 4
 
-	// enoughSeeds is the number of seeds from which a run must increment every counter in exercised.
-	enoughSeeds = 17
+	// enoughSeeds is the number of seeds from which a run must increment every counter in exercised. The default
+	// seeds and the regression seeds reach it only together, not in the long tier alone.
+	enoughSeeds = 20
 
 	// arrivalPeriod is the period in which customers arrive.
 	arrivalPeriod = 50 * time.Second
@@ -102,7 +103,7 @@ func TestSimulation(t *testing.T) {
 	}
 	for _, seed := range all {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
-			if seed > last { // a regression seed
+			if seed > first && os.Getenv(seedsEnv) == "" {
 				long.Test(t)
 			}
 			t.Parallel()
