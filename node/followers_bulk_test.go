@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -23,6 +24,7 @@ func walletBucket(i int) ledger.BucketID {
 
 // No fake time passes between a commit and its deliveries, also after the watches have been renewed.
 func TestFollowersDeliverAtOnceOnAQuietCluster(t *testing.T) {
+	long.Test(t)
 	onFlashSale(t, 50, schema.MaxFormat, func(s *flashSale) {
 		s.startCluster()
 		for i, wallets := range []int{1, 1, 50, 2, 50, 1} {

@@ -43,6 +43,7 @@ func (s *flashSale) meterCalls(op ledger.Op, first, n int) {
 }
 
 func TestFollowersCostOfAnIdleSecond(t *testing.T) {
+	long.Test(t)
 	onFlashSale(t, 100, schema.MaxFormat, func(s *flashSale) {
 		const seconds = 60
 		m := s.startMetered()

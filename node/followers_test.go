@@ -208,6 +208,7 @@ func TestFollowersCostPerCheckout(t *testing.T) {
 }
 
 func TestFollowersShareTransactionsUnderLoad(t *testing.T) {
+	long.Test(t)
 	onFlashSale(t, 100, schema.MaxFormat, func(s *flashSale) {
 		const checkouts = 1200
 		s.startCluster()

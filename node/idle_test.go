@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/kvtest"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -35,6 +36,7 @@ func (*silentListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0
 // An idle node of a cluster, with default settings and 1,000 budgets, begins few transactions, and still freezes a
 // tampered budget within one integrity interval.
 func TestIdleCost(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		engine := testengine.Embedded(t, vfs.NewMem(), nil)

@@ -63,6 +63,7 @@ func (m *mall) expectCustomerOne(when string) {
 }
 
 func TestOneCustomerTakesFlatReads(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	measure := func(customers int) map[string]int64 {
 		m, reads := newMall(t, storetest.New(t), 2), map[string]int64{}
@@ -151,6 +152,7 @@ func TestErasureFindsSharedValues(t *testing.T) {
 
 // After the first, a sweep reads the orders of the days since the last one, and returns to those that it had to leave.
 func TestSweepReadsWhatIsDue(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const days = 72 * time.Hour
 	measure := func(young int) int64 {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -166,6 +167,7 @@ func TestOneUseIsUsedOnce(t *testing.T) {
 
 // A global limit admits exactly 10,000 concurrent orders, across a 16-bucket budget and a second budget.
 func TestFirstOrdersOfEverybody(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx := context.Background()

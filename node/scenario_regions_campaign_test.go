@@ -10,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -263,6 +264,7 @@ func TestRefusalCountsOnceAndOnlyIfPayable(t *testing.T) {
 }
 
 func TestSaleWithUnevenDemandSellsOut(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const price = 2500
 	for name, c := range map[string]struct{ funds, uses, limit, want int64 }{

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
@@ -279,6 +280,7 @@ func TestSagasKeepTheirDefinition(t *testing.T) {
 // S30: sagas start while nodes that all scan for due work start and stop. Each step has one key and one effect, and
 // each transition is written once.
 func TestSagasWhileNodesComeAndGo(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		to := &participanttest.Service{}

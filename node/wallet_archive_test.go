@@ -134,6 +134,7 @@ func TestWalletChainsCrossFiles(t *testing.T) {
 }
 
 func TestIdleArchiveIsFlat(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	idle := func(wallets int) (reads []int64) {
 		m := newMall(t, storetest.New(t), 2)

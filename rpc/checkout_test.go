@@ -146,6 +146,7 @@ func (s *sale) checkout(ctx context.Context, order int) string {
 }
 
 func TestSaleAtThreeTimesTheCapacity(t *testing.T) {
+	long.Test(t)
 	const offered, funds = 4500, 1200 // 80 % of the 1,500 checkouts for which there is time
 	onSale(t, funds, func(t *testing.T, s *sale) {
 		var customers sync.WaitGroup

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
@@ -20,6 +21,7 @@ func reshard(b ledger.BudgetID, key string, n int) ledger.Command {
 // A busy budget is resharded from 1 to 16 to 4 buckets. Every acknowledged command survives, every duplicate gets the
 // original result from the original bucket, and the total never changes.
 func TestReshardUnderLoad(t *testing.T) {
+	long.Test(t)
 	h := open(t, DefaultConfig())
 	const funded, callers, phase = 1_000_000_000, 32, 1500
 	b := h.funded("hot", 1, funded, ledger.Policy{})

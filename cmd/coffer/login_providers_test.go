@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 var (
@@ -75,6 +77,7 @@ func TestLoginWithTheManualsSettings(t *testing.T) {
 
 // By default, oidc-provider issues opaque access tokens, and ID tokens with no claim about the person but sub.
 func TestLoginAtOIDCProvider(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const script = "../../rpc/typescript/dist/test/provider.js"
 	if _, err := os.Stat(script); err != nil {
@@ -136,6 +139,7 @@ func TestLoginClaims(t *testing.T) {
 
 // Each of Ana's credentials proposes, and each tries to approve.
 func TestLoginNoPairOfCredentialsApproves(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, claim := range []string{"sub", "email", "preferred_username"} {
 		t.Run(claim, func(t *testing.T) {

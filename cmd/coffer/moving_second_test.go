@@ -1,6 +1,10 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
+)
 
 const (
 	secondCards  = " --currency EUR --update"
@@ -141,6 +145,7 @@ code check B => \"discount_percent\":\"40\"`,
 }
 
 func TestSecondImport(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	runStories(t, secondImportStories)
 }

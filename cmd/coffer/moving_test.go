@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 const (
@@ -153,6 +155,7 @@ func fillAtRandom(t *testing.T, s *served, random *rand.Rand) (codes []string) {
 
 // A tenant that is exported and imported into an empty store has the same state, and answers checkouts in the same way.
 func TestExportsRoundTrip(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	seed, err := strconv.ParseUint(os.Getenv("COFFER_TEST_SEED"), 10, 64)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
@@ -97,6 +98,7 @@ func newRows(t *testing.T) string {
 // The store of the last release and a new one together have rows in every table. On each engine, they have the same
 // audit and the same rows, which include the heads of the hash chains.
 func TestCopyKeepsEveryKindOfRow(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	releases, _ := filepath.Glob("../../node/testdata/released/*/rows.txt")
 	text, err := os.ReadFile(slices.Max(releases))

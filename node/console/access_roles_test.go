@@ -181,6 +181,7 @@ func TestEverySetOfRolesIsTheirUnion(t *testing.T) {
 
 // Each role makes every call that it may and opens every page, on each object that has a secret.
 func TestRolesReadOnlyTheirOwn(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	reference := readReference(t)
 

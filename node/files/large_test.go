@@ -12,6 +12,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -76,6 +77,7 @@ func (inMemory) Close() error { return nil }
 
 // Lookups by row number and by page index also work across many row groups.
 func TestLargeFile(t *testing.T) {
+	long.Test(t)
 	l := &large{perBlock: 200, orders: 2500}
 	l.header.Budget = ledger.BudgetID{Tenant: "t", Key: "b"}
 	l.header.Cuts = []archive.Cut{{Bucket: 0, From: 1, To: 40_000}, {Bucket: 7, From: 201, To: 30_200}}

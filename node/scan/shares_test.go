@@ -17,6 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -176,6 +177,7 @@ func (l *testRegion) order(name string, amount int64) bool {
 // Three regions spend one budget under message loss, partitions, crashes and unknown commit outcomes. Every read
 // accounts for all funds and nothing is spent twice. The same holds for the global limit.
 func TestSharesInAStorm(t *testing.T) {
+	long.Test(t)
 	const funds, seed = 1_000_000, 1798677091087873960
 	synctest.Test(t, func(t *testing.T) {
 		g := openNetwork(t, seed, funds, "eu", "us", "ap")

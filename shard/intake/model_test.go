@@ -13,6 +13,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // naive is a simple reference model of one order with one benefit and its facts. It has no receipts, plans or
@@ -209,6 +210,7 @@ again:
 // Random sequences of facts (including duplicate, contradictory and late ones), commands and clock advances must
 // match the reference model after every step and pass the final audit.
 func TestFactsFollowModel(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	steps := 0
 	rapid.Check(t, func(rt *rapid.T) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -166,6 +167,7 @@ func TestRefundPassesAHeldEdit(t *testing.T) {
 
 // Whatever the order and the number of a provider's messages, the outcome is the same, and the events add up to it.
 func TestRefundReportsInAnyOrder(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	s, rng := newBasketShop(t), rand.New(rand.NewPCG(1, 2))
 	requests := map[string]ledger.RefundRequest{

@@ -9,6 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -70,6 +71,7 @@ func TestBusyWalletCostsOnlyItsOrder(t *testing.T) {
 
 // Each wallet covers one order and a part of the other, and the budget covers all of them exactly.
 func TestThousandCartsShareWalletsInPairs(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const carts = 1000
 	nodes := twoNodes(t)

@@ -45,7 +45,12 @@ func setting(t *testing.T, name string, fallback int) int {
 }
 
 func TestCalls(t *testing.T) {
-	explore(t, false, func(s *search, sc scenario) { s.enumerate(sc, byCall) })
+	explore(t, false, func(s *search, sc scenario) {
+		if sc.name != scenarios[0].name {
+			long.Test(s.t)
+		}
+		s.enumerate(sc, byCall)
+	})
 }
 
 func TestEveryRoute(t *testing.T) {
