@@ -27,28 +27,35 @@ func (f *finder) excess(b *benefit) (amount int64, ok bool) {
 		return 0, false
 	case !listed && f.isWallet(b): // a means of payment is no discount, so a file need not list it
 		return 0, false
-	case listed && f.omitsEarlierRefunds(b, claimed):
-		claimed = b.Leg.Committed - b.returnedAsUnpaid(time.Time{})
+	case listed:
+		claimed += f.exchanged(b)
 	}
 	return max(0, b.Leg.Committed-claimed), true
 }
 
-// omitsEarlierRefunds reports whether an order file's amount for b differs from the ledger's only by the refunds before
-// the order's last purchase. After an exchange, the ledger counts both the old and the new goods, and the shop does not.
-func (f *finder) omitsEarlierRefunds(b *benefit, claimed int64) bool {
+// exchanged returns what the customer's refunds had returned of b before the order's last purchase. The ledger counts
+// both those goods and the new ones as committed, whereas an order file need not.
+func (f *finder) exchanged(b *benefit) (sum int64) {
 	if !f.hasPaidRevision() {
-		return false
+		return 0
 	}
 
 	paid, _ := f.History.Paid()
 	l := f.History.Find(paid).Line(b.key)
 	if l == nil || l.Attempt != b.Number {
-		return false
+		return 0
 	}
 
-	// Repairs are no refunds of goods.
-	hasRefundedGoods := l.Refunded > b.returnedAsUnpaid(time.Time{})
-	return hasRefundedGoods && claimed == b.Leg.Committed-l.Refunded
+	// The line has only the sum of those refunds, which includes repairs.
+	left := l.Refunded
+	for _, r := range b.StandingRefunds() {
+		amount := min(left, r.Outcome.Amount)
+		left -= amount
+		if !repairsUnpaid(r) {
+			sum += amount
+		}
+	}
+	return sum
 }
 
 // returnedExcess returns how much of b's refunds has returned an excess. Only repairs count, because any other refund
@@ -67,6 +74,12 @@ func (f *finder) returnedExcess(b *benefit) int64 {
 
 // wronglyRepaired returns what repairs have returned of b beyond its excess, as after the correction of an order file.
 func (f *finder) wronglyRepaired(b *benefit) int64 {
+	// Only a file that called the order cancelled can have had all of a wallet's payment returned.
+	paidAfterAll := f.File != nil && f.File.State == Paid && f.refundExtent(b) != allRefunded
+	if f.isWallet(b) && b.spent() == 0 && paidAfterAll {
+		return b.returnedAsUnpaid(time.Time{})
+	}
+
 	excess, ok := f.excess(b)
 	if !ok {
 		return 0
@@ -97,6 +110,9 @@ func (b *benefit) returnedAsUnpaid(since time.Time) (sum int64) {
 
 // repairsOfUnpaid returns the receipts of those repairs, oldest first.
 func (b *benefit) repairsOfUnpaid() []*ledger.Receipt {
-	isOther := func(r *ledger.Receipt) bool { return !ownid.OfRepairOf(casefile.CommittedNotPaid.String(), r.ID) }
-	return slices.DeleteFunc(b.StandingRefunds(), isOther)
+	return slices.DeleteFunc(b.StandingRefunds(), func(r *ledger.Receipt) bool { return !repairsUnpaid(r) })
+}
+
+func repairsUnpaid(r *ledger.Receipt) bool {
+	return ownid.OfRepairOf(casefile.CommittedNotPaid.String(), r.ID)
 }

@@ -46,7 +46,7 @@ func (f *finder) checkRefunds(b *benefit) {
 		f.add(casefile.ReversedNotRefunded, b, failed.Outcome.Amount, format, b.money(failed.Outcome.Amount), b.Leg.Bucket.Budget, quote(failed.ID))
 
 	case extent != allRefunded && wronglyRepaired > 0:
-		const format = "a repair has returned %s to budget %s as unpaid, but the order file has it"
+		const format = "a repair has returned %s to budget %s as unpaid, but the order file says that it was paid"
 		f.add(casefile.ReversedNotRefunded, b, wronglyRepaired, format, b.money(wronglyRepaired), b.Leg.Bucket.Budget)
 
 	case extent == noneRefunded && refunded == 0 && reversed > 0:

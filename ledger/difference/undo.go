@@ -13,7 +13,7 @@ import (
 // the repair must not choose by amount.
 
 // RefundToUndo returns the ID of the refund that the order's REVERSED_NOT_REFUNDED case c is about, or "" if the case is
-// about all refunds of its benefit. It needs neither o.Wallets nor the order's other benefits.
+// about all refunds of its benefit. It does not need the order's other benefits.
 func RefundToUndo(o *Order, c *casefile.Case) string {
 	f := finder{Order: o, view: o.view()}
 	f.claims = f.collectClaims()

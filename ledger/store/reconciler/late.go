@@ -14,7 +14,7 @@ import (
 // Resolutions of LATE_COMMIT cases.
 const (
 	refundedInFull = "the payment was refunded in full"
-	paidAgain      = "a later attempt of the benefit has been spent instead"
+	paidAgain      = "the order has been paid without this hold"
 )
 
 // lateCommits returns the LATE_COMMIT cases to close because the order was refunded, and those to reopen because that
@@ -40,15 +40,15 @@ func (o *order) lateCommits() (closing, reopening []casefile.Case) {
 	return nil, reopening
 }
 
-// replacedLateCommits returns the open LATE_COMMIT cases whose purchase has spent a later attempt. Their repairs would
-// spend the benefit a second time, once that attempt is refunded. The ledger decides on one attempt at a time, so this
-// too is left to the reconciler.
+// replacedLateCommits returns the open LATE_COMMIT cases whose purchase has been made without their hold, so that a
+// repair would spend what nobody has bought. The ledger decides on one attempt at a time, so this too is left to the
+// reconciler.
 func (o *order) replacedLateCommits() (closing []casefile.Case) {
 	for _, c := range o.lateCommitCases {
 		for i := range o.Reservations {
 			res := &o.Reservations[i]
 			replaced := func(a ledger.Attempt) bool {
-				return casefile.SubjectOf(res.Key, a.Number) == c.Subject && isReplaced(res, &a)
+				return casefile.SubjectOf(res.Key, a.Number) == c.Subject && o.isReplaced(res, &a)
 			}
 
 			if c.State == casefile.Open && slices.ContainsFunc(res.Attempts, replaced) {
@@ -59,19 +59,32 @@ func (o *order) replacedLateCommits() (closing []casefile.Case) {
 	return closing
 }
 
-// isReplaced reports whether a later attempt has been spent in place of all of a's rejected commits.
-func isReplaced(res *ledger.Reservation, a *ledger.Attempt) bool {
-	return len(a.RejectedCommits) > 0 && slices.ContainsFunc(res.Attempts, func(later ledger.Attempt) bool {
-		stands := func(c ledger.RejectedCommit) bool {
-			// The commit of a paid cart is never rejected, so a rejected one stands for no payment.
-			if ownid.OfRevision(c.ID) {
-				return false
-			}
-			repeated := revision.Receipt(&later, ledger.OpCommit, c.ID)
-			return repeated == nil || repeated.Void
+// isReplaced reports whether another purchase has taken the place of each of a's rejected commits.
+func (o *order) isReplaced(res *ledger.Reservation, a *ledger.Attempt) bool {
+	stands := func(c ledger.RejectedCommit) bool {
+		// The commit of a paid cart is never rejected, so a rejected one stands for no payment.
+		if ownid.OfRevision(c.ID) {
+			return !o.boughtWithout(res.Key.Benefit, a.Number)
 		}
 
-		return later.Number > a.Number && later.Paid() && !slices.ContainsFunc(a.RejectedCommits, stands)
+		return !slices.ContainsFunc(res.Attempts, func(later ledger.Attempt) bool {
+			repeated := revision.Receipt(&later, ledger.OpCommit, c.ID)
+			return later.Number > a.Number && repeated != nil && !repeated.Void
+		})
+	}
+	return len(a.RejectedCommits) > 0 && !slices.ContainsFunc(a.RejectedCommits, stands)
+}
+
+// boughtWithout reports whether the order is paid, and neither its paid revision nor an edit of that has the attempt.
+func (o *order) boughtWithout(benefit string, attempt uint32) bool {
+	if !o.History.Started() {
+		return false
+	}
+
+	paid, isPaid := o.History.Paid()
+	return isPaid && !slices.ContainsFunc(o.History.Revisions, func(r revision.Revision) bool {
+		l := r.Line(benefit)
+		return r.Number >= paid && l != nil && l.Attempt == attempt
 	})
 }
 
