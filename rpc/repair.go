@@ -108,8 +108,14 @@ func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 			return nil
 		}
 	}
-	if strings.HasPrefix(c.ID, casefile.RepairPrefix) { // voiding the repair also ends its approval request
-		void := ledger.Command{Op: ledger.OpResolve, Target: c.Op, Key: c.Key, Attempt: c.Attempt, ID: c.ID, Correlation: c.Correlation, By: c.By}
+
+	// Voiding the repair also ends its approval request. Its approver may do that, but not a caller who only proposes.
+	sentByProposer := c.By.Proposes && c.By.Person == callerFrom(ctx).Person
+	if strings.HasPrefix(c.ID, casefile.RepairPrefix) && !sentByProposer {
+		void := ledger.Command{
+			Op: ledger.OpResolve, Target: c.Op, Key: c.Key, Attempt: c.Attempt, ID: c.ID,
+			Correlation: c.Correlation, By: ledger.Caller{Person: c.By.Person},
+		}
 		if res, err := execute(ctx, g.Executor, void); err != nil || !res.Void {
 			return err // err is nil if a duplicate of c was applied before the repair could be voided
 		}
