@@ -1,5 +1,5 @@
 // Package casefile defines cases: discrepancies and failures that need manual review, each with its evidence and the
-// amount at stake. It is pure, and imports ledger and ledger/money.
+// amount at stake. It is pure, and imports ledger, ledger/money and ledger/internal/ownid.
 //
 // A case opens when a discrepancy is found. It closes when the discrepancy is gone or an operator dismisses it, and
 // reopens if the discrepancy returns.
@@ -245,6 +245,9 @@ type Case struct {
 	// Amount is the money at stake, in minor units.
 	Amount   int64
 	Currency string
+	// Refund is the ID of the one refund that a ReversedNotRefunded case is about, or "" if it is about all refunds of its
+	// benefit. It requires store format 6.
+	Refund string
 	// Evidence describes the problem.
 	Evidence string
 	State    State

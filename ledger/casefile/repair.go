@@ -51,33 +51,15 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 		cmd, text, ok = build(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
 		return cmd, text, ok || a.ZeroCost() && a.Reclaimable()
 	case ReversedNotRefunded:
-		if r := refundToUndo(a, c.Amount); r != nil {
-			return c.RepairRefund(reservations, r.ID)
+		if r := c.refundToUndo(a); r != nil {
+			cmd, text, ok = build(ledger.OpReinstate, r.Outcome.Amount, "undo the refund of")
+			cmd.ID, cmd.Amount = r.ID, 0 // a reinstatement takes the refund's ID and no amount
+			return cmd, text, ok
 		}
 	case UnpaidWork:
 		cmd.Op, cmd.ID = ledger.OpReclaimCharge, ""
 		wouldReplay := slices.ContainsFunc(a.Receipts, func(r ledger.Receipt) bool { return r.Op == cmd.Op })
 		return cmd, fmt.Sprintf("charge %s for job %s", money.Text(c.Amount, currency), key.Order), !wouldReplay
-	}
-	return cmd, "", false
-}
-
-// RepairRefund is like [Case.Repair] for a REVERSED_NOT_REFUNDED case that is about the refund with the given ID.
-func (c *Case) RepairRefund(reservations []ledger.Reservation, refundID string) (cmd ledger.Command, text string, ok bool) {
-	key, a := c.repairable(reservations)
-	if a == nil {
-		return cmd, "", false
-	}
-
-	for _, r := range a.StandingRefunds() {
-		if r.ID != refundID {
-			continue
-		}
-
-		// A reinstatement takes the refund's ID and no amount.
-		cmd = ledger.Command{Op: ledger.OpReinstate, Key: key, Attempt: a.Number, ID: r.ID, Correlation: ledger.Truncate(c.ID(), ledger.MaxIDBytes)}
-		text = fmt.Sprintf("undo the refund of %s for %s of order %s", money.Text(r.Outcome.Amount, a.Leg.Currency), key.Benefit, key.Order)
-		return cmd, text, r.Outcome.Amount > 0
 	}
 	return cmd, "", false
 }
@@ -179,14 +161,22 @@ func namesOwnCase(c *ledger.Command, kind Kind) bool {
 	return c.Correlation == ledger.Truncate(own.ID(), ledger.MaxIDBytes)
 }
 
-// refundToUndo returns the latest standing refund of the given amount, or else the latest of less, or nil. A case need not
-// concern all of an attempt's refunds, and the others must stay.
-func refundToUndo(a *ledger.Attempt, amount int64) (smaller *ledger.Receipt) {
-	for _, r := range slices.Backward(a.StandingRefunds()) {
+// refundToUndo returns the standing refund that c names. If it names none, that is the latest of its amount, or else the
+// latest of less. The attempt's other refunds may be the customer's, and must stay. The result may be nil.
+func (c *Case) refundToUndo(a *ledger.Attempt) (smaller *ledger.Receipt) {
+	refunds := a.StandingRefunds()
+	if c.Refund != "" {
+		if i := slices.IndexFunc(refunds, func(r *ledger.Receipt) bool { return r.ID == c.Refund }); i >= 0 {
+			return refunds[i]
+		}
+		return nil
+	}
+
+	for _, r := range slices.Backward(refunds) {
 		switch {
-		case r.Outcome.Amount == amount:
+		case r.Outcome.Amount == c.Amount:
 			return r
-		case r.Outcome.Amount < amount && smaller == nil:
+		case r.Outcome.Amount < c.Amount && smaller == nil:
 			smaller = r
 		}
 	}

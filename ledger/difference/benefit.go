@@ -22,6 +22,10 @@ type benefit struct {
 	duplicate string
 	// missing is this benefit's share of the amount by which the order file's total exceeds the ledger's.
 	missing int64
+	// extent is how much of the payments for the benefit has been refunded.
+	extent extent
+	// excess is nil unless an order file says what the paid order has of the benefit.
+	excess *excess
 }
 
 // spent returns the committed amount less refunds.

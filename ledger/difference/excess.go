@@ -14,23 +14,29 @@ import (
 // An excess is what a benefit has committed beyond its amount in the order file. It goes back as a refund, although the
 // customer has never had it. This file tells such refunds from the customer's.
 
-// excess returns the excess of b. ok is false unless an order file says what the paid order has of b.
-func (f *finder) excess(b *benefit) (amount int64, ok bool) {
+// excess bounds the excess of a benefit. The bounds differ after an exchange, because the file may or may not count the
+// returned goods. Only the least is repaired, and only a repair of more than the most is wrong.
+type excess struct{ least, most int64 }
+
+// excessOf returns the excess of b, or nil unless an order file says what the paid order has of b.
+func (f *finder) excessOf(b *benefit) *excess {
 	i := slices.IndexFunc(f.claims, func(s claim) bool { return s.fromFile && s.Kind == fact.PaymentSucceeded })
 	if i < 0 {
-		return 0, false
+		return nil
 	}
 
 	claimed, listed := f.claims[i].appliesTo(b)
 	switch {
 	case listed && claimed == 0: // the file states no amount
-		return 0, false
+		return nil
 	case !listed && f.isWallet(b): // a means of payment is no discount, so a file need not list it
-		return 0, false
-	case listed:
-		claimed += f.exchanged(b)
+		return nil
+	case !listed:
+		return &excess{least: b.Leg.Committed, most: b.Leg.Committed}
 	}
-	return max(0, b.Leg.Committed-claimed), true
+
+	most := max(0, b.Leg.Committed-claimed)
+	return &excess{least: max(0, most-f.exchanged(b)), most: most}
 }
 
 // exchanged returns what the customer's refunds had returned of b before the order's last purchase. The ledger counts
@@ -61,8 +67,8 @@ func (f *finder) exchanged(b *benefit) (sum int64) {
 // returnedExcess returns how much of b's refunds has returned an excess. Only repairs count, because any other refund
 // may be the customer's.
 func (f *finder) returnedExcess(b *benefit) int64 {
-	if excess, ok := f.excess(b); ok {
-		return min(excess, b.returnedAsUnpaid(time.Time{}))
+	if b.excess != nil {
+		return min(b.excess.most, b.returnedAsUnpaid(time.Time{}))
 	}
 
 	// A repair that has left nothing may rest on failed payments instead, and a later success then contradicts it.
@@ -75,16 +81,15 @@ func (f *finder) returnedExcess(b *benefit) int64 {
 // wronglyRepaired returns what repairs have returned of b beyond its excess, as after the correction of an order file.
 func (f *finder) wronglyRepaired(b *benefit) int64 {
 	// Only a file that called the order cancelled can have had all of a wallet's payment returned.
-	paidAfterAll := f.File != nil && f.File.State == Paid && f.refundExtent(b) != allRefunded
+	paidAfterAll := f.File != nil && f.File.State == Paid && b.extent != allRefunded
 	if f.isWallet(b) && b.spent() == 0 && paidAfterAll {
 		return b.returnedAsUnpaid(time.Time{})
 	}
 
-	excess, ok := f.excess(b)
-	if !ok {
+	if b.excess == nil {
 		return 0
 	}
-	return max(0, b.returnedAsUnpaid(time.Time{})-excess)
+	return max(0, b.returnedAsUnpaid(time.Time{})-b.excess.most)
 }
 
 // lastSuccess returns when the order's last registered payment succeeded, or the zero time if none has.

@@ -25,9 +25,12 @@ func Of(o *Order) []casefile.Case {
 		return nil
 	}
 
+	f.failedRefunds = f.collectFailedRefunds()
 	f.collectBenefits()
 	for _, b := range f.benefits {
 		b.duplicate = f.duplicateReason(b)
+		b.extent = f.refundExtent(b)
+		b.excess = f.excessOf(b)
 	}
 
 	f.checkTotal() // first, because it marks further benefits as duplicate or missing
@@ -51,17 +54,19 @@ type finder struct {
 	view     *fact.View
 	claims   []claim
 	benefits []*benefit
-	out      []casefile.Case
+	// failedRefunds is the result of collectFailedRefunds.
+	failedRefunds []string
+	out           []casefile.Case
 }
 
-// add adds a case about a benefit.
-func (f *finder) add(kind casefile.Kind, b *benefit, amount int64, format string, args ...any) {
+// add adds a case about a benefit, and returns it. It returns nil if other cases report the whole amount.
+func (f *finder) add(kind casefile.Kind, b *benefit, amount int64, format string, args ...any) *casefile.Case {
 	evidence := fmt.Sprintf(format, args...)
 
 	if b.archived {
 		if reported := f.reportedByFacts(kind, b, amount); reported > 0 {
 			if reported == amount {
-				return
+				return nil
 			}
 			amount -= reported
 			evidence += fmt.Sprintf("; the amount excludes %s reported in FACT_EXCEPTION cases", b.money(reported))
@@ -73,6 +78,7 @@ func (f *finder) add(kind casefile.Kind, b *benefit, amount int64, format string
 		Tenant: f.Tenant, Kind: kind, Subject: f.subject(b), Order: f.ID, Budget: b.Leg.Bucket.Budget,
 		Amount: amount, Currency: b.Leg.Currency, Evidence: evidence,
 	})
+	return &f.out[len(f.out)-1]
 }
 
 // subject returns the subject of the cases about b.

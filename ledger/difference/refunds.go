@@ -11,7 +11,7 @@ import (
 
 // checkRefunds compares the customer's refunds with the benefit's reversals.
 func (f *finder) checkRefunds(b *benefit) {
-	extent := f.refundExtent(b)
+	extent := b.extent
 	if f.isWallet(b) { // it can be refunded alone, or stay spent
 		extent = inconclusive
 	}
@@ -20,8 +20,7 @@ func (f *finder) checkRefunds(b *benefit) {
 	refunded, source := f.refunded(b)
 	unreturned := f.unreturned(b)
 	reversed := b.Leg.Reversed - f.returnedExcess(b)
-	wronglyRepaired := f.wronglyRepaired(b)
-	failed := f.failedRefund(b)
+	single := f.wrongRefund(b)
 
 	// A full refund is reported in two rounds. The first case covers the amounts that the refunds list for this
 	// benefit. Once that case is repaired, a second case covers whatever is still spent. An archived benefit cannot be
@@ -41,13 +40,10 @@ func (f *finder) checkRefunds(b *benefit) {
 		const format = "the payment for %s of it was fully refunded to the customer, and %s"
 		f.add(casefile.RefundNotReversed, b, unreturned, format, b.money(unreturned), b.describe())
 
-	case extent != allRefunded && failed != nil:
-		const format = "%s was returned to budget %s for refund %s, which has failed"
-		f.add(casefile.ReversedNotRefunded, b, failed.Outcome.Amount, format, b.money(failed.Outcome.Amount), b.Leg.Bucket.Budget, quote(failed.ID))
-
-	case extent != allRefunded && wronglyRepaired > 0:
-		const format = "a repair has returned %s to budget %s as unpaid, but the order file says that it was paid"
-		f.add(casefile.ReversedNotRefunded, b, wronglyRepaired, format, b.money(wronglyRepaired), b.Leg.Bucket.Budget)
+	case extent != allRefunded && single != nil:
+		if c := f.add(casefile.ReversedNotRefunded, b, single.amount, "%s", single.evidence); c != nil {
+			c.Refund = single.id
+		}
 
 	case extent == noneRefunded && refunded == 0 && reversed > 0:
 		const format = "%s was returned to budget %s, but the customer was not refunded"
@@ -90,7 +86,7 @@ func (f *finder) refunded(b *benefit) (sum int64, source string) {
 	}
 
 	// A registered refund that has failed is cancelled, even if only a fact has named its benefits.
-	for _, id := range f.failedRefundIDs() {
+	for _, id := range f.failedRefunds {
 		delete(refunds, id)
 	}
 

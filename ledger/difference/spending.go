@@ -33,7 +33,7 @@ func (f *finder) owed(b *benefit) (owed int64, source string) {
 	if b.replaced || b.hasLateCommitCase() {
 		return 0, "" // duplicate payments and late commits have their own cases
 	}
-	if f.refundExtent(b) == allRefunded {
+	if b.extent == allRefunded {
 		return 0, ""
 	}
 
@@ -108,7 +108,6 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 	}
 
 	// A refund does not lower the committed amount, but an excess that a repair has returned must not be returned again.
-	excess, _ := f.excess(b)
 	repaired := b.returnedAsUnpaid(time.Time{})
 
 	// Any success outweighs the failures and cancellations. The order file is the last claim, and takes precedence.
@@ -121,12 +120,12 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 		switch claimed, applies := s.appliesTo(b); {
 		case s.fromFile && !applies && b.current && !f.isWallet(b):
 			return spent, s.source + " does not list it"
-		case s.fromFile && applies && excess > repaired:
+		case s.fromFile && applies && b.excess != nil && b.excess.least > repaired:
 			reason = s.source + " has " + b.money(claimed) + " of it"
 			if b.Leg.Reversed > repaired {
 				reason += ", but " + b.money(b.Leg.Committed-repaired) + " was spent before refunds; close this case if one of them has returned the difference"
 			}
-			return min(spent, excess-repaired), reason
+			return min(spent, b.excess.least-repaired), reason
 		case applies:
 			return 0, ""
 		}

@@ -48,11 +48,10 @@ func (p *Payment) Facts() []fact.Fact {
 // Undos returns a fact for each refund that fails with the change to next, if a RefundOrder has the same ID.
 func (v *View) Undos(next *Payment) (facts []fact.Fact) {
 	old := v.Find(next.ID)
-	failed := func(r *Refund) bool { return r.State == Failed || r.State == Closed }
 	for i := range next.Refunds {
 		r := &next.Refunds[i]
-		failedBefore := old != nil && i < len(old.Refunds) && failed(&old.Refunds[i])
-		if failed(r) && !failedBefore && v.History.Refund(r.ID) != nil {
+		failedBefore := old != nil && i < len(old.Refunds) && old.Refunds[i].Failed()
+		if r.Failed() && !failedBefore && v.History.Refund(r.ID) != nil {
 			facts = append(facts, fact.Fact{
 				ID: next.factID(r.ID, fmt.Sprint("undo-", next.Version)), Kind: fact.RefundCancelled,
 				Order: next.Order, Ref: r.ID, Correlation: next.Correlation,

@@ -87,6 +87,9 @@ type Refund struct {
 	Booked bool
 }
 
+// Failed reports whether the refund has ended without reaching the customer.
+func (r *Refund) Failed() bool { return r.State == Failed || r.State == Closed }
+
 // Source is the origin of a report.
 type Source uint8
 

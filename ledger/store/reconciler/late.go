@@ -1,6 +1,7 @@
 package reconciler
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -27,13 +28,12 @@ func (o *order) lateCommits() (closing, reopening []casefile.Case) {
 	if o.RefundedInFull() {
 		return slices.DeleteFunc(slices.Clone(o.lateCommitCases), func(c casefile.Case) bool { return c.State != casefile.Open }), nil
 	}
-	for i := range o.Reservations {
-		res := &o.Reservations[i]
-		for j := range res.Attempts {
-			for _, c := range casefile.OfAttempt(res.Key, &res.Attempts[j]) {
-				if slices.ContainsFunc(o.lateCommitCases, func(prev casefile.Case) bool { return prev.ID() == c.ID() && prev.Resolution == refundedInFull }) {
-					reopening = append(reopening, c)
-				}
+
+	for res, a := range o.attempts() {
+		for _, c := range casefile.OfAttempt(res.Key, a) {
+			closedForRefund := func(prev casefile.Case) bool { return prev.ID() == c.ID() && prev.Resolution == refundedInFull }
+			if slices.ContainsFunc(o.lateCommitCases, closedForRefund) {
+				reopening = append(reopening, c)
 			}
 		}
 	}
@@ -43,20 +43,32 @@ func (o *order) lateCommits() (closing, reopening []casefile.Case) {
 // replacedLateCommits returns the open LATE_COMMIT cases whose purchase has been made without their hold, so that a
 // repair would spend what nobody has bought. The ledger decides on one attempt at a time, so this too is left to the
 // reconciler.
-func (o *order) replacedLateCommits() (closing []casefile.Case) {
-	for _, c := range o.lateCommitCases {
+func (o *order) replacedLateCommits() []casefile.Case {
+	if len(o.lateCommitCases) == 0 {
+		return nil
+	}
+
+	replaced := map[string]bool{} // by subject
+	for res, a := range o.attempts() {
+		replaced[casefile.SubjectOf(res.Key, a.Number)] = o.isReplaced(res, a)
+	}
+
+	stays := func(c casefile.Case) bool { return c.State != casefile.Open || !replaced[c.Subject] }
+	return slices.DeleteFunc(slices.Clone(o.lateCommitCases), stays)
+}
+
+// attempts yields every attempt of the order, with its reservation.
+func (o *order) attempts() iter.Seq2[*ledger.Reservation, *ledger.Attempt] {
+	return func(yield func(*ledger.Reservation, *ledger.Attempt) bool) {
 		for i := range o.Reservations {
 			res := &o.Reservations[i]
-			replaced := func(a ledger.Attempt) bool {
-				return casefile.SubjectOf(res.Key, a.Number) == c.Subject && o.isReplaced(res, &a)
-			}
-
-			if c.State == casefile.Open && slices.ContainsFunc(res.Attempts, replaced) {
-				closing = append(closing, c)
+			for j := range res.Attempts {
+				if !yield(res, &res.Attempts[j]) {
+					return
+				}
 			}
 		}
 	}
-	return closing
 }
 
 // isReplaced reports whether another purchase has taken the place of each of a's rejected commits.

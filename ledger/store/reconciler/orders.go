@@ -279,7 +279,7 @@ func (o *order) compare(now time.Time, opts Look, fileLine *difference.Line) (v 
 // needsWrite reports whether a difference was postponed, or v.cases differs from the cases that are open now.
 func (v *comparison) needsWrite(open []casefile.Case) bool {
 	return v.postponed || len(open) != len(v.cases) || slices.ContainsFunc(v.cases, func(c casefile.Case) bool {
-		return !slices.ContainsFunc(open, func(o casefile.Case) bool { return o.ID() == c.ID() && o.Amount == c.Amount })
+		return !slices.ContainsFunc(open, func(o casefile.Case) bool { return o.ID() == c.ID() && o.Amount == c.Amount && o.Refund == c.Refund })
 	})
 }
 

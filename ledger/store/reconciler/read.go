@@ -18,7 +18,8 @@ import (
 // pendingOrder holds the in-flight reads of an order.
 type pendingOrder struct {
 	schema.OrderRows
-	cases kv.Rows
+	cases   kv.Rows
+	format6 db.Gate
 	// tenantHasPayments reports whether the tenant records payments. If it does, the imported order file is also compared
 	// with the payments. The function is nil if there is no order file.
 	tenantHasPayments func() (bool, error)
@@ -74,6 +75,7 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 	}
 	payments, carts, facts, caseRows, histories := tables[0], tables[1], tables[2], tables[3], tables[4]
 	pending, hasPayments := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
+	format6 := r.db.AtLeast(tx, schema.Format6)
 	for i, k := range orders {
 		reservations := r.readReservations(tx, opts, k)
 		if opts.Files[k] != nil && hasPayments[k.Tenant] == nil {
@@ -81,7 +83,7 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 		}
 		rows := schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], Carts: carts[i], History: histories[i]}
 		rows.Row = tx.Get(r.keys.Order(k.Tenant, k.Order))
-		pending[i] = pendingOrder{rows, caseRows[i], hasPayments[k.Tenant]}
+		pending[i] = pendingOrder{rows, caseRows[i], format6, hasPayments[k.Tenant]}
 	}
 	return pending, nil
 }
@@ -107,6 +109,13 @@ func (r *Reconciler) awaitOrder(k Key, pending pendingOrder) (*order, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	raised, err := pending.format6.Wait()
+	if err != nil {
+		return nil, err
+	}
+	o.BeforeFormat6 = !raised
+
 	if pending.tenantHasPayments != nil {
 		if o.RegistersPayments, err = pending.tenantHasPayments(); err != nil {
 			return nil, err

@@ -11,6 +11,9 @@ import (
 // caseWithBudget is the encoding version that adds a case's budget and dismissed flag.
 const caseWithBudget = CodecVersion + 1
 
+// Tags of a case's optional fields.
+const caseRefund tag = 1
+
 // EncodeCaseFile encodes a case.
 func EncodeCaseFile(c *casefile.Case) []byte {
 	var e enc
@@ -27,6 +30,7 @@ func EncodeCaseFile(c *casefile.Case) []byte {
 	e.str(c.Budget.Funder)
 	e.str(c.Budget.Key)
 	e.flag(c.Dismissed)
+	e.tagged(caseRefund, c.Refund != "", func() { e.str(c.Refund) })
 	return e
 }
 
@@ -47,6 +51,7 @@ func (s *Keys) DecodeCaseFile(row kv.KeyValue) (casefile.Case, error) {
 	if version == caseWithBudget {
 		c.Budget = ledger.BudgetID{Funder: d.str(), Key: d.str()}
 		c.Dismissed = d.flag()
+		d.tagged(caseRefund, func() { c.Refund = d.str() })
 	}
 	if !c.Budget.IsZero() {
 		c.Budget.Tenant = c.Tenant

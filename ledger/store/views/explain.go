@@ -58,7 +58,7 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 		}
 		return nil, r
 	}
-	if slices.ContainsFunc(orderCases, needsPurchases) {
+	if slices.ContainsFunc(orderCases, needsFacts) {
 		if err := s.readPurchases(ctx, ex, tenant); err != nil {
 			return nil, err
 		}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
-	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
@@ -15,10 +14,6 @@ import (
 
 // Repair returns the command that fixes a case of the explained order, with its description; see [casefile.Case.Repair].
 func (ex *Explanation) Repair(c *casefile.Case) (cmd ledger.Command, text string, ok bool) {
-	if id := ex.refundToUndo(c); id != "" {
-		return c.RepairRefund(ex.Reservations, id)
-	}
-
 	if !c.Kind.OfFact() {
 		cmd, text, ok = c.Repair(ex.Reservations)
 		if ok && ex.repeatsFact(c, &cmd) {
@@ -87,22 +82,10 @@ func (ex *Explanation) awaitsRefund(f *fact.Row, key ledger.OrderKey) bool {
 	})
 }
 
-// refundToUndo returns the ID of the one refund that c is about, or "".
-func (ex *Explanation) refundToUndo(c *casefile.Case) string {
-	if c.Kind != casefile.ReversedNotRefunded {
-		return ""
-	}
-
-	return difference.RefundToUndo(&difference.Order{
-		Tenant: c.Tenant, ID: c.Order, Reservations: ex.Reservations,
-		Payments: ex.registered, Facts: ex.payments.Facts, History: ex.payments.History, File: ex.file,
-	}, c)
-}
-
-// needsPurchases reports whether the repair of a case depends on its order's facts, payments or order file.
-func needsPurchases(c casefile.Case) bool {
-	kinds := []casefile.Kind{casefile.PaidNotCommitted, casefile.RefundNotReversed, casefile.ReversedNotRefunded}
-	return c.State == casefile.Open && (c.Kind.OfFact() || slices.Contains(kinds, c.Kind))
+// needsFacts reports whether the repair of a case depends on its order's facts.
+func needsFacts(c casefile.Case) bool {
+	mayStemFromFact := c.Kind == casefile.PaidNotCommitted || c.Kind == casefile.RefundNotReversed
+	return c.State == casefile.Open && (c.Kind.OfFact() || mayStemFromFact)
 }
 
 // readPurchases reads what [Explanation.Repair] needs for those cases.
@@ -110,25 +93,11 @@ func (s *Views) readPurchases(ctx context.Context, ex *Explanation, tenant strin
 	return s.db.Read(ctx, func(r kv.Reader) (err error) {
 		awaitHistory := history.Read(s.keys, r, tenant, ex.Order)
 		facts := r.Range(s.keys.FactsOf(tenant, ex.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder})
-		file := r.Get(s.keys.OrderFile(tenant, ex.Order))
 
-		if ex.registered, err = s.jobs.OrderPayments(r, tenant, ex.Order); err != nil {
-			return err
-		}
 		if ex.payments.Facts, err = schema.Facts.DecodeAll(s.keys, facts); err != nil {
 			return err
 		}
-		if ex.payments.History, err = awaitHistory(); err != nil {
-			return err
-		}
-
-		raw, hasFile, err := file.Wait()
-		if err != nil || !hasFile {
-			return err
-		}
-		if ex.file, err = schema.DecodeOrderFile(raw); err != nil {
-			return schema.Corrupt("line of an order file", err)
-		}
-		return nil
+		ex.payments.History, err = awaitHistory()
+		return err
 	})
 }

@@ -5,9 +5,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
-	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/fact"
-	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -82,9 +80,6 @@ type Explanation struct {
 
 	// payments holds the facts and the history of the order, if the repair of an open case depends on them.
 	payments fact.View
-	// registered and file are the order's registered payments and its line in an order file, under the same condition.
-	registered []payment.Payment
-	file       *difference.Line
 }
 
 // Statement is one page of a wallet's statement. Each row's available amount is the running balance.
