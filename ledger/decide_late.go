@@ -1,9 +1,10 @@
 package ledger
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 )
 
 // RejectedCommit is a commit that was rejected with LATE_COMMIT_CASE. Only it says how much of the hold was paid for.
@@ -12,7 +13,7 @@ type RejectedCommit struct {
 	ID string
 	// Reclaimed is the part of Amount that reclaims have spent since.
 	Amount, Reclaimed int64
-	// Final is set unless the commit was partial. In time, it would have ended the hold, so no record follows it.
+	// Final is set unless the commit was partial. In time, it would have ended the hold.
 	Final bool
 }
 
@@ -47,12 +48,9 @@ func (a *Attempt) rejectedCommit(id string) *RejectedCommit {
 	return nil
 }
 
-// finalCommit returns the record of the rejected commit that would have ended the hold, or nil.
-func (a *Attempt) finalCommit() *RejectedCommit {
-	if n := len(a.RejectedCommits); n > 0 && a.RejectedCommits[n-1].Final {
-		return &a.RejectedCommits[n-1]
-	}
-	return nil
+// owesFinalCommit reports whether a rejected commit that would have ended the hold still asks for money.
+func (a *Attempt) owesFinalCommit() bool {
+	return slices.ContainsFunc(a.RejectedCommits, func(r RejectedCommit) bool { return r.Final && a.owedFor(r) > 0 })
 }
 
 // refuseLate rejects a commit whose hold has ended, under a policy that does not reclaim.
@@ -79,8 +77,9 @@ func refuseWithCase(v *View, a *Attempt, asked RejectedCommit) Decision {
 	afterUnrecorded := a.CaseOpened && len(a.RejectedCommits) == 0
 	recordable := v.atLeast(6) && !v.Row.Key.IsJob() && asked.Amount > 0 && !afterUnrecorded
 
-	// Only a commit that would have been accepted in time asks for more. The first request of an ID stands.
-	asksForMore := a.rejectedCommit(asked.ID) == nil && a.finalCommit() == nil && len(a.RejectedCommits) < MaxRepeats
+	// The first request of an ID stands. A final commit speaks for the whole hold until it is reclaimed, which leaves the
+	// rest of the hold open to late commits.
+	asksForMore := a.rejectedCommit(asked.ID) == nil && !a.owesFinalCommit() && len(a.RejectedCommits) < MaxRepeats
 
 	switch {
 	case recordable && asksForMore:
@@ -93,14 +92,47 @@ func refuseWithCase(v *View, a *Attempt, asked RejectedCommit) Decision {
 	return d
 }
 
-// refuseReclaimed returns a decision if c repeats a rejected commit, or follows a final one, for which a reclaim has
-// spent money since. That reclaim has another receipt, so a policy that accepts late commits would spend the money again.
+// refuseReclaimed returns a decision if the commit c repeats a rejected one for which a reclaim has spent money since.
+// That reclaim has another receipt, so a policy that accepts late commits would spend the money again.
 func refuseReclaimed(c *Command, a *Attempt) *Decision {
-	if r := cmp.Or(a.rejectedCommit(c.ID), a.finalCommit()); r == nil || r.Reclaimed == 0 {
+	if r := a.rejectedCommit(c.ID); r == nil || r.Reclaimed == 0 {
 		return nil
 	}
+	return alreadyReclaimed(c, a, "RESERVED")
+}
 
-	d := illegalState(c, a, "RESERVED")
+// refuseRepaired returns a decision if the reclaim c is for rejected commits that the repair of their case has paid. A
+// reclaim without an ID is for all of them.
+func refuseRepaired(c *Command, a *Attempt) *Decision {
+	var paid bool
+	if c.ID == "" {
+		paid = len(a.RejectedCommits) > 0 && a.OwedCommits() == 0
+	} else if r := a.rejectedCommit(c.ID); r != nil {
+		paid = r.Reclaimed == r.Amount
+	}
+
+	if !paid || !a.repairedSinceExpiry() {
+		return nil
+	}
+	return alreadyReclaimed(c, a, "RELEASED or EXPIRED")
+}
+
+// repairedSinceExpiry reports whether a repair of the attempt's LATE_COMMIT case has reclaimed from its last hold.
+func (a *Attempt) repairedSinceExpiry() bool {
+	for i := range slices.Backward(a.Receipts) {
+		switch r := &a.Receipts[i]; {
+		case r.Void:
+		case r.Op == OpExpire:
+			return false
+		case ownid.OfRepairOf("LATE_COMMIT", r.ID):
+			return true
+		}
+	}
+	return false
+}
+
+func alreadyReclaimed(c *Command, a *Attempt, want string) *Decision {
+	d := illegalState(c, a, want)
 	d.Rejection.Message = fmt.Sprintf("attempt %d was reclaimed in place of its late commit, and has spent %d minor units", a.Number, a.Leg.Committed)
 	d.Rejection.Instead = "see what has been spent for each payment (coffer order explain)"
 	return &d
@@ -113,8 +145,8 @@ func (a *Attempt) forgetRejectedCommits() {
 	}
 }
 
-// reclaimedCommits returns the attempt's rejected commits after a reclaim. It pays first for the commit whose ID it has,
-// and then for the oldest.
+// reclaimedCommits returns the attempt's rejected commits after a reclaim. It pays for the commit whose ID it has. If it
+// names no payment, it then pays for the others, oldest first.
 func (a *Attempt) reclaimedCommits(id string, amount int64) []RejectedCommit {
 	all := slices.Clone(a.RejectedCommits)
 	pay := func(r *RejectedCommit) {
@@ -128,8 +160,12 @@ func (a *Attempt) reclaimedCommits(id string, amount int64) []RejectedCommit {
 			pay(&all[i])
 		}
 	}
-	for i := range all {
-		pay(&all[i])
+
+	namesNoPayment := id == "" || ownid.OfRepair(id)
+	if namesNoPayment {
+		for i := range all {
+			pay(&all[i])
+		}
 	}
 	return all
 }

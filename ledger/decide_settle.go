@@ -179,6 +179,9 @@ func reclaim(v *View, c *Command, a *Attempt) Decision {
 	if !a.Reclaimable() {
 		return illegalState(c, a, "RELEASED or EXPIRED, or an unpaid remainder that was released or expired")
 	}
+	if d := refuseRepaired(c, a); d != nil {
+		return *d
+	}
 
 	returned := a.Returned()
 	amount := cmp.Or(c.Amount, returned)

@@ -2,8 +2,10 @@ package casefile
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
@@ -50,6 +52,32 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	if c.Amount == 0 && !owesFreeWork {
 		return nil
 	}
+
 	c.Evidence = fmt.Sprintf(format, money.Text(c.Amount, c.Currency))
+	if other := reclaimedForOthers(a); other > 0 {
+		const hint = "; %s has been reclaimed under other IDs: if that was for these commits, the repair would spend it again, " +
+			"so reclaim any rest by hand and close this case"
+		c.Evidence += fmt.Sprintf(hint, money.Text(other, c.Currency))
+	}
 	return []Case{c}
+}
+
+// reclaimedForOthers adds up the reclaims whose IDs match none of a's rejected commits. Such an ID may name another
+// payment, or be the operator's own.
+func reclaimedForOthers(a *ledger.Attempt) (sum int64) {
+	if len(a.RejectedCommits) == 0 {
+		return 0
+	}
+
+	for i := range a.Receipts {
+		r := &a.Receipts[i]
+		reclaimed := r.Op == ledger.OpReclaim && !r.Void && r.Rejection == ""
+		named := r.ID != "" && !ownid.OfRepair(r.ID)
+		matched := slices.ContainsFunc(a.RejectedCommits, func(c ledger.RejectedCommit) bool { return c.ID == r.ID })
+
+		if reclaimed && named && !matched {
+			sum += r.Outcome.Amount
+		}
+	}
+	return sum
 }

@@ -35,15 +35,18 @@ const needsRefund = "it is paid for: a cancelled order requires a full refund"
 func payRemainder(s *subject) step {
 	a := s.attempt
 
-	// A final commit gives up the rest of the hold, also if a reclaim has stood in for it.
-	forfeited := slices.ContainsFunc(a.RejectedCommits, func(c ledger.RejectedCommit) bool { return c.Final && c.Reclaimed == c.Amount })
+	// A final commit gives up the rest of the hold, also if a reclaim has stood in for it. Only a payment that states a
+	// further amount then asks for more.
+	forfeited := slices.ContainsFunc(a.RejectedCommits, func(c ledger.RejectedCommit) bool { return c.Final && isReclaimed(c) })
+	accountedFor := s.line.Amount <= s.unattributed
+	asksForRemainder := !forfeited || !accountedFor
 
 	switch {
-	case a.Leg.Lapsed > 0 && !forfeited:
+	case a.Leg.Lapsed > 0 && asksForRemainder:
 		return step{send: s.command(ledger.OpCommit)}
-	case a.Returned() > 0 && !forfeited:
+	case a.Returned() > 0 && asksForRemainder:
 		return reclaim(s)
-	case s.line.Amount <= s.unattributed:
+	case accountedFor:
 		const format = "%s: %s was already committed, so nothing was left to commit"
 		return step{reason: fmt.Sprintf(format, s.name(), s.money(a.Leg.Committed))}
 	}

@@ -105,12 +105,14 @@ func spentByRepairsOf(a *ledger.Attempt, kind casefile.Kind) (sum int64) {
 // reclaimed returns the amount of the payment's own rejected commit if reclaims have spent all of it, and otherwise 0.
 func (s *subject) reclaimed() int64 {
 	for _, c := range s.attempt.RejectedCommits {
-		if c.ID == s.id(ledger.OpCommit) && c.Reclaimed == c.Amount {
+		if c.ID == s.id(ledger.OpCommit) && isReclaimed(c) {
 			return c.Amount
 		}
 	}
 	return 0
 }
+
+func isReclaimed(c ledger.RejectedCommit) bool { return c.Reclaimed == c.Amount }
 
 // matchReclaim handles a payment for whose rejected commit a reclaim has stood in.
 func matchReclaim(s *subject) step {
