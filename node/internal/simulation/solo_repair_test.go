@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -49,6 +50,81 @@ func mendParts(s *solo) {
 	excessive.received[budget] = 250
 	s.repairUntilAgreed(excessive.paidLine(250))
 	s.expectFunds(budget, 550, 0)
+}
+
+// mendExchange pays with a coupon and a gift card, and exchanges a coat. The order file omits the card, and has less of
+// the coupon, first without the coat's share and then with it.
+func mendExchange(s *solo) {
+	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{})
+	wallet := s.ownWallet(nil)
+	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 500})
+
+	coupon := benefit(s.benefit, budget, 100)
+	coupon.Quote = coatAndHat(60, 40)
+	card := &cofferv1.CartBenefit{BenefitKey: "card", Wallet: wallet, AmountMinor: 200, Quote: coatAndHat(0, 200)}
+	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, coupon, card))
+	s.payRevision(1)
+	s.returnLine("coat", "coat")
+
+	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, benefit(s.benefit, budget, 90), card))
+	s.payRevision(2)
+	s.received[budget], s.received[wallet] = 80, 200
+
+	for _, stated := range []int64{80, 140} {
+		s.repairUntilAgreed(s.paidLine(stated))
+		s.expectFunds(budget, 920, 0)
+		s.expectFunds(wallet, 300, 0)
+	}
+}
+
+// mendFailedRefunds reports the benefit of two registered refunds by facts. Both fail, and the shop repeats the second.
+func mendFailedRefunds(s *solo) {
+	budget, payment := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.id+"-p"
+	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 600))
+	must(s.agent, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: payment, OrderId: s.id, AmountMinor: 9000, Currency: currency, Channel: "bank"})
+	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, Result: succeeded})
+
+	// A duplicate of a success could arrive after the failure, and contradict it.
+	refund := func(id string, amount int64) {
+		must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: id, AmountMinor: amount})
+		sendOnce(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: id, Result: succeeded})
+	}
+
+	refunds := []string{"dropped", "repeated"}
+	for _, id := range refunds {
+		refund(id, 1500)
+		s.tellFact(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, id, &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: 100})
+	}
+	s.awaitFunds(budget, 600, 0)
+
+	for _, id := range refunds {
+		must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: id, Result: failed})
+	}
+	refund("again", 1500)
+	s.received[budget] = 500
+
+	s.repairUntilAgreed(s.paidLine(600))
+	s.expectFunds(budget, 500, 0)
+}
+
+// replaceLateCommit holds and pays a cart again after its commit came too late. The case of that commit must close.
+func replaceLateCommit(s *solo) {
+	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{
+		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_CASE},
+	})
+	must(s.agent, (*api).HoldOrder, s.cartRequest(1, time.Minute, benefit(s.benefit, budget, 100)))
+	s.awaitFunds(budget, 1000, 0)
+	mustFail(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1}, ledger.LateCommitCase)
+
+	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, benefit(s.benefit, budget, 100)))
+	s.payRevision(2)
+	s.received[budget] = 100
+
+	s.repairUntilAgreed(s.paidLine(100))
+	if slices.ContainsFunc(s.operator.openCases(), func(c *cofferv1.Case) bool { return c.GetOrderId() == s.id }) {
+		s.abort("a case is still open")
+	}
+	s.expectFunds(budget, 900, 0)
 }
 
 // payLateInParts pays for a part of an expired hold in two commits, each of which opens or reopens the budget's case.
