@@ -114,11 +114,18 @@ func replaceLateCommit(s *solo) {
 	})
 	must(s.agent, (*api).HoldOrder, s.cartRequest(1, time.Minute, benefit(s.benefit, budget, 100)))
 	s.awaitFunds(budget, 1000, 0)
-	mustFail(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1}, ledger.LateCommitCase)
+	s.received[budget] = 100
+
+	// If the rejection is lost, the operator may repair its case before the retry, which then succeeds.
+	_, refused := sendOnce(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1}, ledger.LateCommitCase)
+	if refused == "" {
+		read(s.operator, (*api).GetCase, "LATE_COMMIT/"+s.id+"/"+s.benefit) // fails the seed if no case has opened
+		s.expectFunds(budget, 900, 0)
+		return
+	}
 
 	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, benefit(s.benefit, budget, 100)))
 	s.payRevision(2)
-	s.received[budget] = 100
 
 	s.repairUntilAgreed(s.paidLine(100))
 	if slices.ContainsFunc(s.operator.openCases(), func(c *cofferv1.Case) bool { return c.GetOrderId() == s.id }) {
