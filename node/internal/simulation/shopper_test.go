@@ -299,6 +299,12 @@ func (o *order) wasCommitted(it *item) bool {
 	})
 }
 
+func (o *order) wasReturned(l *cofferv1.FactLine) bool {
+	return slices.ContainsFunc(read(o.agent, explainOrder, o.id).GetReservations(), func(r *cofferv1.Reservation) bool {
+		return r.GetBenefitKey() == l.GetBenefitKey() && r.GetAttempt() == l.GetAttempt() && r.GetReversedMinor() == l.GetAmountMinor()
+	})
+}
+
 // checkOutDirectly simulates a shop that commits and refunds each benefit itself, and follows the ledger's responses.
 func checkOutDirectly(o *order) {
 	var spent []*item
@@ -333,7 +339,8 @@ func checkOutDirectly(o *order) {
 	o.think()
 	for _, l := range o.chooseReturn(o.chance(50)) {
 		request := &cofferv1.ReverseRequest{OrderId: o.id, BenefitKey: l.GetBenefitKey(), Attempt: l.GetAttempt(), RefundId: o.nextID("r"), AmountMinor: l.GetAmountMinor()}
-		if _, refused := send(o.agent, (*api).Reverse, request, ledger.ApprovalRequired, ledger.Gone); refused != ledger.Gone {
+		_, refused := send(o.agent, (*api).Reverse, request, ledger.ApprovalRequired, ledger.Gone)
+		if refused != ledger.Gone || o.wasReturned(l) { // a retry may come after the retention period
 			o.takeBack([]*cofferv1.FactLine{l})
 		}
 	}

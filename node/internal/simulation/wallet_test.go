@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"time"
 
@@ -141,7 +142,15 @@ func (w *wallet) newJob(price int64) *job {
 
 func (w *wallet) charge(price int64) (*job, time.Time) {
 	j := w.newJob(price)
-	outcome := must(w.agent, (*api).Charge, &cofferv1.ChargeRequest{JobId: j.id, Wallet: w.name, AmountMinor: price, Currency: w.unit})
+	outcome, refused := send(w.agent, (*api).Charge, &cofferv1.ChargeRequest{JobId: j.id, Wallet: w.name, AmountMinor: price, Currency: w.unit}, ledger.Gone)
+
+	// The response was lost, and the retry came after the retention period. The charge must have been made, but the
+	// customer cannot tell when, and so which grant has paid. The story ends there.
+	if refused == ledger.Gone {
+		j.received[w.name], j.byHand = price, true
+		w.note("charges archived before their retry")
+		runtime.Goexit()
+	}
 	return j, outcome.GetTime().AsTime()
 }
 
