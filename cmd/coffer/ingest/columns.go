@@ -19,7 +19,7 @@ import (
 // columnKinds lists the column keys of a statement layout.
 var columnKinds = []string{
 	"payment", "refund", "reference", "modification", "amount", "credit", "debit", "currency", "date", "type", "status",
-	"side", "original_amount", "original_currency",
+	"side", "original_amount", "original_currency", "payment_fallback",
 }
 
 // rowClass classifies a row's type or status. If a layout lists a value in several classes, the class that
@@ -207,7 +207,11 @@ func (r *bookingRows) skip(row *table.Row, label string) {
 }
 
 func (r *bookingRows) booking(row *table.Row) (b booking, err error) {
-	for _, kind := range [...]string{"payment", "refund", "reference", "modification"} {
+	payment := "payment"
+	if row.Get(payment) == "" {
+		payment = "payment_fallback"
+	}
+	for _, kind := range [...]string{payment, "refund", "reference", "modification"} {
 		if err := row.Cell(kind).CheckID(kind, r.KeepIDs); err != nil {
 			return b, row.Annotate(kind, err)
 		}
@@ -226,7 +230,7 @@ func (r *bookingRows) booking(row *table.Row) (b booking, err error) {
 		refund = ""
 	}
 	b.line, b.StatementBooking = row.Line, &cofferv1.StatementBooking{
-		PaymentId: strings.Clone(row.Get("payment")), RefundId: strings.Clone(refund), ChannelReference: strings.Clone(reference),
+		PaymentId: strings.Clone(row.Get(payment)), RefundId: strings.Clone(refund), ChannelReference: strings.Clone(reference),
 		Currency: currencyOf(row, r.Currency),
 	}
 	b.day, err = r.dates.Day(row.Get("date"))

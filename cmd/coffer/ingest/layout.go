@@ -41,7 +41,8 @@ type Layout struct {
 	// Columns maps column keys to headings. The keys are payment, refund, reference, modification, amount, credit,
 	// debit, currency, date, type and status. The amount is either in one column, negative for refunds, or in
 	// separate credit and debit columns. The key side says credit or debit for an unsigned amount, and original_amount
-	// and original_currency give the amount before a conversion.
+	// and original_currency give the amount before a conversion. A booking with an empty payment cell takes its ID from
+	// payment_fallback.
 	Columns map[string]string
 	// Paid and Returned list the values of the type column for payments and refunds. Without a type column, the
 	// amount's sign determines the direction.

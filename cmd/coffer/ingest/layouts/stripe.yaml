@@ -1,9 +1,11 @@
 # Stripe: an itemized balance or payout report, or the export of the balance history.
-# The payment's id is in its metadata, under payment_id.
+# The payment's id is in its metadata, under payment_id, or else it is the PaymentIntent's.
+# The source is the charge, refund or dispute of the row.
 # Types: https://docs.stripe.com/reports/reporting-categories and https://docs.stripe.com/reports/balance-transaction-types
 kind: statement
 columns:
-  payment: ["payment_metadata[payment_id]", payment_id (metadata)]
+  payment: ["payment_metadata[payment_id]", payment_id (metadata), payment_intent_id]
+  payment_fallback: payment_intent_id
   reference: [source_id, Source]
   amount: [gross, Amount]
   currency: currency
@@ -11,7 +13,7 @@ columns:
   type: [reporting_category, Type]
   original_amount: customer_facing_amount
   original_currency: customer_facing_currency
-optional: [original_amount, original_currency]
+optional: [payment_fallback, original_amount, original_currency]
 types:
   paid: [charge, payment]
   returned: [refund, dispute, charge_failure, partial_capture_reversal, payment_refund, payment_failure_refund, payment_reversal]
