@@ -84,6 +84,7 @@ type bookingRows struct {
 	table           *table.Reader
 	sum             *StatementSum
 	types, statuses map[string]rowClass
+	statusColumns   []statusColumn
 	unknown         map[string]valueCounts // unrecognized values, by column
 	shortest        map[string]int         // length of the shortest id or decimal part so far, by column
 	skippedDays     period                 // period spanned by skipped rows
@@ -102,12 +103,15 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 		types:    classify[rowClass](l.Paid, l.Returned, l.Reversed, l.Review, l.Ignored),
 		statuses: classify[rowClass](l.statuses.Booked, nil, nil, l.statuses.Review, l.statuses.Ignored),
 	}
+	r.statusColumns = r.findStatusColumns()
 	err = eachRow(t, validating, func(row *table.Row) error {
 		if !r.isBooking(row) {
 			return nil
 		}
 		b, err := r.booking(row)
 		switch {
+		case !r.statusAllows(row, b.GetReturned()): // before the error, because a failed row may lack its amount or date
+			return nil
 		case err != nil:
 			return err
 		case b.AmountMinor == 0:
@@ -125,7 +129,7 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 		return fmt.Errorf("it has rows of unknown statuses: %v; list them under statuses in a layout file", r.unknown["status"])
 	}
 	maps.Copy(sum.Skipped, t.Skipped)
-	sum.Warnings = t.Warnings()
+	sum.Warnings = append(t.Warnings(), r.statusWarnings()...)
 	if sum.Bookings == 0 {
 		sum.extendPeriod(r.skippedDays.from, r.skippedDays.to)
 	}
@@ -176,19 +180,19 @@ func eachRow(t *table.Reader, validating bool, visit func(*table.Row) error) (am
 // review, or skipped.
 func (r *bookingRows) isBooking(row *table.Row) bool {
 	for _, column := range [...]string{"type", "status"} {
-		if !r.table.Has(column) {
+		if !r.table.Has(column) || column == "status" && len(r.statuses) == 0 {
 			continue
 		}
 		value, classes, label := row.Get(column), r.types, row.Get("type")
 		if column == "status" {
-			classes, label = r.statuses, strings.TrimSpace(label+" ("+value+")")
+			classes, label = r.statuses, statusLabel(row, value)
 		}
 		switch class := classes[table.Fold(value)]; {
 		case class == rowUnknown:
 			r.unknown[column].add(value)
-		case class == rowReview && row.Get("payment") != "":
-			r.sum.addUnclear(Reject{Line: row.Line, Order: strings.Clone(row.Get("payment")), Reason: fmt.Sprintf("a row of type %.60q refers to the payment but was not booked", label)})
-		case class >= rowReview:
+		case class == rowReview:
+			r.review(row, label)
+		case class == rowIgnored:
 			r.skip(row, label)
 		default:
 			continue
@@ -196,6 +200,15 @@ func (r *bookingRows) isBooking(row *table.Row) bool {
 		return false
 	}
 	return true
+}
+
+// review records a row that is not booked, as unclear if it names a payment.
+func (r *bookingRows) review(row *table.Row, label string) {
+	if row.Get("payment") == "" {
+		r.skip(row, label)
+		return
+	}
+	r.sum.addUnclear(Reject{Line: row.Line, Order: strings.Clone(row.Get("payment")), Reason: fmt.Sprintf("a row of type %.60q refers to the payment but was not booked", label)})
 }
 
 // skip records a row that is not booked: it counts the row under the given label and notes its date.

@@ -47,7 +47,7 @@ type StatementSum struct {
 	Bookings, Ignored int
 	// Skipped counts the ignored rows by type, as well as title, comment and summary rows.
 	Skipped map[string]int
-	// Warnings describes the hidden rows and the rounded amounts of a workbook.
+	// Warnings describes unknown statuses, and the hidden rows and the rounded amounts of a workbook.
 	Warnings []string
 	// Came and WentBack are the total amounts received and returned, in minor units by currency.
 	Came, WentBack map[string]int64

@@ -22,7 +22,7 @@ type statementImport struct {
 	File        string            `arg:"" help:"ISO 20022 camt.053 or CSV file, optionally gzip- or zip-compressed, or - for standard input."`
 	Channel     string            `help:"Channel that issued the statement." required:"" placeholder:"NAME"`
 	Layout      string            `help:"Columns and row types of a CSV file: adyen, alipay, paypal, paypal-settlement, stripe, wechat, or the path of a layout file (default: none, which recognizes these by their header)." default:"none" placeholder:"LAYOUT"`
-	Column      map[string]string `help:"Map a field to a column heading. Fields: payment, refund, reference, amount (or credit and debit), currency, date, type, side, original_amount, original_currency." placeholder:"payment=NAME" mapsep:"none"`
+	Column      map[string]string `help:"Map a field to a column heading. Fields: payment, refund, reference, amount (or credit and debit), currency, date, type, status, side, original_amount, original_currency." placeholder:"payment=NAME" mapsep:"none"`
 	Paid        []string          `help:"Values of the type column for incoming payments." placeholder:"TYPE"`
 	Returned    []string          `help:"Values of the type column for refunds and other returns." placeholder:"TYPE"`
 	Ignore      []string          `help:"Values of the type column for rows that are counted and not booked, such as fees." placeholder:"TYPE"`

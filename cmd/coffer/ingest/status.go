@@ -1,0 +1,113 @@
+package ingest
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/rpc/table"
+)
+
+// A provider's list of payments includes declined attempts, so statuses are read even if no layout lists them.
+// The patterns match text that table.Fold has normalized.
+var (
+	// statusHeading leaves out the status of anything but the row's own money, such as "CVC status" or "Order status".
+	statusHeading = regexp.MustCompile(`^(payment(intent)?|transaction(al)?|txn?|charge|capture|settlement|booking|refund|` +
+		`zahlungs|transaktions|buchungs|交易|支付|退款)?` +
+		`(status|state|result|outcome|success|ergebnis|statut|état|estado|stato|esito|situação|状态)(code|text|description)?$`)
+
+	failedStatus = regexp.MustCompile(`fail|declin|denied|refus|reject|cancel|void|expir|block|abandon|abort|error|timed?out|` +
+		`incomplete|(un|not)(paid|success|captured|complete|approved|authori)|^requires|^(false|no)$|` +
+		`fehlgeschlagen|abgelehnt|abgebrochen|storniert|[eé]chou|[eé]chec|annul|fall[ií][dt]|rechaz|recus|falh|rifiut|mislukt|geweigerd|失败`)
+
+	// bookedStatus includes the later states of a payment, such as refunded, because its money did arrive.
+	bookedStatus = regexp.MustCompile(`^(|ok|true|yes|noerror|paid|succeeded|success(ful)?|completed?|captured|settled|cleared|booked|posted|` +
+		`available|processed|approved|(partially)?refunded|disputed|reversed|` +
+		`bezahlt|gebucht|erfolgreich|abgeschlossen|payé|réussi|pagado|pago|pagato|betaald|(交易|支付|退款)?成功)$`)
+
+	aboutReturn = regexp.MustCompile(`refund|chargeback|dispute|reversal|退款`)
+)
+
+// statusColumn is a column of statuses that the layout does not classify.
+type statusColumn struct {
+	position int
+	heading  string
+	// named is set if the user has mapped the column.
+	named bool
+	// failed has the codes that built-in layouts ignore under this heading, such as PayPal's D.
+	failed []string
+	// unknown counts the statuses that were booked without being understood.
+	unknown valueCounts
+}
+
+// findStatusColumns returns the columns to judge by their words, and marks them as read in the mapping.
+func (r *bookingRows) findStatusColumns() (columns []statusColumn) {
+	named := r.table.Has("status")
+	if named && len(r.statuses) > 0 {
+		return nil
+	}
+
+	for i, h := range r.sum.Columns {
+		isStatus := h.Key == "" && statusHeading.MatchString(table.Fold(h.Name))
+		if named {
+			isStatus = i == r.table.Index("status")
+		}
+		if !isStatus {
+			continue
+		}
+
+		column := statusColumn{position: i, heading: h.Name, named: named, unknown: valueCounts{}}
+		for _, l := range Layouts {
+			if table.Fold(l.Columns["status"]) == table.Fold(h.Name) {
+				column.failed = append(column.failed, l.statuses.Ignored...)
+			}
+		}
+		columns = append(columns, column)
+		r.sum.Columns[i].Key = "status"
+	}
+	return columns
+}
+
+// statusAllows reports whether the status columns let a row be booked. It counts any other row as skipped or unclear.
+func (r *bookingRows) statusAllows(row *table.Row, isDebit bool) bool {
+	// A row of a type such as refund_failure is the money that moved because of the failure.
+	if len(r.statusColumns) == 0 || strings.Contains(table.Fold(row.Get("type")), "fail") {
+		return true
+	}
+
+	for _, column := range r.statusColumns {
+		value := row.Cells[column.position]
+		status := table.Fold(value)
+
+		switch {
+		case bookedStatus.MatchString(status):
+		case !isDebit && aboutReturn.MatchString(table.Fold(column.heading)+status):
+			// A payment stays paid if its refund fails.
+		case failedStatus.MatchString(status), table.Among(value, column.failed):
+			r.skip(row, statusLabel(row, value))
+			return false
+		case column.named:
+			r.review(row, statusLabel(row, value))
+			return false
+		default:
+			// Even "pending" may be paid: Stripe says so of money that cannot be paid out yet.
+			column.unknown.add(value)
+		}
+	}
+	return true
+}
+
+// statusLabel returns the label under which a row is counted if its status keeps it from being booked.
+func statusLabel(row *table.Row, status string) string {
+	return strings.TrimSpace(row.Get("type") + " (" + status + ")")
+}
+
+func (r *bookingRows) statusWarnings() (warnings []string) {
+	for _, column := range r.statusColumns {
+		if len(column.unknown) > 0 {
+			warnings = append(warnings, fmt.Sprintf("rows with unknown statuses are booked: %v; to leave them out, pass --column status=%q",
+				column.unknown, column.heading))
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,92 @@
+package ingest
+
+import (
+	"maps"
+	"strings"
+	"testing"
+)
+
+// fate says what becomes of the only row of a statement.
+func fate(t *testing.T, content string, l Layout) string {
+	t.Helper()
+
+	switch sum, _, err := read(t, content+"\n", l); {
+	case err != nil:
+		return err.Error()
+	case sum.Unclear > 0:
+		return "unclear"
+	case sum.Ignored > 0:
+		return "counted"
+	case len(sum.Warnings) > 0:
+		return "booked with a warning"
+	}
+	return "booked"
+}
+
+func TestFailedRowIsNotBooked(t *testing.T) {
+	t.Parallel()
+
+	for _, c := range []struct{ headings, cells, want string }{
+		{"Status", "5.00,Failed", "counted"},
+		{"Status", "-5.00,failed", "counted"},
+		{"Status", ",Failed", "counted"},
+		{"payment_state", "5.00,CANCELED", "counted"},
+		{"Transaction Status", "5.00,processor_declined", "counted"},
+		{"Result", "5.00,CaptureFailed", "counted"},
+		{"Status", "5.00,Not paid", "counted"},
+		{"Status", "5.00,requires_payment_method", "counted"},
+		{"Success", "5.00,false", "counted"},
+		{"Zahlungsstatus", "5.00,Fehlgeschlagen", "counted"},
+		{"Statut", "5.00,Échoué", "counted"},
+		{"交易状态", "5.00,支付失败", "counted"},
+		{"Transactional Status", "5.00,D", "counted"},
+		{"State,Status,Status", "5.00,CA,,Declined", "counted"},
+		{"Refund Status", "-5.00,Failed", "counted"},
+		{"Status", "-5.00,Refund failed", "counted"},
+
+		{"Status", "5.00,Paid", "booked"},
+		{"Status", "5.00,", "booked"},
+		{"Status", "5.00,Partially refunded", "booked"},
+		{"Refund Status", "5.00,Failed", "booked"},
+		{"Status", "5.00,Refund failed", "booked"},
+		{"Status", "5.00,Canceled_Reversal", "booked"},
+		{"Result", "5.00,No error", "booked"},
+		{"CVC Status,Order Status,Note", "5.00,fail,cancelled,failed", "booked"},
+		{"Status", "5.00,pending", "booked with a warning"},
+		{"Status", "5.00,D", "booked with a warning"},
+	} {
+		if got := fate(t, "day,ref,cur,amount,"+c.headings+"\n2026-03-13,p1,EUR,"+c.cells, plain); got != c.want {
+			t.Errorf("%s with %s: %s, want %s", c.headings, c.cells, got, c.want)
+		}
+	}
+}
+
+func TestStatusBesideALayout(t *testing.T) {
+	t.Parallel()
+	const file = "created,currency,payment_intent_id,source_id,reporting_category,gross,Status\n2026-03-13,usd,pi_1,s,"
+
+	stripe, named := Layouts["stripe"], Layouts["stripe"]
+	named.Columns = maps.Clone(named.Columns)
+	named.Columns["status"] = "Status"
+	listed := named
+	listed.statuses.Booked = list{"expired"}
+
+	for _, c := range []struct {
+		layout    Layout
+		row, want string
+	}{
+		{stripe, "charge,5.00,failed", "counted"},
+		{stripe, "refund,-5.00,failed", "counted"},
+		{stripe, "refund_failure,5.00,failed", "booked"},
+		{stripe, "charge_failure,-5.00,failed", "booked"},
+		{named, "charge,5.00,failed", "counted"},
+		{named, "charge,5.00,succeeded", "booked"},
+		{named, "charge,5.00,pending", "unclear"},
+		{listed, "charge,5.00,expired", "booked"},
+		{listed, "charge,5.00,succeeded", `it has rows of unknown statuses: "succeeded" (1)`},
+	} {
+		if got, _, _ := strings.Cut(fate(t, file+c.row, c.layout), ";"); got != c.want {
+			t.Errorf("%s: %s, want %s", c.row, got, c.want)
+		}
+	}
+}
