@@ -84,6 +84,7 @@ type bookingRows struct {
 	table           *table.Reader
 	sum             *StatementSum
 	types, statuses map[string]rowClass
+	purchaseTypes   map[string]rowClass
 	statusColumns   []statusColumn
 	unknown         map[string]valueCounts // unrecognized values, by column
 	shortest        map[string]int         // length of the shortest id or decimal part so far, by column
@@ -103,8 +104,13 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 		types:    classify[rowClass](l.Paid, l.Returned, l.Reversed, l.Review, l.Ignored),
 		statuses: classify[rowClass](l.statuses.Booked, nil, nil, l.statuses.Review, l.statuses.Ignored),
 	}
+	r.purchaseTypes = classify[rowClass](l.purchases.Paid, l.purchases.Returned)
 	r.statusColumns = r.findStatusColumns()
 	err = eachRow(t, validating, func(row *table.Row) error {
+		if r.isOwnPurchase(row) {
+			r.skip(row, row.Get("type")+" (own purchase)")
+			return nil
+		}
 		if !r.isBooking(row) {
 			return nil
 		}

@@ -67,7 +67,12 @@ type Layout struct {
 	skipRows   []string
 	headings   headings
 	statuses   statuses
+	purchases  purchases
 }
+
+// purchases lists the types that a provider also uses for what the shop itself buys. There, a payment is a debit and
+// its refund is a credit.
+type purchases struct{ Paid, Returned list }
 
 // statuses classifies the values of the status column. A status can exclude a row even if its type would be booked.
 type statuses struct{ Booked, Review, Ignored list }
@@ -114,6 +119,7 @@ type layoutFile struct {
 	SkipRows   list `yaml:"skip_rows"`
 	Types      struct{ Paid, Returned, Reversed, Review, Ignored list }
 	Statuses   statuses
+	Purchases  purchases
 	States     struct{ Paid, Refunded, Cancelled, Open list }
 }
 
@@ -225,7 +231,7 @@ func LoadLayout(name string) (Layout, error) {
 	return Layout{
 		Columns: f.firstHeadings(), Paid: f.Types.Paid, Returned: f.Types.Returned, Reversed: f.Types.Reversed, Ignored: f.Types.Ignored, Review: f.Types.Review,
 		DecimalComma: f.Decimal == "comma", Currency: f.Currency, DateOrder: f.DateOrder, Dialect: f.dialect(),
-		headings: headings{f.Columns, f.Optional}, statuses: f.Statuses, skipRows: f.SkipRows,
+		headings: headings{f.Columns, f.Optional}, statuses: f.Statuses, purchases: f.Purchases, skipRows: f.SkipRows,
 		MinorUnits: f.MinorUnits || f.Hundredths, hundredths: f.Hundredths,
 	}, nil
 }

@@ -12,7 +12,7 @@ columns:
   status: Status
 optional: [status]
 types:
-  paid: [
+  paid: &payments [
     Express Checkout Payment, Website Payment, General Payment, Mobile Payment, Subscription Payment, PreApproved Payment Bill User Payment,
     Direct Credit Card Payment, Virtual Terminal Payment, eBay Auction Payment, Donation Payment, PayPal Here Payment]
   returned: [Payment Refund, Payment Reversal, Chargeback, Instant Payment Review (IPR) reversal]
@@ -26,6 +26,9 @@ types:
     General Hold, General Hold Release, General Account Hold, Reversal of General Account Hold, Account Hold for Open Authorization,
     Account Hold for ACH Deposit, Reserve Hold, Reserve Release, Payment Hold, Payment Release, Payment Review Hold, Payment Review Release,
     General Authorization, ReAuthorization, Void of Authorization, Order, Shopping Cart Item, Invoice Sent, Invoice Received, Request Sent, Request Received]
+purchases: # of the shop itself, if the money moves the other way
+  paid: *payments
+  returned: [Payment Refund]
 statuses:
   booked: [Completed, Cleared, Refunded, Partially Refunded, Reversed]
   review: [Pending, Held, Uncleared, Unclaimed]
