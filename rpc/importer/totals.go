@@ -197,6 +197,7 @@ func (t *totalFinder) candidateOf(r *row) (*candidate, tally) {
 	id := subjectOf(r.in)
 	c := &candidate{line: r.in.Line, id: id, shape: shapeOf(id), named: namesTotal(id), atEdge: t.rows == 1 || t.rows == t.Rows}
 	c.odd = t.shapes.isOdd(id, c.shape)
+	c.ofTwo = t.Rows == 2
 	c.amongSerials = t.shapes.count[serial] > 0
 	c.sparse = t.shapes.isSparse(r.in, c.shape)
 	c.isCode = r.in.Get("code") != ""

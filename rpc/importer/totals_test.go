@@ -91,6 +91,8 @@ func TestTotalsOfSomeRows(t *testing.T) {
 		{long + "OLD-01,15¶CARD-4H7N-2W9R-03,3¶CARD-4H7N-2W9R-04,4¶OLD-02,7¶OLD-03,1", "warning: line 4 & warning: line 7"},
 		{cards + "Noch offen,12", refused},
 		{cards + "Razem,12", refused},
+		{"code,balance¶GC-1,10¶Noch offen,10", refused},
+		{"code,balance¶GC-1,10¶Filiale Nord,10¶GC-2,5¶GC-3,1¶Filiale West,6", refused},
 		{"code,balance¶Noch offen,12¶GC-1,10¶GC-2,5", refused},
 		{"code,balance¶Happy Birthday,10¶GC-1,10¶GC-2,5", "code:HappyBirthday & warning: line 2"},
 		{"code,balance¶Happy Birthday,500¶GC-1,10¶GC-2,5", "balanceMinor:50000 & warning: line 2"},

@@ -33,6 +33,8 @@ type candidate struct {
 	formula bool
 	// sums is the number of other rows that add up to the amount, or 0.
 	sums int
+	// ofTwo is set if the file has only one other row.
+	ofTwo bool
 	// nearSum is set if the amount is close enough to the sum of the other rows to be an older one.
 	nearSum bool
 	// atEdge is set for the first and the last row, and exceeds if no other row has as much.
@@ -75,6 +77,7 @@ type arithmetic int
 
 const (
 	unrelated arithmetic = iota
+	repeated             // the amount of one other row
 	plausible            // as an outdated or partial sum, a count or an average
 	equalsSum
 	computed // by a formula over its column
@@ -82,13 +85,13 @@ const (
 
 // verdicts is the rule: the more a row looks like a total, the less its amount has to show.
 var verdicts = [...][computed + 1]verdict{
-	// The columns are unrelated, plausible, equalsSum and computed.
-	usualRow:    {isRecord, isRecord, isRecord, ambiguousTotal},
-	exposedRow:  {isRecord, isRecord, mayBeTotal, ambiguousTotal},
-	unusualRow:  {isRecord, mayBeTotal, ambiguousTotal, isTotal},
-	weakLabel:   {mayBeTotal, ambiguousTotal, ambiguousTotal, isTotal},
-	strongLabel: {mayBeTotal, ambiguousTotal, isTotal, isTotal},
-	totalLabel:  {ambiguousTotal, ambiguousTotal, isTotal, isTotal},
+	// The columns are unrelated, repeated, plausible, equalsSum and computed.
+	usualRow:    {isRecord, isRecord, isRecord, isRecord, ambiguousTotal},
+	exposedRow:  {isRecord, isRecord, isRecord, mayBeTotal, ambiguousTotal},
+	unusualRow:  {isRecord, mayBeTotal, mayBeTotal, ambiguousTotal, isTotal},
+	weakLabel:   {mayBeTotal, mayBeTotal, ambiguousTotal, ambiguousTotal, isTotal},
+	strongLabel: {mayBeTotal, ambiguousTotal, ambiguousTotal, isTotal, isTotal},
+	totalLabel:  {ambiguousTotal, ambiguousTotal, ambiguousTotal, isTotal, isTotal},
 }
 
 func (c *candidate) verdict() verdict {
@@ -136,8 +139,9 @@ func (c *candidate) look() look {
 }
 
 func (c *candidate) arithmetic() arithmetic {
-	// Two cards often have the same balance, so a match with one row needs a label.
-	hasLabel := c.named || c.standsOut() && (c.shape == phrase || c.sparse)
+	// Two cards often have the same balance, so a match with one row needs a label. A phrase in a complete row
+	// may be a name, so it counts only if that one row is the whole rest of the file.
+	hasLabel := c.named || c.standsOut() && (c.sparse || c.shape == phrase && c.ofTwo)
 
 	// Some card has the largest amount, and a sorted file has it at an edge, so that alone shows nothing.
 	isLargestLabel := c.odd && c.isLabel() && c.atEdge && c.exceeds
@@ -148,8 +152,10 @@ func (c *candidate) arithmetic() arithmetic {
 		return computed
 	case c.sums > 1, c.sums == 1 && hasLabel:
 		return equalsSum
-	case mayBeOutdated, c.isInSummary(), c.sums == 1 && c.standsOut():
+	case mayBeOutdated, c.isInSummary():
 		return plausible
+	case c.sums == 1 && c.standsOut():
+		return repeated
 	}
 	return unrelated
 }
