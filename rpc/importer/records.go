@@ -149,14 +149,17 @@ func (r *row) terms() *cofferv1.CodeTerms {
 		Events:            r.flag("events") || defaults.GetEvents(),
 		Fold:              r.flag("fold") || defaults.GetFold(),
 		NoClaims:          defaults.GetNoClaims(),
-		Payload:           cmp.Or(r.text("payload"), defaults.GetPayload()),
+		Payload:           defaults.GetPayload(),
+	}
+	if r.text("payload") != "" {
+		t.Payload = r.cell("payload").Unrounded()
 	}
 	if s := r.text("per_customer"); s == "" || !r.isUnlimited(s) {
 		t.UsesPerCustomer = r.count("per_customer", defaults.GetUsesPerCustomer())
 	}
 	rules := map[string]string{}
 	for _, i := range r.payload {
-		if cell := r.in.Cells[i]; !table.IsNull(cell) {
+		if cell := r.in.At(i).Unrounded(); !table.IsNull(cell) {
 			rules[payloadKey(r.Mapping[i].Name)] = cell
 		}
 	}

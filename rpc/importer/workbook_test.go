@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -135,6 +136,46 @@ func TestWorkbooks(t *testing.T) {
 		},
 	} {
 		checkOutcome(t, name, outcomeOfFile(t, c.opt, workbookOf(t, c.rows, c.change)), c.want)
+	}
+}
+
+func TestPayloadKeepsHiddenDecimals(t *testing.T) {
+	rows := [][]any{{"code", "discount"}}
+	var want []string
+	for _, c := range []struct {
+		value        float64
+		format, want string
+	}{
+		{0.125, "0%", "12.5%"},
+		{-0.125, "0%", "-12.5%"},
+		{0.004, "0%", "0.4%"},
+		{0.12345, "0.0%", "12.345%"},
+		{12.5, `0"%"`, "12.5%"},
+		{12.5, "0", "12.5"},
+		{7.49, `#,##0"€"`, "7.49€"},
+		{0.07, "0%", "7%"},
+		{0.125, "0.00%", "12.50%"},
+		{0.0999999999999943, "0.00", "0.10"},
+		{123, "000000", "000123"},
+		{123, `"V2-"0`, "V2-123"},
+	} {
+		rows = append(rows, []any{fmt.Sprint("A", len(rows)), styled{c.value, c.format, ""}})
+		want = append(want, c.want)
+	}
+
+	book := workbookOf(t, rows, nil)
+	payload := regexp.MustCompile(`payload:(?:\{discount:)?([^,}]+)`)
+	for _, opt := range []Options{
+		{Kind: Codes, Payload: []string{"discount"}},
+		{Kind: Codes, Columns: map[string]string{"payload": "discount"}},
+	} {
+		var got []string
+		for _, m := range payload.FindAllStringSubmatch(outcomeOfFile(t, opt, book), -1) {
+			got = append(got, m[1])
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("payloads are %q, want %q", got, want)
+		}
 	}
 }
 

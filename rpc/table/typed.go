@@ -3,8 +3,11 @@ package table
 import (
 	"errors"
 	"fmt"
+	"math"
 	"math/big"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -99,6 +102,40 @@ func (r *Row) Exact(key string) []string {
 		cells[c.column] += "0" // so that the point cannot be taken for a thousands separator
 	}
 	return cells
+}
+
+// shownNumber splits a text around its only number.
+var shownNumber = regexp.MustCompile(`^(\D*)(\d+(?:\.\d+)?)(\D*)$`)
+
+// Unrounded returns Text with up to six decimals that a workbook's format hides: 12.5% for a cell that shows 13%.
+func (c Cell) Unrounded() string {
+	if c.typed.Kind != workbook.Number {
+		return c.Text
+	}
+	parts := shownNumber.FindStringSubmatch(c.Text)
+	stored, err := strconv.ParseFloat(c.typed.Stored, 64)
+	if parts == nil || err != nil {
+		return c.Text
+	}
+	shown, _ := strconv.ParseFloat(parts[2], 64)
+
+	// The format 0% multiplies by 100, but 0"%" does not.
+	factors := []float64{1}
+	if strings.Contains(c.Text, "%") {
+		factors = []float64{100, 1}
+	}
+
+	const millionths = 1e6
+	for _, factor := range factors {
+		exact := math.Abs(stored) * factor
+		switch hidden := math.Abs(exact - shown); {
+		case hidden < 1/millionths:
+			return c.Text
+		case hidden < 1:
+			return parts[1] + strconv.FormatFloat(math.Round(exact*millionths)/millionths, 'f', -1, 64) + parts[3]
+		}
+	}
+	return c.Text
 }
 
 // Scale is the unit of a column of amounts.
