@@ -42,6 +42,7 @@ var (
 	release030 = oldRelease{"0.3.0", 3, 3}
 	release040 = oldRelease{"0.4.0", 4, 4}
 	release050 = oldRelease{"0.5.0", 5, 5}
+	release060 = oldRelease{"0.6.0", 6, 6}
 )
 
 // drill is a cluster of three nodes whose binaries are replaced under load.
@@ -62,6 +63,7 @@ func TestUpgradeDrill(t *testing.T) {
 	t.Run(release030.name, func(t *testing.T) { runDrill(t, release030) })
 	t.Run(release040.name, func(t *testing.T) { runDrill(t, release040) })
 	t.Run(release050.name, func(t *testing.T) { runDrill(t, release050) })
+	t.Run(release060.name, func(t *testing.T) { runDrill(t, release060) })
 }
 
 // runDrill upgrades from a release. That release and the earlier ones must then refuse the store.

@@ -18,8 +18,10 @@ const (
 	Format5 = 5
 	// Format6 is the format of release 0.6.0.
 	Format6 = 6
+	// Format7 is the format of release 0.7.0.
+	Format7 = 7
 	// MaxFormat is the highest format that this binary reads.
-	MaxFormat = Format6
+	MaxFormat = Format7
 )
 
 // FormatSealed replaces the format in the incarnation row of a store that no node of any release may use.
