@@ -50,8 +50,9 @@ ledger/casefile: ledger ledger/internal/ownid ledger/money
 ledger/coupon: ledger
 ledger/difference: ledger/internal/ownid ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/payment
 ledger/event: ledger
-ledger/fact: ledger ledger/casefile ledger/internal/ownid ledger/internal/revision ledger/money ledger/work
-ledger/internal/revision: ledger/internal/ownid ledger ledger/money
+ledger/fact: ledger ledger/casefile ledger/internal/ownid ledger/internal/revision ledger/money ledger/work ledger/internal/account
+ledger/internal/account: ledger
+ledger/internal/revision: ledger/internal/ownid ledger ledger/money ledger/internal/account
 ledger/invariant:
 ledger/kv:
 ledger/kv/distant: ledger/kv
@@ -64,7 +65,7 @@ ledger/kv/memkv: ledger/kv
 ledger/kv/pgkv: ledger/kv ledger/kv/internal/limits
 ledger/kv/testengine: ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/fdbkv ledger/kv/pgkv
 ledger/money: ledger
-ledger/order: ledger ledger/event ledger/internal/revision ledger/money
+ledger/order: ledger ledger/event ledger/internal/revision ledger/money ledger/internal/account
 ledger/paste:
 ledger/pause:
 ledger/payment: ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money
@@ -72,7 +73,7 @@ ledger/redact:
 ledger/region: ledger ledger/casefile ledger/money ledger/coupon
 ledger/report: ledger
 ledger/saga: ledger ledger/casefile ledger/work
-ledger/store: ledger ledger/region ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/internal/books ledger/store/internal/cell ledger/store/internal/redeem ledger/store/internal/review ledger/store/internal/rows ledger/store/internal/usage ledger/store/internal/vault ledger/store/privacy ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/work ledger/internal/revision ledger/store/internal/tally ledger/money ledger/store/internal/history ledger/approval ledger/store/internal/sums
+ledger/store: ledger ledger/region ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/internal/books ledger/store/internal/cell ledger/store/internal/redeem ledger/store/internal/review ledger/store/internal/rows ledger/store/internal/usage ledger/store/internal/vault ledger/store/privacy ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/work ledger/internal/revision ledger/store/internal/tally ledger/money ledger/store/internal/history ledger/approval ledger/store/internal/sums ledger/internal/account
 ledger/store/archiver: ledger ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/hints ledger/store/internal/history
 ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
 ledger/store/audit: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/sums ledger/store/internal/history ledger/store/internal/bundles
@@ -81,7 +82,7 @@ ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/stor
 ledger/store/cluster: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/coupons: ledger ledger/coupon ledger/kv ledger/store/db ledger/store/limits ledger/store/schema ledger/work ledger/approval ledger/region ledger/report ledger/store/approvals ledger/store/internal/sums
 ledger/store/db: ledger ledger/kv ledger/store/schema
-ledger/store/facts: ledger ledger/approval ledger/casefile ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/schema ledger/work
+ledger/store/facts: ledger ledger/approval ledger/casefile ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/schema ledger/work ledger/internal/account
 ledger/store/internal/books: ledger ledger/internal/lots ledger/event ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema ledger/store/internal/bundles
 ledger/store/internal/bundles: ledger ledger/event ledger/kv ledger/store/schema
 ledger/store/internal/catalog: ledger ledger/kv ledger/store/db ledger/store/schema
@@ -108,7 +109,7 @@ ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event l
 ledger/store/regions: ledger ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/cases ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/exceptions
 ledger/store/reports: ledger ledger/region ledger/archive ledger/coupon ledger/kv ledger/report ledger/store/coupons ledger/store/db ledger/store/schema ledger/store/views ledger/store/internal/hints ledger/store/internal/sums ledger/store/lists
 ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
-ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work
+ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work ledger/internal/account
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/... ledger/report
 ledger/store/views: ledger ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema ledger/store/internal/catalog
 ledger/work: ledger

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
@@ -38,7 +39,7 @@ func (p *planner) planGap(f *Row) Verdict {
 
 	benefits := p.withArchived()
 	gap := h.OpenGap(benefits)
-	if gap == (revision.Gap{}) || OfGap(f.Tenant, f.Order, h).ID != f.ID {
+	if gap == (account.Gap{}) || OfGap(f.Tenant, f.Order, h).ID != f.ID {
 		v.State, v.Reason = Applied, "the order no longer has this difference"
 		return v
 	}

@@ -4,17 +4,18 @@ import (
 	"fmt"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
 // price returns the total that the cart states, or nil.
-func (c cart) price() *revision.Price {
+func (c cart) price() *account.Price {
 	request := c.Command.Cart
 	if request.Total == nil {
 		return nil
 	}
-	return &revision.Price{Total: *request.Total, Currency: request.Currency}
+	return &account.Price{Total: *request.Total, Currency: request.Currency}
 }
 
 // paysTotal reports whether a benefit in the given currency counts towards the order's total. Points do not.

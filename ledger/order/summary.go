@@ -88,13 +88,14 @@ func (o *Order) Summarize() (*Summary, error) {
 
 func successesOf(h *revision.History, currency string) (all []Success) {
 	for _, p := range h.Successes() {
-		balance := h.BalanceOf(p)
+		m := h.MoneyOf(p)
+		balance := m.Balance()
 		s := Success{Revision: p.Revision, Currency: cmp.Or(h.CurrencyOf(p), currency), Returned: balance.Returned}
 		if !p.Anonymous {
 			s.ID = p.ID
 		}
-		if balance.Known {
-			s.Amount, s.Standing = &balance.Amount, &balance.Standing
+		if m.Known {
+			s.Amount, s.Standing = &m.Amount, &balance.Standing
 		}
 		all = append(all, s)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
-	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 )
@@ -45,7 +45,7 @@ func (b *batch) reportGaps() error {
 	for _, o := range b.rows.Orders() {
 		h := o.History
 		ran := o.Unusable == nil && h != nil && h.Format6
-		if ran && o.Pending == nil && cmp.Or(h.Case.Reported, h.OpenGap(o.Benefits)) != (revision.Gap{}) {
+		if ran && o.Pending == nil && cmp.Or(h.Case.Reported, h.OpenGap(o.Benefits)) != (account.Gap{}) {
 			unbalanced = append(unbalanced, jobs.Unbalanced{Tenant: o.Tenant, Order: o.ID, View: b.factView(o)})
 		}
 	}

@@ -1,4 +1,4 @@
-// Package revision decides what a payment buys. It is pure, and imports ledger and ledger/money.
+// Package revision decides what a payment buys. It is pure, and imports ledger, ledger/money and package account.
 //
 // An order's [History] holds its recent revisions, and binds each payment to exactly one of them. Every route by which
 // Coffer hears of a payment (a registration, a report, a fact or a CommitOrder) only records a [Message], in the
@@ -35,14 +35,14 @@
 //   - stand-in: If another budget or code has taken that benefit's key, the undo uses a key of its own (StandIn).
 //
 // From store format 6 on, a revision may state its total, and a payment its amount. The rules above still decide what
-// is spent. The equation in price.go then decides whether that is enough:
+// is spent. The equation of package account then decides whether that is enough:
 //
 //   - due: What is due is the total, less the benefits and the payments that stand (due).
 //   - verdict: Payments add up, and the order ships when exactly its total is given (compare, CheckAmount).
 //   - accepted-difference: A difference has one case, in which a person can accept it (OpenGap, AcceptGap).
 //   - blocked-reversal: A person can count a reversal whose benefits may not return (KeepBenefits).
-//   - refunded-goods: A refund of goods lowers both sides (refundedGoods).
-//   - registered-refund: Money goes back once, whether the order or its payment is told (deductRegistered, statesMoney).
+//   - refunded-goods: A refund of goods lowers both sides (sumBenefits).
+//   - registered-refund: Money goes back once, whether the order or its payment is told (Return.item, statesMoney).
 //   - reversal: A payment that goes back takes its purchase along, unless the others cover it (PlanReversal).
 //   - paid-again: Those benefits are spent again if the paid revision lacks them (needsShares).
 //

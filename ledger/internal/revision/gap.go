@@ -6,34 +6,19 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
 // A paid order with a total or a reversal has one case for all that keeps it from being shipped.
 
-// Gap is the result of comparing the paid revision with what the customer has given.
-type Gap struct {
-	Verdict ledger.Verdict
-	// Amount is what the customer has given, less the total. It is 0 without a total.
-	Amount int64
-	// Doubts counts the payments and problems that Amount does not account for.
-	Doubts uint32
-}
-
-// Size returns how much is missing, or too much.
-func (g Gap) Size() int64 { return max(g.Amount, -g.Amount) }
-
-func (g Gap) needsPerson() bool {
-	return g.Verdict == ledger.VerdictUnderpaid || g.Verdict == ledger.VerdictOverpaid || g.Verdict == ledger.VerdictReview
-}
-
 // Case is the state of that case. It requires store format 6.
 type Case struct {
 	// Reported is the gap that the latest fact reports, or zero once it has closed. Reports counts those facts.
-	Reported Gap
+	Reported account.Gap
 	Reports  uint32
 	// Accepted is the gap that a person has accepted, or zero. It counts for as long as the order has exactly this gap.
-	Accepted Gap
+	Accepted account.Gap
 }
 
 // hasOneCase reports whether the order has this case, instead of one for each problem.
@@ -43,34 +28,34 @@ func (h *History) hasOneCase() bool {
 }
 
 // OpenGap returns the gap that needs the order's case, or zero.
-func (h *History) OpenGap(benefits Benefits) Gap {
+func (h *History) OpenGap(benefits Benefits) account.Gap {
 	if !h.hasOneCase() {
-		return Gap{}
+		return account.Gap{}
 	}
 
 	gap := h.compare(benefits)
-	if !gap.needsPerson() || gap == h.Case.Accepted {
-		return Gap{}
+	if !gap.NeedsPerson() || gap == h.Case.Accepted {
+		return account.Gap{}
 	}
 	return gap
 }
 
 // AcceptGap records that a person accepts the order as it is.
 func (h *History) AcceptGap(benefits Benefits) {
-	if gap := h.OpenGap(benefits); gap != (Gap{}) {
-		h.Case.Accepted, h.Case.Reported = gap, Gap{}
+	if gap := h.OpenGap(benefits); gap != (account.Gap{}) {
+		h.Case.Accepted, h.Case.Reported = gap, account.Gap{}
 	}
 }
 
 // ForgetAccepted ends the acceptance of a gap that has changed, so that it does not cover a later one of the same size.
 func (h *History) ForgetAccepted(benefits Benefits) {
 	if !h.isAccepted(benefits) {
-		h.Case.Accepted = Gap{}
+		h.Case.Accepted = account.Gap{}
 	}
 }
 
 func (h *History) isAccepted(benefits Benefits) bool {
-	return h.Case.Accepted != Gap{} && h.compare(benefits) == h.Case.Accepted
+	return h.Case.Accepted != account.Gap{} && h.compare(benefits) == h.Case.Accepted
 }
 
 // waived returns the Amount of the accepted gap, which is not due again with an edit.
@@ -130,9 +115,9 @@ func (h *History) inOneCase(problem *Problem, benefits Benefits) *Problem {
 }
 
 // explains reports whether the problem contributes to an open gap of the paid revision r.
-func (p *Problem) explains(gap Gap, r *Revision) bool {
+func (p *Problem) explains(gap account.Gap, r *Revision) bool {
 	shown := p.showsAs(r)
-	return gap != Gap{} && (shown == 0 || shown == gap.Verdict || gap.Verdict == ledger.VerdictReview)
+	return gap != account.Gap{} && (shown == 0 || shown == gap.Verdict || gap.Verdict == ledger.VerdictReview)
 }
 
 // Owed returns what the payments have bought and the ledger has not spent, as far as the order lacks it.
@@ -146,14 +131,14 @@ func (h *History) Owed(benefits Benefits) []Missing {
 }
 
 // DescribeGap returns the evidence for an open gap, and the currency of its amount.
-func (h *History) DescribeGap(gap Gap, benefits Benefits) (evidence, currency string) {
+func (h *History) DescribeGap(gap account.Gap, benefits Benefits) (evidence, currency string) {
 	r := h.judged()
 
 	var parts []string
 	switch {
 	case r.priced():
 		currency = r.Price.Currency
-		parts = h.describeAmounts(r, benefits)
+		parts = describeAccount(r.Number, h.accountOf(r, benefits))
 	case gap.Verdict == ledger.VerdictUnderpaid:
 		parts = []string{fmt.Sprintf("revision %d states no total, and a payment that it needs is missing", r.Number)}
 	default:
@@ -168,16 +153,16 @@ func (h *History) DescribeGap(gap Gap, benefits Benefits) (evidence, currency st
 	return strings.Join(parts, "; "), currency
 }
 
-func (h *History) describeAmounts(r *Revision, benefits Benefits) (parts []string) {
-	currency := r.Price.Currency
-	received, unknown := h.sumPayments(currency, isSettled)
+func describeAccount(number uint64, a account.Account) (parts []string) {
+	text := func(amount int64) string { return money.Text(amount, a.Price.Currency) }
 
-	parts = append(parts, fmt.Sprintf("revision %d costs %s, benefits have paid %s, and payments %s", r.Number,
-		money.Text(h.total(r, benefits), currency), money.Text(benefits.spent(currency), currency), money.Text(received, currency)))
-	if unknown > 0 {
+	const format = "revision %d costs %s, benefits have paid %s, and payments %s"
+	parts = append(parts, fmt.Sprintf(format, number, text(a.Total), text(a.Benefits.Spent), text(a.Settled.Amount)))
+
+	if a.Settled.Unknown > 0 {
 		parts = append(parts, "a payment in another currency or of an unknown amount is not counted")
 	}
-	if r.Price.Unclear {
+	if a.Price.Unclear {
 		parts = append(parts, "when it was held, a benefit was archived, or a payment or refund had not stated its amount")
 	}
 	return parts

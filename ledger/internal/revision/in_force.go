@@ -45,7 +45,7 @@ func (h *History) fallbacks() (revisions []*Revision) {
 	for _, purchase := range slices.Backward(h.purchases()) {
 		numbers := []uint64{purchase}
 		for _, p := range h.payers(purchase) {
-			if p.Fault == SecondPayment && h.backs(p) {
+			if p.Fault == SecondPayment && h.MoneyOf(p).HasFunds() {
 				numbers = append(numbers, p.Revision)
 			}
 		}
@@ -78,25 +78,19 @@ func (h *History) ended(number uint64) bool {
 		chargeback := r.inEffect() && r.Request.KeepWallets && !r.Spare && len(r.Kept) == 0
 		return chargeback && slices.ContainsFunc(h.payers(number), r.returns)
 	}
-	return h.findRefund(ends) != nil && !h.backed(number)
+	return h.findRefund(ends) != nil && !h.isFunded(number)
 }
 
-// backed reports whether a payment that was made for the given revision stands.
-func (h *History) backed(number uint64) bool {
+// isFunded reports whether a payment that was made for the given revision stands.
+func (h *History) isFunded(number uint64) bool {
 	purchase := h.purchaseOf(number)
 	return slices.ContainsFunc(h.payers(purchase), func(p *Payment) bool {
 		madeForIt := p.Revision == number || p.Bought && number == purchase
-		return madeForIt && h.backs(p)
+		return madeForIt && h.MoneyOf(p).HasFunds()
 	})
 }
 
-// hasStandingPayer is like backed for any version of a purchase, and for a payment of any amount.
-func (h *History) hasStandingPayer(purchase uint64) bool {
-	return slices.ContainsFunc(h.payers(purchase), h.stands)
-}
-
-// backs reports whether p stands and has brought money. A commit for which nothing was due rests on the other payments.
-func (h *History) backs(p *Payment) bool {
-	amount, known := h.amountOf(p)
-	return h.stands(p) && (amount > 0 || !known)
+// hasCapturedPayer is like isFunded for any version of a purchase, and for a payment of any amount.
+func (h *History) hasCapturedPayer(purchase uint64) bool {
+	return slices.ContainsFunc(h.payers(purchase), h.isCaptured)
 }

@@ -2,32 +2,11 @@ package revision
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
-
-// One equation says whether an order is paid:
-//
-//	total of the paid revision = benefits spent + payments that stand
-//
-// A refund of goods lowers both sides. A reversal lowers only the right one.
-
-// Price is the total that a revision states. It requires store format 6.
-type Price struct {
-	Total    int64
-	Currency string
-	// Refunded is the value of the goods that were refunded when the revision was held, which Total excludes.
-	Refunded int64
-	// Due is what was due then.
-	Due int64
-	// Unclear is set if Refunded and Due are not to be trusted, because an amount was unknown.
-	Unclear bool
-}
-
-// gross returns the total with the refunded goods, by which revisions from different times compare.
-func (p *Price) gross() int64 { return p.Total + p.Refunded }
 
 // priced reports whether r, which may be nil, states a total.
 func (r *Revision) priced() bool { return r != nil && r.Price != nil }
@@ -38,7 +17,7 @@ func (h *History) HasTotal() bool { return h.judged().priced() }
 // RaisesTotal reports whether the current revision costs more than the paid one.
 func (h *History) RaisesTotal() bool {
 	current, paid := h.Current(), h.InForce()
-	return current.priced() && paid.priced() && current.Price.gross() > paid.Price.gross()
+	return current.priced() && paid.priced() && current.Price.Gross() > paid.Price.Gross()
 }
 
 // completePrice records the circumstances under which a new revision states its total.
@@ -46,18 +25,19 @@ func (h *History) completePrice(r *Revision, benefits Benefits) {
 	_, known := h.Received(r.Price.Currency, benefits)
 
 	r.Price.Unclear = !known
-	r.Price.Refunded = h.refundedGoods(r.Price.Currency, benefits)
+	r.Price.Refunded = h.accountOf(r, benefits).Refunded
 	r.Price.Due, _ = h.due(r, benefits)
 }
 
 // Received returns how much of a new total the payments have covered, allowing for an accepted difference. It returns
 // false if that is unknown.
 func (h *History) Received(currency string, benefits Benefits) (amount int64, known bool) {
-	amount, unknown := h.sumPayments(currency, h.arrived)
-	if unknown > 0 || h.lacksArchived(benefits) || amount > 0 && h.hasRefundWithoutAmount(benefits) {
+	arrived := h.Money().Arrived(currency)
+	mayBeLess := arrived.Amount > 0 && h.hasRefundWithoutAmount(benefits)
+	if arrived.Unknown > 0 || mayBeLess || h.lacksArchived(benefits) {
 		return 0, false
 	}
-	return amount + h.notToCharge(currency, benefits), true
+	return arrived.Amount + h.notToCharge(currency, benefits), true
 }
 
 // notToCharge returns what the order lacks, and must not ask the customer for.
@@ -85,73 +65,9 @@ func (h *History) hasRefundWithoutAmount(benefits Benefits) (found bool) {
 	return found
 }
 
-// total returns what a priced revision costs now.
-func (h *History) total(r *Revision, benefits Benefits) int64 {
-	if h.refundedAsWhole(r) {
-		return 0
-	}
-	return max(0, r.Price.gross()-h.refundedGoods(r.Price.Currency, benefits))
-}
-
-// refundedAsWhole reports whether a refund of the whole order has taken back the goods of r.
-func (h *History) refundedAsWhole(r *Revision) bool {
-	purchase := h.purchaseOf(r.Number)
-	return h.findRefund(func(refund *Refund) bool {
-		return refund.Whole() && refund.ofGoods() && refund.Revision >= purchase
-	}) != nil
-}
-
-// refundedGoods returns what benefits and payments have given back for goods.
-func (h *History) refundedGoods(currency string, benefits Benefits) (sum int64) {
-	benefits.eachRefund(func(a *ledger.Attempt, rc *ledger.Receipt) {
-		if a.Leg.Currency == currency && h.isForGoods(rc.ID) {
-			sum += rc.Outcome.Amount
-		}
-	})
-
-	for _, p := range h.Successes() {
-		if p.inCurrency(currency) {
-			sum += h.BalanceOf(p).refunded
-		}
-	}
-	return sum
-}
-
-// isForGoods reports whether what a benefit has returned under a refund ID lowers the total. A share that an undo could
-// not take back does not, so the order lacks it.
-func (h *History) isForGoods(id string) bool {
-	if r := h.Refund(id); r != nil {
-		return r.ofGoods() && !r.Undone
-	}
-
-	registered := h.registeredReturn(id)
-	return registered == nil || registered.Kind != OfPayment
-}
-
-// due returns what the customer has yet to pay for a priced revision, and false if that is unknown. It counts the
-// benefits that the revision states, whether or not they are still held.
+// due returns what the customer has yet to pay for a priced revision, and false if that is unknown.
 func (h *History) due(r *Revision, benefits Benefits) (amount int64, known bool) {
-	currency := r.Price.Currency
-	received, unknown := h.sumPayments(currency, h.arrived)
-	amount = h.total(r, benefits) - benefits.spent(currency) - received - h.notToCharge(currency, benefits)
-
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		if a := benefits.Attempt(l); a != nil && a.Leg.Currency == currency && l.State == Open {
-			lacks, _ := benefits.Lacks(l)
-			amount -= lacks
-		}
-	}
-	return max(0, amount), unknown == 0 && !r.Price.Unclear && !h.lacksArchived(benefits)
-}
-
-// lacksArchived reports whether a benefit that was bought is in the archive, so that its amounts are not at hand. A later
-// revision has no line for it, but its total still counts it.
-func (h *History) lacksArchived(benefits Benefits) bool {
-	return slices.ContainsFunc(benefits, func(res *ledger.Reservation) bool {
-		boughtIt := func(r Revision) bool { return r.Line(res.Key.Benefit) != nil && h.bought(r.Number) }
-		return len(res.Attempts) == 0 && slices.ContainsFunc(h.Revisions, boughtIt)
-	})
+	return h.accountOf(r, benefits).Due(h.notToCharge(r.Price.Currency, benefits))
 }
 
 // CheckCurrency rejects a total in another currency than the order was paid in.
@@ -163,7 +79,7 @@ func (h *History) CheckCurrency(currency string) *ledger.Rejection {
 	return otherCurrency(currency, paid.Price)
 }
 
-func otherCurrency(currency string, price *Price) *ledger.Rejection {
+func otherCurrency(currency string, price *account.Price) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.CurrencyMismatch, Field: "currency", Value: currency, Limit: price.Currency,
 		Message: "is not the currency of the order's total",
@@ -197,7 +113,7 @@ func (h *History) CheckAmount(id string, cart *ledger.Cart, benefits Benefits) (
 
 	var before int64 // a raised authorization includes what it has paid already
 	if succeeded {
-		before = h.BalanceOf(p).Amount
+		before = h.MoneyOf(p).Amount
 	}
 	offered := before + r.Price.Due
 	if cart.Amount != nil {

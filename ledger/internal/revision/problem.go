@@ -54,7 +54,7 @@ func (p *Problem) NeedsCase() bool { return p != nil && !p.Covered }
 
 // problemOf is like Problem, but knows nothing of totals.
 func (h *History) problemOf(p *Payment, benefits Benefits) *Problem {
-	moneyReturned := p.Refunded && !h.otherPartStands(p) || h.givenBack(p)
+	moneyReturned := p.Refunded && !h.otherPartStands(p) || h.owesNothing(p)
 
 	switch {
 	case moneyReturned:
@@ -113,7 +113,7 @@ func (h *History) paidTwice(p *Payment) *Problem {
 	switch {
 	case h.HasTotal(): // the verdict has the amount, which may be less than either payment
 		advice = ""
-	case !slices.ContainsFunc(h.duplicates(p, p.purchase()), h.stands):
+	case !slices.ContainsFunc(h.duplicates(p, p.purchase()), h.isCaptured):
 		advice = "; the refund of that one has returned the benefits, so refund this one too, or hold and commit them again"
 	}
 	return &Problem{Code: CodePaidTwice, Reason: p.describe(clause + advice), unneeded: true}
@@ -125,7 +125,7 @@ func (h *History) inherited(p *Payment, benefits Benefits) *Problem {
 	first := h.findPayment(func(other *Payment) bool { return other.Bought && other.Revision == p.Original })
 
 	asBuyer := Payment{ID: p.ID, Bought: true, Revision: p.Original}
-	if first == nil || h.givenBack(&asBuyer) {
+	if first == nil || h.owesNothing(&asBuyer) {
 		return nil
 	}
 	return h.missing(p, first.Refusal, benefits)
@@ -170,7 +170,7 @@ func (h *History) missing(p *Payment, refusal ledger.Code, benefits Benefits) *P
 func (h *History) voidedCredits(p *Payment, benefits Benefits) (problem *Problem) {
 	isOwn := func(id string) bool {
 		spender := h.Payment(id)
-		inherited := spender != nil && !h.stands(spender)
+		inherited := spender != nil && !h.isCaptured(spender)
 		unnamed := id == "" && p.Anonymous || id == AnonymousID(p.Revision)
 		return id == p.ID || unnamed || inherited
 	}

@@ -47,12 +47,6 @@ func (h *History) payers(purchase uint64) (payers []*Payment) {
 	return payers
 }
 
-// stands reports whether the customer is still charged for p.
-func (h *History) stands(p *Payment) bool {
-	returned := h.findRefund(func(r *Refund) bool { return !r.Undone && r.returns(p) }) != nil
-	return !returned && !p.Refunded && !h.reversed(p)
-}
-
 // RemembersPurchases reports whether the history still has every paid revision.
 func (h *History) RemembersPurchases() bool {
 	return !slices.ContainsFunc(h.purchases(), func(number uint64) bool { return h.Find(number) == nil })

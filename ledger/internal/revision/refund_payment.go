@@ -30,18 +30,18 @@ func (h *History) Awaits(request *ledger.RefundRequest) bool {
 	}
 }
 
-// givenBack reports whether a refund has returned all of p, so that nothing is owed for it.
-func (h *History) givenBack(p *Payment) bool {
+// owesNothing reports whether a refund has returned all of p, so that nothing is owed for it.
+func (h *History) owesNothing(p *Payment) bool {
 	owed := func(benefit string) bool {
 		l := h.Find(p.Revision).Line(benefit)
 		return l != nil && l.State == Owed
 	}
-	return h.reversed(p) || h.findRefund(func(r *Refund) bool {
+	return h.isReversed(p) || h.findRefund(func(r *Refund) bool {
 		return !r.Undone && (r.returns(p) || r.takesBackPurchase(p)) && !slices.ContainsFunc(r.Kept, owed)
 	}) != nil
 }
 
-// returns reports whether r, unless it is undone, returns all of p. For reversals, see reversed.
+// returns reports whether r, unless it is undone, returns all of p. For reversals, see isReversed.
 func (r *Refund) returns(p *Payment) bool {
 	named := r.Request.Payment == p.ID || r.repaid(p.ID) != nil
 	return r.ofEverything() && named || r.takesBackPurchase(p) && !r.OnlyRepaid

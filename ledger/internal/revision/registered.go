@@ -58,7 +58,7 @@ func (r Return) same(other Return) bool {
 func (h *History) countReturns(benefits Benefits) {
 	for i := range h.Returns {
 		if r := &h.Returns[i]; r.Kind == OfMoney && !r.Counted {
-			r.Excess = min(r.Amount, h.Excess(benefits))
+			r.Excess = min(r.Amount, h.compare(benefits).Excess())
 			r.Counted = true
 		}
 	}
@@ -73,32 +73,11 @@ func (h *History) registeredReturn(id string) *Return {
 	return nil
 }
 
-// deductRegistered counts the returns of p. One event counts once, so the order's own record of it takes precedence.
-func (h *History) deductRegistered(b *Balance, p *Payment) {
-	for _, registered := range h.Returns {
-		if registered.Payment != ledger.Hash64(0, p.ID) {
-			continue
-		}
-		own := h.findRefund(func(r *Refund) bool { return r.Priced && ledger.Hash64(0, r.ID) == registered.ID })
-
-		switch {
-		case own != nil && (own.Reversal != nil || own.Request.PaymentAmount != nil):
-		case own != nil && own.ofGoods():
-			b.refunded += registered.Amount
-		case registered.Kind == OfPayment:
-			b.reversed += registered.Amount
-		default:
-			b.refunded += registered.Amount - registered.Excess
-			b.reversed += registered.Excess
-		}
-	}
-}
-
-// ExcessBefore is like Excess, but without what a registered payment has already reported under a refund ID.
+// ExcessBefore returns by how much the order is overpaid, without what a registered payment has reported under a refund ID.
 func (h *History) ExcessBefore(id string, benefits Benefits) int64 {
 	without := *h
 	without.Returns = slices.DeleteFunc(slices.Clone(h.Returns), func(r Return) bool { return r.ID == ledger.Hash64(0, id) })
-	return without.Excess(benefits)
+	return without.compare(benefits).Excess()
 }
 
 // ExplainsRefunds reports whether the order's verdict accounts for the money that has gone back, so that reconciliation

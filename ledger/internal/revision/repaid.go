@@ -13,13 +13,13 @@ type Repaid struct {
 
 // RecordRepaid records what r, which refunds the whole order, gives back. A duplicate needs a refund of its own.
 func (h *History) RecordRepaid(r *Refund, benefits Benefits) {
-	allNeeded := h.HasTotal() && h.Excess(benefits) == 0
+	allNeeded := h.HasTotal() && h.compare(benefits).Excess() == 0
 	r.OnlyRepaid = h.hasOneCase()
 
 	for _, p := range h.Successes() {
 		needed := p.Bought || allNeeded && p.Settled
-		if needed && h.backs(p) || p.ID == r.Request.Payment {
-			r.Repaid = append(r.Repaid, Repaid{ID: p.ID, Reversed: h.BalanceOf(p).reversed})
+		if needed && h.MoneyOf(p).HasFunds() || p.ID == r.Request.Payment {
+			r.Repaid = append(r.Repaid, Repaid{ID: p.ID, Reversed: h.MoneyOf(p).Balance().Reversed})
 		}
 	}
 }

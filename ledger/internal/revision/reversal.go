@@ -46,13 +46,10 @@ func (h *History) HasReversal() bool {
 	return h.findRefund(func(r *Refund) bool { return r.Reversal != nil && r.Priced }) != nil
 }
 
-// reversed reports whether reversals have taken all of p.
-func (h *History) reversed(p *Payment) bool { return len(h.Refunds) > 0 && h.BalanceOf(p).allReversed }
-
 // keepsPaymentAway reports whether the payment that r has completed the reversal of is still gone.
 func (h *History) keepsPaymentAway(r *Refund) bool {
 	p := h.Payment(r.Request.Payment)
-	return r.Reversal != nil && r.Reversal.Completes && (p == nil || h.reversed(p))
+	return r.Reversal != nil && r.Reversal.Completes && (p == nil || h.isReversed(p))
 }
 
 // succeeded reports whether the order has dealt with the success of a payment.
@@ -72,19 +69,9 @@ func (h *History) IsReversal(request *ledger.RefundRequest, benefits Benefits) b
 	}
 
 	p := h.Payment(request.Payment)
-	others, _ := h.sumPayments(h.judged().Price.Currency, func(other *Payment) bool { return other != p && other.Settled })
-
-	// A payment is no duplicate just because it was for nothing, or because its own refunds have lowered the total.
-	balance := h.BalanceOf(p)
-	free := balance.Known && balance.Amount == 0
-	unneeded := !free && h.isCovered(h.judged(), others-balance.refunded, benefits)
-	duplicate := h.Excess(benefits) > 0 && h.IsSpare(p.ID)
+	unneeded := !h.accountOf(h.judged(), benefits).Needs(h.MoneyOf(p))
+	duplicate := h.compare(benefits).Excess() > 0 && h.IsSpare(p.ID)
 	return request.KeepWallets || unneeded || duplicate
-}
-
-// isCovered reports whether the spent benefits and an amount reach the total of r.
-func (h *History) isCovered(r *Revision, amount int64, benefits Benefits) bool {
-	return !r.Price.Unclear && amount+benefits.spent(r.Price.Currency) >= h.total(r, benefits)
 }
 
 // RecordReversal makes r the reversal that was planned for it.
@@ -155,16 +142,16 @@ func (h *History) needsShares(r *Refund, benefits Benefits) bool {
 		return false
 	}
 
-	stands := h.stands(p)
+	captured := h.isCaptured(p)
 	if len(r.Shares) == 0 {
-		return stands
+		return captured
 	}
 	if slices.ContainsFunc(r.Shares, func(s Share) bool { return !paid.lacksShare(&s, benefits) }) {
 		return false
 	}
 	if !paid.priced() {
 		paidAsOtherVersion := paid.Number > r.Revision && !paid.adds(h.Find(r.Revision))
-		return stands || h.backed(p.purchase()) || paidAsOtherVersion
+		return captured || h.isFunded(p.purchase()) || paidAsOtherVersion
 	}
 
 	var value int64
@@ -174,20 +161,14 @@ func (h *History) needsShares(r *Refund, benefits Benefits) bool {
 		}
 	}
 
-	// A customer who has paid the shares in money is not charged for them again.
-	difference := h.compareAmounts(paid, benefits).Amount
-	short := difference < 0 || value == 0
-	return short && (stands || difference+value >= 0 && h.hasBacker())
+	return h.accountOf(paid, benefits).SpendsAgain(h.MoneyOf(p), value)
 }
 
 // wantsRest reports whether the shares of a reversal that could not be spent again are still of use to the order.
 func (h *History) wantsRest(r *Refund) bool {
 	paid := h.judged()
-	return paid != nil && paid.Number <= r.Reversal.LastHeld && !h.refundedAsWhole(paid) && h.hasBacker()
+	return paid != nil && paid.Number <= r.Reversal.LastHeld && !h.refundedAsWhole(paid) && h.Money().HasFunds()
 }
-
-// hasBacker reports whether any payment has brought money that stands.
-func (h *History) hasBacker() bool { return slices.ContainsFunc(h.Successes(), h.backs) }
 
 // lacksShare reports whether r states enough of a benefit for a returned share to be spent again.
 func (r *Revision) lacksShare(s *Share, benefits Benefits) bool {

@@ -28,15 +28,24 @@ func (h *History) PlanReversal(r *Refund, kept []string, benefits Benefits) *Pla
 	wasGone := h.findRefund(func(old *Refund) bool {
 		return old.Request.Payment == p.ID && old.inEffect() && h.keepsPaymentAway(old)
 	}) != nil
-	plan.Completes = after.reversed(p) && !wasGone
-	if !plan.Completes || paid == nil || h.refundedAsWhole(paid) || after.coversWithout(paid, nil, benefits) {
+	plan.Completes = after.isReversed(p) && !wasGone
+
+	// A dispute of 15 out of 40 returns no benefit, and leaves the order underpaid.
+	if !plan.Completes {
 		return plan
 	}
 
-	if after.backed(paid.Number) {
+	// Nothing is left to return, or the payment was a duplicate.
+	if paid == nil || h.refundedAsWhole(paid) || after.coversWithout(paid, nil, benefits) {
+		return plan
+	}
+
+	// A first payment has bought a coupon of 10, and a second has raised it to 13. If the first goes back, 10 return.
+	if after.isFunded(paid.Number) {
 		after.returnOwnPurchases(plan, p, benefits)
 		return plan
 	}
+	// If the second goes back, 3 return, and the first revision applies again. Without any payment left, all 13 return.
 	after.fallBack(plan, h.fallbacks(), benefits)
 
 	// What a wallet still pays for has not gone back, so the customer owes the rest of it.
@@ -48,7 +57,7 @@ func (h *History) PlanReversal(r *Refund, kept []string, benefits Benefits) *Pla
 
 // returnOwnPurchases plans the return of what only p has paid for, while the paid revision keeps a payment of its own.
 func (h *History) returnOwnPurchases(plan *Plan, p *Payment, benefits Benefits) {
-	plan.Purchases = slices.DeleteFunc(h.PurchasesOf(p.ID), h.hasStandingPayer)
+	plan.Purchases = slices.DeleteFunc(h.PurchasesOf(p.ID), h.hasCapturedPayer)
 	if len(plan.Purchases) == 0 {
 		return
 	}
@@ -67,7 +76,7 @@ func (h *History) returnOwnPurchases(plan *Plan, p *Payment, benefits Benefits) 
 func (h *History) fallBack(plan *Plan, revisions []*Revision, benefits Benefits) {
 	for _, r := range revisions {
 		amounts := h.spentBeyond(r, benefits)
-		if h.backed(r.Number) || h.coversWithout(r, amounts, benefits) {
+		if h.isFunded(r.Number) || h.coversWithout(r, amounts, benefits) {
 			plan.Scope, plan.Amounts, plan.Fallback = OnePayment, amounts, r
 			plan.Purchases = slices.DeleteFunc(h.purchases(), func(number uint64) bool { return number <= h.purchaseOf(r.Number) })
 			return
@@ -107,13 +116,13 @@ func (h *History) coversWithout(r *Revision, returned map[string]int64, benefits
 		return false
 	}
 
-	amount, _ := h.sumPayments(r.Price.Currency, isSettled)
+	var amount int64
 	benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
 		if a.Leg.Currency == r.Price.Currency {
-			amount -= returned[benefit]
+			amount += returned[benefit]
 		}
 	})
-	return h.isCovered(r, amount, benefits)
+	return h.accountOf(r, benefits).IsCoveredWithout(amount)
 }
 
 // PurchasesOf returns the purchases that a payment has paid for.

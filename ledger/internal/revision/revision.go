@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
 
 // Revision is an accepted state of the whole order.
@@ -15,7 +16,7 @@ type Revision struct {
 	// Lines is sorted by benefit. It includes the paid benefits that the request omitted.
 	Lines []Line
 	// Price is nil if the revision states no total.
-	Price *Price
+	Price *account.Price
 }
 
 // End is the reason why a revision holds nothing any more.
@@ -98,7 +99,7 @@ func (r *Revision) held(benefits Benefits) bool {
 // includes reports whether r has at least the total of the earlier revision, and what that has yet to spend.
 func (r *Revision) includes(earlier *Revision, benefits Benefits) bool {
 	if r.priced() && earlier.priced() {
-		if r.Price.gross() < earlier.Price.gross() || r.Price.Currency != earlier.Price.Currency {
+		if r.Price.Gross() < earlier.Price.Gross() || r.Price.Currency != earlier.Price.Currency {
 			return false
 		}
 	}

@@ -41,7 +41,7 @@ func (h *History) ScopeOf(request *ledger.RefundRequest) (scope Scope, covered b
 		return WholeOrder, false
 	case h.findRefund(covers) != nil:
 		return OnePayment, true
-	case slices.ContainsFunc(others, h.stands):
+	case slices.ContainsFunc(others, h.isCaptured):
 		return OnePayment, false
 	default:
 		return LastPayment, false

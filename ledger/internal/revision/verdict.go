@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
 
 // Bill returns the order's total, what is due, and the verdict. The history must be started.
@@ -18,8 +19,9 @@ func (h *History) Bill(now time.Time, benefits Benefits) ledger.Bill {
 		shown = paid
 	}
 	if shown.priced() {
-		bill.Total, bill.Currency = new(h.total(shown, benefits)), shown.Price.Currency
-		if due, known := h.due(shown, benefits); known {
+		a := h.accountOf(shown, benefits)
+		bill.Total, bill.Currency = new(a.Total), shown.Price.Currency
+		if due, known := a.Due(h.notToCharge(bill.Currency, benefits)); known {
 			bill.Due = &due
 		}
 	}
@@ -48,7 +50,7 @@ func (h *History) holdsEnded(r *Revision, now time.Time, benefits Benefits) bool
 }
 
 // verdict completes the result of compare with what a person has accepted, and with what is still undecided.
-func (h *History) verdict(gap Gap, benefits Benefits) ledger.Verdict {
+func (h *History) verdict(gap account.Gap, benefits Benefits) ledger.Verdict {
 	verdict := gap.Verdict
 	if gap == h.Case.Accepted {
 		verdict = ledger.VerdictShip
@@ -82,13 +84,13 @@ func (h *History) hasUndecided(benefits Benefits) bool {
 }
 
 // compare compares the paid revision with what the customer has given.
-func (h *History) compare(benefits Benefits) (gap Gap) {
+func (h *History) compare(benefits Benefits) (gap account.Gap) {
 	r := h.judged()
 	switch {
 	case r == nil:
-		return Gap{Verdict: ledger.VerdictUnpaid}
+		return account.Gap{Verdict: ledger.VerdictUnpaid}
 	case r.priced():
-		gap = h.compareAmounts(r, benefits)
+		gap = h.accountOf(r, benefits).Gap
 	case h.Case.Reported.Amount != 0 && !h.refundedAsWhole(r): // an edit without a total settles no difference
 		return h.Case.Reported
 	default:
@@ -100,81 +102,44 @@ func (h *History) compare(benefits Benefits) (gap Gap) {
 			gap.Doubts++
 		}
 	}
-	if gap.Doubts > 0 && !gap.needsPerson() {
+	if gap.Doubts > 0 && !gap.NeedsPerson() {
 		gap.Verdict = ledger.VerdictReview
-	}
-	return gap
-}
-
-// compareAmounts applies the equation to a priced revision.
-func (h *History) compareAmounts(r *Revision, benefits Benefits) Gap {
-	received, unknown := h.sumPayments(r.Price.Currency, isSettled)
-	given := received + benefits.spent(r.Price.Currency)
-	total := h.total(r, benefits)
-
-	gap := Gap{Amount: given - total, Doubts: unknown}
-	if h.lacksArchived(benefits) || r.Price.Unclear && given > 0 {
-		gap.Doubts++
-	}
-	refunded := h.refundedAsWhole(r) || total == 0 && r.Price.Total > 0
-
-	switch {
-	case gap.Doubts > 0:
-		gap.Verdict = ledger.VerdictReview
-	case given == 0 && refunded:
-		gap.Verdict = ledger.VerdictRefunded
-	case given == 0 && total > 0 && h.anyWentBack():
-		gap.Verdict = ledger.VerdictUnpaid
-	case given < total:
-		gap.Verdict = ledger.VerdictUnderpaid
-	case given > total:
-		gap.Verdict = ledger.VerdictOverpaid
-	default:
-		gap.Verdict = ledger.VerdictShip
 	}
 	return gap
 }
 
 // comparePayers judges a revision without a total, by which payments stand.
-func (h *History) comparePayers(r *Revision, benefits Benefits) Gap {
-	untouched := len(h.Refunds)+len(h.Returns) == 0 && benefits.AnySpent() && !h.anyWentBack()
+func (h *History) comparePayers(r *Revision, benefits Benefits) account.Gap {
+	untouched := len(h.Refunds)+len(h.Returns) == 0 && benefits.AnySpent() && h.Money().AllCaptured()
 	if untouched {
-		return Gap{Verdict: ledger.VerdictShip}
+		return account.Gap{Verdict: ledger.VerdictShip}
 	}
 
 	purchase := h.purchaseOf(r.Number)
-	unpaid := !h.hasStandingPayer(purchase)
+	unpaid := !h.hasCapturedPayer(purchase)
 	earlierUnpaid := h.findRefund(func(refund *Refund) bool {
 		p := h.Payment(refund.Request.Payment)
 		ofEarlier := refund.Scope == OnePayment && p != nil && p.purchase() < purchase && refund.Revision == purchase
-		return ofEarlier && refund.inEffect() && !h.hasStandingPayer(p.purchase())
+		return ofEarlier && refund.inEffect() && !h.hasCapturedPayer(p.purchase())
 	}) != nil
 	allRefunded := len(r.Lines) > 0 && !slices.ContainsFunc(r.Lines, func(l Line) bool { return !benefits.refundedInFull(&l) })
 
 	switch {
 	case h.refundedAsWhole(r):
-		return Gap{Verdict: ledger.VerdictRefunded}
+		return account.Gap{Verdict: ledger.VerdictRefunded}
 	case unpaid && !benefits.AnySpent():
-		return Gap{Verdict: ledger.VerdictUnpaid}
+		return account.Gap{Verdict: ledger.VerdictUnpaid}
 	case unpaid, earlierUnpaid:
-		return Gap{Verdict: ledger.VerdictUnderpaid}
+		return account.Gap{Verdict: ledger.VerdictUnderpaid}
 	case allRefunded:
-		return Gap{Verdict: ledger.VerdictRefunded}
+		return account.Gap{Verdict: ledger.VerdictRefunded}
 	}
 
-	gap := Gap{Verdict: ledger.VerdictShip}
-	for _, p := range h.Successes() {
-		if b := h.BalanceOf(p); b.reversed > 0 && !b.Returned {
+	gap := account.Gap{Verdict: ledger.VerdictShip}
+	for _, p := range h.Money() {
+		if b := p.Balance(); b.Reversed > 0 && !b.Returned {
 			gap.Doubts++
 		}
 	}
 	return gap
-}
-
-// Excess returns by how much the order is overpaid.
-func (h *History) Excess(benefits Benefits) int64 {
-	if gap := h.compare(benefits); gap.Verdict == ledger.VerdictOverpaid {
-		return gap.Amount
-	}
-	return 0
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/approvals"
@@ -77,7 +78,7 @@ func (s *Store) planGap(o Unbalanced, stored []fact.Row) (changes []factChange) 
 
 	h.Case.Reported = gap
 	v.Facts = open
-	if gap != (revision.Gap{}) {
+	if gap != (account.Gap{}) {
 		h.Case.Reports++
 		v.Facts = append(v.Facts, s.newInternal(v.Now, fact.OfGap(o.Tenant, o.Order, h)))
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/payment"
@@ -37,7 +38,7 @@ func (e *enc) revisionTotal(r *revision.Revision) {
 
 func (d *dec) revisionTotal(r *revision.Revision) {
 	d.tagged(revisionPrice, func() {
-		r.Price = &revision.Price{Total: d.svarint(), Currency: d.str(), Refunded: d.svarint(), Due: d.svarint(), Unclear: d.flag()}
+		r.Price = &account.Price{Total: d.svarint(), Currency: d.str(), Refunded: d.svarint(), Due: d.svarint(), Unclear: d.flag()}
 	})
 
 	d.tagged(revisionOrderLines, func() {
@@ -105,14 +106,14 @@ func (d *dec) bindingsTotal(b *revision.Bindings) {
 	d.tagged(bindingsCase, func() { b.Case = revision.Case{Reported: d.gap(), Reports: d.u32(), Accepted: d.gap()} })
 }
 
-func (e *enc) gap(g revision.Gap) {
+func (e *enc) gap(g account.Gap) {
 	e.uvarint(uint64(g.Verdict))
 	e.svarint(g.Amount)
 	e.uvarint(uint64(g.Doubts))
 }
 
-func (d *dec) gap() revision.Gap {
-	return revision.Gap{Verdict: ledger.Verdict(d.bounded(uint64(ledger.VerdictReview))), Amount: d.svarint(), Doubts: d.u32()}
+func (d *dec) gap() account.Gap {
+	return account.Gap{Verdict: ledger.Verdict(d.bounded(uint64(ledger.VerdictReview))), Amount: d.svarint(), Doubts: d.u32()}
 }
 
 // Tags of a refund, after refundScope.

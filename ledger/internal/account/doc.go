@@ -1,0 +1,20 @@
+// Package account computes whether an order is paid. It is pure, and imports ledger.
+//
+// One equation decides:
+//
+//	total of the revision = benefits spent + payments that stand
+//
+// Package revision lists an order's [Money] and adds up its benefits, and [Of] turns them into an [Account]. The verdict,
+// what is due, the order's case and the reconciler all read that value.
+//
+// The examples in this package use an order of 100, paid by a coupon of 10, a gift card of 50 and a bank card of 40:
+//
+//	                                          total  benefits  payments  verdict
+//	it is paid                                  100        60        40  ship
+//	goods of 40 come back, 16 of it in money     60        36        24  ship
+//	or 16 are disputed                          100        60        24  underpaid by 16
+//	or all 40 are, and the coupon returns       100        50         0  underpaid by 50
+//	or the gift card returns as well            100         0         0  unpaid
+//
+// A refund thus lowers both sides of the equation, and a reversal lowers only the right side.
+package account

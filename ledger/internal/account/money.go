@@ -1,0 +1,174 @@
+package account
+
+import "slices"
+
+// Money lists the payments for which an order's customer was charged, each once.
+type Money []Payment
+
+// Payment is a successful payment, with all that has gone back of it.
+type Payment struct {
+	ID string
+	// Amount is valid if Known is set. Currency is empty for that of the total.
+	Amount   int64
+	Known    bool
+	Currency string
+	// Arrived is set once the order has the payment's revision, and Settled once it has spent what the payment buys.
+	Arrived, Settled bool
+	// Emptied is set if a registered payment says that nothing is left of it, whatever the items add up to.
+	Emptied bool
+	Items   []Item
+}
+
+// Item is one refund or reversal of a payment.
+type Item struct {
+	Kind   Kind
+	Extent Extent
+	// Amount is that of a Part.
+	Amount int64
+	// Excess is how much of a Part's refund has paid back an overpayment.
+	Excess int64
+	// Disputed is how much had been reversed before the Rest went back.
+	Disputed int64
+}
+
+// Kind says whether goods come back with the money.
+type Kind uint8
+
+// Kinds of items.
+const (
+	Refund   Kind = iota // they do, so the total falls
+	Reversal             // they do not, as in a dispute or a cancelled authorization
+)
+
+// Extent says how much of a payment an item gives back.
+type Extent uint8
+
+// Extents of items.
+const (
+	Part  Extent = iota // a stated amount
+	Whole               // all of it, by a reversal without an amount
+	Rest                // what was left of it, by a refund of everything
+)
+
+// Balance is what has become of a payment.
+type Balance struct {
+	// Standing is what the customer is still charged.
+	Standing int64
+	// Refunded is what has gone back for goods, and Reversed what has gone back without.
+	Refunded, Reversed int64
+	// Captured is set until a call gives back the payment as a whole. Refunds of parts do not end that, even if they
+	// reach its amount.
+	Captured bool
+	// FullyReversed is set if a reversal has left nothing of the payment.
+	FullyReversed bool
+	// Returned is set if all of the payment has gone back, by any means.
+	Returned bool
+}
+
+// Balance adds up the payment's items.
+func (p Payment) Balance() (b Balance) {
+	var rest *Item
+	for i := range p.Items {
+		switch item := &p.Items[i]; {
+		case item.Extent == Rest:
+			rest = item
+		case item.Extent == Whole:
+			b.Reversed += p.Amount
+			b.FullyReversed = true
+		case item.Kind == Reversal:
+			b.Reversed += item.Amount
+		default:
+			// The customer has paid 45 instead of 40, and gets 8 back. Only 3 lower the total, or the order would stay overpaid.
+			b.Refunded += item.Amount - item.Excess
+			b.Reversed += item.Excess
+		}
+	}
+
+	// A bank may dispute all 40 after a refund of 16. Together, the items never count for more than the payment.
+	b.Standing = max(0, p.Amount-b.Refunded-b.Reversed)
+
+	// Disputes of 15 and 25 act as one dispute of 40. So does one of 24 after a refund of 16.
+	if p.Known && b.Reversed > 0 && b.Standing == 0 {
+		b.FullyReversed = true
+	}
+
+	if rest != nil {
+		b.deductRest(rest, p.Amount)
+	}
+	if p.Emptied {
+		b.Standing = 0
+	}
+
+	// Nothing stands of a payment of 0 either, although it has not gone back.
+	b.Captured = rest == nil && !b.FullyReversed && !p.Emptied
+	b.Returned = b.Standing == 0 && (p.Amount > 0 || !b.Captured)
+	return b
+}
+
+// deductRest counts a refund of everything.
+func (b *Balance) deductRest(rest *Item, amount int64) {
+	// 15 of the 40 were disputed, so the refund has paid out 25. If the shop wins the dispute, the 15 stand again.
+	disputed := min(rest.Disputed, amount)
+	won := max(0, disputed-b.Reversed)
+	b.Standing = min(b.Standing, won)
+
+	if rest.Kind == Refund {
+		b.Refunded = amount - disputed
+	}
+}
+
+// HasFunds reports whether the payment is captured and has brought money. A commit for which nothing was due rests on the
+// other payments.
+func (p Payment) HasFunds() bool { return !p.isFree() && p.Balance().Captured }
+
+func (p Payment) isFree() bool { return p.Known && p.Amount == 0 }
+
+func (p Payment) isIn(currency string) bool { return p.Currency == "" || p.Currency == currency }
+
+// HasFunds reports whether any payment has funds.
+func (m Money) HasFunds() bool { return slices.ContainsFunc(m, Payment.HasFunds) }
+
+// AllCaptured reports whether no payment has gone back as a whole.
+func (m Money) AllCaptured() bool {
+	return !slices.ContainsFunc(m, func(p Payment) bool { return !p.Balance().Captured })
+}
+
+// Sum is what stands of some payments. Unknown counts those of an unknown amount or another currency, which it omits.
+type Sum struct {
+	Amount  int64
+	Unknown uint32
+}
+
+// Arrived adds up the payments that lower what is due. That includes the first part of a split payment, which has not
+// bought anything yet.
+func (m Money) Arrived(currency string) Sum {
+	return m.sum(currency, func(p Payment) bool { return p.Arrived })
+}
+
+// sum adds up the selected payments.
+func (m Money) sum(currency string, selected func(Payment) bool) (s Sum) {
+	for _, p := range m {
+		if !selected(p) {
+			continue
+		}
+
+		switch b := p.Balance(); {
+		case b.Returned:
+		case p.Known && p.isIn(currency):
+			s.Amount += b.Standing
+		default:
+			s.Unknown++
+		}
+	}
+	return s
+}
+
+// refunded returns what the payments have given back for goods.
+func (m Money) refunded(currency string) (sum int64) {
+	for _, p := range m {
+		if p.isIn(currency) {
+			sum += p.Balance().Refunded
+		}
+	}
+	return sum
+}

@@ -1,0 +1,64 @@
+package revision
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
+)
+
+// accountOf returns the order's account for a priced revision.
+func (h *History) accountOf(r *Revision, benefits Benefits) account.Account {
+	return account.Of(account.Order{
+		Price: *r.Price, RefundedAsWhole: h.refundedAsWhole(r), Benefits: h.sumBenefits(r, benefits), Money: h.Money(),
+	})
+}
+
+// sumBenefits adds up the benefits in the currency of a priced revision.
+func (h *History) sumBenefits(r *Revision, benefits Benefits) account.Benefits {
+	currency := r.Price.Currency
+	sum := account.Benefits{Spent: benefits.spent(currency), Archived: h.lacksArchived(benefits)}
+
+	benefits.eachRefund(func(a *ledger.Attempt, rc *ledger.Receipt) {
+		if a.Leg.Currency == currency && h.isForGoods(rc.ID) {
+			sum.Refunded += rc.Outcome.Amount
+		}
+	})
+
+	for i := range r.Lines {
+		l := &r.Lines[i]
+		if a := benefits.Attempt(l); a != nil && a.Leg.Currency == currency && l.State == Open {
+			lacks, _ := benefits.Lacks(l)
+			sum.Offered += lacks
+		}
+	}
+	return sum
+}
+
+// refundedAsWhole reports whether a refund of the whole order has taken back the goods of r.
+func (h *History) refundedAsWhole(r *Revision) bool {
+	purchase := h.purchaseOf(r.Number)
+	return h.findRefund(func(refund *Refund) bool {
+		return refund.Whole() && refund.ofGoods() && refund.Revision >= purchase
+	}) != nil
+}
+
+// isForGoods reports whether what a benefit has returned under a refund ID lowers the total. A share that an undo could
+// not take back does not, so the order lacks it.
+func (h *History) isForGoods(id string) bool {
+	if r := h.Refund(id); r != nil {
+		return r.ofGoods() && !r.Undone
+	}
+
+	registered := h.registeredReturn(id)
+	return registered == nil || registered.Kind != OfPayment
+}
+
+// lacksArchived reports whether a benefit that was bought is in the archive, so that its amounts are not at hand. A later
+// revision has no line for it, but its total still counts it.
+func (h *History) lacksArchived(benefits Benefits) bool {
+	return slices.ContainsFunc(benefits, func(res *ledger.Reservation) bool {
+		boughtIt := func(r Revision) bool { return r.Line(res.Key.Benefit) != nil && h.bought(r.Number) }
+		return len(res.Attempts) == 0 && slices.ContainsFunc(h.Revisions, boughtIt)
+	})
+}
