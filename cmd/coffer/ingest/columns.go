@@ -193,12 +193,12 @@ func (r *bookingRows) isBooking(row *table.Row) bool {
 		if column == "status" {
 			classes, label = r.statuses, statusLabel(row, value)
 		}
-		switch class := classes[table.Fold(value)]; {
-		case class == rowUnknown:
+		switch classes[table.Fold(value)] {
+		case rowUnknown:
 			r.unknown[column].add(value)
-		case class == rowReview:
+		case rowReview:
 			r.review(row, label)
-		case class == rowIgnored:
+		case rowIgnored:
 			r.skip(row, label)
 		default:
 			continue
