@@ -92,8 +92,36 @@ func refuseWithCase(v *View, a *Attempt, asked RejectedCommit) Decision {
 	return d
 }
 
-// refuseReclaimed returns a decision if the commit c repeats a rejected one for which a reclaim has spent money since.
-// That reclaim has another receipt, so a policy that accepts late commits would spend the money again.
+// repeatsReclaimed reports whether c is the retry of a rejected commit that reclaims have since paid in full.
+func repeatsReclaimed(c *Command, a *Attempt) bool {
+	// A cart recognizes its own retries, and a new hold is there to be committed.
+	if c.Step != nil || !a.State.spent() {
+		return false
+	}
+
+	r := a.rejectedCommit(c.ID)
+	sameKind := r != nil && r.Final != c.Partial
+	if !sameKind || r.Reclaimed == 0 {
+		return false
+	}
+
+	// A commit without an amount asks for what the others leave: 85 of a hold of 100, after a partial commit of 15.
+	if c.Amount == 0 {
+		return a.Returned() == 0
+	}
+	return c.Amount == r.Amount && r.Reclaimed == r.Amount
+}
+
+// replayReclaimed answers such a retry with the attempt's latest spending, because the commit has no receipt of its own.
+// The amount is the commit's own part: one reclaim of 35 may have paid for commits of 15 and 20.
+func replayReclaimed(c *Command, a *Attempt) Decision {
+	outcome := a.lastSpending().Outcome
+	outcome.Amount = a.rejectedCommit(c.ID).Reclaimed
+	return Decision{Result: resultOf(c, outcome, true)}
+}
+
+// refuseReclaimed returns a decision if a reclaim has spent money for the ID of the commit c, which is no replay: it
+// differs from the rejected commit, or a part is still owed. A policy that accepts late commits would spend that money again.
 func refuseReclaimed(c *Command, a *Attempt) *Decision {
 	if r := a.rejectedCommit(c.ID); r == nil || r.Reclaimed == 0 {
 		return nil

@@ -15,6 +15,8 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 		next := *a
 		next.CommitSeq = v.Bucket.Seq + 1
 		return accept(v, c, change{attempt: next, entry: EntryCommit})
+	case repeatsReclaimed(c, a):
+		return replayReclaimed(c, a)
 	case a.State == StateExpired, remainderExpired, settlesReleasedHold(v, c, a):
 		return commitLate(v, c, a)
 	case a.State != StateReserved:

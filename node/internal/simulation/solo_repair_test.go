@@ -148,7 +148,7 @@ func payLateInParts(s *solo) {
 	for payment, amount := range []int64{150, 50} {
 		commit := s.commitRequest(fmt.Sprint("p", payment), amount)
 		commit.Partial = true
-		send(s.agent, (*api).Commit, commit, ledger.LateCommitCase, ledger.IllegalState)
+		send(s.agent, (*api).Commit, commit, ledger.LateCommitCase)
 	}
 	s.received[budget] = 200
 
