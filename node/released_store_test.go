@@ -43,6 +43,10 @@ func TestReleasedStoresContinue(t *testing.T) {
 					w.finishPayments()
 					w.finishCampaigns()
 				}
+				if version.Name() >= "0.6.0" {
+					w.finishTotals()
+					w.finishVoids()
+				}
 				if version.Name() >= "0.3.0" {
 					w.finishCodes()
 					w.finishCarts()
