@@ -30,6 +30,8 @@ type Step struct {
 	// Retake makes an Adjust hold an ended amount again for a commit, if the budget's LateCommit policy allows it.
 	// Reported is set if that commit is for a reported success, which has a case of its own if the step is rejected.
 	Retake, Reported bool
+	// Reclaim is set for the retake of a repair. A person has decided on it, so the policy does not apply.
+	Reclaim bool
 	// Exact makes a Commit spend exactly its Amount, even if that is zero.
 	Exact bool
 	// Refunded is how much of the benefit was refunded when the quote of a Commit was made. The quote omits that part.

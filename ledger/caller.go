@@ -55,12 +55,12 @@ func (c *Command) Approvable() bool {
 	if c.Op == OpCreate {
 		return c.Policy.Debt() > 0
 	}
-	return (c.Op.ApprovedAs().Approvable() || c.By.Proposes) && (!c.Op.OnBudget() || CheckCallersKey(c.ID) == nil || c.isManualTransfer())
+	return (c.Op.ApprovedAs().Approvable() || c.By.Proposes || c.RepairsOrder()) && (!c.Op.OnBudget() || CheckCallersKey(c.ID) == nil || c.isManualTransfer())
 }
 
 // checkCaller rejects a command from a propose-only caller if the operation is not proposable.
 func (c *Command) checkCaller() *Rejection {
-	if !c.By.Proposes || c.Op.Proposable() {
+	if !c.By.Proposes || c.ApprovedAs().Proposable() {
 		return nil
 	}
 	return &Rejection{

@@ -120,6 +120,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "paid_by_order", omitTrailing: true},
 	},
 	OpRefundOrder: {{name: "payment_id"}, {name: "payment_amount_minor"}, {name: "reversal"}},
+	OpCommitOrder: {{name: "revision"}, {name: "payment_amount_minor"}},
 	OpSetPlan:     {{name: "free"}},
 	OpClose:       {{name: "merge_into"}},
 	OpUndoVoid:    {{name: "up_to"}},
@@ -176,6 +177,8 @@ func (c *Command) addedValues(buf *[8]string) []string {
 		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice), c.terms().PaidBy)
 	case OpRefundOrder:
 		values = c.refundRequest().addedValues()
+	case OpCommitOrder:
+		values = c.repairValues()
 	case OpSetPlan:
 		values = []string{flagValue(c.terms().Free)}
 	case OpVoidGrant:

@@ -53,6 +53,10 @@ type Cart struct {
 	Currency      string
 	// Refund is the request of a RefundOrder, whose ID is the command's. It is nil for other commands.
 	Refund *RefundRequest
+	// Channel is the channel of the payment of a CommitOrder, or empty.
+	Channel string
+	// Repair is nil unless the command repairs a case.
+	Repair *Repair
 
 	// The remaining fields are internal, and are not part of the request.
 
@@ -189,7 +193,7 @@ func (c *Command) validateCart() *Rejection {
 	if r := CheckAttributes(c.Attributes); r != nil {
 		return r
 	}
-	if r := c.Cart.checkAmounts(); r != nil {
+	if r := cmp.Or(c.Cart.checkAmounts(), c.checkChannel()); r != nil {
 		return r
 	}
 	field, benefits := "benefits", c.Cart.Benefits

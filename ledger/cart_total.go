@@ -75,3 +75,11 @@ func optionalValue(amount *int64) string {
 	}
 	return itoa(*amount)
 }
+
+// checkChannel checks the channel of a CommitOrder. A statement can list a payment only by its ID.
+func (c *Command) checkChannel() *Rejection {
+	if c.Cart.Channel != "" && c.ID == "" {
+		return Invalid("channel", Excerpt(c.Cart.Channel), "none", "requires payment_id")
+	}
+	return checkOptionalID("channel", c.Cart.Channel)
+}

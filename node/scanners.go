@@ -9,8 +9,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/asker"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc"
@@ -111,6 +113,10 @@ func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 		}
 		return nil
 	})
+	g.Go(func() error {
+		p.indexEarlierCommits(ctx, log)
+		return nil
+	})
 	for _, s := range p.scanners() {
 		if p.isAssigned(s) {
 			continue
@@ -123,6 +129,24 @@ func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 		})
 	}
 	return g.Wait()
+}
+
+// indexEarlierCommits waits for store format 7, and then indexes the payments from before it.
+func (p *components) indexEarlierCommits(ctx context.Context, log zerolog.Logger) {
+	for ctx.Err() == nil {
+		if p.ledger.DB().KnownFormat() < schema.Format7 {
+			pause.For(ctx, time.Second)
+			continue
+		}
+
+		switch more, err := p.ledger.Jobs.IndexEarlierCommits(ctx); {
+		case err != nil && ctx.Err() == nil:
+			log.Warn().Err(err).Msg("could not index the payments from an earlier version; will retry")
+			pause.For(ctx, time.Minute)
+		case !more:
+			return
+		}
+	}
 }
 
 // startIndex builds the order index of a new cluster. After a failure, the index's follower does so.

@@ -91,9 +91,9 @@ var permissions = map[string]permission{
 	cofferv1connect.ReservationServiceGetReservationProcedure:   {readerRoles | orderStaff, false},
 	cofferv1connect.ReservationServiceListReservationsProcedure: {readerRoles | orderStaff, false},
 	cofferv1connect.ReservationServiceFindReservationsProcedure: {readerRoles | orderStaff, false},
-	cofferv1connect.ReservationServicePreviewProcedure:          {readerRoles | checkoutRole | marketingRole | supportRole, false},
+	cofferv1connect.ReservationServicePreviewProcedure:          {readerRoles | checkoutRole | staffRoles, false},
 	cofferv1connect.ReservationServiceExecuteBulkProcedure:      {serviceRole | proposerRole, false},
-	cofferv1connect.ReservationServiceExecuteProcedure:          {serviceRole | proposerRole | checkoutRole | supportRole, false},
+	cofferv1connect.ReservationServiceExecuteProcedure:          {serviceRole | proposerRole | checkoutRole | orderStaff, false},
 
 	cofferv1connect.LimitServiceCreateLimitProcedure:   {marketingRole, false},
 	cofferv1connect.LimitServiceUpdateLimitProcedure:   {marketingRole | supportRole | limiterRole, false},

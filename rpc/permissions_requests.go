@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -38,9 +39,9 @@ func (g *requestGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 				sending:      func(response any) error { return checkResponse(by.key, response) },
 			}
 		}
-		previewsCheckout := by.roles&checkoutRole != 0 && spec.Procedure == cofferv1connect.ReservationServicePreviewProcedure
+		previews := by.roles&(checkoutRole|financeRole) != 0 && spec.Procedure == cofferv1connect.ReservationServicePreviewProcedure
 		updatesLimit := by.roles&limiterRole != 0 && spec.Procedure == cofferv1connect.LimitServiceUpdateLimitProcedure
-		if (previewsCheckout || updatesLimit || by.roles&(marketingRole|supportRole) != 0) && by.roles&access.Operator == 0 {
+		if (previews || updatesLimit || by.roles&(marketingRole|supportRole) != 0) && by.roles&access.Operator == 0 {
 			p := permissions[spec.Procedure]
 			stream = &observedStream{ServerStream: stream, received: func(request any) error {
 				return g.narrowRoles(ctx, p, request)
@@ -63,10 +64,11 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 	by := callerFrom(ctx)
 	roles := by.roles &^ (jobRoles &^ p.roles)
 	var objections []string
-	for _, role := range []access.Roles{marketingRole, supportRole, checkoutRole, limiterRole} {
+	for _, role := range []access.Roles{marketingRole, supportRole, checkoutRole, limiterRole, financeRole} {
 		var objection string
 		switch m, isPreview := request.(*cofferv1.PreviewRequest); {
 		case roles&role == 0:
+		case isPreview && role == financeRole && isRepair(m.GetCommand()):
 		case isPreview && rolesForChoice(m)&role == 0:
 			objection = "may preview only the commands that it may send"
 		case role == checkoutRole && probesCurrency(m):
@@ -88,8 +90,18 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 	if roles&p.roles == 0 {
 		return roleDenied(ctx, strings.Join(objections, ", and "), p.roles&^by.roles|access.Operator)
 	}
+	// Finance sends only repairs, which it can only propose.
+	if _, isPreview := request.(*cofferv1.PreviewRequest); isPreview {
+		p.roles &^= financeRole
+	}
 	by.roles, by.Proposes = roles, p.onlyProposes(roles)
 	return nil
+}
+
+// isRepair reports whether m, which may be nil, is the repair of a case.
+func isRepair(m *cofferv1.Command) bool {
+	c, _ := convert.CommandOf("", m)
+	return m.GetRepairVersion() != 0 || casefile.IsRepair(&c)
 }
 
 // probesCurrency reports whether m, which may be nil, is the command line's way to find the currency of a code. With the
@@ -308,14 +320,21 @@ func rolesForChoice(choice proto.Message) access.Roles {
 }
 
 // checkBatched rejects a command of Execute that the caller's job roles may not send alone. If the caller is also a
-// proposer, it makes the command a proposal instead.
+// proposer, it makes the command a proposal instead. So it does for the repairs that finance sends.
 func (by *caller) checkBatched(m *cofferv1.Command, c *ledger.Command) *ledger.Rejection {
 	if by.roles&jobRoles == 0 || by.roles&(serviceRole|access.Operator) != 0 {
 		return nil
 	}
-	switch permitted := rolesForChoice(m); {
+
+	// A repair that commits an order overrides late_commit, as a reclaim does.
+	permitted := rolesForChoice(m)
+	if c.ApprovedAs() == ledger.OpReclaim {
+		permitted = permissions[cofferv1connect.ReservationServiceReclaimProcedure].roles
+	}
+
+	switch {
 	case by.roles&jobRoles&permitted != 0:
-	case by.roles&proposerRole != 0:
+	case by.roles&proposerRole != 0, by.roles&financeRole != 0 && casefile.IsRepair(c):
 		c.By.Proposes = true
 	default:
 		by.partlyDenied = true

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -14,6 +16,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
 // repairGuard is an executor that verifies that a case repair is still needed before running it. A repair may wait
@@ -55,19 +59,19 @@ func (g repairGuard) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.
 			replies[i], results = results[0], results[1:]
 		}
 	}
+
+	// One repair of a whole order can settle several cases. If this fails, the next comparison closes them.
+	repaired := slices.DeleteFunc(repairIndexes, func(i int) bool { return !cmds[i].RepairsOrder() || replies[i].Err != nil })
+	for part := range slices.Chunk(repaired, reconciler.MaxOrders) {
+		_ = g.closeResolved(ctx, cmds, part)
+	}
 	return replies
 }
 
 // checkAll reconciles the orders of the given repairs together, and sets the replies of the repairs that must not run.
 func (g repairGuard) checkAll(ctx context.Context, cmds []ledger.Command, repairIndexes []int, replies []ledger.Reply) {
-	var orders []reconciler.Key
-	for _, i := range repairIndexes {
-		if k := (reconciler.Key{Tenant: cmds[i].Key.Tenant, Order: cmds[i].Key.Order}); !slices.Contains(orders, k) {
-			orders = append(orders, k)
-		}
-	}
-	// With an infinite grace period, reconciliation closes the cases that are resolved and opens no new ones.
-	_, _, err := g.orders.Orders(ctx, orders, reconciler.Look{Grace: math.MaxInt64})
+	err := g.closeResolved(ctx, cmds, repairIndexes)
+
 	var checks errgroup.Group
 	checks.SetLimit(db.MaxParallel)
 	for _, i := range repairIndexes {
@@ -81,6 +85,19 @@ func (g repairGuard) checkAll(ctx context.Context, cmds []ledger.Command, repair
 	_ = checks.Wait() // the replies hold the errors
 }
 
+// closeResolved closes the resolved cases of the orders of the given repairs.
+func (g repairGuard) closeResolved(ctx context.Context, cmds []ledger.Command, repairIndexes []int) error {
+	var orders []reconciler.Key
+	for _, i := range repairIndexes {
+		if k := (reconciler.Key{Tenant: cmds[i].Key.Tenant, Order: cmds[i].Key.Order}); !slices.Contains(orders, k) {
+			orders = append(orders, k)
+		}
+	}
+	// With an infinite grace period, reconciliation closes the cases that are resolved and opens no new ones.
+	_, _, err := g.orders.Orders(ctx, orders, reconciler.Look{Grace: math.MaxInt64})
+	return err
+}
+
 // check returns nil if an open case still needs the repair c, or if c has already run.
 func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 	order := c.Key
@@ -91,12 +108,21 @@ func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 	// Read the order after the cases: if a concurrent duplicate of c has closed the case, the order then shows that
 	// duplicate's receipt.
 	explanation, err := g.reads.Explain(ctx, order.Tenant, order.Order, c.Key.Benefit)
-	if errors.Is(err, &ledger.Rejection{Code: ledger.ReservationNotFound}) {
+	unknown := errors.Is(err, &ledger.Rejection{Code: ledger.ReservationNotFound})
+
+	switch {
+	case err != nil && !unknown:
+		return err
+	case c.RepairsOrder(): // the order itself recognizes a retry, and ends the request for an approval
+		c.Cart.Repair.Outdated = unknown || !slices.ContainsFunc(openCases, func(open casefile.Case) bool {
+			suggested, _, ok := explanation.Repair(&open)
+			return ok && isSuggested(c, &suggested)
+		})
+		return nil
+	case unknown:
 		return nil // the ledger will reject the command
 	}
-	if err != nil {
-		return err
-	}
+
 	for i := range explanation.Reservations {
 		a := explanation.Reservations[i].Attempt(max(c.Attempt, 1))
 		if a != nil && slices.ContainsFunc(a.Receipts, func(r ledger.Receipt) bool { return r.Op == c.Op && r.ID == c.ID }) {
@@ -124,4 +150,21 @@ func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 		Code: ledger.CaseIllegalState, Message: "this repair no longer applies to the order: the cause of case " + c.Correlation + " has changed or is gone",
 		Instead: "review the case again (coffer case get)",
 	}
+}
+
+// isSuggested reports whether c is the suggested repair of a whole order, apart from what a person may state.
+func isSuggested(c, suggested *ledger.Command) bool {
+	withoutChoices := func(c ledger.Command) *cofferv1.Command {
+		c.Correlation = ""
+		m := convert.MessageOf(&c)
+
+		if commit := m.GetCommitOrder(); commit != nil && commit.AmountMinor != nil {
+			commit.Revision = 0
+		}
+		if reversal := m.GetReversePayment(); reversal != nil {
+			reversal.Wallets = 0
+		}
+		return m
+	}
+	return proto.Equal(withoutChoices(*c), withoutChoices(*suggested))
 }

@@ -154,7 +154,7 @@ func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.P
 		return r.Command, nil
 	}
 	c, r := convert.PreviewOf(tenantOf(ctx), m)
-	if c.Op.Proposable() { // so that the preview knows which approvals the caller needs
+	if c.ApprovedAs().Proposable() { // so that the preview knows which approvals the caller needs
 		c.By = callerFrom(ctx).Caller
 	}
 	if r == nil && c.Op.OnBudget() {
@@ -180,7 +180,7 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 
 	// The checkout role reads no budgets, so it learns only what the command itself would tell it.
 	res := convert.PreviewResponseOf(c.Op, &p)
-	if !hasRoleOrIsOperator(ctx, readerRoles|marketingRole|supportRole) {
+	if !hasRoleOrIsOperator(ctx, readerRoles|staffRoles) {
 		return &cofferv1.PreviewResponse{Result: res.GetResult(), ApprovalsRequired: res.GetApprovalsRequired()}, nil
 	}
 	return res, nil

@@ -48,7 +48,7 @@ ledger/capped:
 ledger/long:
 ledger/casefile: ledger ledger/internal/ownid ledger/money
 ledger/coupon: ledger
-ledger/difference: ledger/internal/ownid ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/payment
+ledger/difference: ledger/internal/ownid ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/payment ledger/internal/account
 ledger/event: ledger
 ledger/fact: ledger ledger/casefile ledger/internal/ownid ledger/internal/revision ledger/money ledger/work ledger/internal/account
 ledger/internal/account: ledger
@@ -68,7 +68,7 @@ ledger/money: ledger
 ledger/order: ledger ledger/event ledger/internal/revision ledger/money ledger/internal/account
 ledger/paste:
 ledger/pause:
-ledger/payment: ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money
+ledger/payment: ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/internal/account
 ledger/redact:
 ledger/region: ledger ledger/casefile ledger/money ledger/coupon
 ledger/report: ledger
@@ -102,7 +102,7 @@ ledger/store/jobs: ledger ledger/fact ledger/kv ledger/payment ledger/saga ledge
 ledger/store/limits: ledger ledger/approval ledger/kv ledger/store/approvals ledger/store/db ledger/store/schema ledger/store/internal/catalog ledger/region ledger/store/internal/exceptions
 ledger/store/lists: ledger ledger/store/internal/hints ledger/event ledger/kv ledger/store/calls ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views ledger/store/internal/tally ledger/store/internal/catalog ledger/store/internal/sums
 ledger/store/outbox: ledger ledger/store/internal/reasons ledger/casefile ledger/event ledger/internal/revision ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/coupon ledger/store/internal/bundles
-ledger/store/payments: ledger ledger/approval ledger/casefile ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/internal/history ledger/store/queues ledger/store/schema ledger/work
+ledger/store/payments: ledger ledger/approval ledger/casefile ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/internal/history ledger/store/queues ledger/store/schema ledger/work ledger/internal/account ledger/difference
 ledger/store/privacy: ledger ledger/store/calls ledger/store/internal/reasons ledger/approval ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/db ledger/store/lists ledger/store/schema ledger/store/views ledger/work ledger/store/internal/hints ledger/archive
 ledger/store/queues: ledger ledger/casefile ledger/fact ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/facts ledger/store/schema ledger/work
 ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event ledger/fact ledger/internal/ownid ledger/internal/revision ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
@@ -111,7 +111,7 @@ ledger/store/reports: ledger ledger/region ledger/archive ledger/coupon ledger/k
 ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
 ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work ledger/internal/account
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/... ledger/report
-ledger/store/views: ledger ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema ledger/store/internal/catalog
+ledger/store/views: ledger ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema ledger/store/internal/catalog ledger/difference
 ledger/work: ledger
 node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/health node/internal/locate node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/executors shard/intake shard/orders shard/payments shard/record
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver

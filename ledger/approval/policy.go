@@ -125,7 +125,7 @@ func (r *Rule) check() *ledger.Rejection {
 // appliesTo reports whether the rule requires approval for the request.
 func (r *Rule) appliesTo(req *Request) bool {
 	return req.Policy != nil ||
-		(r.Op == req.Command.Op || r.Op == req.Command.Op.ApprovedAs()) && (r.Currency == "" || r.Currency == req.Currency) && (req.Total > r.Above || !hasAmount(r.Op))
+		(r.Op == req.Command.Op || r.Op == req.Command.ApprovedAs()) && (r.Currency == "" || r.Currency == req.Currency) && (req.Total > r.Above || !hasAmount(r.Op))
 }
 
 // ruleFor returns the combination of all rules that apply to the request, or nil if it needs no approval.

@@ -62,7 +62,8 @@ const (
 	ReversedNotRefunded                  // the benefit was reversed, but the customer was not refunded
 	SagaStuck                            // a saga step is stuck
 	LateCommit                           // a commit arrived after the hold expired and needs review
-	PaymentDiffers                       // an order file and the registered payments disagree on the amount (store format 3)
+	PaymentDiffers                       // an order file has other amounts than the order (store format 3)
+	NotInStatement                       // the statements of a commit's channel lack its payment (store format 7)
 )
 
 // Kinds raised by other components.
@@ -144,6 +145,7 @@ var kinds = map[Kind]struct {
 	SagaStuck:           {"SAGA_STUCK", Warning, "coffer saga retry"},
 	LateCommit:          {"LATE_COMMIT", Warning, ""},
 	PaymentDiffers:      {"PAYMENT_DIFFERS", Warning, ""},
+	NotInStatement:      {"NOT_IN_STATEMENT", Warning, ""},
 
 	UnpaidWork:    {"UNPAID_WORK", Warning, ""},
 	FactException: {"FACT_EXCEPTION", Warning, "coffer fact resolve"},

@@ -143,7 +143,12 @@ const RepairPrefix = "case:"
 
 // IsRepair reports whether c was built by [Case.Repair]. Such a command has a case ID as its correlation ID, and an
 // ID that starts with RepairPrefix. If the operation requires another ID, the case must be that of this very attempt.
+// The repair of a whole order says so itself.
 func IsRepair(c *ledger.Command) bool {
+	if c.RepairsOrder() {
+		return true
+	}
+
 	switch c.Op {
 	case ledger.OpReinstate:
 		return namesOwnCase(c, ReversedNotRefunded)

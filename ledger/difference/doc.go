@@ -1,6 +1,10 @@
 // Package difference reconciles an order's reservations with other records of the order. It is pure, and imports
 // ledger, ledger/casefile, ledger/fact, ledger/money and ledger/payment.
 //
+// An order with a total is compared as a whole: the files named account hold its account against an order file and the
+// rows of statements, and propose the call that was missed. Package account lists their rules. The other files compare
+// single benefits, as follows. They also check what facts and registered payments say about the benefits of any order.
+//
 // The other records are the order's payments, its facts (except resolved ones) and, optionally, its line in an order
 // file. [Of] compares them with the reservations:
 //

@@ -18,6 +18,15 @@ type Line struct {
 	Currency       string
 	// Benefits lists the order's benefits with their amounts. A single unnamed element is the total of all benefits.
 	Benefits []fact.Line
+
+	// The remaining fields apply to orders with a total, and are stored from format 7 on.
+
+	// IncludesWallets is set if Paid and Refunded include gift cards and store credit.
+	IncludesWallets bool
+	// FullyRefunded is set if the file's state says so, whatever its amounts are.
+	FullyRefunded bool
+	// Version is the [Order.Version] with which a stored line was compared.
+	Version uint64
 }
 
 // State is the final state of an order in an order file.

@@ -11,11 +11,19 @@ import (
 // Kinds lists the kinds of cases that [Of] can return.
 var Kinds = []casefile.Kind{
 	casefile.PaidNotCommitted, casefile.CommittedNotPaid, casefile.HeldTwice, casefile.OrphanHold,
-	casefile.RefundNotReversed, casefile.ReversedNotRefunded, casefile.PaymentDiffers,
+	casefile.RefundNotReversed, casefile.ReversedNotRefunded, casefile.PaymentDiffers, casefile.NotInStatement,
 }
 
 // Of returns a case for each discrepancy in the order.
 func Of(o *Order) []casefile.Case {
+	if o.HasAccount() {
+		return ofAccount(o)
+	}
+	return ofBenefits(o)
+}
+
+// ofBenefits compares each benefit by itself.
+func ofBenefits(o *Order) []casefile.Case {
 	f := finder{Order: o, view: o.view()}
 	f.claims = f.collectClaims()
 

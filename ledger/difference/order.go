@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/payment"
@@ -28,6 +29,8 @@ type Order struct {
 	BeforeFormat6 bool
 	// File is the order's line in an order file, or nil.
 	File *Line
+	// Open lists the cases that earlier comparisons have opened.
+	Open []casefile.Case
 }
 
 // view converts the order to the input of the fact planner.
@@ -45,12 +48,13 @@ func (o *Order) MeansOfPayment() (budgets []ledger.BudgetID) {
 
 	spendingInDoubt := failed || refunded || refundedInFile || o.File.mayOmit(o.Reservations)
 	refundsAreKnown := len(o.Payments) > 0 || o.File != nil
+	asWhole := o.File != nil && o.HasAccount()
 
 	for i := range o.Reservations {
 		for j := range o.Reservations[i].Attempts {
 			leg := &o.Reservations[i].Attempts[j].Leg
 			mayDiffer := leg.Committed > 0 && spendingInDoubt || leg.Reversed > 0 && refundsAreKnown
-			if mayDiffer && !slices.Contains(budgets, leg.Bucket.Budget) {
+			if (mayDiffer || asWhole && !leg.Bucket.Budget.IsZero()) && !slices.Contains(budgets, leg.Bucket.Budget) {
 				budgets = append(budgets, leg.Bucket.Budget)
 			}
 		}

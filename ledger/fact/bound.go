@@ -189,7 +189,8 @@ func (p *planner) firstReport(binding *revision.Payment) (first *Row) {
 // Missing returns what the payment of a fact has bought and the ledger has not spent.
 func (v *View) Missing(f *Fact) []revision.Missing {
 	if f.Kind == OrderUnbalanced && v.History.Started() {
-		return v.History.Owed(revision.BenefitsOf(v.Reservations))
+		_, missing := v.History.Owed(revision.BenefitsOf(v.Reservations))
+		return missing
 	}
 
 	binding := v.binding(f)

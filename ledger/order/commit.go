@@ -160,6 +160,7 @@ func reportSuccess(c call) (ledger.Result, error) {
 	adopt(c.Order)
 	h := c.History
 	m := successMessage(h, c.command)
+	m.Repair = c.beginsRepair
 
 	known := h.Payment(m.ID)
 	replayed := known != nil && known.Outcome == revision.Succeeded

@@ -47,6 +47,7 @@ func retakeSteps(o *Order) (steps []ledger.Command) {
 		setAmount(&step, l.Amount)
 		step.Step.Retake = true
 		step.Step.Reported = p.cause() == bySuccess
+		step.Step.Reclaim = isRepairing(o)
 		step.Step.Expires = a.Expires
 		if !isHeld(a) {
 			step.Step.Expires = p.Started.Add(retakeTTL)

@@ -128,7 +128,9 @@ func endSpend(o *Order, refusals []ledger.Refusal) outcome {
 	}
 
 	// A commit that only spends what a paid revision still owed is no new purchase.
-	if p.cause() == bySuccess || o.History.Unpaid(p.Revision) {
+	isOwed := func(l revision.Line) bool { return l.State == revision.Owed }
+	collects := isRepairing(o) && slices.ContainsFunc(o.History.Find(p.Revision).Lines, isOwed)
+	if p.cause() == bySuccess && !collects || o.History.Unpaid(p.Revision) {
 		announcePaid(o, &p.Command, p.Revision)
 	}
 

@@ -3,6 +3,7 @@ package order
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -15,6 +16,8 @@ var errNoRefunds = errors.New("refund order: the transaction does not support re
 type refunder struct {
 	*Order
 	tx revision.RefundTransaction
+	// repair is that of the command which is being heard, or nil.
+	repair *ledger.Repair
 }
 
 func newRefunder(c call) (refunder, error) {
@@ -32,6 +35,7 @@ func runRefund(c call) (ledger.Result, error) {
 		return ledger.Result{}, err
 	}
 
+	f.repair = c.command.Cart.Repair
 	replayed, err := f.hear(c.command)
 	if err != nil {
 		return ledger.Result{}, err
@@ -50,7 +54,7 @@ func runRefund(c call) (ledger.Result, error) {
 }
 
 // hear records a refund or an undo. An undo is final, so a refund that arrives after it counts as a repeat.
-func (f refunder) hear(c *ledger.Command) (replayed bool, _ error) {
+func (f refunder) hear(c *ledger.Command) (replayed bool, err error) {
 	known := f.History.Refund(c.ID)
 	if known != nil && (c.Op == ledger.OpRefundOrder || known.Cancelled()) {
 		return true, f.hearRepeat(c, known)
@@ -66,10 +70,15 @@ func (f refunder) hear(c *ledger.Command) (replayed bool, _ error) {
 	case c.Op == ledger.OpRefundOrder:
 		return false, f.hearRefund(c)
 	case known != nil && known.Reversal != nil:
-		return false, f.cancelReversal(c, known)
+		err = f.cancelReversal(c, known)
 	default:
-		return false, f.hearUndo(c, known)
+		err = f.hearUndo(c, known)
 	}
+
+	if err == nil {
+		f.undoRepair(c)
+	}
+	return false, err
 }
 
 // checkRoom rejects a new refund ID that the order cannot record. The last place is kept for a refund of everything.
@@ -105,11 +114,19 @@ func (f refunder) hearRepeat(c *ledger.Command, r *revision.Refund) error {
 
 	resent := c.Cart.Via != "" // by the executor, which has just run the steps
 	sameDirection := r.Cancelled() == (c.Op == ledger.OpUndoRefund)
-	incomplete := len(f.History.Outstanding(r, f.Benefits)) > 0 && f.History.RefundProblem(r, f.Benefits) != nil
-	if !resent && sameDirection && incomplete {
-		r.Advance(revision.Retry)
+	if !resent && sameDirection {
+		f.retry(r)
+		f.retry(f.History.RepairFor(r.ID))
 	}
 	return nil
+}
+
+// retry has the rejected steps of r, which may be nil, tried again.
+func (f refunder) retry(r *revision.Refund) {
+	incomplete := r != nil && len(f.History.Outstanding(r, f.Benefits)) > 0 && f.History.RefundProblem(r, f.Benefits) != nil
+	if incomplete {
+		r.Advance(revision.Retry)
+	}
 }
 
 func refundConflict(id string, fields ...string) *ledger.Rejection {
@@ -124,13 +141,18 @@ func refundConflict(id string, fields ...string) *ledger.Rejection {
 func (f refunder) hearRefund(c *ledger.Command) error {
 	r := revision.Refund{ID: c.ID, Request: *c.Cart.Refund, By: c.By.Person, Correlation: c.Correlation}
 
-	mayWait := r.Request.Payment != "" && !c.By.Proposes && f.History.Started()
+	if c.RepairsOrder() {
+		r.Repair = revision.NewRepair(f.History.Money(), r.Request.Payment)
+	}
+
+	mayWait := r.Request.Payment != "" && !c.By.Proposes && r.Repair == nil && f.History.Started()
 	if !mayWait {
 		if err := f.price(&r, c.By); err != nil {
 			return err
 		}
 	}
 
+	f.History.ClaimRepair(&r)
 	f.History.Refunds = append(f.History.Refunds, r)
 	return nil
 }
@@ -149,7 +171,7 @@ func (f refunder) hearUndo(c *ledger.Command, known *revision.Refund) error {
 	r.Shares = f.refunded(&r)
 	r.By, r.Correlation = c.By.Person, c.Correlation
 
-	if err := f.tx.Admit(f.command(&r, c.By), amountsOf(r.Shares)); err != nil {
+	if err := f.admitUndo(&r, c.By); err != nil {
 		return err
 	}
 
@@ -162,6 +184,15 @@ func (f refunder) hearUndo(c *ledger.Command, known *revision.Refund) error {
 		f.History.Uncover()
 	}
 	return nil
+}
+
+// admitUndo checks the approval of an undo.
+func (f refunder) admitUndo(r *revision.Refund, by ledger.Caller) error {
+	shares := r.Shares
+	if repair := f.standingRepair(r.ID); repair != nil {
+		shares = slices.Concat(repair.Shares, shares)
+	}
+	return f.tx.Admit(f.undoCommand(r, by), amountsOf(shares))
 }
 
 // refunded returns what the benefits have refunded under the ID of r, by whichever command.
@@ -193,7 +224,7 @@ func (f refunder) command(r *revision.Refund, by ledger.Caller) *ledger.Command 
 }
 
 func (f refunder) undoCommand(r *revision.Refund, by ledger.Caller) *ledger.Command {
-	return &ledger.Command{Op: ledger.OpUndoRefund, Key: f.key(), ID: r.ID, Correlation: r.Correlation, By: by, Cart: &ledger.Cart{}}
+	return &ledger.Command{Op: ledger.OpUndoRefund, Key: f.key(), ID: r.ID, Correlation: r.Correlation, By: by, Cart: &ledger.Cart{Repair: f.repair}}
 }
 
 func amountsOf(shares []revision.Share) (amounts []ledger.BenefitAmount) {

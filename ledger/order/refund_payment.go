@@ -24,7 +24,7 @@ func (d *division) planReversal() error {
 
 // cancelReversal makes a reversal's payment stand again. The history decides whether its shares are spent again.
 func (f refunder) cancelReversal(c *ledger.Command, r *revision.Refund) error {
-	if err := f.tx.Admit(f.undoCommand(r, c.By), amountsOf(r.Shares)); err != nil {
+	if err := f.admitUndo(r, c.By); err != nil {
 		return err
 	}
 
@@ -93,5 +93,5 @@ func (f refunder) excessOf(r *revision.Refund) int64 {
 	if request.PaymentAmount == nil || request.Reversal || len(request.Lines)+len(request.Amounts) > 0 {
 		return 0
 	}
-	return min(*request.PaymentAmount, f.History.ExcessBefore(r.ID, f.Benefits))
+	return min(*request.PaymentAmount, f.History.ExcessBefore(r.ID, *request.PaymentAmount, f.Benefits))
 }

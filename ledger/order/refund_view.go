@@ -24,9 +24,11 @@ func refundView(o *Order, r *revision.Refund) *ledger.OrderRefund {
 		view.OtherPayments = o.History.OtherPayments(r)
 	}
 
-	notes := append(expiryNotes(o, r), benefitNotes(r)...)
-	if note := refundNote(o, r); note != "" {
-		notes = slices.Insert(notes, 0, note)
+	// The caller learns what has moved for its refund, even if a repair has moved it.
+	notes := notesOf(o, r)
+	if repair := o.History.RepairFor(r.ID); repair != nil {
+		view.Shares = append(amountsOf(repair.Shares), view.Shares...)
+		notes = append(notes, notesOf(o, repair)...)
 	}
 	view.Note = strings.Join(notes, "; ")
 
@@ -34,6 +36,14 @@ func refundView(o *Order, r *revision.Refund) *ledger.OrderRefund {
 		view.Unmatched = append(view.Unmatched, l.ID)
 	}
 	return view
+}
+
+func notesOf(o *Order, r *revision.Refund) []string {
+	notes := append(expiryNotes(o, r), benefitNotes(r)...)
+	if note := refundNote(o, r); note != "" {
+		notes = slices.Insert(notes, 0, note)
+	}
+	return notes
 }
 
 func refundState(o *Order, r *revision.Refund) ledger.RefundState {
@@ -56,7 +66,7 @@ func refundNote(o *Order, r *revision.Refund) string {
 	}
 
 	switch reinstated := reinstatedShares(o, r); {
-	case isPostponed(o, r):
+	case isPostponed(o, r) && o.History.RepairFor(r.ID) == nil:
 		return "another refund has refunded everything; its benefits stay as they are unless it is undone"
 	case refundState(o, r) != ledger.RefundApplied, r.Undone:
 		return ""

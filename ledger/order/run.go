@@ -13,6 +13,8 @@ type call struct {
 	command *ledger.Command
 	digest  string
 	tx      Transaction
+	// beginsRepair is set if the command is a repair, and no retry.
+	beginsRepair bool
 }
 
 // Run first completes any earlier change and the work that payments have left, and then advances the command c as far as
@@ -22,7 +24,23 @@ func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 	o.folded = false
 	o.leaveOutExcess()
 
-	return call{Order: o, command: c, digest: c.CartDigest(), tx: tx}.run()
+	res, err := call{Order: o, command: c, digest: c.CartDigest(), tx: tx}.run()
+	if err == nil && c.Op != ledger.OpHoldOrder && o.History != nil && o.History.Format7 {
+		o.recordForReconciliation(c, res.Replayed)
+	}
+	return res, err
+}
+
+// recordForReconciliation records what statements and order files need to know of an accepted command.
+func (o *Order) recordForReconciliation(c *ledger.Command, replayed bool) {
+	h := o.History
+	if p := h.Payment(c.ID); p != nil && p.Channel == "" && c.Cart.Channel != "" {
+		p.Channel, p.Indexed = c.Cart.Channel, false
+	}
+
+	if !replayed && h.HasTotal() {
+		h.Changed = o.Now
+	}
 }
 
 func (c call) run() (ledger.Result, error) {
@@ -57,6 +75,13 @@ func (c call) run() (ledger.Result, error) {
 
 // execute implements orderRules.
 func (withHistory) execute(c call) (ledger.Result, error) {
+	if c.command.RepairsOrder() {
+		return runRepair(c)
+	}
+	return c.dispatch()
+}
+
+func (c call) dispatch() (ledger.Result, error) {
 	switch op := c.command.Op; {
 	case op.RefundsOrder():
 		return runRefund(c)

@@ -70,7 +70,7 @@ func (o *Order) Summarize() (*Summary, error) {
 
 	for i := range h.Payments {
 		p := &h.Payments[i]
-		if !p.Anonymous && p.Pays() {
+		if !p.Anonymous && !p.Claimed && p.Pays() {
 			s.Payments = append(s.Payments, p.ID)
 		}
 
@@ -81,7 +81,9 @@ func (o *Order) Summarize() (*Summary, error) {
 	}
 
 	for i := range h.Refunds {
-		s.Refunds = append(s.Refunds, refundView(o, &h.Refunds[i]))
+		if r := &h.Refunds[i]; h.ClaimantOf(r) == nil {
+			s.Refunds = append(s.Refunds, refundView(o, r))
+		}
 	}
 	return s, nil
 }

@@ -28,6 +28,10 @@ type Booking struct {
 	// OriginalAmount and OriginalCurrency, if set, are the amount before the channel converted it.
 	OriginalAmount   int64
 	OriginalCurrency string
+	// Order is the payment's order, if the statement has it. Reversal is set for a credit that takes back a debit. Only a
+	// payment that is not registered needs them.
+	Order    string
+	Reversal bool
 }
 
 // in returns the booking in the given currency if it has an amount in it, and otherwise unchanged.

@@ -53,6 +53,11 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 			return err
 		}
 	}
+	if c.Cart.Channel != "" || c.RepairsOrder() {
+		if err := b.require(schema.Format7, "a commit with a channel, or the repair of a whole order"); err != nil {
+			return err
+		}
+	}
 	if c.Op.RefundsOrder() {
 		if err := b.require(schema.Format4, "a refund of a whole order"); err != nil {
 			return err
@@ -64,6 +69,7 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 	} else {
 		o.History.Format5 = b.format >= schema.Format5
 		o.History.Format6 = b.format >= schema.Format6
+		o.History.Format7 = b.format >= schema.Format7
 	}
 	if !c.Budget.IsZero() {
 		if out.Budget, err = b.books.Budget(c.Budget); err != nil {

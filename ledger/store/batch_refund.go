@@ -120,3 +120,11 @@ func (t orderTransaction) AddBenefits(c *ledger.Command) { t.rows.AddBenefits(c)
 func (t orderTransaction) Admit(c *ledger.Command, shares []ledger.BenefitAmount) error {
 	return t.review.AdmitRefund(c, t.rows.Order(c.Key).Benefits, shares)
 }
+
+// EndRequest ends the request for the approval of c, if there is one.
+func (t orderTransaction) EndRequest(c *ledger.Command, reason string) error {
+	if t.dryRun {
+		return nil
+	}
+	return t.review.EndRequest(c, reason)
+}

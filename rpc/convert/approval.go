@@ -146,8 +146,8 @@ func ApprovalOf(now time.Time, r *approval.Request) *cofferv1.Approval {
 	if c.Op == ledger.OpCreate {
 		m.Budget = c.Budget.String()
 	}
-	if c.Op.RefundsOrder() {
-		m.Operation, m.Attempt = approvalOperations.To(c.Op.ApprovedAs()), 0
+	if c.Op.OnOrder() {
+		m.Operation, m.Attempt = approvalOperations.To(c.ApprovedAs()), 0
 	}
 	switch {
 	case c.Op.Administrative():

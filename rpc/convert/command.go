@@ -16,6 +16,10 @@ import (
 
 // CommandOf converts an item of a batch to a command.
 func CommandOf(tenant string, m *cofferv1.Command) (ledger.Command, *ledger.Rejection) {
+	if m.GetRepairVersion() != 0 {
+		return repairOf(tenant, m)
+	}
+
 	switch c := m.GetCommand().(type) {
 	case *cofferv1.Command_Reserve:
 		return ReserveOf(tenant, c.Reserve)

@@ -78,9 +78,9 @@ func MessageOf(c *ledger.Command) *cofferv1.Command {
 	order, benefit, budget := c.Key.Order, c.Key.Benefit, c.Budget.String()
 	switch c.Op {
 	case ledger.OpHoldOrder, ledger.OpCommitOrder, ledger.OpReleaseOrder:
-		return wholeOrderMessage(c)
+		return withRepair(wholeOrderMessage(c), c)
 	case ledger.OpRefundOrder, ledger.OpUndoRefund:
-		return refundCommandMessage(c)
+		return withRepair(refundCommandMessage(c), c)
 	case ledger.OpReserve, ledger.OpAdjust:
 		wallet := ""
 		if c.Wallet {

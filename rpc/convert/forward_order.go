@@ -12,7 +12,7 @@ func forwardOrderFields(c *ledger.Command, m *cofferv1.ForwardedCommand) {
 	if cart := c.Cart; cart != nil {
 		m.Progress = &cofferv1.OrderProgress{
 			Resume: cart.Resume, Done: cart.Done, Errors: refusalMessages(cart.Refusals), Budget: c.Budget.String(), Via: cart.Via,
-			CodeIds: map[string]string{},
+			CodeIds: map[string]string{}, Outdated: c.RepairsOrder() && cart.Repair.Outdated,
 		}
 		for _, id := range cart.Buckets {
 			bucket := &cofferv1.OrderBucket{Budget: id.Budget.String(), Index: uint32(id.Index)}
@@ -30,7 +30,7 @@ func forwardOrderFields(c *ledger.Command, m *cofferv1.ForwardedCommand) {
 	}
 	m.Step = &cofferv1.OrderStep{
 		Fence: s.Fence, Revision: s.Revision, Adjust: c.Op == ledger.OpAdjust, ExpireTime: Timestamp(s.Expires), Undo: s.Undo, Discard: s.Discard,
-		Retake: s.Retake, Reported: s.Reported, Exact: s.Exact, RefundedMinor: s.Refunded, Relabel: s.Relabel,
+		Retake: s.Retake, Reported: s.Reported, Exact: s.Exact, RefundedMinor: s.Refunded, Relabel: s.Relabel, Reclaim: s.Reclaim,
 	}
 	for _, credit := range s.Credits {
 		m.Step.Credits = append(m.Step.Credits, &cofferv1.OrderStepCredit{
@@ -44,6 +44,9 @@ func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
 	if p := m.GetProgress(); p != nil && c.Cart != nil {
 		c.Budget = optionalBudget(m.GetTenant(), p.GetBudget())
 		c.Cart.Resume, c.Cart.Done, c.Cart.Refusals, c.Cart.Via = p.GetResume(), p.GetDone(), readRefusals(m.GetTenant(), p.GetErrors()), p.GetVia()
+		if c.RepairsOrder() {
+			c.Cart.Repair.Outdated = p.GetOutdated()
+		}
 		for _, b := range p.GetBuckets() {
 			id := ledger.BucketID{Budget: optionalBudget(m.GetTenant(), b.GetBudget()), Index: uint16(b.GetIndex())}
 			c.Cart.Buckets = append(c.Cart.Buckets, id)
@@ -62,6 +65,7 @@ func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
 	c.Step = &ledger.Step{
 		Fence: s.GetFence(), Revision: s.GetRevision(), Undo: s.GetUndo(), Discard: s.GetDiscard(),
 		Retake: s.GetRetake(), Reported: s.GetReported(), Exact: s.GetExact(), Refunded: s.GetRefundedMinor(), Relabel: s.GetRelabel(),
+		Reclaim: s.GetReclaim(),
 	}
 	c.Step.Expires, _ = TimeOf("expire_time", s.GetExpireTime())
 	for _, credit := range s.GetCredits() {

@@ -56,7 +56,7 @@ func HoldOrderOf(tenant string, m *cofferv1.HoldOrderRequest) (ledger.Command, *
 func CommitOrderOf(tenant string, m *cofferv1.CommitOrderRequest) ledger.Command {
 	c := wholeOrderCommand(ledger.OpCommitOrder, tenant, m)
 	c.ID, c.Cart.Paid = m.GetPaymentId(), m.GetPaid()
-	c.Cart.Currency = m.GetCurrency()
+	c.Cart.Currency, c.Cart.Channel = m.GetCurrency(), m.GetChannel()
 	if m != nil {
 		c.Cart.Amount = m.AmountMinor
 	}
@@ -94,7 +94,7 @@ func wholeOrderMessage(c *ledger.Command) *cofferv1.Command {
 	case ledger.OpCommitOrder:
 		m := &cofferv1.CommitOrderRequest{
 			OrderId: c.Key.Order, Revision: c.Cart.Revision, PaymentId: c.ID, Quotes: map[string]*cofferv1.Quote{}, CorrelationId: c.Correlation,
-			Paid: c.Cart.Paid, AmountMinor: c.Cart.Amount, Currency: c.Cart.Currency,
+			Paid: c.Cart.Paid, AmountMinor: c.Cart.Amount, Currency: c.Cart.Currency, Channel: c.Cart.Channel,
 		}
 		for i := range c.Cart.Benefits {
 			m.Quotes[c.Cart.Benefits[i].Key] = quoteMessage(c.Cart.Benefits[i].Quote)

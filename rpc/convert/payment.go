@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 
@@ -177,8 +178,9 @@ func BookingOf(m *cofferv1.StatementBooking) (payment.Booking, *ledger.Rejection
 	booking := payment.Booking{
 		Payment: m.GetPaymentId(), Refund: m.GetRefundId(), Back: m.GetReturned(), Amount: m.GetAmountMinor(), Currency: m.GetCurrency(), Ref: m.GetChannelReference(),
 		Occurrence: m.GetOccurrence(), OriginalAmount: m.GetOriginalAmountMinor(), OriginalCurrency: m.GetOriginalCurrency(),
+		Order: m.GetOrderId(), Reversal: m.GetReversal(),
 	}
-	r := ledger.CheckID("payment_id", booking.Payment)
+	r := cmp.Or(ledger.CheckID("payment_id", booking.Payment), ledger.CheckOptionalID("order_id", booking.Order))
 	if r == nil && booking.Amount <= 0 {
 		r = &ledger.Rejection{Code: ledger.InvalidArgument, Field: "amount_minor", Value: strconv.FormatInt(booking.Amount, 10), Limit: "1 or more", Message: "must be positive"}
 	}

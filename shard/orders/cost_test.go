@@ -22,14 +22,14 @@ func TestCostOfCheckouts(t *testing.T) {
 	testengine.OnlyEmbedded(t, "every engine gets the same operations")
 	t.Parallel()
 
-	t.Run("plain", func(t *testing.T) { checkCostOfCheckouts(t, func(*ledger.Command) {}) })
-	t.Run("with totals", func(t *testing.T) { checkCostOfCheckouts(t, stateTotal) })
+	t.Run("plain", func(t *testing.T) { checkCostOfCheckouts(t, func(*ledger.Command) {}, 0) })
+	t.Run("with totals", func(t *testing.T) { checkCostOfCheckouts(t, stateTotal, 1) })
 }
 
 // stateTotal adds all that a shop can say about the price of a checkout whose benefits pay 15.
 func stateTotal(c *ledger.Command) {
 	if c.Op == ledger.OpCommitOrder {
-		c.Cart.Amount = new(int64(85))
+		c.Cart.Amount, c.Cart.Channel = new(int64(85)), "psp"
 		return
 	}
 
@@ -37,7 +37,8 @@ func stateTotal(c *ledger.Command) {
 	c.Cart.Benefits[0].CodeType = ledger.CodeTypeCoupon
 }
 
-func checkCostOfCheckouts(t *testing.T, complete func(*ledger.Command)) {
+// indexWrites is the number of writes by which statements find the payment.
+func checkCostOfCheckouts(t *testing.T, complete func(*ledger.Command), indexWrites float64) {
 	const batches, carts = 20, 20
 	const checkouts = batches * carts
 
@@ -62,7 +63,7 @@ func checkCostOfCheckouts(t *testing.T, complete func(*ledger.Command)) {
 	}{
 		{"hold", 7.4, 5.4, func(id string) ledger.Command { return own(id, 1, code, card(id, 10)) }},
 		{"revision", 3.3, 4.3, func(id string) ledger.Command { return own(id, 2, more, card(id, 9)) }},
-		{"commit", 3.3, 4.4, func(id string) ledger.Command {
+		{"commit", 3.3, 4.4 + indexWrites, func(id string) ledger.Command {
 			c := whole(ledger.OpCommitOrder, id, 2)
 			c.ID, c.Cart.Paid = "pay-"+id, true
 			return c

@@ -3,6 +3,7 @@ package payments
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -26,9 +27,11 @@ var _ batchBooker = (*jobs.Jobs)(nil)
 
 // BookAll records the bookings of a channel statement, grouped by payment. If dryRun is set, nothing is written.
 func (p *Payments) BookAll(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) []Booked {
-	out, byPayment := make([]Booked, len(bookings)), map[string][]int{}
+	out, byPayment := p.bookOnOrders(ctx, tenant, channel, bookings, dryRun), map[string][]int{}
 	for i := range bookings {
-		byPayment[bookings[i].Payment] = append(byPayment[bookings[i].Payment], i)
+		if out[i].Standing == 0 && out[i].Err == nil {
+			byPayment[bookings[i].Payment] = append(byPayment[bookings[i].Payment], i)
+		}
 	}
 	var g errgroup.Group
 	g.SetLimit(concurrency)
@@ -82,6 +85,9 @@ func (p *Payments) CloseStatement(ctx context.Context, st payment.Statement, tok
 	if rej := st.Validate(); rej != nil {
 		return 0, "", rej
 	}
+	if ofCommits, ok := strings.CutPrefix(token, commitsToken); ok {
+		return p.markMissingCommits(ctx, &st, ofCommits)
+	}
 	if token == "" {
 		if err := p.store.PutStatement(ctx, st); err != nil {
 			return 0, "", err
@@ -97,5 +103,10 @@ func (p *Payments) CloseStatement(ctx context.Context, st payment.Statement, tok
 			missing++
 		}
 	}
-	return missing, next, err
+	if err != nil || next != "" {
+		return missing, next, err
+	}
+
+	commits, next, err := p.markMissingCommits(ctx, &st, "")
+	return missing + commits, next, err
 }

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/table"
 )
@@ -19,7 +20,7 @@ import (
 // columnKinds lists the column keys of a statement layout.
 var columnKinds = []string{
 	"payment", "refund", "reference", "modification", "amount", "credit", "debit", "currency", "date", "type", "status",
-	"side", "original_amount", "original_currency", "payment_fallback",
+	"side", "original_amount", "original_currency", "payment_fallback", "order",
 }
 
 // rowClass classifies a row's type or status. If a layout lists a value in several classes, the class that
@@ -250,8 +251,14 @@ func (r *bookingRows) booking(row *table.Row) (b booking, err error) {
 	}
 	b.line, b.StatementBooking = row.Line, &cofferv1.StatementBooking{
 		PaymentId: strings.Clone(row.Get(payment)), RefundId: strings.Clone(refund), ChannelReference: strings.Clone(reference),
-		Currency: currencyOf(row, r.Currency),
+		Currency: currencyOf(row, r.Currency), Reversal: class == rowReversed,
 	}
+
+	// Without its order, a booking is still found by its payment.
+	if id := row.Get("order"); row.Cell("order").CheckID("order", r.KeepIDs) == nil && ledger.CheckID("order", id) == nil {
+		b.OrderId = strings.Clone(id)
+	}
+
 	b.day, err = r.dates.Day(row.Get("date"))
 	if err != nil {
 		err = row.Annotate("date", err)

@@ -42,7 +42,7 @@ type Layout struct {
 	// debit, currency, date, type and status. The amount is either in one column, negative for refunds, or in
 	// separate credit and debit columns. The key side says credit or debit for an unsigned amount, and original_amount
 	// and original_currency give the amount before a conversion. A booking with an empty payment cell takes its ID from
-	// payment_fallback.
+	// payment_fallback. The key order names the order of a payment that is not registered.
 	Columns map[string]string
 	// Paid and Returned list the values of the type column for payments and refunds. Without a type column, the
 	// amount's sign determines the direction.
@@ -121,6 +121,8 @@ type layoutFile struct {
 	Statuses   statuses
 	Purchases  purchases
 	States     struct{ Paid, Refunded, Cancelled, Open list }
+
+	IncludesGiftCards bool `yaml:"includes_gift_cards"`
 }
 
 const maxLayoutBytes = 1 << 20
@@ -245,6 +247,7 @@ func LoadOrdersLayout(name string) (Orders, error) {
 	return Orders{
 		Columns: f.firstHeadings(), Paid: f.States.Paid, Refunded: f.States.Refunded, Cancelled: f.States.Cancelled, Open: append([]string{}, f.States.Open...),
 		DecimalComma: f.Decimal == "comma", Currency: f.Currency, Dialect: f.dialect(), headings: headings{f.Columns, f.Optional},
+		IncludesGiftCards: f.IncludesGiftCards,
 	}, nil
 }
 

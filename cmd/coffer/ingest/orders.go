@@ -34,6 +34,8 @@ type Orders struct {
 	Currency string
 	// DecimalComma declares that amounts use a decimal comma, as in 1.355,90.
 	DecimalComma bool
+	// IncludesGiftCards declares that the paid and refunded amounts include gift cards and store credit.
+	IncludesGiftCards bool
 	// Warnings describes the hidden rows and the rounded amounts of a workbook. Read sets it.
 	Warnings []string
 	Dialect
@@ -233,7 +235,7 @@ func (r *orderRows) appendBenefits(row *table.Row, benefits []*cofferv1.OrderBen
 
 // parseOrder parses a row as a complete order.
 func (r *orderRows) parseOrder(row *table.Row) (l *cofferv1.OrderLine, err error) {
-	l = &cofferv1.OrderLine{OrderId: strings.Clone(row.Get("order")), Currency: currencyOf(row, r.Currency)}
+	l = &cofferv1.OrderLine{OrderId: strings.Clone(row.Get("order")), Currency: currencyOf(row, r.Currency), IncludesWallets: r.IncludesGiftCards}
 	if err := row.Cell("order").CheckID("order", r.KeepIDs); err != nil {
 		return nil, row.Annotate("order", err)
 	}
@@ -249,6 +251,7 @@ func (r *orderRows) parseOrder(row *table.Row) (l *cofferv1.OrderLine, err error
 		// The server only checks whether the refund covers the payment. If the file has no amounts, use 1 for both.
 		paid = max(paid, refunded, 1)
 		refunded = cmp.Or(refunded, paid)
+		l.FullyRefunded = refunded == paid
 		fallthrough
 	case orderPaid:
 		l.State = cofferv1.OrderState_ORDER_STATE_PAID

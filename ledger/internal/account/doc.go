@@ -17,4 +17,15 @@
 //	or the gift card returns as well            100         0         0  unpaid
 //
 // A refund thus lowers both sides of the equation, and a reversal lowers only the right side.
+//
+// # Rules
+//
+// Each rule has a script of its name in testdata. Those of the equation itself are listed in package revision.
+//
+//   - statement: A row finds its payment through the order, changes the verdict, and moves no benefit (Payment.Balance).
+//   - same-money: A row and a call about the same money count once, in either order (Payment.Match).
+//   - missing-payment: A payment that names its channel must be in that channel's statements (package difference).
+//   - order-file: An order file is compared with the account, and never recorded (Account.Explains, package difference).
+//   - repair: A repair is the call that was missed, and is refused once the order has changed (package order).
+//   - claimed-repair: The real message claims its repair, so nothing moves twice (package revision).
 package account

@@ -16,13 +16,21 @@ type Payment struct {
 	Arrived, Settled bool
 	// Emptied is set if a registered payment says that nothing is left of it, whatever the items add up to.
 	Emptied bool
-	Items   []Item
+	// Items lists what calls have reported, and Rows what statements have.
+	Items []Item
+	Rows  []Row
 }
 
 // Item is one refund or reversal of a payment.
 type Item struct {
+	// ID is empty for the refund of a registered payment, which matches its rows by itself.
+	ID     string
 	Kind   Kind
 	Extent Extent
+	// Undone is set if a call has taken the item back.
+	Undone bool
+	// OnlyByID is set if no row can be taken for this item unless it has its ID.
+	OnlyByID bool
 	// Amount is that of a Part.
 	Amount int64
 	// Excess is how much of a Part's refund has paid back an overpayment.
@@ -45,9 +53,10 @@ type Extent uint8
 
 // Extents of items.
 const (
-	Part  Extent = iota // a stated amount
-	Whole               // all of it, by a reversal without an amount
-	Rest                // what was left of it, by a refund of everything
+	Part     Extent = iota // a stated amount
+	Whole                  // all of it, by a reversal without an amount
+	Rest                   // what was left of it, by a refund of everything
+	Unstated               // the call has not said, so it counts as 0 until a statement does
 )
 
 // Balance is what has become of a payment.
@@ -65,11 +74,25 @@ type Balance struct {
 	Returned bool
 }
 
-// Balance adds up the payment's items.
-func (p Payment) Balance() (b Balance) {
+// Balance adds up the payment's items and rows. Rows change only amounts: no benefit moves on a statement's word alone.
+func (p Payment) Balance() Balance {
+	b := p.sumItems()
+	if len(p.Rows) > 0 {
+		m := p.Match()
+		b.Refunded = m.completed.sumItems().Refunded
+		b.Standing = m.booked.sumItems().Standing
+	}
+
+	// Nothing stands of a payment of 0 either, although it has not gone back.
+	b.Returned = b.Standing == 0 && (p.Amount > 0 || !b.Captured)
+	return b
+}
+
+func (p Payment) sumItems() (b Balance) {
 	var rest *Item
 	for i := range p.Items {
 		switch item := &p.Items[i]; {
+		case item.Undone:
 		case item.Extent == Rest:
 			rest = item
 		case item.Extent == Whole:
@@ -99,9 +122,7 @@ func (p Payment) Balance() (b Balance) {
 		b.Standing = 0
 	}
 
-	// Nothing stands of a payment of 0 either, although it has not gone back.
 	b.Captured = rest == nil && !b.FullyReversed && !p.Emptied
-	b.Returned = b.Standing == 0 && (p.Amount > 0 || !b.Captured)
 	return b
 }
 
@@ -115,6 +136,12 @@ func (b *Balance) deductRest(rest *Item, amount int64) {
 	if rest.Kind == Refund {
 		b.Refunded = amount - disputed
 	}
+}
+
+// Unreturned returns how much of the payment no call has given back.
+func (p Payment) Unreturned() int64 {
+	p.Emptied = false
+	return p.sumItems().Standing
 }
 
 // HasFunds reports whether the payment is captured and has brought money. A commit for which nothing was due rests on the

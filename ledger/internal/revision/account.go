@@ -1,11 +1,23 @@
 package revision
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
+
+// HasAccount reports whether the paid revision, or else the current one, states a total. h may be nil.
+func (h *History) HasAccount() bool { return h.Started() && h.Accounted().priced() }
+
+// Accounted returns the revision that the order's account is about.
+func (h *History) Accounted() *Revision { return cmp.Or(h.judged(), h.Current()) }
+
+// Account returns the account of an order that has one.
+func (h *History) Account(benefits Benefits) account.Account {
+	return h.accountOf(h.Accounted(), benefits)
+}
 
 // accountOf returns the order's account for a priced revision.
 func (h *History) accountOf(r *Revision, benefits Benefits) account.Account {
@@ -20,7 +32,7 @@ func (h *History) sumBenefits(r *Revision, benefits Benefits) account.Benefits {
 	sum := account.Benefits{Spent: benefits.spent(currency), Archived: h.lacksArchived(benefits)}
 
 	benefits.eachRefund(func(a *ledger.Attempt, rc *ledger.Receipt) {
-		if a.Leg.Currency == currency && h.isForGoods(rc.ID) {
+		if a.Leg.Currency == currency && h.IsForGoods(rc.ID) {
 			sum.Refunded += rc.Outcome.Amount
 		}
 	})
@@ -43,11 +55,15 @@ func (h *History) refundedAsWhole(r *Revision) bool {
 	}) != nil
 }
 
-// isForGoods reports whether what a benefit has returned under a refund ID lowers the total. A share that an undo could
+// IsForGoods reports whether what a benefit has returned under a refund ID lowers the total. A share that an undo could
 // not take back does not, so the order lacks it.
-func (h *History) isForGoods(id string) bool {
+func (h *History) IsForGoods(id string) bool {
 	if r := h.Refund(id); r != nil {
-		return r.ofGoods() && !r.Undone
+		// A repair has reversed the payment, and the real call says that goods came back for it.
+		claimant := h.ClaimantOf(r)
+		claimedForGoods := claimant != nil && claimant.inEffect() && claimant.ofGoods()
+
+		return (r.ofGoods() || claimedForGoods) && !r.Undone
 	}
 
 	registered := h.registeredReturn(id)

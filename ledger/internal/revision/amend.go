@@ -20,7 +20,7 @@ func (h *History) Postpones(res *ledger.Reservation) bool {
 		return false
 	}
 
-	registeredInFlight := func(p *Payment) bool { return p.Parts > 0 && p.pins() }
+	registeredInFlight := func(p *Payment) bool { return p.IsRegistered() && p.pins() }
 	return h.pinned(r) && h.hasPayment(r.Number, registeredInFlight)
 }
 
@@ -124,7 +124,14 @@ func (h *History) ensureCommit(id string, r *Revision, benefits Benefits) {
 		return
 	}
 
+	// The ID of a reclaim may be the operator's own. If it counted as a payment of 40, the webhook would bring 40 too much.
+	provisional := h.Format7 && r.priced() && h.Payment(id) == nil && !slices.Contains(benefits.paymentIDs(isCommit), id)
+	if provisional && !purchase {
+		return
+	}
+
 	p := h.ensure(id, r.Number)
+	p.Provisional = p.Provisional || provisional
 
 	// As a buyer, a repair would keep the order paid after its real payment has gone back.
 	isRepair := p.Outcome != Succeeded && r.reclaimsOwed(id, benefits)
@@ -171,4 +178,20 @@ func (h *History) Adopt(benefits Benefits, released bool) {
 	for _, id := range buyers {
 		h.ensureCommit(id, &h.Revisions[0], benefits)
 	}
+}
+
+// Folded returns the history as its next command will see it, and leaves h as it is.
+func (h *History) Folded(benefits Benefits) *History {
+	if !slices.ContainsFunc(benefits, Amended) {
+		return h
+	}
+
+	folded := *h
+	folded.Payments, folded.Revisions = slices.Clone(h.Payments), slices.Clone(h.Revisions)
+	for i := range folded.Revisions {
+		folded.Revisions[i].Lines = slices.Clone(h.Revisions[i].Lines)
+	}
+
+	folded.Amend(benefits)
+	return &folded
 }

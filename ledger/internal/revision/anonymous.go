@@ -9,7 +9,7 @@ import "fmt"
 func AnonymousID(number uint64) string { return fmt.Sprint("revision ", number) }
 
 // unclaimed reports whether p is a commit without a payment ID that no success has claimed.
-func (p *Payment) unclaimed() bool { return p.Anonymous && p.Bought && !p.Claimed }
+func (p *Payment) unclaimed() bool { return (p.Anonymous || p.Provisional) && p.Bought && !p.Claimed }
 
 // oldestUnclaimed returns the oldest unclaimed commit, or nil.
 func (h *History) oldestUnclaimed() *Payment { return h.findPayment((*Payment).unclaimed) }
@@ -25,6 +25,9 @@ func (h *History) claim(p, commit *Payment) {
 	for i := range h.Refunds {
 		if repaid := h.Refunds[i].repaid(commit.ID); repaid != nil {
 			repaid.ID = p.ID
+		}
+		if r := &h.Refunds[i]; r.Repair != nil && r.Request.Payment == commit.ID {
+			r.Request.Payment = p.ID
 		}
 	}
 

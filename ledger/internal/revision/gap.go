@@ -120,14 +120,14 @@ func (p *Problem) explains(gap account.Gap, r *Revision) bool {
 	return gap != account.Gap{} && (shown == 0 || shown == gap.Verdict || gap.Verdict == ledger.VerdictReview)
 }
 
-// Owed returns what the payments have bought and the ledger has not spent, as far as the order lacks it.
-func (h *History) Owed(benefits Benefits) []Missing {
+// Owed returns what a payment has bought and the ledger has not spent, as far as the order lacks it, or nil.
+func (h *History) Owed(benefits Benefits) (*Payment, []Missing) {
 	for _, p := range slices.Backward(h.Successes()) {
 		if problem := h.Problem(p, benefits); problem != nil && len(problem.Missing) > 0 {
-			return problem.Missing
+			return p, problem.Missing
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // DescribeGap returns the evidence for an open gap, and the currency of its amount.
@@ -158,6 +158,10 @@ func describeAccount(number uint64, a account.Account) (parts []string) {
 
 	const format = "revision %d costs %s, benefits have paid %s, and payments %s"
 	parts = append(parts, fmt.Sprintf(format, number, text(a.Total), text(a.Benefits.Spent), text(a.Settled.Amount)))
+
+	for _, p := range a.Money {
+		parts = append(parts, describeRows(p, a.Price.Currency)...)
+	}
 
 	if a.Settled.Unknown > 0 {
 		parts = append(parts, "a payment in another currency or of an unknown amount is not counted")

@@ -23,6 +23,8 @@ type Message struct {
 	// Tracked is set if the sender is a fact or a registered payment, whose success reports the payment's [Problem].
 	Tracked bool
 	Cause   Cause
+	// Repair is set for a success that the repair of a case reports.
+	Repair bool
 }
 
 // Hear records a message, and returns the payment's binding. work reports whether [History.Next] may now have something
@@ -46,6 +48,7 @@ func (h *History) Hear(m Message) (p *Payment, work bool) {
 
 	before := *p
 	p.Amount.raise(m.Amount)
+	p.hearSender(&m, isNew)
 	if m.Registered {
 		p.copyRegistration(&m)
 	}

@@ -1,6 +1,11 @@
 package revision
 
-import "slices"
+import (
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
+)
 
 // Bounds of a history.
 const (
@@ -17,9 +22,9 @@ type History struct {
 	// Accepted is the last revision that was accepted. Decided is the last that was accepted, rejected or released. Both
 	// are copied from the order's row.
 	Accepted, Decided uint64
-	// Format5 and Format6 are set if the transaction may write that store format, and so decides by its rules. They are
+	// Format5 to Format7 are set if the transaction may write that store format, and so decides by its rules. They are
 	// not stored.
-	Format5, Format6 bool
+	Format5, Format6, Format7 bool
 	// Revisions is sorted by number. Revision 0 is what the order had before its first HoldOrder.
 	Revisions []Revision
 	// Refunds is in the order in which they were first heard of.
@@ -36,7 +41,19 @@ type Bindings struct {
 	// Returns lists what the registered payments have given back.
 	Returns []Return
 	Case    Case
+
+	// The remaining fields require store format 7, and an order with a total.
+
+	// Rows lists the bookings of statements, except those that a registered payment has matched.
+	Rows []account.Row
+	// Repairs holds the fingerprints of the latest repairs.
+	Repairs []uint64
+	// Changed is when a call last changed the order's money, which need not move a benefit.
+	Changed time.Time
 }
+
+// HasBindings reports whether there is anything to store.
+func (b *Bindings) HasBindings() bool { return len(b.Payments)+len(b.Rows)+len(b.Repairs) > 0 }
 
 // Cause attributes the entries that a message leads to.
 type Cause struct {

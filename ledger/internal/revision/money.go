@@ -1,6 +1,7 @@
 package revision
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -49,9 +50,13 @@ func (h *History) Money() (all account.Money) {
 func (h *History) MoneyOf(p *Payment) account.Payment {
 	m := account.Payment{ID: p.ID, Currency: p.Amount.Currency, Arrived: h.arrived(p), Settled: p.Settled, Emptied: p.Refunded}
 	m.Amount, m.Known = h.amountOf(p)
+	m.Rows = h.RowsOf(p.ID)
 
 	for i := range h.Refunds {
-		if item, ok := h.Refunds[i].item(p); ok {
+		r := &h.Refunds[i]
+		if item, ok := r.item(p); ok {
+			item.ID, item.Undone = r.providerID(), r.Cancelled()
+			item.OnlyByID = m.Rows != nil && !h.mayMatchByAmount(r, p)
 			m.Items = append(m.Items, item)
 		}
 	}
@@ -64,21 +69,45 @@ func (h *History) MoneyOf(p *Payment) account.Payment {
 	return m
 }
 
-// item returns what a call on the order gives back of p, if anything.
+// item returns what a call on the order says about p, if anything.
 func (r *Refund) item(p *Payment) (_ account.Item, ok bool) {
+	named := r.Request.Payment == p.ID
+
 	switch amount := r.Request.PaymentAmount; {
-	case !r.Undone && r.returns(p):
+	case r.returns(p):
 		return r.restOf(p), true
-	case r.Request.Payment != p.ID:
+	case r.Waits(), !named && r.Request.Payment != "":
 		return account.Item{}, false
-	case r.reversesNow() && amount == nil:
+	case r.Reversal != nil && amount == nil:
 		return account.Item{Kind: account.Reversal, Extent: account.Whole}, true
-	case r.reversesNow():
+	case r.Reversal != nil:
 		return account.Item{Kind: account.Reversal, Amount: *amount}, true
-	case r.inEffect() && amount != nil:
+	case amount != nil:
 		return account.Item{Kind: account.Refund, Amount: *amount, Excess: r.Excess}, true
 	default:
-		return account.Item{}, false
+		return account.Item{Kind: account.Refund, Extent: account.Unstated}, !r.ofEverything()
+	}
+}
+
+// providerID returns the ID under which a statement may list r.
+func (r *Refund) providerID() string {
+	if r.Repair != nil {
+		return cmp.Or(r.Repair.For, r.ID)
+	}
+	return r.ID
+}
+
+// mayMatchByAmount reports whether a row of p can be the money of r without having its ID.
+func (h *History) mayMatchByAmount(r *Refund, p *Payment) bool {
+	switch request := &r.Request; {
+	case h.registeredReturn(r.ID) != nil: // the payment has matched its row
+		return false
+	case request.Everything, request.PaymentAmount != nil:
+		return true
+	case len(request.Lines) == 0: // a gift card alone needs no bank
+		return false
+	default: // lines that name no payment must not explain a row of each
+		return request.Payment != "" || p == h.findPayment(h.isCharge)
 	}
 }
 

@@ -48,3 +48,5 @@ func spends(rc *ledger.Receipt) bool {
 }
 
 func anyCommit(*ledger.Receipt) bool { return true }
+
+func isCommit(rc *ledger.Receipt) bool { return rc.Op == ledger.OpCommit }

@@ -33,7 +33,7 @@ type Payment struct {
 	Tracked, Reported bool
 	Amount            Amount
 
-	// The remaining fields require store format 5.
+	// The next fields require store format 5.
 
 	// LastHeld is the last revision that was accepted when the payment bought an earlier one, and otherwise 0.
 	LastHeld uint64
@@ -41,6 +41,18 @@ type Payment struct {
 	Original uint64
 	// Payer is set if this is no payment of its own, but the purchase of an edit by the payment with that ID.
 	Payer string
+
+	// The remaining fields require store format 7.
+
+	// Provisional is set if only a repair or a reclaim says that the customer has paid, so that the real payment claims it.
+	Provisional bool
+	// Reclaims is set while a repair spends the payment's revision, whatever late_commit says.
+	Reclaims bool
+	// Channel is the one that a commit has named. Absent is set if its statements have not had the payment in time.
+	Channel string
+	Absent  bool
+	// Indexed is set while the store's index of payments is up to date for this one.
+	Indexed bool
 }
 
 // Outcome is the state of a payment.

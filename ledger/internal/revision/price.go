@@ -33,7 +33,7 @@ func (h *History) completePrice(r *Revision, benefits Benefits) {
 // false if that is unknown.
 func (h *History) Received(currency string, benefits Benefits) (amount int64, known bool) {
 	arrived := h.Money().Arrived(currency)
-	mayBeLess := arrived.Amount > 0 && h.hasRefundWithoutAmount(benefits)
+	mayBeLess := arrived.Amount > 0 && h.HasRefundWithoutAmount(benefits)
 	if arrived.Unknown > 0 || mayBeLess || h.lacksArchived(benefits) {
 		return 0, false
 	}
@@ -45,8 +45,8 @@ func (h *History) notToCharge(currency string, benefits Benefits) int64 {
 	return h.awaitingEdit(currency, benefits) - h.waived(benefits)
 }
 
-// hasRefundWithoutAmount reports whether lines have come back, and nobody has said what the payment gave back for them.
-func (h *History) hasRefundWithoutAmount(benefits Benefits) (found bool) {
+// HasRefundWithoutAmount reports whether lines have come back, and nobody has said what the payment gave back for them.
+func (h *History) HasRefundWithoutAmount(benefits Benefits) (found bool) {
 	benefits.eachRefund(func(_ *ledger.Attempt, rc *ledger.Receipt) {
 		found = found || rc.ByLines() && h.Refund(rc.ID) == nil && h.registeredReturn(rc.ID) == nil
 	})
@@ -58,7 +58,7 @@ func (h *History) hasRefundWithoutAmount(benefits Benefits) (found bool) {
 		switch {
 		case r.Whole(): // nothing is left of the payments that earlier refunds have lowered
 			found = false
-		case r.inEffect() && len(r.Request.Lines) > 0 && !stated:
+		case r.inEffect() && len(r.Request.Lines) > 0 && !stated && !h.Money().States(r.ID):
 			found = true
 		}
 	}

@@ -40,7 +40,7 @@ func (h *History) payers(purchase uint64) (payers []*Payment) {
 		switch {
 		case p.Payer != "":
 			payers = append(payers, cmp.Or(h.Payment(p.Payer), p))
-		case !p.Anonymous || p.unclaimed():
+		case !p.Anonymous && !p.Claimed, p.unclaimed():
 			payers = append(payers, p)
 		}
 	}

@@ -53,6 +53,8 @@ type Refund struct {
 	Unquoted, Unusable []string
 	// Requotes lists the quotes that change with the shares. The undo replaces it.
 	Requotes []Requote
+	// Repair is nil unless the refund is the repair of a case.
+	Repair *Repair
 
 	// The remaining fields keep a side effect from being repeated when the steps run again.
 

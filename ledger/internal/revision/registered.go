@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
 
 // Return is a successful refund or chargeback of a registered payment. It requires store format 6.
@@ -73,10 +74,12 @@ func (h *History) registeredReturn(id string) *Return {
 	return nil
 }
 
-// ExcessBefore returns by how much the order is overpaid, without what a registered payment has reported under a refund ID.
-func (h *History) ExcessBefore(id string, benefits Benefits) int64 {
+// ExcessBefore returns by how much the order was overpaid before a refund of the given amount. A registered payment or a
+// statement may have reported that refund already.
+func (h *History) ExcessBefore(id string, amount int64, benefits Benefits) int64 {
 	without := *h
 	without.Returns = slices.DeleteFunc(slices.Clone(h.Returns), func(r Return) bool { return r.ID == ledger.Hash64(0, id) })
+	without.Rows = slices.DeleteFunc(slices.Clone(h.Rows), func(r account.Row) bool { return r.Amount == -amount })
 	return without.compare(benefits).Excess()
 }
 
@@ -90,13 +93,13 @@ func (h *History) ExplainsRefunds() bool {
 
 	namesBenefits := slices.ContainsFunc(h.Returns, func(r Return) bool { return r.Kind == OfGoods })
 	toldToOrder := h.findRefund((*Refund).statesMoney) != nil
-	toldToPayment := h.HasTotal() && len(h.Returns) > 0
+	toldToPayment := h.HasTotal() && len(h.Returns)+len(h.Rows) > 0
 	return !namesBenefits && (toldToOrder || toldToPayment)
 }
 
 // statesMoney reports whether r says what a payment has given back.
 func (r *Refund) statesMoney() bool {
 	statesAmount := r.inEffect() && r.Request.PaymentAmount != nil
-	statesAll := r.Whole() && r.Request.Payment != ""
+	statesAll := r.Whole() && (r.Request.Payment != "" || r.Repair != nil)
 	return r.reversesNow() || statesAmount || statesAll
 }

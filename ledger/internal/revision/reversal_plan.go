@@ -26,7 +26,8 @@ func (h *History) PlanReversal(r *Refund, kept []string, benefits Benefits) *Pla
 	after.Refunds = append(slices.Clone(h.Refunds), Refund{ID: r.ID, Request: r.Request, Priced: true, Scope: NoBenefit, Reversal: &Reversal{}})
 
 	wasGone := h.findRefund(func(old *Refund) bool {
-		return old.Request.Payment == p.ID && old.inEffect() && h.keepsPaymentAway(old)
+		// A repair may have kept wallets that the real call returns.
+		return old.Request.Payment == p.ID && old.Repair == nil && old.inEffect() && h.keepsPaymentAway(old)
 	}) != nil
 	plan.Completes = after.isReversed(p) && !wasGone
 

@@ -13,6 +13,8 @@ type Work struct {
 // Next decides what the messages heard so far mean, and returns the next work. Holds are lowered before a revision is
 // spent, because the revision may need the funds or the limits that a void one frees.
 func (h *History) Next(benefits Benefits) Work {
+	h.ClaimCommits()
+
 	buyer := h.nextBuyer(benefits)
 
 	if buyer == nil && h.Format6 {
@@ -79,11 +81,18 @@ func (h *History) succeed(p *Payment, benefits Benefits) {
 	purchase, paidAlready := h.paidAlready(p.Revision, benefits)
 	fault := h.faultOf(p, benefits)
 
+	// The person who repairs has picked one of two equal carts, and the customer has paid for the other.
+	provisional := h.findPayment((*Payment).awaitsClaim)
+	buysNothing := paidAlready || fault == EarlierRevision || fault == VoidRevision
+
 	switch {
 	case commit != nil && !r.open(benefits):
 		h.claim(p, commit)
 	case h.otherPartBought(p):
 		p.Bought, p.Settled = true, true
+	case provisional != nil && buysNothing:
+		p.Revision = provisional.Revision
+		h.claim(p, provisional)
 	case paidAlready && !p.Anonymous:
 		p.markSecond(purchase)
 	case fault != NoFault:
@@ -153,7 +162,7 @@ func (h *History) Spent(id string, number uint64, refusal ledger.Code, benefits 
 		p.Revision = number
 		h.buy(p, r, benefits)
 	}
-	p.Settled, p.Refusal = true, refusal
+	p.Settled, p.Refusal, p.Reclaims = true, refusal, false
 
 	for i := range r.Lines {
 		l := &r.Lines[i]

@@ -24,4 +24,6 @@ type RefundTransaction interface {
 	AddBenefits(c *ledger.Command)
 	// Admit returns a rejection if c, which moves the given shares, lacks an approval.
 	Admit(c *ledger.Command, shares []ledger.BenefitAmount) error
+	// EndRequest ends the request for the approval of c, if there is one.
+	EndRequest(c *ledger.Command, reason string) error
 }

@@ -102,6 +102,9 @@ func (h *History) compare(benefits Benefits) (gap account.Gap) {
 			gap.Doubts++
 		}
 	}
+	if len(h.Rows) > 0 && slices.ContainsFunc(h.Money(), account.Payment.IsOverdrawn) {
+		gap.Doubts++
+	}
 	if gap.Doubts > 0 && !gap.NeedsPerson() {
 		gap.Verdict = ledger.VerdictReview
 	}

@@ -65,7 +65,7 @@ func (a *audit) hasReceipt(r kv.Reader, c *ledger.Command) (bool, error) {
 		_, ok, err := r.Get(a.s.keys.Receipt(c.Budget.Tenant, c.ID)).Wait()
 		return ok, err
 	}
-	if c.Op.RefundsOrder() {
+	if c.Op.OnOrder() {
 		return a.hasRefund(r, c)
 	}
 	raw, ok, err := r.Get(a.s.keys.Reservation(c.Key)).Wait()
@@ -82,7 +82,7 @@ func (a *audit) hasReceipt(r kv.Reader, c *ledger.Command) (bool, error) {
 	}), nil
 }
 
-// hasRefund implements hasReceipt for a RefundOrder or its undo, which the order's history records until all benefits
+// hasRefund implements hasReceipt for a RefundOrder, its undo or a repair, which the order's history records until all benefits
 // are archived.
 func (a *audit) hasRefund(r kv.Reader, c *ledger.Command) (bool, error) {
 	keys := a.s.keys
@@ -93,6 +93,9 @@ func (a *audit) hasRefund(r kv.Reader, c *ledger.Command) (bool, error) {
 	}
 	if err != nil {
 		return false, err
+	}
+	if c.RepairsOrder() && len(o.History.Repairs) > 0 {
+		return true, nil
 	}
 	if refund := o.History.Refund(c.ID); refund != nil {
 		return refund.Cancelled() || c.Op == ledger.OpRefundOrder && (refund.Priced || refund.Postponed), nil

@@ -64,6 +64,10 @@ func (a *audit) visitOtherPaymentRow(t tableAudit[payment.Payment], r kv.Reader,
 		if _, err = schema.DecodeCart(row.Value); err == nil {
 			return true, t.visitEntry(r, schema.Carts, row, f)
 		}
+	case schema.PaymentCommits:
+		if _, err = schema.Commits.Parse(a.s.keys, row.Key); err == nil {
+			_, err = schema.DecodeOpened(row.Value)
+		}
 	case schema.StatementRows:
 		var st payment.Statement
 		st, err = a.s.keys.DecodeStatement(row)

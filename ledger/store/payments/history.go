@@ -17,6 +17,7 @@ import (
 func (d *paymentTxn) readOrder(tx kv.Tx, view *payment.View, order string) (err error) {
 	s := d.store
 	gate, amountsGate := s.db.AtLeast(tx, schema.Format4), s.db.AtLeast(tx, schema.Format6)
+	accountGate := s.db.AtLeast(tx, schema.Format7)
 	db.Prefetch(tx, s.keys.Meta(schema.MetaIncarnation)) // for announce
 	d.history = history.ReadOrder(s.keys, tx, d.key.Tenant, order)
 	if view.All, err = s.OrderPayments(tx, d.key.Tenant, order); err != nil {
@@ -35,7 +36,10 @@ func (d *paymentTxn) readOrder(tx kv.Tx, view *payment.View, order string) (err 
 		return err
 	}
 	view.History = d.history.History
-	view.History.Format6, err = amountsGate.Wait()
+	if view.History.Format6, err = amountsGate.Wait(); err != nil {
+		return err
+	}
+	view.History.Format7, err = accountGate.Wait()
 	return err
 }
 
@@ -64,19 +68,35 @@ func (d *paymentTxn) tellHistory(tx kv.Tx, view *payment.View, old *payment.Paym
 		d.result.Unsettled = d.history.Unsettled()
 	}
 
-	if h.Format6 && len(p.Refunds)+len(h.Returns) > 0 {
-		d.history.HearReturns(tx, d.now, p.ID, returnsOf(p))
+	if h.Format6 && len(p.Refunds)+len(h.Returns) > 0 && !d.history.Overfull {
+		d.history.Store(tx, d.now, tellReturns(view, p))
 		d.result.Unsettled = d.history.Unsettled()
 	}
 }
 
-// returnsOf returns what a payment has given back. If all of it has gone back, and no benefit with it, nothing says that
+// tellReturns passes what p has given back to its order's history. work reports whether the verdict may have changed.
+func tellReturns(view *payment.View, p *payment.Payment) (work bool) {
+	h, refunds := view.History, p.Refunds
+
+	// What only a statement has told the payment may be a refund that the shop has told the order.
+	if h.Format7 && h.HasAccount() && len(p.Booked) > 0 {
+		registered, rows := view.SplitRefunds(p)
+
+		var fits bool
+		if work, fits = h.ReplaceRows(p.ID, rows); fits {
+			refunds = registered
+		}
+	}
+	return h.HearReturns(p.ID, returnsOf(p, refunds)) || work
+}
+
+// returnsOf converts some of a payment's refunds. If all of it has gone back, and no benefit with it, nothing says that
 // goods have.
-func returnsOf(p *payment.Payment) (returns []revision.Return) {
+func returnsOf(p *payment.Payment, refunds []payment.Refund) (returns []revision.Return) {
 	withBenefits := func(r payment.Refund) bool { return r.State == payment.Succeeded && len(r.Lines) > 0 }
 	onlyPayment := p.RefundedAmount() >= p.Amount && !slices.ContainsFunc(p.Refunds, withBenefits)
 
-	for _, r := range p.Refunds {
+	for _, r := range refunds {
 		kind := revision.OfMoney
 		switch {
 		case r.State != payment.Succeeded:

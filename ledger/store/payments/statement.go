@@ -38,11 +38,14 @@ func (s *Store) TryBookings(ctx context.Context, tenant, channel string, booking
 }
 
 func (s *Store) book(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
-	_, err = s.changePayment(ctx, Key{tenant, bookings[0].Payment}, func(view *payment.View, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
+	stored, err := s.changePayment(ctx, Key{tenant, bookings[0].Payment}, func(view *payment.View, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
 		changes, rejections, total = view.Bookings(p, channel, bookings)
 		total.Replayed = total.Replayed || dryRun // a change marked as replayed is not written
 		return total, nil
 	})
+	for i := range changes {
+		changes[i].Unsettled = stored.Unsettled
+	}
 	return changes, rejections, err
 }
 
@@ -134,15 +137,7 @@ func (s *Store) Statements(ctx context.Context, tenant, channel string, page db.
 // payments that started in or near st's date range. A payment counts as missing only once statements cover its whole
 // booking window. next is the token of the next page, or empty after the last page.
 func (s *Store) MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []Key, next string, err error) {
-	statements, _, err := s.Statements(ctx, st.Tenant, st.Channel, db.Page{Size: maxStatements})
-	if err != nil {
-		return nil, "", err
-	}
-	var ch payment.Channel
-	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		ch, err = s.readChannel(r, st.Tenant, st.Channel)
-		return err
-	})
+	statements, ch, err := s.readCoverage(ctx, st)
 	if err != nil {
 		return nil, "", err
 	}
@@ -157,4 +152,18 @@ func (s *Store) MissingPayments(ctx context.Context, st *payment.Statement, toke
 		}
 	}
 	return missing, next, err
+}
+
+// readCoverage returns the recent statements and the settings of the channel of st.
+func (s *Store) readCoverage(ctx context.Context, st *payment.Statement) (statements []payment.Statement, ch payment.Channel, err error) {
+	statements, _, err = s.Statements(ctx, st.Tenant, st.Channel, db.Page{Size: maxStatements})
+	if err != nil {
+		return nil, ch, err
+	}
+
+	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
+		ch, err = s.readChannel(r, st.Tenant, st.Channel)
+		return err
+	})
+	return statements, ch, err
 }

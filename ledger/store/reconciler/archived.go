@@ -40,7 +40,7 @@ func (r *Reconciler) archivedToCompare(tx kv.Reader, o *order, inFile bool) (*or
 	switch {
 	case len(files) == 0 || r.views == nil:
 		return nil, nil
-	case inFile || len(o.open) > 0:
+	case inFile || len(o.Open) > 0:
 		return o, nil
 	case o.Changed().IsZero():
 		return nil, nil
@@ -70,7 +70,7 @@ func (r *Reconciler) compareArchived(ctx context.Context, o *order, opts Look, r
 		return err
 	}
 	v := o.compare(r.db.Now(), opts, opts.Files[res.Key])
-	if res.Differences, res.Moving = v.found, v.unsettled; v.needsWrite(o.open) {
+	if res.Differences, res.Moving = v.found, v.unsettled; v.needsWrite(o.Open) {
 		res.Opened, err = r.changeCases(ctx, res.Key, opts)
 	}
 	return err

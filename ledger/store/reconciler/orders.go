@@ -112,7 +112,7 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 			results[i].HasExceptions = slices.ContainsFunc(o.Facts, func(f fact.Row) bool { return f.State == fact.Exception })
 			closing, reopening := o.lateCommits()
 			changesLateCommits := len(closing)+len(reopening)+len(o.replacedLateCommits()) > 0
-			casesChanged[i] = v.needsWrite(o.open) || changesLateCommits || len(o.settledDuplicates()) > 0
+			casesChanged[i] = v.needsWrite(o.Open) || changesLateCommits || len(o.settledDuplicates()) > 0
 		}
 		return nil
 	})
@@ -166,21 +166,21 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened 
 		switch {
 		case len(v.cases) == 0:
 			tx.Clear(r.keys.OrderFile(k.Tenant, k.Order))
-		case fileLine != nil:
-			tx.Set(r.keys.OrderFile(k.Tenant, k.Order), schema.EncodeOrderFile(fileLine))
+		case v.file != nil:
+			tx.Set(r.keys.OrderFile(k.Tenant, k.Order), schema.EncodeOrderFile(v.file))
 		}
-		current, err := r.storedCases(tx, slices.Concat(v.cases, stored.open, stored.lateCommitCases))
+		current, err := r.storedCases(tx, slices.Concat(v.cases, stored.Open, stored.lateCommitCases))
 		if err != nil {
 			return err
 		}
 		opened = nil
 		for i, c := range v.cases {
-			if !containsCase(stored.open, &c) && !c.Settled(current[i]) {
+			if !containsCase(stored.Open, &c) && !c.Settled(current[i]) {
 				opened = append(opened, c)
 			}
 		}
-		for i := range stored.open {
-			if c := stored.open[i : i+1]; !containsCase(v.cases, &c[0]) {
+		for i := range stored.Open {
+			if c := stored.Open[i : i+1]; !containsCase(v.cases, &c[0]) {
 				if err := r.cases.Change(tx, now, c, nil, stored.resolution(&c[0])); err != nil {
 					return err
 				}
@@ -208,9 +208,7 @@ func (r *Reconciler) storedCases(tx kv.Reader, wanted []casefile.Case) ([]*casef
 // order holds all stored records of an order.
 type order struct {
 	difference.Order
-	// open lists the open cases that reconciliation created for the order.
-	open []casefile.Case
-	// file is the order's line in the imported order file that led to those cases, or nil.
+	// file is the order's line in the imported order file that led to its open cases, or nil.
 	file *difference.Line
 	// lateCommitCases lists the order's LATE_COMMIT cases, open or closed.
 	lateCommitCases []casefile.Case
@@ -224,65 +222,4 @@ func (o *order) resolution(c *casefile.Case) string {
 		return refundedInFull
 	}
 	return c.DescribeResolution(o.Reservations)
-}
-
-// comparison is the result of comparing an order's records.
-type comparison struct {
-	// found lists the differences at the cutoff.
-	found []casefile.Case
-	// cases lists the cases that should be open.
-	cases []casefile.Case
-	// unsettled reports that the order changed within the grace period or is too large to compare.
-	unsettled bool
-	// postponed reports that a difference gets no case yet, because the order changed within the grace period.
-	postponed bool
-}
-
-// compare compares an order's records at the cutoff. A new difference gets a case if it exists both at the cutoff and
-// now. An existing case stays open while its difference persists.
-func (o *order) compare(now time.Time, opts Look, fileLine *difference.Line) (v comparison) {
-	if o.restore(opts.archived); o.lacksArchivedRows() { // only compareArchived can compare such an order
-		return comparison{cases: o.open}
-	}
-	if len(o.Reservations) > maxBenefits {
-		return comparison{cases: o.open, unsettled: true}
-	}
-	o.File = fileLine
-	current := difference.Of(&o.Order)
-	atCutoff, cutoff, found := &o.Order, now, current
-	if !opts.Cutoff.IsZero() {
-		cutoff = opts.Cutoff
-		atCutoff = o.At(cutoff)
-		found = difference.Of(atCutoff)
-	}
-	if v.unsettled = atCutoff.Changed().After(cutoff.Add(-opts.Grace)); !v.unsettled {
-		v.found = found
-	}
-	if fileLine == nil && o.file != nil { // keep the cases from an earlier order file while they still apply
-		o.File = o.file
-		for _, c := range difference.Of(&o.Order) {
-			if containsCase(o.open, &c) && !containsCase(current, &c) {
-				current = append(current, c)
-			}
-		}
-	}
-	for _, c := range current {
-		if containsCase(o.open, &c) || containsCase(v.found, &c) {
-			v.cases = append(v.cases, c)
-		} else if v.unsettled {
-			v.postponed = true
-		}
-	}
-	return v
-}
-
-// needsWrite reports whether a difference was postponed, or v.cases differs from the cases that are open now.
-func (v *comparison) needsWrite(open []casefile.Case) bool {
-	return v.postponed || len(open) != len(v.cases) || slices.ContainsFunc(v.cases, func(c casefile.Case) bool {
-		return !slices.ContainsFunc(open, func(o casefile.Case) bool { return o.ID() == c.ID() && o.Amount == c.Amount && o.Refund == c.Refund })
-	})
-}
-
-func containsCase(list []casefile.Case, c *casefile.Case) bool {
-	return slices.ContainsFunc(list, func(o casefile.Case) bool { return o.Kind == c.Kind && o.Subject == c.Subject })
 }

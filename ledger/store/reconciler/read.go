@@ -18,8 +18,8 @@ import (
 // pendingOrder holds the in-flight reads of an order.
 type pendingOrder struct {
 	schema.OrderRows
-	cases   kv.Rows
-	format6 db.Gate
+	cases            kv.Rows
+	format6, format7 db.Gate
 	// tenantHasPayments reports whether the tenant records payments. If it does, the imported order file is also compared
 	// with the payments. The function is nil if there is no order file.
 	tenantHasPayments func() (bool, error)
@@ -75,7 +75,7 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 	}
 	payments, carts, facts, caseRows, histories := tables[0], tables[1], tables[2], tables[3], tables[4]
 	pending, hasPayments := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
-	format6 := r.db.AtLeast(tx, schema.Format6)
+	format6, format7 := r.db.AtLeast(tx, schema.Format6), r.db.AtLeast(tx, schema.Format7)
 	for i, k := range orders {
 		reservations := r.readReservations(tx, opts, k)
 		if opts.Files[k] != nil && hasPayments[k.Tenant] == nil {
@@ -83,7 +83,7 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 		}
 		rows := schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], Carts: carts[i], History: histories[i]}
 		rows.Row = tx.Get(r.keys.Order(k.Tenant, k.Order))
-		pending[i] = pendingOrder{rows, caseRows[i], format6, hasPayments[k.Tenant]}
+		pending[i] = pendingOrder{rows, caseRows[i], format6, format7, hasPayments[k.Tenant]}
 	}
 	return pending, nil
 }
@@ -116,6 +116,10 @@ func (r *Reconciler) awaitOrder(k Key, pending pendingOrder) (*order, error) {
 	}
 	o.BeforeFormat6 = !raised
 
+	if o.History.Format7, err = pending.format7.Wait(); err != nil {
+		return nil, err
+	}
+
 	if pending.tenantHasPayments != nil {
 		if o.RegistersPayments, err = pending.tenantHasPayments(); err != nil {
 			return nil, err
@@ -135,19 +139,14 @@ func (r *Reconciler) loadCases(tx kv.Reader, o *order) error {
 		case c.Kind == casefile.LateCommit:
 			o.lateCommitCases = append(o.lateCommitCases, c)
 		case c.State == casefile.Open && slices.Contains(difference.Kinds, c.Kind):
-			o.open = append(o.open, c)
+			o.Open = append(o.Open, c)
 			o.RegistersPayments = o.RegistersPayments || c.Kind == casefile.PaymentDiffers
 		}
 	}
-	if err != nil || len(o.open) == 0 {
+	if err != nil || len(o.Open) == 0 {
 		return err
 	}
-	raw, ok, err := tx.Get(r.keys.OrderFile(o.Tenant, o.ID)).Wait()
-	if err == nil && ok {
-		if o.file, err = schema.DecodeOrderFile(raw); err != nil {
-			err = schema.Corrupt("line of an order file", err)
-		}
-	}
+	o.file, err = schema.AwaitOrderFile(tx.Get(r.keys.OrderFile(o.Tenant, o.ID)))
 	return err
 }
 

@@ -185,6 +185,7 @@ const (
 	approvalPayment                 // what a refund or a reversal says about its payment (format 6)
 	approvalIntoDebt                // Terms.IntoDebt (format 6)
 	approvalUpTo                    // Terms.UpTo (format 6)
+	approvalRepair                  // the repair of a whole order (format 7)
 )
 
 // EncodeApproval encodes an approval request.
@@ -259,6 +260,7 @@ func EncodeApproval(r *approval.Request) []byte {
 	}
 	e.mark(approvalIntoDebt, terms != nil && terms.IntoDebt)
 	e.mark(approvalUpTo, terms != nil && terms.UpTo)
+	e.proposedRepair(&r.Command)
 	return e
 }
 
@@ -317,6 +319,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		terms.IntoDebt = d.mark(approvalIntoDebt)
 		terms.UpTo = d.mark(approvalUpTo)
 	}
+	d.proposedRepair(&r.Command)
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}

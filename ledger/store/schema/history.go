@@ -31,7 +31,7 @@ func (s *Keys) Bindings(tenant, id string) Key { return s.HistoryOf(tenant, id).
 
 // HistoryRows returns the rows that store an order's history, in key order.
 func (s *Keys) HistoryRows(tenant, id string, h *revision.History) (rows []kv.KeyValue) {
-	if len(h.Payments) > 0 {
+	if h.HasBindings() {
 		rows = append(rows, kv.KeyValue{Key: s.Bindings(tenant, id), Value: EncodeBindings(&h.Bindings)})
 	}
 	for i := range h.Revisions {
@@ -167,6 +167,7 @@ func EncodeBindings(b *revision.Bindings) []byte {
 		}
 	})
 	e.bindingsTotal(b)
+	e.bindingsAccount(b)
 	return e
 }
 
@@ -191,6 +192,7 @@ func DecodeBindings(v []byte) (revision.Bindings, error) {
 		}
 	})
 	d.bindingsTotal(&b)
+	d.bindingsAccount(&b)
 	return b, d.end()
 }
 

@@ -16,8 +16,8 @@ const maxInlineHistory = 4 << 10
 // InlineHistory returns the value for the InlineHistory field of an order's row. It is empty if h does not fit.
 func InlineHistory(o *order.Row, h *revision.History) string {
 	e := make(enc, 0, 160)
-	e.flag(len(h.Payments) > 0)
-	if len(h.Payments) > 0 {
+	e.flag(h.HasBindings())
+	if h.HasBindings() {
 		e.raw(EncodeBindings(&h.Bindings))
 	}
 

@@ -15,6 +15,7 @@ import (
 //	m, tenant, 4, channel                                channel
 //	m, tenant, 6, channel, first day, statement          statement
 //	m, tenant, 9, payment                                deferred notices (format 3)
+//	m, tenant, 17, channel, payment, order               payments that are not registered (format 7)
 const TablePayment = "m"
 
 // Sub-tables of TablePayment. PaymentNames is the index by payment ID, and PaymentPasts holds each channel's outcome

@@ -117,6 +117,9 @@ func (s *Keys) OpenCaseFile(k []byte) (Key, error) {
 	return s.Table(TableCase).Str(tenant).Uint(opened).Str("").Str(id), r.End()
 }
 
+// orderFileAccount is the tag of a line that was compared with an order's account (format 7).
+const orderFileAccount tag = 1
+
 // EncodeOrderFile encodes an order's line from an imported order file.
 func EncodeOrderFile(l *difference.Line) []byte {
 	var e enc
@@ -131,6 +134,11 @@ func EncodeOrderFile(l *difference.Line) []byte {
 		e.str(b.Benefit)
 		e.svarint(b.Amount)
 	}
+	e.tagged(orderFileAccount, l.Version != 0, func() {
+		e.uvarint(l.Version)
+		e.flag(l.IncludesWallets)
+		e.flag(l.FullyRefunded)
+	})
 	return e
 }
 
@@ -141,6 +149,7 @@ func DecodeOrderFile(v []byte) (*difference.Line, error) {
 	for range d.bounded(fact.MaxLines) {
 		l.Benefits = append(l.Benefits, fact.Line{Benefit: d.str(), Amount: d.svarint()})
 	}
+	d.tagged(orderFileAccount, func() { l.Version, l.IncludesWallets, l.FullyRefunded = d.uvarint(), d.flag(), d.flag() })
 	if !l.State.Valid() {
 		d.fail(ErrValue)
 	}

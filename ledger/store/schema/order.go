@@ -58,3 +58,14 @@ func (s *Keys) ReadWallets(r kv.Reader, o *difference.Order, budgets []ledger.Bu
 	}
 	return nil
 }
+
+// AwaitOrderFile waits for the read of an order's line from an order file. It returns nil if there is none.
+func AwaitOrderFile(read kv.Value) (*difference.Line, error) {
+	raw, ok, err := read.Wait()
+	if err != nil || !ok {
+		return nil, err
+	}
+
+	l, err := DecodeOrderFile(raw)
+	return l, CorruptIf("line of an order file", err)
+}

@@ -58,8 +58,8 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 		}
 		return nil, r
 	}
-	if slices.ContainsFunc(orderCases, needsFacts) {
-		if err := s.readPurchases(ctx, ex, tenant); err != nil {
+	if open := slices.DeleteFunc(slices.Clone(orderCases), func(c casefile.Case) bool { return !needsRecords(c) }); len(open) > 0 {
+		if err := s.readRecords(ctx, ex, tenant, open); err != nil {
 			return nil, err
 		}
 	}

@@ -1,19 +1,41 @@
 package views
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Repair returns the command that fixes a case of the explained order, with its description; see [casefile.Case.Repair].
 func (ex *Explanation) Repair(c *casefile.Case) (cmd ledger.Command, text string, ok bool) {
+	cmd, text, ok = ex.repairBenefit(c)
+	if !ex.whole.HasAccount() {
+		return cmd, text, ok
+	}
+
+	var single *ledger.Command
+	if ok {
+		single = &cmd
+	}
+
+	repair, wholeText := ex.whole.Repair(c, single)
+	if repair == nil {
+		return ledger.Command{}, "", false
+	}
+	return *repair, cmp.Or(wholeText, text), true
+}
+
+// repairBenefit returns the repair of a case as a command on one benefit.
+func (ex *Explanation) repairBenefit(c *casefile.Case) (cmd ledger.Command, text string, ok bool) {
 	if !c.Kind.OfFact() {
 		cmd, text, ok = c.Repair(ex.Reservations)
 		if ok && ex.repeatsFact(c, &cmd) {
@@ -82,22 +104,35 @@ func (ex *Explanation) awaitsRefund(f *fact.Row, key ledger.OrderKey) bool {
 	})
 }
 
-// needsFacts reports whether the repair of a case depends on its order's facts.
-func needsFacts(c casefile.Case) bool {
-	mayStemFromFact := c.Kind == casefile.PaidNotCommitted || c.Kind == casefile.RefundNotReversed
-	return c.State == casefile.Open && (c.Kind.OfFact() || mayStemFromFact)
+// needsRecords reports whether the repair of a case depends on more than its order's reservations.
+func needsRecords(c casefile.Case) bool {
+	ofOrder := c.Kind.OfFact() || c.Kind == casefile.LateCommit || slices.Contains(difference.Kinds, c.Kind)
+	return c.State == casefile.Open && ofOrder
 }
 
-// readPurchases reads what [Explanation.Repair] needs for those cases.
-func (s *Views) readPurchases(ctx context.Context, ex *Explanation, tenant string) error {
+// readRecords reads what [Explanation.Repair] needs for those cases.
+func (s *Views) readRecords(ctx context.Context, ex *Explanation, tenant string, open []casefile.Case) error {
 	return s.db.Read(ctx, func(r kv.Reader) (err error) {
-		awaitHistory := history.Read(s.keys, r, tenant, ex.Order)
-		facts := r.Range(s.keys.FactsOf(tenant, ex.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder})
+		format7, file := s.db.AtLeast(r, schema.Format7), r.Get(s.keys.OrderFile(tenant, ex.Order))
 
-		if ex.payments.Facts, err = schema.Facts.DecodeAll(s.keys, facts); err != nil {
+		rows := history.ReadPlaces(s.keys, r, tenant, ex.Order)
+		rows.Payments = s.keys.OrderPayments(r, tenant, ex.Order)
+		rows.Carts = r.Range(s.keys.CartsOf(tenant, ex.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
+		rows.Facts = r.Range(s.keys.FactsOf(tenant, ex.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder})
+
+		o := &ex.whole
+		*o = difference.Order{Tenant: tenant, ID: ex.Order, Open: open}
+		if err := s.keys.DecodeOrder(o, rows); err != nil {
 			return err
 		}
-		ex.payments.History, err = awaitHistory()
-		return err
+		ex.payments.Facts, ex.payments.History = o.Facts, o.History
+
+		if o.History.Format7, err = format7.Wait(); err != nil || !o.HasAccount() {
+			return err
+		}
+		if o.File, err = schema.AwaitOrderFile(file); err != nil {
+			return err
+		}
+		return s.keys.ReadWallets(r, o, o.MeansOfPayment())
 	})
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
@@ -80,6 +81,8 @@ type Explanation struct {
 
 	// payments holds the facts and the history of the order, if the repair of an open case depends on them.
 	payments fact.View
+	// whole then holds all records of the order, even if one benefit is explained.
+	whole difference.Order
 }
 
 // Statement is one page of a wallet's statement. Each row's available amount is the running balance.

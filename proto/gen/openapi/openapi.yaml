@@ -631,7 +631,7 @@ components:
             - PAYMENT_STANDING_DEFERRED
           type: string
         state:
-          description: The payment's state after the booking.
+          description: The payment's state after the booking. Unset if it is not registered.
           enum:
             - PAYMENT_STATE_UNSPECIFIED
             - PAYMENT_STATE_CREATED
@@ -1700,6 +1700,11 @@ components:
           $ref: '#/components/schemas/ReleaseHoldRequest'
         release_order:
           $ref: '#/components/schemas/ReleaseOrderRequest'
+        repair_version:
+          description: Set by GetCase in the repair of a whole order; pass it on unchanged. The repair is rejected with CASE_ILLEGAL_STATE once the order has changed.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
         reserve:
           $ref: '#/components/schemas/ReserveRequest'
         resolve:
@@ -1738,6 +1743,10 @@ components:
           description: The payment's amount. If unset, it counts as what was due when its revision was held. A higher amount for the same payment replaces the earlier one. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
           example: "1250"
           pattern: ^-?[0-9]+$
+          type: string
+        channel:
+          description: The channel whose statements must list the payment; it requires payment_id. If the order has a total, closing a statement opens a case for a payment that the channel lacks. The first channel that is named stands.
+          maxLength: 128
           type: string
         correlation_id:
           description: An id for tracing. It does not affect the result.
@@ -3327,7 +3336,7 @@ components:
         repair:
           allOf:
             - $ref: '#/components/schemas/Command'
-          description: 'A command that repairs the case, described in repair_text. Unset if there is none. It is an ordinary command: pass it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once its cause is gone.'
+          description: 'A command that repairs the case, described in repair_text. Unset if there is none. It is an ordinary command: pass it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once its cause is gone. You may change the revision of a commit_order. In a reverse_payment, set wallets once you have made sure that the money has gone back.'
         repair_text:
           type: string
         reservations:
@@ -5773,6 +5782,12 @@ components:
         currency:
           maxLength: 12
           type: string
+        fully_refunded:
+          description: True if the order's state says that all of it was refunded.
+          type: boolean
+        includes_wallets:
+          description: True if paid_minor and refunded_minor include what gift cards and store credit have paid. It applies to orders with a total.
+          type: boolean
         order_id:
           maxLength: 128
           type: string
@@ -8791,6 +8806,9 @@ components:
         occurrence:
           description: Numbers otherwise identical bookings within a statement, starting at 1, so that they are not mistaken for duplicates.
           type: integer
+        order_id:
+          description: The payment's order, if the statement includes it. It finds a payment that is not registered, even if several orders have its id or its commit was lost.
+          type: string
         original_amount_minor:
           description: The amount before the channel converted it. It is booked instead if the payment is in this currency.
           example: "1250"
@@ -8806,6 +8824,9 @@ components:
           type: string
         returned:
           description: True if the money was returned to the customer.
+          type: boolean
+        reversal:
+          description: True for a credit that takes back a debit, such as a failed refund or a dispute that was won.
           type: boolean
       type: object
     StatementDay:

@@ -7,6 +7,7 @@ columns:
   refunded: Refunded Amount
   amount: Discount Amount
   currency: Currency
+includes_gift_cards: true
 states:
   paid: [paid, partially_refunded]
   refunded: [refunded]

@@ -6,6 +6,7 @@ kind: statement
 columns:
   payment: ["payment_metadata[payment_id]", payment_id (metadata), payment_intent_id]
   payment_fallback: payment_intent_id
+  order: ["payment_metadata[coffer_order]", coffer_order (metadata)]
   reference: [source_id, Source]
   amount: [gross, Amount]
   currency: currency
@@ -13,7 +14,7 @@ columns:
   type: [reporting_category, Type]
   original_amount: customer_facing_amount
   original_currency: customer_facing_currency
-optional: [payment_fallback, original_amount, original_currency]
+optional: [payment_fallback, order, original_amount, original_currency]
 types:
   paid: [charge, payment]
   returned: [refund, dispute, charge_failure, partial_capture_reversal, payment_refund, payment_failure_refund, payment_reversal]

@@ -38,6 +38,8 @@ type Reconcile struct {
 	Open        []string          `help:"State values of orders to skip; unlisted values then become errors (default: skip all unlisted values)." placeholder:"VALUE"`
 	formatFlags `embed:""`
 
+	IncludesGiftCards bool `help:"The paid and refunded amounts include gift cards and store credit, as in the shopify layout."`
+
 	given map[string]bool // names of the flags that were set on the command line
 }
 
@@ -131,6 +133,9 @@ func (r *Reconcile) orderFile() (f ingest.Orders, err error) {
 	}
 	if r.Layout == "" && !r.given["open"] {
 		f.Open = nil
+	}
+	if r.given["includes-gift-cards"] {
+		f.IncludesGiftCards = r.IncludesGiftCards
 	}
 	f.Columns = withColumns(f.Columns, r.Column)
 	r.override(&f.Dialect, &f.Currency, &f.DecimalComma)

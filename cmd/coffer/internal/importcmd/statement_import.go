@@ -22,7 +22,7 @@ type statementImport struct {
 	File        string            `arg:"" help:"ISO 20022 camt.053 or CSV file, optionally gzip- or zip-compressed, or - for standard input."`
 	Channel     string            `help:"Channel that issued the statement." required:"" placeholder:"NAME"`
 	Layout      string            `help:"Columns and row types of a CSV file: adyen, alipay, paypal, paypal-settlement, stripe, wechat, or the path of a layout file (default: none, which recognizes these by their header)." default:"none" placeholder:"LAYOUT"`
-	Column      map[string]string `help:"Map a field to a column heading. Fields: payment, refund, reference, amount (or credit and debit), currency, date, type, status, side, original_amount, original_currency." placeholder:"payment=NAME" mapsep:"none"`
+	Column      map[string]string `help:"Map a field to a column heading. Fields: payment, order, refund, reference, amount (or credit and debit), currency, date, type, status, side, original_amount, original_currency." placeholder:"payment=NAME" mapsep:"none"`
 	Paid        []string          `help:"Values of the type column for incoming payments." placeholder:"TYPE"`
 	Returned    []string          `help:"Values of the type column for refunds and other returns." placeholder:"TYPE"`
 	Ignore      []string          `help:"Values of the type column for rows that are counted and not booked, such as fees." placeholder:"TYPE"`
@@ -179,6 +179,22 @@ func (p *statementImport) Run(c *cli.Context) error {
 // missing, because the payment may be among the unbooked entries.
 func (s *statementSummary) complete() bool { return s.Unclear+s.Refused == 0 }
 
+// whyUnknown explains a booking that has found no payment.
+func whyUnknown(d *cofferv1.ErrorDetail) string {
+	if d.GetLimit() == "" || d.GetReason() != string(ledger.PaymentNotFound) {
+		return "it matches no known payment"
+	}
+	return "its payment " + d.GetMessage()
+}
+
+// whyContrary explains a booking that opens a case. Only a registered payment has a state.
+func whyContrary(r *cofferv1.BookingResult) string {
+	if r.GetState() == cofferv1.PaymentState_PAYMENT_STATE_UNSPECIFIED {
+		return "no call has told the order of this amount"
+	}
+	return "the payment is " + display.PaymentState(r.GetState()) + ", which contradicts this booking"
+}
+
 // count adds the results of a batch of bookings to s.
 func (s *statementSummary) count(bookings []ingest.Booking, results []*cofferv1.BookingResult) {
 	s.mu.Lock()
@@ -189,7 +205,7 @@ func (s *statementSummary) count(bookings []ingest.Booking, results []*cofferv1.
 		case d.GetReason() == string(ledger.PaymentNotFound), d != nil && bookings[i].GetPaymentId() == "":
 			s.Unknown++
 			s.unknown[bookings[i].GetCurrency()] += bookings[i].GetAmountMinor()
-			problem.Code, problem.Reason = string(ledger.PaymentNotFound), "it matches no known payment"
+			problem.Code, problem.Reason = string(ledger.PaymentNotFound), whyUnknown(d)
 		case d != nil:
 			s.Refused++
 			problem.Code, problem.Reason = d.GetReason(), terminal.Rejection(d, d.GetField())
@@ -198,7 +214,7 @@ func (s *statementSummary) count(bookings []ingest.Booking, results []*cofferv1.
 			continue
 		case r.GetStanding() == cofferv1.PaymentStanding_PAYMENT_STANDING_CONTRARY:
 			s.Contradicting++
-			problem.Reason = "the payment is " + display.PaymentState(r.GetState()) + ", which contradicts this booking; the import opens a case"
+			problem.Reason = whyContrary(r) + "; the import opens a case"
 		case r.GetStanding() == cofferv1.PaymentStanding_PAYMENT_STANDING_APPLIED:
 			s.Settled++
 			continue

@@ -175,6 +175,7 @@ type orderCommit struct {
 	Paid                bool              `help:"For the whole order: the customer has already paid, so spend what can be spent and open a case for the rest." xor:"quotes"`
 	PaymentAmount       string            `help:"For the whole order: the amount of the payment (default: what was due)." placeholder:"12.34"`
 	Currency            string            `help:"Currency of that amount (default: that of the order's total)." placeholder:"BRL"`
+	Channel             string            `help:"For the whole order: the channel whose statements must list the payment. Requires --payment." placeholder:"NAME"`
 	Quote               string            `help:"JSON quote file for the actual purchase; replaces the quote of the reserve." type:"existingfile" placeholder:"FILE"`
 	BenefitQuote        map[string]string `help:"For the whole order: JSON quote file for the actual purchase of one benefit; repeatable." placeholder:"KEY=FILE" mapsep:"none" xor:"quotes"`
 	cli.CorrelationFlag `embed:""`
@@ -223,8 +224,10 @@ func (o *orderCommit) Check(given map[string]bool) error {
 	if o.Benefit != "" && given["benefit-quote"] {
 		return errors.New("--benefit-quote applies to the whole order; for one benefit, use --quote")
 	}
-	if o.Benefit != "" && given["paid"] {
-		return errors.New("--paid applies to the whole order; omit the benefit")
+	for _, flag := range []string{"paid", "channel"} {
+		if o.Benefit != "" && given[flag] {
+			return fmt.Errorf("--%s applies to the whole order; omit the benefit", flag)
+		}
 	}
 	if o.Increase && !given["payment"] {
 		return errors.New("--increase requires --payment, an ID that makes it safe to retry")

@@ -293,7 +293,7 @@ func (a orderOrBenefitArgs) checkScope(given map[string]bool, benefitFlags ...st
 // commitOrder executes "coffer order commit" without a benefit.
 func (o *orderCommit) commitOrder(c *cli.Context) error {
 	req := &cofferv1.CommitOrderRequest{
-		OrderId: o.Order, Revision: o.Revision, PaymentId: o.Payment, Paid: o.Paid, CorrelationId: o.Correlation,
+		OrderId: o.Order, Revision: o.Revision, PaymentId: o.Payment, Paid: o.Paid, Channel: o.Channel, CorrelationId: o.Correlation,
 		Quotes: map[string]*cofferv1.Quote{},
 	}
 	for key, file := range o.BenefitQuote {

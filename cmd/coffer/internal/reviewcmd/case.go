@@ -3,7 +3,6 @@ package reviewcmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -122,7 +121,7 @@ func (s *caseGet) Run(c *cli.Context) error {
 	return c.Show(res, func() {
 		display.ShowCase(c, preferringRepair(res))
 		if res.GetRepairText() != "" {
-			c.Hintf("to repair it: %s (coffer case repair %s --dry-run)\n", res.GetRepairText(), paste.ShellQuote(s.Case))
+			c.Hintf("to repair it: %s (coffer case repair %s%s --dry-run)\n", res.GetRepairText(), paste.ShellQuote(s.Case), requiredFlags(res.GetRepair()))
 		}
 		if k := res.GetCase(); k.GetCloseTime() == nil && k.GetSettleCommand() == "" {
 			c.Hintf("if no action is required: coffer case close %s --seen %s --reason …\n", paste.ShellQuote(s.Case), k.GetDigest())
@@ -151,52 +150,6 @@ func (s *caseGet) Run(c *cli.Context) error {
 	})
 }
 
-type caseRepair struct {
-	caseArgs       `embed:""`
-	cli.DryRunFlag `embed:""`
-}
-
-// Help returns the extended help text.
-func (caseRepair) Help() string {
-	return `A repair is an ordinary command: it appends an entry that references the case and never
-modifies existing entries. It may require approval. The case closes when its cause
-disappears, and reopens if the cause returns.
-
-A payment's case is repaired one benefit at a time, so a rejected repair, as for a revoked
-code, holds up the others. A repair that adds to a partly spent benefit is a commit, and
-needs no approval.
-
-Examples:
-  coffer case repair HELD_TWICE/o-1001/coupon:SPRING --dry-run
-  coffer case repair HELD_TWICE/o-1001/coupon:SPRING`
-}
-
-// Run executes "coffer case repair".
-func (r *caseRepair) Run(c *cli.Context) error {
-	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		res, err := s.GetCase(ctx, r.Case)
-		switch {
-		case err != nil:
-			return s.ExplainError(err)
-		case res.GetRepair() == nil:
-			return fmt.Errorf("case %s has no automatic repair: %s", r.Case, manualAdvice(res.GetCase()))
-		case r.DryRun:
-			return display.Preview(ctx, c, s, res.GetRepair())
-		}
-		results, err := s.Execute(ctx, []*cofferv1.Command{res.GetRepair()})
-		if err != nil {
-			return s.ExplainError(err)
-		}
-		if d := results[0].GetError().GetDetail(); d != nil {
-			return cli.ItemError{Detail: d}
-		}
-		if !c.JSON {
-			c.Printf("%s\n\n", res.GetRepairText())
-		}
-		return display.Outcome(ctx, c, s, results[0].GetOutcome())
-	})
-}
-
 // isOpenDifference reports whether k keeps an underpaid or overpaid order from being shipped.
 func isOpenDifference(k *cofferv1.Case) bool {
 	isDifference := k.GetKind() == "UNDERPAID" || k.GetKind() == "OVERPAID"
@@ -211,20 +164,6 @@ func preferringRepair(res *cofferv1.GetCaseResponse) *cofferv1.Case {
 		k.SettleCommand = "coffer case repair"
 	}
 	return k
-}
-
-// manualAdvice returns the next step for a case that has no automatic repair.
-func manualAdvice(k *cofferv1.Case) string {
-	switch settle := k.GetSettleCommand(); {
-	case k.GetCloseTime() != nil:
-		return "it is closed"
-	case settle != "":
-		return settle + " resolves its cause"
-	case k.GetKind() == "PAID_NOT_COMMITTED", k.GetKind() == "REFUND_NOT_REVERSED":
-		return "if a payment or refund of its order still waits (coffer fact list, coffer approval list), let it apply, which closes the case; " +
-			"otherwise investigate it, then close it with a reason (coffer case close)"
-	}
-	return "investigate it, then close it with a reason (coffer case close)"
 }
 
 type caseClose struct {

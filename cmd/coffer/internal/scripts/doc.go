@@ -29,6 +29,7 @@
 //	file FILE 'TEXT'              writes any other file
 //	as ana|ben|cy COMMAND         runs a command as an operator and approver, as approvals require
 //	as pat COMMAND                runs a command as a proposer
+//	as fay COMMAND                runs a command with the role finance
 //	repeat N COMMAND              runs a command with {n} from 1 to N
 //	meanwhile COMMAND             runs a command after the first transaction of the line above
 //	wait DURATION                 is like "clock advance", but no scanner runs
@@ -38,6 +39,14 @@
 //	cases                         prints the open cases
 //	events ORDER                  prints the events of a whole order
 //	raise                         raises the store to the newest format
+//
+// # Reconciliation
+//
+// These words take further flags of their commands:
+//
+//	stripe TYPE,AMOUNT,SOURCE,PAYMENT[,ORDER]...  imports rows of Stripe's balance report, dated today
+//	compare ORDER,STATE,PAID,REFUNDED,DISCOUNT... compares lines of an order file
+//	repair KIND                                   repairs the oldest open case of a kind, or prints that it has no repair
 //
 // # Wallets
 //

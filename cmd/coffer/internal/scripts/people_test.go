@@ -9,7 +9,7 @@ import (
 )
 
 // people are those who can send a command with the word "as". Each is an operator and an approver, but for one.
-var people = []string{"ana", "ben", "cy", proposer}
+var people = []string{"ana", "ben", "cy", "fay", proposer}
 
 const proposer = "pat"
 
@@ -29,8 +29,11 @@ func openStaff(config rpc.Config, deps rpc.Deps) (*staff, error) {
 		}
 
 		entry := access.Entry{ID: name, Tenant: tenant, Roles: access.Operator | access.Approver, Sum: sum}
-		if name == proposer {
+		switch name {
+		case proposer:
 			entry.Roles = access.Proposer
+		case "fay":
+			entry.Roles = access.Finance
 		}
 
 		s.tokens[name] = token
@@ -60,7 +63,7 @@ func runAs(n *node, args []string) error {
 		return err
 	}
 	if len(args) < 2 || s.tokens[args[0]] == "" {
-		return errors.New("usage: as ana|ben|cy|pat COMMAND")
+		return errors.New("usage: as ana|ben|cy|pat|fay COMMAND")
 	}
 
 	n.person = args[0]

@@ -70,6 +70,12 @@ func describe(response proto.Message) []string {
 	case interface{ GetFact() *cofferv1.Fact }:
 		return marked(describeFact(r.GetFact()), r)
 
+	case *cofferv1.ExecuteResponse:
+		if result := r.GetResults()[0]; result.GetOrder() != nil {
+			return describe(result)
+		}
+		return nil
+
 	case *cofferv1.CheckCodeResponse:
 		return marked("valid")
 

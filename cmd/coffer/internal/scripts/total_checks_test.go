@@ -76,8 +76,14 @@ func (b *shopBooks) record(x exchange, order string) {
 		}
 
 	case *cofferv1.RefundOrderRequest, *cofferv1.ReverseRequest, *cofferv1.SubmitFactsRequest, *cofferv1.StartPaymentRequest,
-		*cofferv1.ResolveFactRequest:
+		*cofferv1.ResolveFactRequest, *cofferv1.CloseStatementRequest:
 		b.incomplete = true
+
+	case *cofferv1.ExecuteRequest: // the repair of a whole order
+		b.incomplete = b.incomplete || r.GetCommands()[0].GetRepairVersion() != 0
+
+	case *cofferv1.ApproveRequest:
+		b.incomplete = b.incomplete || x.response.(*cofferv1.ApproveResponse).GetApproval().GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_RECLAIM
 	}
 }
 

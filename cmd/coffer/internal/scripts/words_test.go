@@ -34,6 +34,10 @@ var words = map[string]func(n *node, args []string) error{
 	"repeat":   repeat,
 	"wait":     wait,
 
+	"compare": compareOrder,
+	"repair":  repairCase,
+	"stripe":  importReport,
+
 	"audit":    auditNow,
 	"credits":  showCredits,
 	"entries":  showEntries,

@@ -18,8 +18,8 @@ func ReadReservations(keys *schema.Keys, r kv.Reader, tenant, id string) kv.Rows
 	return r.Range(keys.OrderPrefix(tenant, id).All(), kv.RangeOptions{Limit: order.MaxReservations + 1})
 }
 
-// readPlaces starts reading every place in which an order's row or history can be.
-func readPlaces(keys *schema.Keys, r kv.Reader, tenant, id string) schema.OrderRows {
+// ReadPlaces starts reading every place in which an order's row or history can be.
+func ReadPlaces(keys *schema.Keys, r kv.Reader, tenant, id string) schema.OrderRows {
 	return schema.OrderRows{
 		Row:          r.Get(keys.Order(tenant, id)),
 		Reservations: ReadReservations(keys, r, tenant, id),
@@ -29,7 +29,7 @@ func readPlaces(keys *schema.Keys, r kv.Reader, tenant, id string) schema.OrderR
 
 // Read starts reading an order's history, and returns a function that waits for it.
 func Read(keys *schema.Keys, r kv.Reader, tenant, id string) func() (*revision.History, error) {
-	places := readPlaces(keys, r, tenant, id)
+	places := ReadPlaces(keys, r, tenant, id)
 	return func() (*revision.History, error) { return keys.AwaitHistory(tenant, id, places) }
 }
 
@@ -125,7 +125,7 @@ type Order struct {
 
 // ReadOrder starts reading an order's row and history.
 func ReadOrder(keys *schema.Keys, r kv.Reader, tenant, id string) *Order {
-	o := &Order{places: readPlaces(keys, r, tenant, id), rows: Of(keys, tenant, id)}
+	o := &Order{places: ReadPlaces(keys, r, tenant, id), rows: Of(keys, tenant, id)}
 	o.rows.read = o.places.History
 	return o
 }
@@ -161,7 +161,7 @@ func (o *Order) Adopt() error {
 		return nil
 	}
 
-	benefits, err := o.benefits()
+	benefits, err := o.Benefits()
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,8 @@ func (o *Order) Adopt() error {
 	return nil
 }
 
-func (o *Order) benefits() (revision.Benefits, error) {
+// Benefits decodes the order's reservations.
+func (o *Order) Benefits() (revision.Benefits, error) {
 	rows, _, err := o.places.Reservations.Wait()
 	if err != nil {
 		return nil, err
@@ -210,14 +211,7 @@ func (o *Order) Hear(tx kv.Tx, now time.Time, m revision.Message) {
 	}
 
 	_, work := o.History.Hear(m)
-	o.store(tx, now, work)
-}
-
-// HearReturns is like Hear for what a registered payment has given back.
-func (o *Order) HearReturns(tx kv.Tx, now time.Time, payment string, returns []revision.Return) {
-	if !o.Overfull {
-		o.store(tx, now, o.History.HearReturns(payment, returns))
-	}
+	o.Store(tx, now, work)
 }
 
 // AcceptGap records that a person accepts what the customer has given.
@@ -229,19 +223,19 @@ func (o *Order) AcceptGap(tx kv.Tx, now time.Time) error {
 		return nil
 	}
 
-	benefits, err := o.benefits()
+	benefits, err := o.Benefits()
 	if err != nil {
 		return err
 	}
 
 	o.History.AcceptGap(benefits)
-	o.store(tx, now, false)
+	o.Store(tx, now, false)
 	return nil
 }
 
 // IsBlockedReversal reports whether r is a reversal that waits only because its benefits may not return.
 func (o *Order) IsBlockedReversal(r *revision.Refund) (bool, error) {
-	benefits, err := o.benefits()
+	benefits, err := o.Benefits()
 	if err != nil || o.Overfull {
 		return false, err
 	}
@@ -255,12 +249,14 @@ func (o *Order) KeepBenefits(tx kv.Tx, now time.Time, r *revision.Refund) error 
 	}
 
 	o.History.KeepBenefits(r)
-	o.store(tx, now, true)
+	o.Store(tx, now, true)
 	return nil
 }
 
-// store writes the changes of the history, and makes the order due if they leave work.
-func (o *Order) store(tx kv.Tx, now time.Time, work bool) {
+// Store writes the changes of the history, and makes the order due if they leave work.
+func (o *Order) Store(tx kv.Tx, now time.Time, work bool) {
+	o.rows.IndexPayments(tx, now, o.History)
+
 	next := o.Row()
 	changed := o.rows.Write(tx, o.History, &next, IsInline(o.row))
 	if work && o.row != nil && !o.Unsettled() {

@@ -208,6 +208,8 @@ func (s *Rows) flushOrders() {
 		changed := isNew || before != nil && o.changed(before)
 
 		if o.History != nil {
+			o.history.IndexPayments(s.tx, s.now, o.History)
+
 			// A history moves into the row only when that is written anyway.
 			inline := history.IsInline(before) || changed && o.History.Format5
 			rowChanged := o.history.Write(s.tx, o.History, &o.Row, inline)

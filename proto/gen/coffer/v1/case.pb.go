@@ -589,7 +589,8 @@ type GetCaseResponse struct {
 	Similar []*CaseEnding `protobuf:"bytes,2,rep,name=similar,proto3" json:"similar,omitempty"`
 	// A command that repairs the case, described in repair_text. Unset if there is none. It is an ordinary command: pass
 	// it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once its cause
-	// is gone.
+	// is gone. You may change the revision of a commit_order. In a reverse_payment, set wallets once you have made sure
+	// that the money has gone back.
 	Repair     *Command `protobuf:"bytes,3,opt,name=repair,proto3" json:"repair,omitempty"`
 	RepairText string   `protobuf:"bytes,4,opt,name=repair_text,json=repairText,proto3" json:"repair_text,omitempty"`
 	// The affected order's reservations and timeline, as returned by ExplainOrder, followed by its payments.

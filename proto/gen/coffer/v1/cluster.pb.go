@@ -264,6 +264,8 @@ type OrderProgress struct {
 	Via    string `protobuf:"bytes,5,opt,name=via,proto3" json:"via,omitempty"`
 	// The ids of the benefits' coupon codes, by benefit key.
 	CodeIds map[string]string `protobuf:"bytes,6,rep,name=code_ids,json=codeIds,proto3" json:"code_ids,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// True for a repair that no open case calls for.
+	Outdated bool `protobuf:"varint,7,opt,name=outdated,proto3" json:"outdated,omitempty"`
 	// The buckets of the order's benefits, if the sender has looked them up. The command runs on the first.
 	Buckets       []*OrderBucket `protobuf:"bytes,15,rep,name=buckets,proto3" json:"buckets,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -340,6 +342,13 @@ func (x *OrderProgress) GetCodeIds() map[string]string {
 		return x.CodeIds
 	}
 	return nil
+}
+
+func (x *OrderProgress) GetOutdated() bool {
+	if x != nil {
+		return x.Outdated
+	}
+	return false
 }
 
 func (x *OrderProgress) GetBuckets() []*OrderBucket {
@@ -421,7 +430,9 @@ type OrderStep struct {
 	// How much of the benefit was refunded when the quote of a COMMIT was made.
 	RefundedMinor int64 `protobuf:"varint,11,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
 	// True for an ADJUST that replaces the attempt's attributes.
-	Relabel       bool `protobuf:"varint,12,opt,name=relabel,proto3" json:"relabel,omitempty"`
+	Relabel bool `protobuf:"varint,12,opt,name=relabel,proto3" json:"relabel,omitempty"`
+	// True for the retake of a repair, which late_commit does not stop.
+	Reclaim       bool `protobuf:"varint,13,opt,name=reclaim,proto3" json:"reclaim,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -536,6 +547,13 @@ func (x *OrderStep) GetRefundedMinor() int64 {
 func (x *OrderStep) GetRelabel() bool {
 	if x != nil {
 		return x.Relabel
+	}
+	return false
+}
+
+func (x *OrderStep) GetReclaim() bool {
+	if x != nil {
+		return x.Reclaim
 	}
 	return false
 }
@@ -889,21 +907,22 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x04step\x18\n" +
 	" \x01(\v2\x14.coffer.v1.OrderStepR\x04step\x12-\n" +
 	"\x05grant\x18\v \x01(\v2\x17.coffer.v1.GrantRequestR\x05grantB\t\n" +
-	"\acommand\"\xc6\x02\n" +
+	"\acommand\"\xe2\x02\n" +
 	"\rOrderProgress\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x12/\n" +
 	"\x06errors\x18\x03 \x03(\v2\x17.coffer.v1.BenefitErrorR\x06errors\x12\x16\n" +
 	"\x06budget\x18\x04 \x01(\tR\x06budget\x12\x10\n" +
 	"\x03via\x18\x05 \x01(\tR\x03via\x12@\n" +
-	"\bcode_ids\x18\x06 \x03(\v2%.coffer.v1.OrderProgress.CodeIdsEntryR\acodeIds\x120\n" +
+	"\bcode_ids\x18\x06 \x03(\v2%.coffer.v1.OrderProgress.CodeIdsEntryR\acodeIds\x12\x1a\n" +
+	"\boutdated\x18\a \x01(\bR\boutdated\x120\n" +
 	"\abuckets\x18\x0f \x03(\v2\x16.coffer.v1.OrderBucketR\abuckets\x1a:\n" +
 	"\fCodeIdsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\";\n" +
 	"\vOrderBucket\x12\x16\n" +
 	"\x06budget\x18\x01 \x01(\tR\x06budget\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\rR\x05index\"\x81\x03\n" +
+	"\x05index\x18\x02 \x01(\rR\x05index\"\x9b\x03\n" +
 	"\tOrderStep\x12\x14\n" +
 	"\x05fence\x18\x01 \x01(\x04R\x05fence\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x16\n" +
@@ -918,7 +937,8 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x05exact\x18\n" +
 	" \x01(\bR\x05exact\x12%\n" +
 	"\x0erefunded_minor\x18\v \x01(\x03R\rrefundedMinor\x12\x18\n" +
-	"\arelabel\x18\f \x01(\bR\arelabel\"\x96\x01\n" +
+	"\arelabel\x18\f \x01(\bR\arelabel\x12\x18\n" +
+	"\areclaim\x18\r \x01(\bR\areclaim\"\x96\x01\n" +
 	"\x0fOrderStepCredit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12;\n" +

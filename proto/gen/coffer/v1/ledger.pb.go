@@ -1157,7 +1157,12 @@ type OrderLine struct {
 	PaidMinor     *int64 `protobuf:"varint,4,opt,name=paid_minor,json=paidMinor,proto3,oneof" json:"paid_minor,omitempty"`
 	RefundedMinor *int64 `protobuf:"varint,5,opt,name=refunded_minor,json=refundedMinor,proto3,oneof" json:"refunded_minor,omitempty"`
 	// The order's benefits. An element without a benefit_key is the total of all benefits.
-	Benefits      []*OrderBenefit `protobuf:"bytes,6,rep,name=benefits,proto3" json:"benefits,omitempty"`
+	Benefits []*OrderBenefit `protobuf:"bytes,6,rep,name=benefits,proto3" json:"benefits,omitempty"`
+	// True if paid_minor and refunded_minor include what gift cards and store credit have paid. It applies to orders with
+	// a total.
+	IncludesWallets bool `protobuf:"varint,7,opt,name=includes_wallets,json=includesWallets,proto3" json:"includes_wallets,omitempty"`
+	// True if the order's state says that all of it was refunded.
+	FullyRefunded bool `protobuf:"varint,8,opt,name=fully_refunded,json=fullyRefunded,proto3" json:"fully_refunded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1232,6 +1237,20 @@ func (x *OrderLine) GetBenefits() []*OrderBenefit {
 		return x.Benefits
 	}
 	return nil
+}
+
+func (x *OrderLine) GetIncludesWallets() bool {
+	if x != nil {
+		return x.IncludesWallets
+	}
+	return false
+}
+
+func (x *OrderLine) GetFullyRefunded() bool {
+	if x != nil {
+		return x.FullyRefunded
+	}
+	return false
 }
 
 type OrderBenefit struct {
@@ -1809,7 +1828,7 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\x05grace\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05grace\x126\n" +
 	"\x06orders\x18\x03 \x03(\v2\x14.coffer.v1.OrderLineB\b\xbaH\x05\x92\x01\x02\x10@R\x06orders\x12'\n" +
 	"\n" +
-	"page_token\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\xd2\x02\n" +
+	"page_token\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\xa4\x03\n" +
 	"\tOrderLine\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x125\n" +
@@ -1818,7 +1837,9 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\n" +
 	"paid_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\tpaidMinor\x88\x01\x01\x123\n" +
 	"\x0erefunded_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x01R\rrefundedMinor\x88\x01\x01\x12>\n" +
-	"\bbenefits\x18\x06 \x03(\v2\x17.coffer.v1.OrderBenefitB\t\xbaH\x06\x92\x01\x03\x10\x80\x01R\bbenefitsB\r\n" +
+	"\bbenefits\x18\x06 \x03(\v2\x17.coffer.v1.OrderBenefitB\t\xbaH\x06\x92\x01\x03\x10\x80\x01R\bbenefits\x12)\n" +
+	"\x10includes_wallets\x18\a \x01(\bR\x0fincludesWallets\x12%\n" +
+	"\x0efully_refunded\x18\b \x01(\bR\rfullyRefundedB\r\n" +
 	"\v_paid_minorB\x11\n" +
 	"\x0f_refunded_minor\"e\n" +
 	"\fOrderBenefit\x12)\n" +

@@ -1903,8 +1903,13 @@ type StatementBooking struct {
 	// The amount before the channel converted it. It is booked instead if the payment is in this currency.
 	OriginalAmountMinor int64  `protobuf:"varint,9,opt,name=original_amount_minor,json=originalAmountMinor,proto3" json:"original_amount_minor,omitempty"`
 	OriginalCurrency    string `protobuf:"bytes,10,opt,name=original_currency,json=originalCurrency,proto3" json:"original_currency,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The payment's order, if the statement includes it. It finds a payment that is not registered, even if several
+	// orders have its id or its commit was lost.
+	OrderId string `protobuf:"bytes,11,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// True for a credit that takes back a debit, such as a failed refund or a dispute that was won.
+	Reversal      bool `protobuf:"varint,12,opt,name=reversal,proto3" json:"reversal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatementBooking) Reset() {
@@ -2005,6 +2010,20 @@ func (x *StatementBooking) GetOriginalCurrency() string {
 		return x.OriginalCurrency
 	}
 	return ""
+}
+
+func (x *StatementBooking) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *StatementBooking) GetReversal() bool {
+	if x != nil {
+		return x.Reversal
+	}
+	return false
 }
 
 type BookStatementRequest struct {
@@ -2117,7 +2136,7 @@ type BookingResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How the booking relates to the known state of the payment.
 	Standing PaymentStanding `protobuf:"varint,1,opt,name=standing,proto3,enum=coffer.v1.PaymentStanding" json:"standing,omitempty"`
-	// The payment's state after the booking.
+	// The payment's state after the booking. Unset if it is not registered.
 	State PaymentState `protobuf:"varint,2,opt,name=state,proto3,enum=coffer.v1.PaymentState" json:"state,omitempty"`
 	// True if the booking had already been imported.
 	Replayed bool `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`
@@ -3191,7 +3210,7 @@ const file_coffer_v1_payment_proto_rawDesc = "" +
 	"\x06secret\x18\f \x01(\tB\b\xbaH\x05r\x03(\x80\x04R\x06secret\x12\x1e\n" +
 	"\x05queue\x18\r \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x05queue\x12:\n" +
 	"\x14questions_per_second\x18\x0e \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\x12questionsPerSecond\x12K\n" +
-	"\x14in_statements_within\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\x12inStatementsWithin\"\xeb\x02\n" +
+	"\x14in_statements_within\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\x12inStatementsWithin\"\xa2\x03\n" +
 	"\x10StatementBooking\x12\x1d\n" +
 	"\n" +
 	"payment_id\x18\x01 \x01(\tR\tpaymentId\x12\x1b\n" +
@@ -3206,7 +3225,9 @@ const file_coffer_v1_payment_proto_rawDesc = "" +
 	"occurrence\x122\n" +
 	"\x15original_amount_minor\x18\t \x01(\x03R\x13originalAmountMinor\x12+\n" +
 	"\x11original_currency\x18\n" +
-	" \x01(\tR\x10originalCurrency\"\x9b\x01\n" +
+	" \x01(\tR\x10originalCurrency\x12\x19\n" +
+	"\border_id\x18\v \x01(\tR\aorderId\x12\x1a\n" +
+	"\breversal\x18\f \x01(\bR\breversal\"\x9b\x01\n" +
 	"\x14BookStatementRequest\x12$\n" +
 	"\achannel\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\achannel\x12D\n" +

@@ -661,6 +661,9 @@ type CommitOrderRequest struct {
 	AmountMinor *int64 `protobuf:"varint,6,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
 	Currency string `protobuf:"bytes,7,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The channel whose statements must list the payment; it requires payment_id. If the order has a total, closing a
+	// statement opens a case for a payment that the channel lacks. The first channel that is named stands.
+	Channel string `protobuf:"bytes,8,opt,name=channel,proto3" json:"channel,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -742,6 +745,13 @@ func (x *CommitOrderRequest) GetAmountMinor() int64 {
 func (x *CommitOrderRequest) GetCurrency() string {
 	if x != nil {
 		return x.Currency
+	}
+	return ""
+}
+
+func (x *CommitOrderRequest) GetChannel() string {
+	if x != nil {
+		return x.Channel
 	}
 	return ""
 }
@@ -3906,7 +3916,10 @@ type Command struct {
 	//	*Command_Hold
 	//	*Command_Settle
 	//	*Command_ReleaseHold
-	Command       isCommand_Command `protobuf_oneof:"command"`
+	Command isCommand_Command `protobuf_oneof:"command"`
+	// Set by GetCase in the repair of a whole order; pass it on unchanged. The repair is rejected with CASE_ILLEGAL_STATE
+	// once the order has changed.
+	RepairVersion uint64 `protobuf:"varint,64,opt,name=repair_version,json=repairVersion,proto3" json:"repair_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4117,6 +4130,13 @@ func (x *Command) GetReleaseHold() *ReleaseHoldRequest {
 		}
 	}
 	return nil
+}
+
+func (x *Command) GetRepairVersion() uint64 {
+	if x != nil {
+		return x.RepairVersion
+	}
+	return 0
 }
 
 type isCommand_Command interface {
@@ -5351,7 +5371,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\tcode_type\x18\n" +
 	" \x01(\x0e2\x13.coffer.v1.CodeTypeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bcodeType\";\n" +
 	"\x11HoldOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xc6\x03\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xea\x03\n" +
 	"\x12CommitOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
@@ -5361,7 +5381,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x06quotes\x18\x04 \x03(\v2).coffer.v1.CommitOrderRequest.QuotesEntryB\b\xbaH\x05\x9a\x01\x02\x10\x10R\x06quotes\x12\x12\n" +
 	"\x04paid\x18\x05 \x01(\bR\x04paid\x12/\n" +
 	"\famount_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12#\n" +
-	"\bcurrency\x18\a \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x12/\n" +
+	"\bcurrency\x18\a \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x12\"\n" +
+	"\achannel\x18\b \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\achannel\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1aK\n" +
 	"\vQuotesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
@@ -5684,7 +5705,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x04jobs\x18\x02 \x03(\v2\x0e.coffer.v1.JobR\x04jobs\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12*\n" +
 	"\x11refused_order_ids\x18\x04 \x03(\tR\x0frefusedOrderIds\x12'\n" +
-	"\x0farchive_omitted\x18\x05 \x01(\bR\x0earchiveOmitted\"\x85\t\n" +
+	"\x0farchive_omitted\x18\x05 \x01(\bR\x0earchiveOmitted\"\xac\t\n" +
 	"\aCommand\x125\n" +
 	"\areserve\x18\x01 \x01(\v2\x19.coffer.v1.ReserveRequestH\x00R\areserve\x122\n" +
 	"\x06commit\x18\x02 \x01(\v2\x18.coffer.v1.CommitRequestH\x00R\x06commit\x122\n" +
@@ -5706,7 +5727,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0ereclaim_charge\x18\" \x01(\v2&.coffer.v1.CreditServiceReclaimRequestH\x00R\rreclaimCharge\x12,\n" +
 	"\x04hold\x18# \x01(\v2\x16.coffer.v1.HoldRequestH\x00R\x04hold\x122\n" +
 	"\x06settle\x18$ \x01(\v2\x18.coffer.v1.SettleRequestH\x00R\x06settle\x12B\n" +
-	"\frelease_hold\x18% \x01(\v2\x1d.coffer.v1.ReleaseHoldRequestH\x00R\vreleaseHoldB\t\n" +
+	"\frelease_hold\x18% \x01(\v2\x1d.coffer.v1.ReleaseHoldRequestH\x00R\vreleaseHold\x12%\n" +
+	"\x0erepair_version\x18@ \x01(\x04R\rrepairVersionB\t\n" +
 	"\acommand\"R\n" +
 	"\x0eExecuteRequest\x12@\n" +
 	"\bcommands\x18\x01 \x03(\v2\x12.coffer.v1.CommandB\x10\xbaH\r\x92\x01\n" +

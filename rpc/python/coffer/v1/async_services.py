@@ -1544,6 +1544,7 @@ class ReservationService(AsyncService):
         paid: bool | None = None,
         amount_minor: int | None = None,
         currency: str | None = None,
+        channel: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.CommitOrderResponse:
         """CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again,
@@ -1570,6 +1571,10 @@ class ReservationService(AsyncService):
 
         currency: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
 
+        channel: The channel whose statements must list the payment; it requires payment_id. If the order has a
+        total, closing a statement opens a case for a payment that the channel lacks. The first channel that is
+        named stands.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
@@ -1580,6 +1585,7 @@ class ReservationService(AsyncService):
             "paid": paid,
             "amount_minor": amount_minor,
             "currency": currency,
+            "channel": channel,
             "correlation_id": correlation_id,
         })
 

@@ -2283,6 +2283,9 @@ class CommitOrderRequest(TypedDict, total=False):
     amount_minor: int
     #: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
     currency: str
+    #: The channel whose statements must list the payment; it requires payment_id. If the order has a total, closing
+    #: a statement opens a case for a payment that the channel lacks. The first channel that is named stands.
+    channel: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -2448,6 +2451,9 @@ class Command(TypedDict, total=False):
     hold: HoldRequest
     settle: SettleRequest
     release_hold: ReleaseHoldRequest
+    #: Set by GetCase in the repair of a whole order; pass it on unchanged. The repair is rejected with
+    #: CASE_ILLEGAL_STATE once the order has changed.
+    repair_version: int
 
 
 class FundBudgetRequest(TypedDict, total=False):
@@ -3370,12 +3376,17 @@ class StatementBooking(TypedDict, total=False):
     #: The amount before the channel converted it. It is booked instead if the payment is in this currency.
     original_amount_minor: int
     original_currency: str
+    #: The payment's order, if the statement includes it. It finds a payment that is not registered, even if several
+    #: orders have its id or its commit was lost.
+    order_id: str
+    #: True for a credit that takes back a debit, such as a failed refund or a dispute that was won.
+    reversal: bool
 
 
 class BookingResult(TypedDict):
     #: How the booking relates to the known state of the payment.
     standing: PaymentStanding
-    #: The payment's state after the booking.
+    #: The payment's state after the booking. Unset if it is not registered.
     state: PaymentState
     #: True if the booking had already been imported.
     replayed: bool
@@ -3496,7 +3507,8 @@ class GetCaseResponse(TypedDict):
     similar: List[CaseEnding]
     #: A command that repairs the case, described in repair_text. Unset if there is none. It is an ordinary command:
     #: pass it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once
-    #: its cause is gone.
+    #: its cause is gone. You may change the revision of a commit_order. In a reverse_payment, set wallets once you
+    #: have made sure that the money has gone back.
     repair: NotRequired[Command]
     repair_text: str
     #: The affected order's reservations and timeline, as returned by ExplainOrder, followed by its payments.
@@ -3986,6 +3998,11 @@ class OrderLine(TypedDict, total=False):
     refunded_minor: int
     #: The order's benefits. An element without a benefit_key is the total of all benefits.
     benefits: List[OrderBenefit]
+    #: True if paid_minor and refunded_minor include what gift cards and store credit have paid. It applies to
+    #: orders with a total.
+    includes_wallets: bool
+    #: True if the order's state says that all of it was refunded.
+    fully_refunded: bool
 
 
 class Difference(TypedDict):

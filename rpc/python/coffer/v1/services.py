@@ -1722,6 +1722,7 @@ class ReservationService(Service):
         paid: bool | None = None,
         amount_minor: int | None = None,
         currency: str | None = None,
+        channel: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.CommitOrderResponse:
         """CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again,
@@ -1748,6 +1749,10 @@ class ReservationService(Service):
 
         currency: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
 
+        channel: The channel whose statements must list the payment; it requires payment_id. If the order has a
+        total, closing a statement opens a case for a payment that the channel lacks. The first channel that is
+        named stands.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
@@ -1758,6 +1763,7 @@ class ReservationService(Service):
             "paid": paid,
             "amount_minor": amount_minor,
             "currency": currency,
+            "channel": channel,
             "correlation_id": correlation_id,
         })
 

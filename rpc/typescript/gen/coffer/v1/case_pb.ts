@@ -296,7 +296,8 @@ export type GetCaseResponse = Message<"coffer.v1.GetCaseResponse"> & {
   /**
    * A command that repairs the case, described in repair_text. Unset if there is none. It is an ordinary command: pass
    * it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once its cause
-   * is gone.
+   * is gone. You may change the revision of a commit_order. In a reverse_payment, set wallets once you have made sure
+   * that the money has gone back.
    *
    * @generated from field: coffer.v1.Command repair = 3;
    */

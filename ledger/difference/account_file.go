@@ -1,0 +1,162 @@
+package difference
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+	"github.com/coffer-ledger/coffer/ledger/money"
+	"github.com/coffer-ledger/coffer/ledger/payment"
+)
+
+// compareFile compares the order with its line in an order file.
+//
+//	the file says      the order is   case                 repair
+//	paid what was due  unpaid         PAID_NOT_COMMITTED   CommitOrder with paid
+//	refunded in full   not refunded   REFUND_NOT_REVERSED  RefundOrder of everything
+//	cancelled          paid           COMMITTED_NOT_PAID   ReversePayment
+//	cancelled          open           ORPHAN_HOLD          ReleaseOrder
+//	other amounts      paid           PAYMENT_DIFFERS      none
+func (w *whole) compareFile() finding {
+	switch {
+	case w.File == nil, w.File.State == 0:
+		return finding{}
+	case w.File.State == Cancelled:
+		return w.compareCancelled()
+	case w.saysRefunded() && !w.hasRefundWithoutPayment():
+		return w.compareRefunded()
+	default:
+		return w.comparePaid()
+	}
+}
+
+// saysRefunded reports whether the file says that the whole order was refunded.
+func (w *whole) saysRefunded() bool {
+	l := w.File
+
+	// The order knows of a return for which the bank has paid back all 40. Its gift card still pays for the other goods.
+	allMoneyBack := l.Money && l.Paid > 0 && l.Refunded >= l.Paid
+	return l.FullyRefunded || allMoneyBack && l.Refunded > w.refunded()
+}
+
+// hasRefundWithoutPayment reports whether a refund waits for a commit, which is then the call that was missed.
+func (w *whole) hasRefundWithoutPayment() bool {
+	return slices.ContainsFunc(w.history.Refunds, func(r revision.Refund) bool { return r.Waits() && w.history.Awaits(&r.Request) })
+}
+
+// hasNothingLeft reports whether the customer has everything back, or has never given anything.
+func (w *whole) hasNothingLeft() bool {
+	linesCameBack := w.spent() == nil && w.history.HasRefundWithoutAmount(w.benefits)
+	return w.isUnpaid() || w.account.Total == 0 && w.spent() == nil || linesCameBack
+}
+
+func (w *whole) compareRefunded() finding {
+	if w.hasNothingLeft() {
+		return w.compareEnded("refunded")
+	}
+
+	evidence := "the order file says that the order was refunded in full, but " + w.describeGiven()
+	return finding{w.casesOf(casefile.RefundNotReversed, w.spent(), w.account.Total, evidence), w.proposeRefund()}
+}
+
+func (w *whole) compareCancelled() finding {
+	if w.hasNothingLeft() {
+		return w.compareEnded("cancelled")
+	}
+
+	evidence := "the order file says that the order was cancelled, but " + w.describeGiven()
+	cases := w.casesOf(casefile.CommittedNotPaid, w.spent(), w.account.Total, evidence)
+
+	// The customer of an order that was never paid gets the gift card back. If the file has money, a person must say.
+	wallets := walletsUnknown
+	if w.File.Paid == 0 {
+		wallets = walletsReturn
+	}
+
+	for _, p := range slices.Backward(w.account.Money) {
+		if p.Unreturned() > 0 {
+			return finding{cases, w.proposeReversal(p, wallets)}
+		}
+	}
+
+	// A reversal that has kept the gift card has left the order underpaid, which has its own case.
+	if !w.account.Money.AllCaptured() {
+		return finding{}
+	}
+	return finding{cases, w.proposeRefund()}
+}
+
+// compareEnded looks for holds of an order that nobody is going to pay.
+func (w *whole) compareEnded(state string) finding {
+	maySucceed := slices.ContainsFunc(w.Payments, func(p payment.Payment) bool { return p.Holds() })
+	if w.held() == nil || maySucceed {
+		return finding{}
+	}
+
+	evidence := "the order file says that the order was " + state + ", but it still holds " + describeStakes(w.held())
+	return finding{w.casesOf(casefile.OrphanHold, w.held(), 0, evidence), w.proposeRelease()}
+}
+
+func (w *whole) comparePaid() finding {
+	agrees := w.history.HasTotal() && w.moneyAgrees() && w.discountAgrees()
+
+	// An unpaid edit is nobody's debt, so it matters only if the file has more than the paid revision.
+	fitting := slices.DeleteFunc(w.offers(), func(r *revision.Revision) bool { return !w.paysFor(r) })
+	if len(fitting) > 0 && (!agrees || w.isUnpaid()) {
+		r := fitting[0]
+		evidence := fmt.Sprintf("the order file says that the order is paid, but no commit has reported the %s that were due for revision %d",
+			w.money(r.Price.Due), r.Number)
+		return finding{w.casesOf(casefile.PaidNotCommitted, w.unspent(r), r.Price.Due, evidence), w.proposeCommit(fitting, "", r.Price.Due)}
+	}
+
+	switch {
+	case agrees:
+		return finding{}
+	case !w.history.HasTotal():
+		r := w.history.Current()
+		evidence := fmt.Sprintf("%s, but the order is unpaid, with %s due and discounts of %s",
+			w.describeFile(), w.money(r.Price.Due), w.money(w.sumDiscounts(w.statedBy(r))))
+		return finding{cases: w.casesOf(casefile.PaidNotCommitted, w.unspent(r), r.Price.Due, evidence)}
+	case w.moneyAgrees() && len(duplicatesInFile(w.Order)) > 0: // HELD_TWICE explains the discount
+		return finding{}
+	default:
+		amount := w.difference()
+		evidence := fmt.Sprintf("%s, but %s; they differ by %s", w.describeFile(), w.describeGiven(), w.money(amount))
+		return finding{cases: w.casesOf(casefile.PaymentDiffers, nil, amount, evidence)}
+	}
+}
+
+// describeFile returns the figures of the order file.
+func (w *whole) describeFile() string {
+	l := w.File
+	text := func(amount int64) string { return money.Text(amount, cmp.Or(l.Currency, w.account.Price.Currency)) }
+
+	var parts []string
+	switch {
+	case l.Money && l.IncludesWallets:
+		parts = append(parts, text(l.Paid-l.Refunded)+" in payments and gift cards after refunds")
+	case l.Money:
+		parts = append(parts, text(l.Paid-l.Refunded)+" in payments after refunds")
+	}
+
+	for _, b := range l.Benefits {
+		parts = append(parts, text(b.Amount)+" of "+cmp.Or(b.Benefit, "discounts"))
+	}
+	return "the order file has " + cmp.Or(strings.Join(parts, " and "), "a paid order")
+}
+
+// describeGiven returns the figures of the order.
+func (w *whole) describeGiven() string {
+	return fmt.Sprintf("the order has %s in payments and has spent %s", w.money(w.account.Settled.Amount), describeStakes(w.spent()))
+}
+
+func describeStakes(stakes []stake) string {
+	var parts []string
+	for _, s := range stakes {
+		parts = append(parts, money.Text(s.amount, s.attempt.Leg.Currency)+" of "+s.key.Benefit)
+	}
+	return cmp.Or(strings.Join(parts, " and "), "no benefit")
+}

@@ -1,0 +1,40 @@
+package account
+
+import "slices"
+
+// maxReversals bounds the reversals whose combinations Explains tries.
+const maxReversals = 10
+
+// Explains reports whether a shop's own books can say that the customer has paid net, after refunds.
+//
+// 40 were paid, 5 have gone back from the provider's dashboard, and 20 are disputed, so 15 stand. The shop may know of
+// either reversal, of both or of neither: it can say 15, 20, 35 or 40.
+func (a Account) Explains(net int64) bool {
+	var reversals []int64
+	for _, p := range a.Money {
+		reversals = append(reversals, p.reversals()...)
+	}
+
+	possible := []int64{a.Settled.Amount}
+	for _, amount := range reversals[:min(len(reversals), maxReversals)] {
+		for _, without := range possible {
+			possible = append(possible, without+amount)
+		}
+	}
+	return slices.Contains(possible, net)
+}
+
+// reversals divides what has gone back of the payment without goods into its events.
+func (p Payment) reversals() (amounts []int64) {
+	b := p.Balance()
+	rest := p.Amount - b.Refunded - b.Standing
+
+	for _, item := range p.Match().booked.Items {
+		isPart := item.Kind == Reversal && !item.Undone && item.Amount < rest
+		if isPart {
+			amounts = append(amounts, item.Amount)
+			rest -= item.Amount
+		}
+	}
+	return append(amounts, rest)
+}

@@ -1,0 +1,109 @@
+package revision
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
+	"github.com/coffer-ledger/coffer/ledger/money"
+)
+
+// MaxRows is the maximum number of statement rows of one order.
+const MaxRows = 96
+
+// AddRow records a row of a statement. added is false if the order has it already, and fits if the order is full.
+func (h *History) AddRow(row account.Row) (added, fits bool) {
+	rows, added := account.AddRow(h.Rows, row)
+	if len(rows) > MaxRows {
+		return false, false
+	}
+
+	if p := h.Payment(row.Payment); p != nil && h.AwaitedChannel(p) != "" {
+		p.Indexed = false
+	}
+	h.Rows = rows
+	return added, true
+}
+
+// ReplaceRows sets the rows of a registered payment. fits is false if they are too many, and the payment then has none.
+func (h *History) ReplaceRows(payment string, rows []account.Row) (changed, fits bool) {
+	before := h.RowsOf(payment)
+	h.Rows = slices.DeleteFunc(h.Rows, func(r account.Row) bool { return r.Payment == payment })
+
+	fits = len(h.Rows)+len(rows) <= MaxRows
+	if fits {
+		h.Rows = append(h.Rows, rows...)
+	}
+	return !slices.Equal(before, h.RowsOf(payment)), fits
+}
+
+// RowsOf returns the rows of one payment.
+func (b *Bindings) RowsOf(payment string) (rows []account.Row) {
+	for _, r := range b.Rows {
+		if r.Payment == payment {
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}
+
+// Unheard returns the payments that statements have, and whose success has not reached the order. Those with the most
+// money left come first.
+func (h *History) Unheard() (found account.Money) {
+	for _, r := range h.Rows {
+		listed := slices.ContainsFunc(found, func(p account.Payment) bool { return p.ID == r.Payment })
+		if !listed && !h.hasSucceeded(r.Payment) {
+			found = append(found, account.Payment{ID: r.Payment, Rows: h.RowsOf(r.Payment)})
+		}
+	}
+
+	slices.SortStableFunc(found, func(x, y account.Payment) int { return cmp.Compare(y.Net(), x.Net()) })
+	return found
+}
+
+func (h *History) hasSucceeded(payment string) bool {
+	p := h.Payment(payment)
+	return p != nil && p.Outcome == Succeeded
+}
+
+// IsRegistered reports whether the payment has a record of its own, which statements find.
+func (p *Payment) IsRegistered() bool { return p.Parts > 0 }
+
+// AwaitedChannel returns the channel whose statements have yet to list p, or "".
+func (b *Bindings) AwaitedChannel(p *Payment) string {
+	if p.Absent || b.RowsOf(p.ID) != nil {
+		return ""
+	}
+	return p.Channel
+}
+
+// IsMissing reports whether the statements of its channel lack p. They are right to lack a cancelled authorization.
+func (h *History) IsMissing(p *Payment) bool {
+	return p.Absent && !p.IsRegistered() && h.RowsOf(p.ID) == nil && h.MoneyOf(p).HasFunds()
+}
+
+// describeRows returns the evidence for what statements say of a payment, and its calls do not.
+func describeRows(p account.Payment, currency string) (parts []string) {
+	add := func(format string, amount int64, id string) {
+		text := fmt.Sprintf(format, money.Text(amount, currency), ledger.Excerpt(p.ID))
+		if id != "" {
+			text += " (" + ledger.Excerpt(id) + ")"
+		}
+		parts = append(parts, text)
+	}
+
+	m := p.Match()
+	for _, d := range m.Unreported {
+		add("a statement deducts %s from payment %s, which no call has reported", d.Amount, d.ID())
+	}
+	for _, d := range m.Bounced {
+		add("a statement credits %s of payment %s again, which no undo has reported", d.Amount, d.ID())
+	}
+
+	if p.IsOverdrawn() || parts == nil && p.Balance().Standing != p.Unreturned() && p.Charge() != nil {
+		add("the statements add up to %s for payment %s", p.Net(), "")
+	}
+	return parts
+}

@@ -1,0 +1,122 @@
+package order
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// runRepair runs the repair of a case. It is the ordinary command, but applies only to the order that its case has seen,
+// and may need an approval.
+func runRepair(c call) (ledger.Result, error) {
+	h, repair := c.History, c.command.Cart.Repair
+	fingerprint := fingerprintOf(c.command)
+	if slices.Contains(h.Repairs, fingerprint) {
+		return c.dispatch()
+	}
+
+	f, err := newRefunder(c)
+	if err != nil {
+		return ledger.Result{}, err
+	}
+	if repair.Outdated || !h.HasAccount() || h.Version(c.Benefits) != repair.Version {
+		return ledger.Result{}, refuseOutdated(c, f.tx)
+	}
+
+	// A refund is admitted once its shares are known.
+	if !c.command.Op.RefundsOrder() {
+		if err := admitRepair(c, f.tx); err != nil {
+			return ledger.Result{}, err
+		}
+
+		approved := *c.command
+		approved.By.Proposes = false
+		c.command = &approved
+	}
+
+	c.beginsRepair = true
+	res, err := c.dispatch()
+	if err != nil {
+		return res, err
+	}
+
+	h.Repairs = append(h.Repairs, fingerprint)
+	h.Repairs = h.Repairs[max(0, len(h.Repairs)-revision.MaxRepairs):]
+	res.Replayed = false
+	return res, nil
+}
+
+// fingerprintOf covers every field of a repair, since its retry needs neither a case nor an approval.
+func fingerprintOf(c *ledger.Command) uint64 {
+	cart := c.Cart
+	return ledger.Hash64(cart.Repair.Version, c.CartDigest(), string(c.Canonical()), fmt.Sprint(cart.Revision, cart.Paid))
+}
+
+func refuseOutdated(c call, tx revision.RefundTransaction) error {
+	const reason = "the order has changed since its case was computed, or the case is closed"
+	if err := tx.EndRequest(c.command, reason); err != nil {
+		return err
+	}
+
+	return &ledger.Rejection{
+		Code: ledger.CaseIllegalState, Message: "this repair no longer applies: " + reason,
+		Instead: "compare a current order file (coffer reconcile --orders), and review the case again (coffer case get)",
+	}
+}
+
+// admitRepair checks the revision and the approval of a repair that commits or releases the order.
+func admitRepair(c call, tx revision.RefundTransaction) error {
+	h, number := c.History, c.command.Cart.Revision
+
+	r := h.Find(number)
+	if r == nil || r.End == revision.Void || c.command.ID == "" && !h.Unpaid(number) {
+		return revision.Stale(number, "an unpaid revision", "is not one that the order can still sell")
+	}
+
+	var shares []revision.Share
+	for i := range r.Lines {
+		l := &r.Lines[i]
+		lacks, due := c.lacks(l)
+
+		// The rules for reclaims do not concern what is still held. The approvers of a proposal see all of it.
+		needsApproval := c.command.By.Proposes || lacksHold(c.Order, l) != nil
+		if a := c.attempt(l); a != nil && due && needsApproval {
+			shares = append(shares, shareOf(c.benefit(l.Benefit), a, lacks))
+		}
+	}
+	return tx.Admit(c.command, amountsOf(shares))
+}
+
+// standingRepair returns the repair that the undo of the given ID takes along, or nil.
+func (f refunder) standingRepair(id string) *revision.Refund {
+	if r := f.History.RepairFor(id); r != nil && !r.Cancelled() {
+		return r
+	}
+	return nil
+}
+
+// undoRepair takes back the repair that has stood in for what c undoes, if there is one.
+func (f refunder) undoRepair(c *ledger.Command) {
+	r := f.standingRepair(c.ID)
+	if r == nil {
+		return
+	}
+
+	if r.Reversal != nil {
+		r.Reversal.Cancelled = true
+	} else {
+		r.BeginUndo()
+		r.Shares = f.refunded(r)
+	}
+
+	r.By, r.Correlation = c.By.Person, c.Correlation
+	f.History.Uncover()
+}
+
+// isRepairing reports whether the pending commit is that of a repair.
+func isRepairing(o *Order) bool {
+	p := o.History.Payment(o.Pending.Command.ID)
+	return p != nil && p.Reclaims && o.Pending.cause() == bySuccess
+}

@@ -1,0 +1,108 @@
+package reconciler
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/difference"
+)
+
+// comparison is the result of comparing an order's records.
+type comparison struct {
+	// found lists the differences at the cutoff.
+	found []casefile.Case
+	// cases lists the cases that should be open.
+	cases []casefile.Case
+	// unsettled reports that the order changed within the grace period or is too large to compare.
+	unsettled bool
+	// postponed reports that a difference gets no case yet, because the order changed within the grace period.
+	postponed bool
+	// file is the line to store with the cases, or nil. newFile is set if it must be stored although they are the same.
+	file    *difference.Line
+	newFile bool
+}
+
+// compare compares an order's records at the cutoff. A new difference gets a case if it exists both at the cutoff and
+// now. An existing case stays open while its difference persists.
+func (o *order) compare(now time.Time, opts Look, fileLine *difference.Line) (v comparison) {
+	if o.restore(opts.archived); o.lacksArchivedRows() { // only compareArchived can compare such an order
+		return comparison{cases: o.Open}
+	}
+	if len(o.Reservations) > maxBenefits {
+		return comparison{cases: o.Open, unsettled: true}
+	}
+
+	switch {
+	case !o.HasAccount():
+	case fileLine != nil:
+		return o.compareAccount(now, opts, fileLine)
+	case o.file != nil && o.file.Version == 0: // its cases are from before store format 7, and may have other names now
+		return o.withLine(*o.file)
+	}
+
+	o.File, v.file = fileLine, fileLine
+	current := difference.Of(&o.Order)
+	atCutoff, cutoff, found := &o.Order, now, current
+	if !opts.Cutoff.IsZero() {
+		cutoff = opts.Cutoff
+		atCutoff = o.At(cutoff)
+		found = difference.Of(atCutoff)
+	}
+	if v.unsettled = atCutoff.Changed().After(cutoff.Add(-opts.Grace)); !v.unsettled {
+		v.found = found
+	}
+	if fileLine == nil && o.file != nil { // keep the cases from an earlier order file while they still apply
+		o.File = o.file
+		for _, c := range difference.Of(&o.Order) {
+			if containsCase(o.Open, &c) && !containsCase(current, &c) {
+				current = append(current, c)
+			}
+		}
+	}
+	for _, c := range current {
+		if containsCase(o.Open, &c) || containsCase(v.found, &c) {
+			v.cases = append(v.cases, c)
+		} else if v.unsettled {
+			v.postponed = true
+		}
+	}
+	return v
+}
+
+// needsWrite reports whether a difference was postponed, or v.cases differs from the cases that are open now.
+func (v *comparison) needsWrite(open []casefile.Case) bool {
+	return v.postponed || v.newFile || len(open) != len(v.cases) || slices.ContainsFunc(v.cases, func(c casefile.Case) bool {
+		return !slices.ContainsFunc(open, func(o casefile.Case) bool { return o.ID() == c.ID() && o.Amount == c.Amount && o.Refund == c.Refund })
+	})
+}
+
+func containsCase(list []casefile.Case, c *casefile.Case) bool {
+	return slices.ContainsFunc(list, func(o casefile.Case) bool { return o.Kind == c.Kind && o.Subject == c.Subject })
+}
+
+// compareAccount is like compare for an order with an account, and its line in a file. The order's history has no past
+// states, so an order that has changed since the cutoff is left for the next file.
+func (o *order) compareAccount(now time.Time, opts Look, fileLine *difference.Line) comparison {
+	changed := ledger.Later(o.Changed(), o.History.Changed)
+	changing := slices.ContainsFunc(o.Reservations, func(r ledger.Reservation) bool { return r.Fence != 0 })
+
+	if changing || changed.After(cmp.Or(opts.Cutoff, now).Add(-opts.Grace)) {
+		v := o.compare(now, opts, nil)
+		v.found, v.unsettled = nil, true
+		return v
+	}
+	return o.withLine(*fileLine)
+}
+
+// withLine returns the cases of an order with an account, and records in the line which order it was compared with.
+func (o *order) withLine(line difference.Line) comparison {
+	line.Version = o.Version()
+	o.File = &line
+
+	found := difference.Of(&o.Order)
+	return comparison{found: found, cases: found, file: &line, newFile: len(found) > 0 && !reflect.DeepEqual(o.file, &line)}
+}

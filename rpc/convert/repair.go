@@ -1,0 +1,33 @@
+package convert
+
+import (
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// repairOf converts the repair of a whole order to a command.
+func repairOf(tenant string, m *cofferv1.Command) (ledger.Command, *ledger.Rejection) {
+	c, r := CommandOf(tenant, &cofferv1.Command{Command: m.GetCommand()})
+	if r != nil {
+		return c, r
+	}
+	if !c.Op.OnOrder() || c.Op == ledger.OpHoldOrder {
+		return c, ledger.Invalid("repair_version", "given", "none", "is not valid for "+c.Op.String())
+	}
+
+	c.Cart.Repair = &ledger.Repair{Version: m.GetRepairVersion()}
+	return c, nil
+}
+
+// withRepair completes the message of a command on a whole order, if that is a repair.
+func withRepair(m *cofferv1.Command, c *ledger.Command) *cofferv1.Command {
+	if !c.RepairsOrder() {
+		return m
+	}
+
+	m.RepairVersion = c.Cart.Repair.Version
+	if reversal := m.GetReversePayment(); reversal != nil && c.Cart.Repair.AsksForWallets {
+		reversal.Wallets = cofferv1.ReversalWallets_REVERSAL_WALLETS_UNSPECIFIED
+	}
+	return m
+}
