@@ -7,8 +7,13 @@ const freeMark = "$free"
 
 // OfFreeCredits reports whether the entry grants free credits, voids them, or takes them out of the wallet unspent.
 func (e *Entry) OfFreeCredits() bool {
-	// The correlation of a note is its subject, such as a grant's name.
-	return e.Order == "" && e.Type != EntryNote && e.Correlation == freeMark
+	switch e.Type {
+	case EntryCreate, EntryFreeze, EntryUnfreeze, EntryClose, EntryReshard, EntryUpdate, EntryThreshold, EntryCheckpoint, EntryNote:
+		// These change no funds, so their correlation is not escaped. That of a note is its subject, such as a grant's name.
+		return false
+	default:
+		return e.Order == "" && e.Correlation == freeMark
+	}
 }
 
 // fundsCorrelation returns the correlation of an entry that changes a budget's funds. That field records the origin of the
