@@ -203,7 +203,7 @@ finance CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatche
 finance ApprovalService GetApprovalPolicy ListApprovals GetApproval
 finance LedgerService ListRefusals ExplainOrder ListEntries Replay VerifyChain ListCases
 finance LedgerService Reconcile
-finance ReservationService GetOrder GetReservation ListReservations FindReservations
+finance ReservationService GetOrder GetReservation ListReservations FindReservations Preview Execute
 finance CreditService GetWallet ListWallets Statement GetJob
 finance PaymentService GetPayment ListPayments BookStatement CloseStatement ListStatements ResolveStatement
 finance PaymentService GetChannel ListChannels

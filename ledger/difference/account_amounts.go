@@ -61,8 +61,9 @@ func (w *whole) paysFor(r *revision.Revision) bool {
 	}
 
 	// A file has 40 paid and 16 refunded. That refund cannot apply before the payment, so it is left for later.
-	laterRefund := l.Refunded > w.refunded()
-	moneyFits := !l.Money || w.explains(l.Paid-l.Refunded-added) || w.explains(l.Paid-w.refunded()-added)
+	// A missed refund alone is no sign that an edit for nothing was bought.
+	laterRefund := l.Refunded > w.refunded() && added > 0
+	moneyFits := !l.Money || w.explains(l.Paid-l.Refunded-added) || laterRefund && w.explains(l.Paid-w.refunded()-added)
 
 	discountFits := w.lists(w.statedBy(r)) || w.lists(slices.Concat(w.beforeRefunds(), w.unspent(r)))
 	return moneyFits && (discountFits || laterRefund) && !w.inOtherCurrency()

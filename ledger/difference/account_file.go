@@ -36,10 +36,11 @@ func (w *whole) compareFile() finding {
 // saysRefunded reports whether the file says that the whole order was refunded.
 func (w *whole) saysRefunded() bool {
 	l := w.File
+	allMoneyBack := l.Money && l.Refunded >= l.Paid && l.Refunded > w.refunded()
 
-	// The order knows of a return for which the bank has paid back all 40. Its gift card still pays for the other goods.
-	allMoneyBack := l.Money && l.Paid > 0 && l.Refunded >= l.Paid
-	return l.FullyRefunded || allMoneyBack && l.Refunded > w.refunded()
+	// The bank has paid back all 40 for a part of the goods. The gift card's 50 may still pay for the others.
+	nothingElseGiven := l.IncludesWallets || w.sumWallets(w.spent()) == 0
+	return l.FullyRefunded || allMoneyBack && nothingElseGiven
 }
 
 // hasRefundWithoutPayment reports whether a refund waits for a commit, which is then the call that was missed.

@@ -67,6 +67,8 @@ func (w *whole) propose(c *casefile.Case, single *ledger.Command) (_ *proposal, 
 		return w.proposeLateCommit(w.benefits.Get(single.Key.Benefit).Attempt(single.Attempt))
 	case slices.Contains(Kinds, c.Kind) && !hasCase(ofMessages(w.Order), c): // the next comparison closes it
 		return nil, true
+	case c.Kind == casefile.RefundNotReversed && w.history.HasWaitingRefund():
+		return nil, true
 	case c.Kind == casefile.CommittedNotPaid && len(w.account.Money) == 1: // that payment has failed after its commit
 		return w.proposeReversal(w.account.Money[0], walletsKeep), true
 	case c.Kind == casefile.ReversedNotRefunded && w.canUndo(single.ID):

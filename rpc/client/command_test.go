@@ -14,9 +14,14 @@ import (
 
 // Commands of every kind can be built from their requests, and are packed as an ExecuteRequest with their benefits.
 func TestPackedCommandsAreAnExecuteRequest(t *testing.T) {
-	if all, kinds := new(cofferv1.Command).ProtoReflect().Descriptor().Fields().Len(), commandOneof.Fields().Len(); all != kinds {
-		t.Errorf("a command has %d fields beside its request, which commandOf leaves out", all-kinds)
+	fields := new(cofferv1.Command).ProtoReflect().Descriptor().Fields()
+	for i := range fields.Len() {
+		// A repair comes from its case as a whole command.
+		if f := fields.Get(i); f.ContainingOneof() != commandOneof && f.Name() != "repair_version" {
+			t.Errorf("a command has %s beside its request, which commandOf leaves out", f.Name())
+		}
 	}
+
 	sizes := []int{0, 5, 121, 122, 123, 124, 125, 126, 127, 128, 20_000}
 	var all []*cofferv1.Command
 	for i := range commandOneof.Fields().Len() {

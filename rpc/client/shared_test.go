@@ -77,7 +77,7 @@ func TestNoUnreadableStringIsShared(t *testing.T) {
 			}
 		}
 	}
-	kinds := (&cofferv1.Command{}).ProtoReflect().Descriptor().Fields()
+	kinds := commandOneof.Fields()
 	for i := range kinds.Len() {
 		c := &cofferv1.Command{}
 		f := kinds.Get(i)

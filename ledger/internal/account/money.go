@@ -31,7 +31,7 @@ type Item struct {
 	Undone bool
 	// OnlyByID is set if no row can be taken for this item unless it has its ID.
 	OnlyByID bool
-	// Amount is that of a Part.
+	// Amount is that of a Part, or what a statement has for the Rest.
 	Amount int64
 	// Excess is how much of a Part's refund has paid back an overpayment.
 	Excess int64
@@ -95,6 +95,7 @@ func (p Payment) sumItems() (b Balance) {
 		case item.Undone:
 		case item.Extent == Rest:
 			rest = item
+			b.Refunded += item.Amount
 		case item.Extent == Whole:
 			b.Reversed += p.Amount
 			b.FullyReversed = true

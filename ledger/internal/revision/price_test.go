@@ -5,18 +5,19 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
 
 // Scripts have no archive. A discount of 10 and a payment of 90 have bought the first revision.
 func TestEditBesideAnArchivedBenefit(t *testing.T) {
 	benefits := Benefits{{Key: ledger.OrderKey{Benefit: "coupon"}, Archive: 1}}
 	h := History{Accepted: 1, Decided: 1, Format5: true, Format6: true, Revisions: []Revision{{
-		Number: 1, Price: &Price{Total: 100, Currency: "USD", Due: 90},
+		Number: 1, Price: &account.Price{Total: 100, Currency: "USD", Due: 90},
 		Lines: []Line{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
 	}}}
 	h.Spent("p1", 1, "", benefits)
 
-	h.Accept(Revision{Number: 2, Price: &Price{Total: 120, Currency: "USD"}}, benefits)
+	h.Accept(Revision{Number: 2, Price: &account.Price{Total: 120, Currency: "USD"}}, benefits)
 	if due := h.Bill(time.Time{}, benefits).Due; due != nil {
 		t.Errorf("%d is due, although the discount is unknown", *due)
 	}
@@ -31,7 +32,7 @@ func TestEditBesideAnArchivedBenefit(t *testing.T) {
 func TestReversalBesideAnArchivedBenefitLeavesReview(t *testing.T) {
 	benefits := Benefits{{Key: ledger.OrderKey{Benefit: "coupon"}, Archive: 1}}
 	h := History{Accepted: 1, Decided: 1, Format5: true, Format6: true, Revisions: []Revision{{
-		Number: 1, Price: &Price{Total: 100, Currency: "USD", Due: 90},
+		Number: 1, Price: &account.Price{Total: 100, Currency: "USD", Due: 90},
 		Lines: []Line{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
 	}}}
 	h.Spent("p", 1, "", benefits)

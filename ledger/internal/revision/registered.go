@@ -91,9 +91,15 @@ func (h *History) ExplainsRefunds() bool {
 		return false
 	}
 
+	// A dispute takes no goods back, so the verdict shows what is missing.
+	disputed := slices.ContainsFunc(h.Returns, func(r Return) bool { return r.Kind == OfPayment })
+	if len(h.Rows) > 0 || disputed && h.Format7 && h.HasTotal() {
+		return true
+	}
+
 	namesBenefits := slices.ContainsFunc(h.Returns, func(r Return) bool { return r.Kind == OfGoods })
 	toldToOrder := h.findRefund((*Refund).statesMoney) != nil
-	toldToPayment := h.HasTotal() && len(h.Returns)+len(h.Rows) > 0
+	toldToPayment := h.HasTotal() && len(h.Returns) > 0
 	return !namesBenefits && (toldToOrder || toldToPayment)
 }
 

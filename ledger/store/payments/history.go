@@ -90,11 +90,19 @@ func tellReturns(view *payment.View, p *payment.Payment) (work bool) {
 	return h.HearReturns(p.ID, returnsOf(p, refunds)) || work
 }
 
-// returnsOf converts some of a payment's refunds. If all of it has gone back, and no benefit with it, nothing says that
+// returnsOf converts some of a payment's refunds. If all of it is refunded, and no benefit with it, nothing says that
 // goods have.
 func returnsOf(p *payment.Payment, refunds []payment.Refund) (returns []revision.Return) {
 	withBenefits := func(r payment.Refund) bool { return r.State == payment.Succeeded && len(r.Lines) > 0 }
-	onlyPayment := p.RefundedAmount() >= p.Amount && !slices.ContainsFunc(p.Refunds, withBenefits)
+
+	// Goodwill of 2 stays goodwill when a chargeback takes the other 4.
+	var refunded int64
+	for _, r := range p.Refunds {
+		if r.State == payment.Succeeded && !r.Taken {
+			refunded += r.Amount
+		}
+	}
+	onlyPayment := refunded >= p.Amount && !slices.ContainsFunc(p.Refunds, withBenefits)
 
 	for _, r := range refunds {
 		kind := revision.OfMoney

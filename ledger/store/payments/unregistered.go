@@ -20,6 +20,9 @@ import (
 
 // A payment that came with a CommitOrder or a fact has no row of its own. Its order records its bookings.
 
+// maxRowAmount bounds a row, so that all those of an order can be added up.
+const maxRowAmount = 1 << 53
+
 // BookOnOrders applies the bookings of payments that are not registered, in one transaction. A booking that it leaves to
 // [Store.BookPayments] gets neither a standing nor a rejection.
 func (s *Store) BookOnOrders(
@@ -190,6 +193,10 @@ func (o *accountOrder) addRow(b *payment.Booking) (payment.Change, *ledger.Rejec
 	row, ok := b.Row(before.Price.Currency)
 	if !ok {
 		return payment.Change{}, unbookable(b, "is booked in %.12s, but its order is in %s", b.Currency, before.Price.Currency)
+	}
+
+	if max(row.Amount, -row.Amount) > maxRowAmount {
+		return payment.Change{}, unbookable(b, "is booked with more than any order can cost")
 	}
 
 	added, fits := h.AddRow(row)
