@@ -273,7 +273,7 @@ func (b *books) routeOfGiveback(e event, v view) route {
 
 	carries := [routes]bool{
 		byFact:         e.kind != refundsAll && !e.line,
-		byRegistration: fitsPayment && !e.line && !waitsForEdit,
+		byRegistration: fitsPayment && e.kind != refundsAll && !e.line && !waitsForEdit,
 		byRefund:       e.keep && e.amount == 0,
 	}
 	if carries[e.via] {

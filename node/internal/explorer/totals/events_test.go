@@ -62,6 +62,7 @@ const (
 	expires                    // the holds' time to live passes
 	freezes                    // the gift card's wallet is frozen
 	voids                      // the gift card's grant is taken back
+	reconciles                 // a person imports a file or repairs a case
 )
 
 // route is the way in which Coffer hears of a payment, a refund or a reversal.
@@ -86,6 +87,8 @@ type event struct {
 	amount int
 	// benefits is what a revision asks for, or what a refund returns.
 	benefits amounts
+	// rest is what a registered chargeback states if the reversal has no amount.
+	rest int
 
 	upTo      bool // the gift card pays what it can
 	misplaced bool // each code is typed into the field of the other

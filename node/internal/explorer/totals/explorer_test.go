@@ -6,6 +6,8 @@
 //   - by properties that need only the shop's books (checks_test.go);
 //   - by a model of the rules, which imports nothing of the product (model_test.go);
 //   - by following the verdict's advice, which must settle the difference.
+//
+// A second search loses one message of each history, and checks that reconciliation finds it (losses_test.go).
 package totals
 
 import (

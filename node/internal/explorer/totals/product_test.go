@@ -62,6 +62,7 @@ type product struct {
 	facts    cofferv1connect.FactServiceClient
 	payments cofferv1connect.PaymentServiceClient
 	cases    cofferv1connect.CaseServiceClient
+	ledger   cofferv1connect.LedgerServiceClient
 }
 
 func newProduct(t *testing.T, w world) *product {
@@ -76,6 +77,7 @@ func newProduct(t *testing.T, w world) *product {
 	p.facts = cofferv1connect.NewFactServiceClient(api)
 	p.payments = cofferv1connect.NewPaymentServiceClient(api)
 	p.cases = cofferv1connect.NewCaseServiceClient(api)
+	p.ledger = cofferv1connect.NewLedgerServiceClient(api)
 
 	p.restore(p.engine.Save())
 	p.createWorld()
@@ -148,11 +150,16 @@ func (p *product) restore(rows memkv.Snapshot) {
 
 // apply sends an event, and returns a position with the product's part filled in.
 func (p *product) apply(from *position, e event) *position {
+	return p.advance(from, e, func() { p.send(e) })
+}
+
+// advance is like apply, with the calls that stand for the event.
+func (p *product) advance(from *position, e event, send func()) *position {
 	at := &position{state: from.state, previous: from, last: e, now: from.now.Add(time.Second)}
 	p.at = at
 	p.restore(from.rows)
 
-	p.send(e)
+	send()
 	p.catchUp()
 	at.seen, at.rows = p.observe(), p.engine.Save()
 	return at

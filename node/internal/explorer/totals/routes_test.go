@@ -1,6 +1,7 @@
 package totals
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -105,12 +106,16 @@ func (p *product) refund(e event) {
 	}
 }
 
+func walletsOf(keep bool) (_ cofferv1.ReversalWallets, flag string) {
+	if keep {
+		return cofferv1.ReversalWallets_REVERSAL_WALLETS_KEEP, "--wallets keep"
+	}
+	return cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN, "--wallets return"
+}
+
 func (p *product) reverse(e event) {
 	id, of, amountFlag := refundID(e.refund), paymentID(e.payment), when(e.amount != 0, "--amount", e.amount)
-	wallets, walletsFlag := cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN, "--wallets return"
-	if e.keep {
-		wallets, walletsFlag = cofferv1.ReversalWallets_REVERSAL_WALLETS_KEEP, "--wallets keep"
-	}
+	wallets, walletsFlag := walletsOf(e.keep)
 
 	switch e.via {
 	case byFact:
@@ -122,8 +127,9 @@ func (p *product) reverse(e event) {
 		call(p, p.orders.RefundOrder, request, "order refund o --all --keep-wallets --refund", id, "--payment", of)
 
 	case byRegistration: // ReversePayment under the same ID returns the benefits, and the money counts once
-		request := &cofferv1.RefundPaymentRequest{PaymentId: of, RefundId: id, AmountMinor: int64(e.amount), Chargeback: true}
-		call(p, p.payments.RefundPayment, request, "payment refund", of, "--chargeback --refund", id, amountFlag)
+		amount := cmp.Or(e.amount, e.rest)
+		request := &cofferv1.RefundPaymentRequest{PaymentId: of, RefundId: id, AmountMinor: int64(amount), Chargeback: true}
+		call(p, p.payments.RefundPayment, request, "payment refund", of, "--chargeback --refund", id, when(amount != 0, "--amount", amount))
 		fallthrough
 
 	default:
