@@ -13,6 +13,8 @@ export interface Cart {
   benefits: Benefit[];
   ttl: { seconds: bigint };
   attributes?: Record<string, string>;
+  /** Set this for an exchange, whose total and benefits leave out the goods that were refunded. */
+  net?: boolean;
 }
 
 /** What to show the shopper. It may have less than the cart asked for. */

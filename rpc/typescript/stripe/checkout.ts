@@ -226,7 +226,7 @@ export class StripeCheckout {
     if (status === "requires_capture" || status === "succeeded") {
       const amountMinor = BigInt(Math.max(intent.amount, intent.amount_received));
       await this.sendRevision(purchase);
-      await reservations.commitOrder({ orderId, revision, paymentId, amountMinor, currency, paid: true });
+      await reservations.commitOrder({ orderId, revision, paymentId, amountMinor, currency, paid: true, channel: "stripe" });
       return;
     }
 

@@ -52,7 +52,7 @@ export class Purchase {
   private readonly sessions = new Map<string, Session>();
   /** Every object as its latest event has it. */
   private readonly objects = new Map<string, Record<string, unknown>>();
-  private readonly events: string[] = [];
+  readonly events: string[] = [];
   readonly unacknowledged = new Set<string>();
 
   constructor(

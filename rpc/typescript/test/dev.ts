@@ -1,6 +1,6 @@
 /** A real `coffer dev --faults`, for the tests of the Stripe handler and the Vendure plugin. */
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -30,7 +30,8 @@ export class Dev {
 
   private constructor(
     readonly baseUrl: string,
-    operatorToken: string,
+    private readonly program: string,
+    private readonly operatorToken: string,
     /** The token for the code under test, with only the role `checkout`. */
     readonly token: string,
     readonly stop: () => Promise<unknown>,
@@ -63,9 +64,18 @@ export class Dev {
       });
     });
     const baseUrl = await Promise.race([listening, exit.then(() => assert.fail(`coffer dev has exited:\n${log}`))]);
-    return new Dev(baseUrl, operator, checkout, () => {
+    return new Dev(baseUrl, coffer, operator, checkout, () => {
       server.kill();
       return exit;
+    });
+  }
+
+  /** Runs the command line as the operator. The file "-" has the input. */
+  run(args: string[], input = ""): Promise<{ status: number | null; stdout: string; stderr: string }> {
+    const env = { ...process.env, COFFER_SERVER: this.baseUrl, COFFER_TOKEN: this.operatorToken };
+    return new Promise((resolve) => {
+      const child = execFile(this.program, args, { env }, (_, stdout, stderr) => resolve({ status: child.exitCode, stdout, stderr }));
+      child.stdin!.on("error", () => {}).end(input); // a command that fails early closes its input
     });
   }
 
@@ -106,6 +116,10 @@ export class Dev {
   async assertSound(): Promise<void> {
     const { cases } = await this.coffer.cases.listCases({ state: CaseState.OPEN });
     assert.deepEqual(cases, []);
+    await this.assertAuditPasses();
+  }
+
+  async assertAuditPasses(): Promise<void> {
     let ok = false;
     for await (const { event } of this.coffer.operator.audit({})) {
       ok = event.case === "report" && event.value.ok;
