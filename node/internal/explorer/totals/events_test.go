@@ -87,7 +87,7 @@ type event struct {
 	amount int
 	// benefits is what a revision asks for, or what a refund returns.
 	benefits amounts
-	// rest is what a registered chargeback states if the reversal has no amount.
+	// rest is what stands of the payment, in the search for losses. A registered chargeback without an amount states it.
 	rest int
 
 	upTo      bool // the gift card pays what it can

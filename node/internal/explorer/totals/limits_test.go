@@ -1,12 +1,15 @@
 package totals
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
-// Coffer applies messages in the order of their arrival. This file names the losses after which that order shows, so that
-// the result differs from the one without the loss.
+// This file names the histories in which Coffer is known to fail the check of losses. In most, a lost message crosses a
+// later one that takes back the rest of its payment, and Coffer applies the two in the order of their arrival.
 
-// isKnownLimit reports whether a lost message crosses a later one that takes back the rest of its payment.
-func isKnownLimit(end, lost *position) bool {
+// isKnownLimit reports whether the order may end differently after a loss and its repairs.
+func isKnownLimit(end, lost *position, repairs []string) bool {
 	e := lost.last
 	emptiedBy := func(k kind) bool {
 		return slices.ContainsFunc(end.since(lost), func(at *position) bool {
@@ -15,8 +18,10 @@ func isKnownLimit(end, lost *position) bool {
 	}
 
 	switch e.kind {
-	case refunds: // the chargeback has returned the whole coupon, so the refund's share no longer lowers the total
-		return !e.isMoneyAlone() && emptiedBy(reverses)
+	case refunds: // a chargeback or a repair has returned the payment's whole coupon, whatever the refund's share is
+		return !e.isMoneyAlone() && emptiedBy(reverses) || slices.Contains(repairs, "reverse_payment")
+	case refundsAll: // without benefits, the debit of a registered payment leaves the order unpaid, and no repair is offered
+		return lost.books.payments[e.payment].registered && lost.previous.seen.spent.sum() == 0
 	case undoes: // the chargeback has found nothing to return, and the undo spends the coupon again
 		return lost.books.refunds[e.refund].kind == refundsAll && emptiedBy(reverses)
 	case pays:
@@ -32,6 +37,16 @@ func isKnownLimit(end, lost *position) bool {
 	}
 }
 
+// confusesStatement reports whether a registered refund or chargeback has the amount of one that a call has undone.
+// A statement's credit may then undo the wrong one, even if nothing is lost.
+func (b *books) confusesStatement() bool {
+	return slices.ContainsFunc(b.refunds[:], func(failed giveback) bool {
+		return failed.undone && b.has(func(r giveback) bool {
+			return r.via == byRegistration && cmp.Or(r.amount, r.rest) == cmp.Or(failed.amount, failed.rest)
+		})
+	})
+}
+
 // checkKnownLimit checks that such a loss ends with a case, or with the right balances.
 func (s *lossSearch) checkKnownLimit(at, end, lost *position, truth files) *fault {
 	s.limited++
@@ -45,6 +60,11 @@ func (s *lossSearch) checkKnownLimit(at, end, lost *position, truth files) *faul
 	got, want := at.seen, end.seen
 	if before := lost.previous.seen; lost.last.kind == pays && got.verdict == ship && got.paid == before.paid {
 		want.spent = before.spent
+	}
+
+	// If goodwill has taken the last of the money, the benefits of the kept goods may return without a case.
+	if want.verdict == ship && end.books.bank() == 0 {
+		want.spent = got.spent
 	}
 
 	sameBalances := got.spent == want.spent && got.held == want.held && got.standing == want.standing

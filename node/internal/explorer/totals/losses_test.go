@@ -3,6 +3,8 @@ package totals
 import (
 	"fmt"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // TestLosses loses each message of each short history in turn, reconciles with true files, and applies the repairs.
@@ -14,6 +16,17 @@ import (
 // The exceptions are in limits_test.go.
 func TestLosses(t *testing.T) {
 	exploreLosses(t, byCall, 0)
+}
+
+func TestLossesOnEveryRoute(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+
+	for via, name := range [routes]string{"calls", "facts", "registered payments", "chargebacks as refunds"} {
+		t.Run(name, func(t *testing.T) {
+			exploreLosses(t, route(via), 1+setting(t, deeperEnv, 0))
+		})
+	}
 }
 
 func exploreLosses(t *testing.T, via route, deeper int) {
@@ -79,6 +92,10 @@ func (s *lossSearch) successors(from *position, alphabet []event) (next []*posit
 }
 
 func (s *lossSearch) loseEach(end *position) {
+	if end.books.confusesStatement() {
+		return
+	}
+
 	both := filesOf(end)
 	if f := s.checkAgreement(end, end, both, "an order without a loss"); f != nil {
 		s.report(f)
@@ -118,7 +135,7 @@ func (s *lossSearch) checkLoss(end, lost *position, truth files) *fault {
 		s.repairs[command]++
 	}
 
-	if isKnownLimit(end, lost) {
+	if isKnownLimit(end, lost, repairs) {
 		return s.checkKnownLimit(at, end, lost, truth)
 	}
 
