@@ -91,7 +91,7 @@ func OfStatements(tenant, order string, h *revision.History) (cases []casefile.C
 
 	for _, p := range h.Unheard() {
 		if p.Net() != 0 {
-			add(casefile.PaidNotCommitted, p.ID, p.Net(), "a statement has %s for payment %s, which no commit has reported")
+			add(casefile.PaidNotCommitted, p.ID, p.Net(), "the statements add up to %s for payment %s, which no commit has reported")
 		}
 	}
 

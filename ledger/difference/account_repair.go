@@ -179,6 +179,9 @@ const (
 func (w *whole) proposeReversal(p account.Payment, wallets wallets) *proposal {
 	const format = "record that %s of payment %s has gone back, and return what it has bought of order %s"
 	text := fmt.Sprintf(format, w.money(p.Unreturned()), quote(p.ID), w.ID)
+	if wallets != walletsReturn {
+		text += ", except for wallets that are to stay spent"
+	}
 
 	reversal := w.proposeReturn(ledger.RefundRequest{Reversal: true, Everything: true, Payment: p.ID, KeepWallets: wallets == walletsKeep}, text)
 	if reversal != nil {

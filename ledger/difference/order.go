@@ -91,7 +91,10 @@ func (o *Order) Changed() (last time.Time) {
 		}
 	}
 	for i := range o.Facts {
-		observe(o.Facts[i].Received)
+		// The report of a verdict is no change. A statement may have caused it.
+		if f := &o.Facts[i]; f.Kind != fact.OrderUnbalanced || !o.HasAccount() {
+			observe(f.Received)
+		}
 	}
 	return last
 }

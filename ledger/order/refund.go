@@ -105,10 +105,20 @@ func (f refunder) hearRepeat(c *ledger.Command, r *revision.Refund) error {
 	requested := r.Request.Everything || r.Request.PaymentAmount != nil || len(r.Request.Lines)+len(r.Request.Amounts) > 0
 	if c.Op == ledger.OpRefundOrder && requested {
 		if fields := r.Request.Differing(c.Cart.Refund); len(fields) > 0 {
-			return refundConflict(r.ID, fields...)
+			conflict := refundConflict(r.ID, fields...)
+			if r.Reversal != nil && !c.Cart.Refund.Everything {
+				conflict.Instead += "; if this is the money of that reversal, undo the reversal first, or it counts twice"
+			}
+			return conflict
 		}
 		if rejection := f.addPaymentAmount(c, r); rejection != nil {
 			return rejection
+		}
+	}
+
+	if !requested {
+		if err := f.undoRepairLate(c, r); err != nil {
+			return err
 		}
 	}
 
@@ -153,6 +163,10 @@ func (f refunder) hearRefund(c *ledger.Command) error {
 	}
 
 	f.History.ClaimRepair(&r)
+	if err := f.withdrawRepair(&r); err != nil {
+		return err
+	}
+
 	f.History.Refunds = append(f.History.Refunds, r)
 	return nil
 }

@@ -3,6 +3,7 @@ package order
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
@@ -94,4 +95,16 @@ func (f refunder) excessOf(r *revision.Refund) int64 {
 		return 0
 	}
 	return min(*request.PaymentAmount, f.History.ExcessBefore(r.ID, *request.PaymentAmount, f.Benefits))
+}
+
+// namesOnlyWallets reports whether the request names nothing but amounts of wallets, so that no bank need pay anything.
+func (d *division) namesOnlyWallets() (bool, error) {
+	request := &d.refund.Request
+	if !d.History.Format7 || request.Everything || request.PaymentAmount != nil || len(request.Lines) > 0 {
+		return false, nil
+	}
+
+	wallets, err := d.wallets()
+	ofCampaign := func(s revision.Share) bool { return !slices.Contains(wallets, s.Benefit) }
+	return !slices.ContainsFunc(d.shares, ofCampaign), err
 }

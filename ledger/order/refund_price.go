@@ -83,6 +83,10 @@ func (d *division) recordCircumstances() error {
 	r.Requotes = d.requotes
 	r.Excess = d.excessOf(r)
 
+	if r.OnlyWallets, err = d.namesOnlyWallets(); err != nil {
+		return err
+	}
+
 	switch {
 	case d.plan != nil:
 		d.History.RecordReversal(r, d.plan)

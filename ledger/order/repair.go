@@ -89,32 +89,6 @@ func admitRepair(c call, tx revision.RefundTransaction) error {
 	return tx.Admit(c.command, amountsOf(shares))
 }
 
-// standingRepair returns the repair that the undo of the given ID takes along, or nil.
-func (f refunder) standingRepair(id string) *revision.Refund {
-	if r := f.History.RepairFor(id); r != nil && !r.Cancelled() {
-		return r
-	}
-	return nil
-}
-
-// undoRepair takes back the repair that has stood in for what c undoes, if there is one.
-func (f refunder) undoRepair(c *ledger.Command) {
-	r := f.standingRepair(c.ID)
-	if r == nil {
-		return
-	}
-
-	if r.Reversal != nil {
-		r.Reversal.Cancelled = true
-	} else {
-		r.BeginUndo()
-		r.Shares = f.refunded(r)
-	}
-
-	r.By, r.Correlation = c.By.Person, c.Correlation
-	f.History.Uncover()
-}
-
 // isRepairing reports whether the pending commit is that of a repair.
 func isRepairing(o *Order) bool {
 	p := o.History.Payment(o.Pending.Command.ID)

@@ -38,7 +38,8 @@ func (o *Order) recordForReconciliation(c *ledger.Command, replayed bool) {
 		p.Channel, p.Indexed = c.Cart.Channel, false
 	}
 
-	if !replayed && h.HasTotal() {
+	// A statement resumes the order, and must not keep the order file that follows from being compared.
+	if !replayed && !c.Cart.Resume && h.HasTotal() {
 		h.Changed = o.Now
 	}
 }

@@ -139,7 +139,7 @@ func (v *View) Booking(p *Payment, channel string, booking Booking) (Change, *le
 // recordBooking adds a booking to p. One that cannot be applied becomes a doubt, and so a case.
 func (v *View) recordBooking(p *Payment, booking Booking) {
 	day := booking.Day.Format(time.DateOnly)
-	report := Report{Refund: booking.Refund, Result: ResultSucceeded, Source: ByStatement, Ref: booking.Ref, Text: "booked on " + day}
+	report := Report{Refund: v.refundOf(&booking), Result: ResultSucceeded, Source: ByStatement, Ref: booking.Ref, Text: "booked on " + day}
 	booked := Booked{ID: booking.id()}
 	earliest := Day(p.Started).Add(-v.Channel.maxBackdating())
 

@@ -42,3 +42,29 @@ func (v *View) SplitRefunds(p *Payment) (registered []Refund, rows []account.Row
 	}
 	return registered, rows
 }
+
+// HasUntoldRows reports whether p has bookings from before store format 7, which its order has yet to match.
+func (v *View) HasUntoldRows(p *Payment) bool {
+	if !v.matchesRows() || v.History.Payment(p.ID) == nil {
+		return false
+	}
+
+	_, rows := v.SplitRefunds(p)
+	return rows != nil && v.History.RowsOf(p.ID) == nil
+}
+
+func (v *View) matchesRows() bool { return v.History.HasAccount() && v.History.Format7 }
+
+// refundOf returns the ID of the refund that a booking names, or "".
+func (v *View) refundOf(b *Booking) string {
+	if b.Refund != "" || !v.matchesRows() {
+		return b.Refund
+	}
+
+	// The order's refund re_1 of 40 has failed. Its rows must not be taken for those of a registered chargeback of 40.
+	r := v.History.Refund(b.Ref)
+	if r != nil && (r.Cancelled() || r.Request.PaymentAmount != nil) {
+		return r.ID
+	}
+	return ""
+}

@@ -15,6 +15,8 @@ type Match struct {
 	// Bounced lists the debits that the channel has taken back, although their items stand.
 	Bounced []Debit
 
+	// pairs has the debit of each item, or nil.
+	pairs []*Debit
 	// completed is the payment with the amounts that its calls have left unstated. booked is the payment with the money
 	// that has really moved.
 	completed, booked Payment
@@ -25,7 +27,7 @@ func (p Payment) Match() Match {
 	debits, surplus := p.debits()
 	pairs := pair(p.Items, debits)
 
-	m := Match{completed: p, booked: p}
+	m := Match{pairs: pairs, completed: p, booked: p}
 	m.completed.Items, m.booked.Items = slices.Clone(p.Items), slices.Clone(p.Items)
 	m.booked.Amount += surplus
 
@@ -55,6 +57,18 @@ func (p Payment) Match() Match {
 		}
 	}
 	return m
+}
+
+// DebitOf returns the debit that is the money of the item with the given ID, or nil.
+func (m Money) DebitOf(id string) *Debit {
+	for _, p := range m {
+		for i, d := range p.Match().pairs {
+			if d != nil && p.Items[i].ID == id {
+				return d
+			}
+		}
+	}
+	return nil
 }
 
 // States reports whether a call or a row states the amount of the item with the given ID.

@@ -104,9 +104,9 @@ func (h *History) mayMatchByAmount(r *Refund, p *Payment) bool {
 		return false
 	case request.Everything, request.PaymentAmount != nil:
 		return true
-	case len(request.Lines) == 0: // a gift card alone needs no bank
+	case r.OnlyWallets: // a gift card alone needs no bank
 		return false
-	default: // lines that name no payment must not explain a row of each
+	default: // a refund that names no payment must not explain a row of each
 		return request.Payment != "" || p == h.findPayment(h.isCharge)
 	}
 }

@@ -53,8 +53,13 @@ type Refund struct {
 	Unquoted, Unusable []string
 	// Requotes lists the quotes that change with the shares. The undo replaces it.
 	Requotes []Requote
+
+	// The next fields require store format 7.
+
 	// Repair is nil unless the refund is the repair of a case.
 	Repair *Repair
+	// OnlyWallets is set if the request names nothing but amounts of wallets.
+	OnlyWallets bool
 
 	// The remaining fields keep a side effect from being repeated when the steps run again.
 

@@ -114,6 +114,20 @@ func (h *History) ClaimRepair(r *Refund) {
 	}
 }
 
+// NameRepairs gives each repair that lacks a provider's ID that of the row which has all of its money.
+func (h *History) NameRepairs() {
+	for i := range h.Refunds {
+		r := &h.Refunds[i]
+		if r.Repair == nil || r.Repair.For != "" || r.Cancelled() {
+			continue
+		}
+
+		if d := h.Money().DebitOf(r.ID); d != nil && d.Amount >= r.Repair.Amount {
+			r.Repair.For = d.ID()
+		}
+	}
+}
+
 // isSameMoney reports whether a request gives back the money of the repair r.
 func (r *Refund) isSameMoney(request *ledger.RefundRequest) bool {
 	otherPayment := r.Request.Payment != "" && request.Payment != "" && r.Request.Payment != request.Payment

@@ -14,6 +14,7 @@ type Work struct {
 // spent, because the revision may need the funds or the limits that a void one frees.
 func (h *History) Next(benefits Benefits) Work {
 	h.ClaimCommits()
+	h.NameRepairs()
 
 	buyer := h.nextBuyer(benefits)
 

@@ -98,6 +98,10 @@ func describeRows(p account.Payment, currency string) (parts []string) {
 	for _, d := range m.Unreported {
 		add("a statement deducts %s from payment %s, which no call has reported", d.Amount, d.ID())
 	}
+	if len(m.Unreported) > 0 {
+		parts = append(parts, "if that was a refund, send it with its lines (coffer order refund), so that their benefits return")
+	}
+
 	for _, d := range m.Bounced {
 		add("a statement credits %s of payment %s again, which no undo has reported", d.Amount, d.ID())
 	}

@@ -40,7 +40,7 @@ func (s *Store) TryBookings(ctx context.Context, tenant, channel string, booking
 func (s *Store) book(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
 	stored, err := s.changePayment(ctx, Key{tenant, bookings[0].Payment}, func(view *payment.View, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
 		changes, rejections, total = view.Bookings(p, channel, bookings)
-		total.Replayed = total.Replayed || dryRun // a change marked as replayed is not written
+		total.Replayed = total.Replayed && !view.HasUntoldRows(p) || dryRun // a change marked as replayed is not written
 		return total, nil
 	})
 	for i := range changes {

@@ -169,6 +169,7 @@ func (o *accountOrder) book(bookings []payment.Booking, indexes []int, changes [
 
 	// Only the final state counts: a dispute and its reversal open no case.
 	o.History.ClaimCommits()
+	o.History.NameRepairs()
 	gap := o.History.OpenGap(o.benefits)
 	isNew := func(c casefile.Case) bool { return !slices.Contains(o.cases, c) }
 	opensCase := gap != o.gap && gap.NeedsPerson() || slices.ContainsFunc(o.currentCases(), isNew)

@@ -82,18 +82,23 @@ func (d *dec) bindingsAccount(b *revision.Bindings) {
 	d.tagged(bindingsChanged, func() { b.Changed = d.time() })
 }
 
-// refundOfRepair is the tag of a refund after refundRequotes.
-const refundOfRepair tag = 7
+// Tags of a refund after refundRequotes.
+const (
+	refundOfRepair tag = iota + 7
+	refundOnlyWallets
+)
 
-func (e *enc) refundRepair(r *revision.Refund) {
+func (e *enc) refundAccount(r *revision.Refund) {
 	e.tagged(refundOfRepair, r.Repair != nil, func() {
 		e.svarint(r.Repair.Amount)
 		e.str(r.Repair.For)
 	})
+	e.tagged(refundOnlyWallets, r.OnlyWallets, func() { e.flag(true) })
 }
 
-func (d *dec) refundRepair(r *revision.Refund) {
+func (d *dec) refundAccount(r *revision.Refund) {
 	d.tagged(refundOfRepair, func() { r.Repair = &revision.Repair{Amount: d.svarint(), For: d.str()} })
+	d.tagged(refundOnlyWallets, func() { r.OnlyWallets = d.flag() })
 }
 
 // proposedRepair writes what an approval request needs of a repair, apart from its refund.

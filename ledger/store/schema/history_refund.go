@@ -44,7 +44,7 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 	}
 	e.tagged(refundScope, r.Scope != revision.WholeOrder, func() { e.uvarint(uint64(r.Scope)) })
 	e.refundTotal(r)
-	e.refundRepair(r)
+	e.refundAccount(r)
 	return e
 }
 
@@ -66,7 +66,7 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 	}
 	d.tagged(refundScope, func() { r.Scope = revision.Scope(d.bounded(uint64(revision.NoBenefit))) })
 	d.refundTotal(&r)
-	d.refundRepair(&r)
+	d.refundAccount(&r)
 	return r, d.end()
 }
 

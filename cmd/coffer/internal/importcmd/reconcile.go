@@ -367,7 +367,7 @@ func printReconcileSummary(c *cli.Context, sum *reconcileSummary) {
 	}
 	c.Printf("%s compared as of %s", terminal.Count(int64(sum.Orders), "order"), terminal.Timestamp(timestamppb.New(sum.Cutoff)))
 	if sum.RecentlyChanged > 0 {
-		c.Printf("; %d recently changed", sum.RecentlyChanged)
+		c.Printf("; %d recently changed and skipped (see --grace)", sum.RecentlyChanged)
 	}
 	if sum.Open > 0 {
 		c.Printf("; %d not compared", sum.Open)

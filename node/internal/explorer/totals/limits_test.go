@@ -1,7 +1,6 @@
 package totals
 
 import (
-	"cmp"
 	"slices"
 )
 
@@ -9,7 +8,7 @@ import (
 // later one that takes back the rest of its payment, and Coffer applies the two in the order of their arrival.
 
 // isKnownLimit reports whether the order may end differently after a loss and its repairs.
-func isKnownLimit(end, lost *position, repairs []string) bool {
+func isKnownLimit(end, lost *position) bool {
 	e := lost.last
 	emptiedBy := func(k kind) bool {
 		return slices.ContainsFunc(end.since(lost), func(at *position) bool {
@@ -18,8 +17,8 @@ func isKnownLimit(end, lost *position, repairs []string) bool {
 	}
 
 	switch e.kind {
-	case refunds: // a chargeback or a repair has returned the payment's whole coupon, whatever the refund's share is
-		return !e.isMoneyAlone() && emptiedBy(reverses) || slices.Contains(repairs, "reverse_payment")
+	case refunds: // a chargeback has returned the payment's whole coupon, whatever the refund's share is
+		return !e.isMoneyAlone() && emptiedBy(reverses)
 	case refundsAll: // without benefits, the debit of a registered payment leaves the order unpaid, and no repair is offered
 		return lost.books.payments[e.payment].registered && lost.previous.seen.spent.sum() == 0
 	case undoes: // the chargeback has found nothing to return, and the undo spends the coupon again
@@ -37,16 +36,6 @@ func isKnownLimit(end, lost *position, repairs []string) bool {
 	}
 }
 
-// confusesStatement reports whether a registered refund or chargeback has the amount of one that a call has undone.
-// A statement's credit may then undo the wrong one, even if nothing is lost.
-func (b *books) confusesStatement() bool {
-	return slices.ContainsFunc(b.refunds[:], func(failed giveback) bool {
-		return failed.undone && b.has(func(r giveback) bool {
-			return r.via == byRegistration && cmp.Or(r.amount, r.rest) == cmp.Or(failed.amount, failed.rest)
-		})
-	})
-}
-
 // checkKnownLimit checks that such a loss ends with a case, or with the right balances.
 func (s *lossSearch) checkKnownLimit(at, end, lost *position, truth files) *fault {
 	s.limited++
@@ -62,8 +51,8 @@ func (s *lossSearch) checkKnownLimit(at, end, lost *position, truth files) *faul
 		want.spent = before.spent
 	}
 
-	// If goodwill has taken the last of the money, the benefits of the kept goods may return without a case.
-	if want.verdict == ship && end.books.bank() == 0 {
+	// If goodwill has taken the last of the money, a registered payment buys nothing, and no case says so.
+	if lost.last.kind == pays && want.verdict == ship && end.books.bank() == 0 {
 		want.spent = got.spent
 	}
 

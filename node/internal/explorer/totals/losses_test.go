@@ -92,10 +92,6 @@ func (s *lossSearch) successors(from *position, alphabet []event) (next []*posit
 }
 
 func (s *lossSearch) loseEach(end *position) {
-	if end.books.confusesStatement() {
-		return
-	}
-
 	both := filesOf(end)
 	if f := s.checkAgreement(end, end, both, "an order without a loss"); f != nil {
 		s.report(f)
@@ -135,7 +131,7 @@ func (s *lossSearch) checkLoss(end, lost *position, truth files) *fault {
 		s.repairs[command]++
 	}
 
-	if isKnownLimit(end, lost, repairs) {
+	if isKnownLimit(end, lost) {
 		return s.checkKnownLimit(at, end, lost, truth)
 	}
 

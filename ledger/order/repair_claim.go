@@ -1,0 +1,99 @@
+package order
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// This file decides what becomes of a repair when the real call, or its undo, arrives.
+
+// standingRepair returns the repair that the undo of the given ID takes along, or nil.
+func (f refunder) standingRepair(id string) *revision.Refund {
+	if r := f.History.RepairFor(id); r != nil && !r.Cancelled() {
+		return r
+	}
+	return nil
+}
+
+// withdrawRepair takes back the reversal that has stood in for the new call r, if it has returned what r leaves spent.
+//
+// A statement has deducted all 40, and the repair has returned the coupon's 10 and the gift card's 50. The real call
+// pays the 40 for half of the goods. So the 10 and the 50 are spent again, and the call then returns 5 and 25.
+func (f refunder) withdrawRepair(r *revision.Refund) error {
+	repair := f.standingRepair(r.ID)
+	if repair == nil || repair.Reversal == nil || !r.Waits() {
+		return nil
+	}
+
+	covered, err := f.returnsAll(&r.Request, repair.Shares)
+	if covered || err != nil {
+		return err
+	}
+
+	repair.Repair.For, repair.Reversal.Cancelled = "", true
+	f.History.Uncover()
+	return nil
+}
+
+// returnsAll reports whether a request would have returned all of the given shares.
+func (f refunder) returnsAll(request *ledger.RefundRequest, shares []revision.Share) (bool, error) {
+	if request.Everything {
+		wallets, err := f.wallets()
+		isKept := func(s revision.Share) bool { return request.KeepWallets && slices.Contains(wallets, s.Benefit) }
+		return !slices.ContainsFunc(shares, isKept), err
+	}
+
+	for _, s := range shares {
+		res := f.benefit(s.Benefit)
+		a := res.Attempt(s.Attempt)
+		if a == nil || request.Amounts[s.Benefit] >= s.Amount { // an archived share cannot be spent again
+			continue
+		}
+
+		allocation, err := f.allocation(res, a)
+		if err != nil {
+			return false, err
+		}
+		if lines, unitsRemain := matchLines(request.Lines, allocation); lines == 0 || unitsRemain {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// undoRepair takes back the repair that has stood in for what c undoes, if there is one.
+func (f refunder) undoRepair(c *ledger.Command) {
+	r := f.standingRepair(c.ID)
+	if r == nil {
+		return
+	}
+
+	if r.Reversal != nil {
+		r.Reversal.Cancelled = true
+	} else {
+		r.BeginUndo()
+		r.Shares = f.refunded(r)
+	}
+
+	r.By, r.Correlation = c.By.Person, c.Correlation
+	f.History.Uncover()
+}
+
+// undoRepairLate is like undoRepair for a refund r whose undo came first. Only the refund itself shows that a repair has
+// stood in for it.
+func (f refunder) undoRepairLate(c *ledger.Command, r *revision.Refund) error {
+	if c.Op == ledger.OpRefundOrder && !c.By.Proposes {
+		f.History.ClaimRepair(&revision.Refund{ID: r.ID, Request: *c.Cart.Refund})
+	}
+	if f.standingRepair(r.ID) == nil {
+		return nil
+	}
+
+	if err := f.admitUndo(r, c.By); err != nil {
+		return err
+	}
+	f.undoRepair(c)
+	return nil
+}
