@@ -96,7 +96,7 @@ var actions = map[string]action{
 
 	"settle-payment": {cofferv1connect.PaymentServiceSettlePaymentProcedure, (*visit).confirmSettlePayment, (*visit).settlePayment, "The payment is settled."},
 
-	"repair-case":  {cofferv1connect.ReservationServiceReinstateProcedure, (*visit).confirmRepairCase, (*visit).repairCase, "The repair was recorded. The case closes once the discrepancy is gone."},
+	"repair-case":  {cofferv1connect.ReservationServiceExecuteProcedure, (*visit).confirmRepairCase, (*visit).repairCase, "The repair was recorded. The case closes once the discrepancy is gone."},
 	"close-case":   {cofferv1connect.CaseServiceCloseCaseProcedure, (*visit).confirmCloseCase, (*visit).closeCase, "The case is closed."},
 	"restore":      {cofferv1connect.CaseServiceRestoreEventsProcedure, (*visit).confirmRestoreEvents, (*visit).restoreEvents, "The events were restored."},
 	"retry-fact":   {cofferv1connect.FactServiceRetryFactProcedure, (*visit).confirmRetryFact, (*visit).retryFact, "The message was processed again."},
@@ -105,7 +105,7 @@ var actions = map[string]action{
 	"accept-difference": {cofferv1connect.FactServiceResolveFactProcedure, (*visit).confirmAcceptDifference, (*visit).acceptDifference, "The difference is accepted."},
 
 	"close-cases":  {cofferv1connect.CaseServiceCloseCaseProcedure, closeCases.confirm, closeCases.submit, "The cases are closed."},
-	"repair-cases": {cofferv1connect.ReservationServiceReinstateProcedure, repairCases.confirm, repairCases.submit, "The repairs were recorded. Each case closes once its discrepancy is gone."},
+	"repair-cases": {cofferv1connect.ReservationServiceExecuteProcedure, repairCases.confirm, repairCases.submit, "The repairs were recorded. Each case closes once its discrepancy is gone."},
 	"retry-facts":  {cofferv1connect.FactServiceRetryFactProcedure, retryFacts.confirm, retryFacts.submit, "The messages were processed again."},
 
 	"pause":  {cofferv1connect.SinkServicePauseSinkProcedure, (*visit).confirmPause, (*visit).pause, "Deliveries are paused. Undelivered events are kept."},

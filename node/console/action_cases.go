@@ -41,6 +41,9 @@ var repairCases = caseBatch{
 	verb: "Repair", text: "Each repair adds a ledger entry that names its case.",
 	describe: func(v *visit, c *cofferv1.Case) (string, error) {
 		res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: c.GetCaseId()})
+		if lacksAnswer(res.GetRepair()) { // it needs its own form
+			return "", nil
+		}
 		return res.GetRepairText(), err
 	},
 	apply: func(v *visit, res *cofferv1.GetCaseResponse) error {

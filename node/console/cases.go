@@ -2,7 +2,6 @@ package console
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -149,60 +148,6 @@ func (v *visit) factOf(c *cofferv1.Case) (source, event string) {
 
 // caseTitle returns the kind and the subject of a case.
 func caseTitle(c *cofferv1.Case) string { return caseLabel(c.GetKind()) + " (" + c.GetSubject() + ")" }
-
-// loadRepair returns a case with its suggested repair, and the reservation attempt that it concerns.
-func (v *visit) loadRepair() (res *cofferv1.GetCaseResponse, reservation *cofferv1.Reservation, err error) {
-	if res, err = v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: v.arg("id")}); err != nil {
-		return nil, nil, err
-	}
-	if res.GetRepair() == nil {
-		return nil, nil, notFoundError("Nothing is left to repair, or no command can repair it.")
-	}
-	for _, r := range res.GetReservations() {
-		subject := r.GetOrderId() + "/" + r.GetBenefitKey()
-		if r.GetAttempt() > 1 {
-			subject += "/" + strconv.FormatUint(uint64(r.GetAttempt()), 10)
-		}
-		if subject == res.GetCase().GetSubject() || r.GetBenefitKey() == chargeBenefit {
-			reservation = r
-		}
-	}
-	return res, reservation, nil
-}
-
-func (v *visit) confirmRepairCase() (*confirmation, error) {
-	res, reservation, err := v.loadRepair()
-	if err != nil {
-		return nil, err
-	}
-	id := v.arg("id")
-	form := &confirmation{
-		Title: "Repair case: " + caseTitle(res.GetCase()), Area: "Cases", Button: capitalize(res.GetRepairText()), Danger: true, Back: v.To("case", "id", id),
-		Text: capitalize(res.GetCase().GetEvidence()) + ". The repair adds a ledger entry that names the case.",
-		CLI:  "coffer case repair " + shellQuote(id),
-	}
-	return form, v.preview(form, reservation, orderPreview(res.GetRepair()))
-}
-
-func (v *visit) repairCase() (string, error) {
-	res, _, err := v.loadRepair()
-	if err != nil {
-		return "", err
-	}
-	return v.successURL(v.executeRepair(res), "case", "id", v.arg("id"))
-}
-
-// executeRepair sends a case's suggested repair.
-func (v *visit) executeRepair(res *cofferv1.GetCaseResponse) error {
-	got, err := v.reservations.Execute(v.ctx, &cofferv1.ExecuteRequest{Commands: []*cofferv1.Command{res.GetRepair()}})
-	if err != nil {
-		return err
-	}
-	if e := got.GetResults()[0].GetError(); e != nil {
-		return rejectionOf(e, res.GetCase().GetCurrency())
-	}
-	return nil
-}
 
 func (v *visit) confirmCloseCase() (*confirmation, error) {
 	id := v.arg("id")

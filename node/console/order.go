@@ -163,7 +163,7 @@ func (v *visit) order() (*page, error) {
 	}
 
 	d.Summary, err = v.orderSummary(id)
-	d.Summary.OpenCases = caseLinks(res.GetOpenCaseIds())
+	d.Summary.OpenCases = v.caseLinks(res.GetOpenCaseIds())
 	return p, err
 }
 

@@ -47,13 +47,24 @@ func (v *visit) ordersWithCases() (*page, error) {
 type caseLink struct {
 	ID, Kind   string
 	Acceptable bool
+	// Repairable is set if the case has a repair, and the user may send or propose it.
+	Repairable bool
 }
 
+// maxRepairLinks bounds the cases that the page of one order reads.
+const maxRepairLinks = 4
+
 // caseLinks takes case IDs, which the API documents as KIND/SUBJECT.
-func caseLinks(ids []string) (links []caseLink) {
-	for _, id := range ids {
+func (v *visit) caseLinks(ids []string) (links []caseLink) {
+	for i, id := range ids {
 		kind, _, _ := strings.Cut(id, "/")
-		links = append(links, caseLink{id, kind, slices.Contains(verdictCases, kind)})
+		link := caseLink{ID: id, Kind: kind, Acceptable: slices.Contains(verdictCases, kind)}
+
+		if i < maxRepairLinks && v.CanSee("case") && v.Can("repair-case") {
+			res, _ := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: id}) // the case's own page shows an error
+			link.Repairable = res.GetRepair() != nil
+		}
+		links = append(links, link)
 	}
 	return links
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -39,6 +40,11 @@ func (s orderSummary) Advice() advice {
 		return s.adviseShipping()
 
 	case cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID:
+		if s.lacksBenefit() {
+			const next = " Repair the order's case to spend that, before you ask the customer for anything."
+			return advice{Label: "underpaid", Heading: doNotShip, Text: s.note() + next}
+		}
+
 		problem := "A payment has gone back."
 		if s.GetOrder().GetDifferenceMinor() > 0 {
 			problem = "The customer has given " + s.difference() + " too little."
@@ -84,6 +90,14 @@ func (s orderSummary) adviseShipping() advice {
 		a.Routine = true
 	}
 	return a
+}
+
+// lacksBenefit reports whether a payment could not spend all that it has bought, as after the holds had expired.
+func (s orderSummary) lacksBenefit() bool {
+	unspent := func(b *cofferv1.BenefitState) bool {
+		return b.GetAmountMinor() > b.GetHeldMinor()+b.GetCommittedMinor()-b.GetReversedMinor()
+	}
+	return s.note() != "" && slices.ContainsFunc(s.GetOrder().GetBenefits(), unspent)
 }
 
 func (s orderSummary) difference() string {
