@@ -79,6 +79,7 @@ var solos = map[string]func(*solo){
 	"withdrawn keys":         checkOutWithKey,
 	"replaced cards":         failRefundOfReplacedCard,
 	"undone saga payments":   compensateCommit,
+	"webhooks lost":          loseWebhooks,
 	"won disputes":           winDisputes,
 }
 

@@ -1,0 +1,69 @@
+package simulation
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// loseWebhooks loses the payment of a cart with a total, and later the refund of its last goods. Order files reveal both,
+// a statement repeats the first refund, and the lost calls arrive after their repairs. In the end that last refund fails.
+func loseWebhooks(s *solo) {
+	budget, wallet := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.ownWallet(nil)
+	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 500})
+
+	coupon := benefit(s.benefit, budget, 100)
+	coupon.Quote = coatAndHat(60, 40)
+	card := &cofferv1.CartBenefit{BenefitKey: "card", Wallet: wallet, AmountMinor: 500, Quote: coatAndHat(300, 200)}
+
+	cart := s.cartRequest(1, pick(s.agent, time.Second, longHold), coupon, card)
+	cart.TotalMinor = new(int64(1000))
+	must(s.agent, (*api).HoldOrder, cart)
+	s.received[budget], s.received[wallet] = 60, 300
+
+	line := s.paidLine(100)
+	line.PaidMinor, line.RefundedMinor = new(int64(400)), new(int64)
+	s.repairUntilAgreed(line)
+
+	payment := s.id + "-p"
+	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1, PaymentId: payment, Paid: true})
+	s.expectFunds(budget, 900, 0)
+	s.expectFunds(wallet, 0, 0)
+
+	must(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{
+		OrderId: s.id, RefundId: "re_1", PaymentId: payment, PaymentAmountMinor: new(int64(160)),
+		Lines: []*cofferv1.RefundLine{{LineId: "hat", Quantity: 1}},
+	})
+	s.bookAgreeing(payment, map[string]int64{"ch_1": 400, "re_1": -160})
+
+	line.RefundedMinor, line.FullyRefunded = line.PaidMinor, true
+	s.repairUntilAgreed(line)
+	must(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "re_2", PaymentId: payment, Everything: true})
+	s.expectFunds(budget, 1000, 0)
+	s.expectFunds(wallet, 500, 0)
+
+	approved(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "re_2", Undo: true})
+	s.expectFunds(budget, 940, 0)
+	s.expectFunds(wallet, 200, 0)
+	s.awaitCriticalCases(0)
+}
+
+// bookAgreeing imports a payment's rows, by reference, and requires that none of them is news to its order.
+func (s *solo) bookAgreeing(payment string, amounts map[string]int64) {
+	request := &cofferv1.BookStatementRequest{Channel: s.topic}
+	for _, reference := range slices.Sorted(maps.Keys(amounts)) {
+		amount := amounts[reference]
+		request.Bookings = append(request.Bookings, &cofferv1.StatementBooking{
+			PaymentId: payment, ChannelReference: reference, AmountMinor: max(amount, -amount), Returned: amount < 0,
+			Currency: currency, Date: s.now().Format(time.DateOnly),
+		})
+	}
+
+	for _, result := range must(s.operator, (*api).BookStatement, request) {
+		if result.GetStanding() != cofferv1.PaymentStanding_PAYMENT_STANDING_AGREES {
+			s.abort("a booking has the result %v, want that it agrees", result)
+		}
+	}
+}
