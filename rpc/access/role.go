@@ -32,7 +32,7 @@ const (
 	// Support finds customers and orders, refunds, releases holds, stops gift cards and grants goodwill credit. It sees
 	// no whole codes.
 	Support
-	// Finance reads reports and exports, and handles statements and cases. It sees no whole codes.
+	// Finance reads reports and exports, handles statements and cases, and proposes repairs. It sees no whole codes.
 	Finance
 	// Limiter reads limits and sets their exceptions, such as the cap of a team's member. It changes nothing else.
 	Limiter

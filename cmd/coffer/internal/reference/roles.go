@@ -24,7 +24,7 @@ var rolePurposes = map[string]string{
 		"and exports only codes.",
 	"support": "Finds customers and orders, refunds, releases holds, grants credit and sets exceptions to limits. " +
 		"It pauses, revokes and freezes only gift cards and wallets, and sees no whole codes.",
-	"finance": "Reads reports and exports, and handles statements and cases. It sees no whole codes.",
+	"finance": "Reads reports and exports, handles statements and cases, and proposes repairs. It sees no whole codes.",
 	"limiter": "An application that gives members or keys their own caps. It reads limits and sets their exceptions, and changes nothing else.",
 }
 
