@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	"github.com/coffer-ledger/coffer/ledger/payment"
@@ -55,7 +56,10 @@ func (w *whole) hasNothingLeft() bool {
 }
 
 func (w *whole) compareRefunded() finding {
-	if w.hasNothingLeft() {
+	// A statement alone may have left the order unpaid. It still asks for its total, until a call says that the goods are back.
+	lacksCall := w.history.HasTotal() && w.isUnpaid() && slices.ContainsFunc(w.account.Money, func(p account.Payment) bool { return p.Unreturned() > 0 })
+
+	if w.hasNothingLeft() && !lacksCall {
 		return w.compareEnded("refunded")
 	}
 

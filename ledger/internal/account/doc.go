@@ -22,10 +22,14 @@
 //
 // Each rule has a script of its name in testdata. Those of the equation itself are listed in package revision.
 //
+//   - equation: It also holds for a total of 0, for unknown amounts, and if more goes back than was paid (Of).
 //   - statement: A row finds its payment through the order, changes the verdict, and moves no benefit (Payment.Balance).
+//   - rows: Each booking counts once, and a credit takes back the debit that it belongs to (AddRow).
 //   - same-money: A row and a call about the same money count once, in either order (Payment.Match).
+//   - matching: A row belongs to a call by its ID, then by its amount, then for lack of an amount (Payment.Match).
 //   - missing-payment: A payment that names its channel must be in that channel's statements (package difference).
 //   - order-file: An order file is compared with the account, and never recorded (Account.Explains, package difference).
+//   - file-reversals: It may know of any reversal, but must have every refund (Account.Explains).
 //   - repair: A repair is the call that was missed, and is refused once the order has changed (package order).
 //   - claimed-repair: The real message claims its repair, so nothing moves twice (package revision).
 package account

@@ -11,7 +11,7 @@ import (
 
 type caseRepair struct {
 	caseArgs       `embed:""`
-	Revision       uint64 `help:"If the repair records a payment: the revision that was paid (default: the latest that fits)." placeholder:"N"`
+	Revision       uint64 `help:"If the repair records a payment: the revision that was paid (default: the latest that fits)." placeholder:"N" range:"1 or more"`
 	Wallets        string `help:"If the repair reverses a payment: whether gift cards and store credit return." enum:",return,keep" default:"" placeholder:"return|keep"`
 	cli.DryRunFlag `embed:""`
 }

@@ -19,8 +19,6 @@ func isKnownLimit(end, lost *position) bool {
 	switch e.kind {
 	case refunds: // a chargeback has returned the payment's whole coupon, whatever the refund's share is
 		return !e.isMoneyAlone() && emptiedBy(reverses)
-	case refundsAll: // without benefits, the debit of a registered payment leaves the order unpaid, and no repair is offered
-		return lost.books.payments[e.payment].registered && lost.previous.seen.spent.sum() == 0
 	case undoes: // the chargeback has found nothing to return, and the undo spends the coupon again
 		return lost.books.refunds[e.refund].kind == refundsAll && emptiedBy(reverses)
 	case pays:

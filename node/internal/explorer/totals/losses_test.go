@@ -131,10 +131,16 @@ func (s *lossSearch) checkLoss(end, lost *position, truth files) *fault {
 		s.repairs[command]++
 	}
 
-	if isKnownLimit(end, lost) {
+	f = s.checkRepaired(at, end, lost, truth)
+	if f != nil && isKnownLimit(end, lost) {
 		return s.checkKnownLimit(at, end, lost, truth)
 	}
+	return f
+}
 
+// checkRepaired checks the order after its repairs, and again once the lost message has arrived.
+func (s *lossSearch) checkRepaired(at, end, lost *position, truth files) *fault {
+	e := lost.last
 	loss := fmt.Sprintf("a lost %s of a %s order", messageNames[e.kind], truth.state)
 	got, want := at.seen.essence(), end.seen.essence()
 	if e.kind == releases && lost.previous.seen.held.sum() == 0 { // a cancelled cart that holds nothing needs no repair
