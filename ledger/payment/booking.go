@@ -28,8 +28,7 @@ type Booking struct {
 	// OriginalAmount and OriginalCurrency, if set, are the amount before the channel converted it.
 	OriginalAmount   int64
 	OriginalCurrency string
-	// Order is the payment's order, if the statement has it. Reversal is set for a credit that takes back a debit. Only a
-	// payment that is not registered needs them.
+	// Order is the payment's order, if the statement has it. Reversal is set for a credit that takes back a debit.
 	Order    string
 	Reversal bool
 }
@@ -139,7 +138,7 @@ func (v *View) Booking(p *Payment, channel string, booking Booking) (Change, *le
 // recordBooking adds a booking to p. One that cannot be applied becomes a doubt, and so a case.
 func (v *View) recordBooking(p *Payment, booking Booking) {
 	day := booking.Day.Format(time.DateOnly)
-	report := Report{Refund: v.refundOf(&booking), Result: ResultSucceeded, Source: ByStatement, Ref: booking.Ref, Text: "booked on " + day}
+	report := Report{Refund: v.refundOf(p, &booking), Result: ResultSucceeded, Source: ByStatement, Ref: booking.Ref, Text: "booked on " + day}
 	booked := Booked{ID: booking.id()}
 	earliest := Day(p.Started).Add(-v.Channel.maxBackdating())
 
@@ -168,16 +167,18 @@ func (v *View) recordBooking(p *Payment, booking Booking) {
 
 	default:
 		booked.Amount = booking.signedAmount()
-		v.postBooking(p, booked, &report)
+		v.postBooking(p, booked, &report, booking.Reversal)
 	}
 }
 
 // postBooking records a booking, and updates the state of the payment and its refunds to match.
-func (v *View) postBooking(p *Payment, booking Booked, report *Report) {
+func (v *View) postBooking(p *Payment, booking Booked, report *Report, isReversal bool) {
 	p.Booked = append(p.Booked, booking)
 	p.Absent = false
 
-	if booking.Amount == p.Amount {
+	// A refund of all 40 has failed. If its reference became the payment's, the next debit of 40 would look like a repeat.
+	undoesDebit := isReversal && p.State == Succeeded
+	if booking.Amount == p.Amount && !undoesDebit {
 		v.applyCredit(p, *report)
 	}
 	if booking.Amount < 0 {

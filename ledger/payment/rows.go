@@ -1,6 +1,7 @@
 package payment
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -55,16 +56,19 @@ func (v *View) HasUntoldRows(p *Payment) bool {
 
 func (v *View) matchesRows() bool { return v.History.HasAccount() && v.History.Format7 }
 
-// refundOf returns the ID of the refund that a booking names, or "".
-func (v *View) refundOf(b *Booking) string {
-	if b.Refund != "" || !v.matchesRows() {
+// refundOf returns the ID of the refund that a booking of p names, or "".
+//
+// The order's refund re_1 of 40 has failed. Its rows must not be taken for those of a registered chargeback of 40.
+func (v *View) refundOf(p *Payment, b *Booking) string {
+	r := v.History.Refund(b.Ref)
+	if b.Refund != "" || r == nil || !v.matchesRows() || p.refund(r.ID) != nil {
 		return b.Refund
 	}
 
-	// The order's refund re_1 of 40 has failed. Its rows must not be taken for those of a registered chargeback of 40.
-	r := v.History.Refund(b.Ref)
-	if r != nil && (r.Cancelled() || r.Request.PaymentAmount != nil) {
-		return r.ID
+	// The money of a call that states no amount may be registered under another ID.
+	hasItsKind := slices.ContainsFunc(p.Refunds, func(other Refund) bool { return other.Taken == (r.Reversal != nil) })
+	if hasItsKind && r.Request.PaymentAmount == nil && !r.Cancelled() {
+		return ""
 	}
-	return ""
+	return r.ID
 }

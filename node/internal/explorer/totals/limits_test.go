@@ -8,7 +8,7 @@ import (
 // later one that takes back the rest of its payment, and Coffer applies the two in the order of their arrival.
 
 // isKnownLimit reports whether the order may end differently after a loss and its repairs.
-func isKnownLimit(end, lost *position) bool {
+func isKnownLimit(end, lost *position, repairs []string) bool {
 	e := lost.last
 	emptiedBy := func(k kind) bool {
 		return slices.ContainsFunc(end.since(lost), func(at *position) bool {
@@ -17,8 +17,9 @@ func isKnownLimit(end, lost *position) bool {
 	}
 
 	switch e.kind {
-	case refunds: // a chargeback has returned the payment's whole coupon, whatever the refund's share is
-		return !e.isMoneyAlone() && emptiedBy(reverses)
+	case refunds: // a chargeback, or the repair of an edit's payment, has decided on the coupon without this refund
+		ofEdit := lost.previous.seen.paid > 1
+		return emptiedBy(reverses) || ofEdit && slices.Contains(repairs, "reverse_payment")
 	case undoes: // the chargeback has found nothing to return, and the undo spends the coupon again
 		return lost.books.refunds[e.refund].kind == refundsAll && emptiedBy(reverses)
 	case pays:

@@ -132,7 +132,7 @@ func (s *lossSearch) checkLoss(end, lost *position, truth files) *fault {
 	}
 
 	f = s.checkRepaired(at, end, lost, truth)
-	if f != nil && isKnownLimit(end, lost) {
+	if f != nil && isKnownLimit(end, lost, repairs) {
 		return s.checkKnownLimit(at, end, lost, truth)
 	}
 	return f
