@@ -23,6 +23,11 @@
 // Each rule has a script of its name in testdata. Those of the equation itself are listed in package revision.
 //
 //   - equation: It also holds for a total of 0, for unknown amounts, and if more goes back than was paid (Of).
+//   - payment-amounts: A payment counts with the highest amount that its messages state (package revision).
+//   - refund-amounts: Only money without goods pays back an overpayment (package order).
+//   - unstated-amounts: What an edit has due is unknown while a payment or a return lacks its amount (package revision).
+//   - edits: The account bounds an edit's total, and shows what an undo or a late commit leaves open (package order).
+//   - without-total: A revision without a total is judged by the payments that stand (package revision).
 //   - statement: A row finds its payment through the order, changes the verdict, and moves no benefit (Payment.Balance).
 //   - rows: Each booking counts once, and a credit takes back the debit that it belongs to (AddRow).
 //   - same-money: A row and a call about the same money count once, in either order (Payment.Match).
@@ -30,6 +35,11 @@
 //   - missing-payment: A payment that names its channel must be in that channel's statements (package difference).
 //   - order-file: An order file is compared with the account, and never recorded (Account.Explains, package difference).
 //   - file-reversals: It may know of any reversal, but must have every refund (Account.Explains).
+//   - file-amounts: It agrees in each way that a shop may count (package difference).
+//   - file-payments: A missed commit is proposed only if the file fits an unpaid revision (package difference).
+//   - file-endings: A refunded or cancelled order gets a case only for what has not gone back (package difference).
+//   - row-repairs: A statement's case has a repair only if the rows say which call was missed (package difference).
+//   - benefit-cases: An order with a total keeps the cases and repairs of single benefits (package difference).
 //   - repair: A repair is the call that was missed, and is refused once the order has changed (package order).
 //   - claimed-repair: The real message claims its repair, so nothing moves twice (package revision).
 package account

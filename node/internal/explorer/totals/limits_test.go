@@ -17,9 +17,9 @@ func isKnownLimit(end, lost *position, repairs []string) bool {
 	}
 
 	switch e.kind {
-	case refunds: // a chargeback, or the repair of an edit's payment, has decided on the coupon without this refund
-		ofEdit := lost.previous.seen.paid > 1
-		return emptiedBy(reverses) || ofEdit && slices.Contains(repairs, "reverse_payment")
+	case refunds: // a chargeback or a repair has decided on the coupon without this refund
+		ofEditOrRegistered := lost.previous.seen.paid > 1 || lost.books.payments[e.payment].registered
+		return emptiedBy(reverses) || ofEditOrRegistered && slices.Contains(repairs, "reverse_payment")
 	case undoes: // the chargeback has found nothing to return, and the undo spends the coupon again
 		return lost.books.refunds[e.refund].kind == refundsAll && emptiedBy(reverses)
 	case pays:
