@@ -18,10 +18,17 @@ func loseWebhooks(s *solo) {
 	coupon.Quote = coatAndHat(60, 40)
 	card := &cofferv1.CartBenefit{BenefitKey: "card", Wallet: wallet, AmountMinor: 500, Quote: coatAndHat(300, 200)}
 
-	cart := s.cartRequest(1, pick(s.agent, time.Second, longHold), coupon, card)
+	ttl := pick(s.agent, time.Second, longHold)
+	cart := s.cartRequest(1, ttl, coupon, card)
 	cart.TotalMinor = new(int64(1000))
 	must(s.agent, (*api).HoldOrder, cart)
 	s.received[budget], s.received[wallet] = 60, 300
+
+	// An order that changes during its comparison can be listed with a difference that has no case yet.
+	if ttl != longHold {
+		s.awaitFunds(budget, 1000, 0)
+		s.awaitFunds(wallet, 500, 0)
+	}
 
 	line := s.paidLine(100)
 	line.PaidMinor, line.RefundedMinor = new(int64(400)), new(int64)
