@@ -1,6 +1,7 @@
 package orders
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -13,6 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/shard"
 )
 
 const trip = 10 * time.Millisecond
@@ -66,6 +68,15 @@ func own(order string, revision uint64, benefits ...ledger.CartBenefit) ledger.C
 	return c
 }
 
+// nodePerBudget gives each budget an executor of its own. A single one has too few lanes to play sixteen nodes at once.
+type nodePerBudget map[string]*shard.Executor
+
+func (nodePerBudget) Prefer(b ledger.BucketID) string { return b.Budget.Key }
+
+func (n nodePerBudget) Forward(ctx context.Context, node string, cmds []ledger.Command) ([]ledger.Reply, error) {
+	return n[node].Local().DoAll(ctx, cmds), nil
+}
+
 func TestRoundTrips(t *testing.T) {
 	atDistance(t, func(s *shop) {
 		s.limit(ledger.Limit{Name: "cap", By: []string{"customer"}, Max: 1 << 20, Currency: "BRL"})
@@ -80,6 +91,16 @@ func TestRoundTrips(t *testing.T) {
 			cart = append(cart, from(key, 1))
 		}
 		s.wallet("credit", 100)
+
+		nodes := nodePerBudget{"credit": s.shard}
+		for _, b := range cart {
+			nodes[b.Budget.Key] = openSoleNode(s.t, s.Store).shard
+		}
+		s.shard.SetPeers(nodes)
+		for _, node := range nodes {
+			node.SetPeers(nodes)
+		}
+
 		s.must(hold("warm", 1, cart...)) // reads the definitions
 		reserve := storetest.Reserve("B0", "plain", 1)
 		reserve.Attributes = hold("", 0).Attributes
