@@ -118,8 +118,15 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "free", omitTrailing: true},
 		{name: "notice_ms", def: "0", omitTrailing: true},
 		{name: "paid_by_order", omitTrailing: true},
+		{name: "order_id", omitTrailing: true},
 	},
-	OpRefundOrder: {{name: "payment_id"}, {name: "payment_amount_minor"}, {name: "reversal"}},
+	OpRefundOrder: {
+		{name: "payment_id"},
+		{name: "payment_amount_minor"},
+		{name: "reversal"},
+		{name: "fee_minor", def: "0", omitTrailing: true},
+		{name: "goodwill_minor", def: "0", omitTrailing: true},
+	},
 	OpCommitOrder: {{name: "revision"}, {name: "payment_amount_minor"}},
 	OpSetPlan:     {{name: "free"}},
 	OpClose:       {{name: "merge_into"}},
@@ -174,7 +181,7 @@ func (c *Command) addedValues(buf *[8]string) []string {
 		values = c.updateValues()[updateFieldsV1:]
 	case OpFund:
 		values = []string{itoa(c.TTL.Milliseconds()), itoa(int64(c.Priority)), strings.Join(c.Kinds, ","), formatTime(c.terms().Starts), formatTime(c.terms().Ends)}
-		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice), c.terms().PaidBy)
+		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice), c.terms().PaidBy, c.terms().Order)
 	case OpRefundOrder:
 		values = c.refundRequest().addedValues()
 	case OpCommitOrder:

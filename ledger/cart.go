@@ -51,6 +51,8 @@ type Cart struct {
 	// Currency is theirs, and optional for Amount.
 	Total, Amount *int64
 	Currency      string
+	// Lines lists the priced lines of a HoldOrder, which add up to Total. It may be empty.
+	Lines []PricedLine
 	// Refund is the request of a RefundOrder, whose ID is the command's. It is nil for other commands.
 	Refund *RefundRequest
 	// Channel is the channel of the payment of a CommitOrder, or empty.
@@ -84,6 +86,8 @@ type CartBenefit struct {
 	Code, CodeID           string
 	BudgetGuessed          bool
 	CodeType               CodeType
+	// LineIDs names the priced lines that the benefit pays for. It is empty for all.
+	LineIDs []string
 }
 
 // Reserve returns the Reserve command for this benefit. c is the HoldOrder command that contains the benefit.
@@ -193,7 +197,7 @@ func (c *Command) validateCart() *Rejection {
 	if r := CheckAttributes(c.Attributes); r != nil {
 		return r
 	}
-	if r := cmp.Or(c.Cart.checkAmounts(), c.checkChannel()); r != nil {
+	if r := cmp.Or(c.Cart.checkLines(), c.Cart.checkAmounts(), c.checkChannel()); r != nil {
 		return r
 	}
 	field, benefits := "benefits", c.Cart.Benefits
@@ -240,7 +244,13 @@ func (c *Command) checkCartBenefit(i int) *Rejection {
 	if c.Op == OpCommitOrder {
 		step = Command{Op: OpCommit, Key: step.Key, Quote: b.Quote}
 	}
-	return step.Validate()
+
+	// The quote of a cart with priced lines may have only funders.
+	if len(c.Cart.Lines) > 0 && b.Quote != nil && len(b.Quote.Lines) == 0 {
+		step.Quote = new(*b.Quote)
+		step.Quote.Lines = []QuoteLine{{ID: b.Key, Quantity: 1, Amount: b.Amount}}
+	}
+	return cmp.Or(step.Validate(), c.Cart.checkNamedLines(b))
 }
 
 // size returns the approximate encoded size of a quote, which may be nil.
@@ -283,7 +293,7 @@ func (c *Command) CartDigest() string {
 	if amount := cmp.Or(c.Cart.Total, c.Cart.Amount); amount != nil {
 		b = appendField(appendInt(b, *amount), c.Cart.Currency)
 	}
-	return digest(b)[:16]
+	return digest(c.Cart.appendLines(b))[:16]
 }
 
 // RefuseCart combines the rejections of several benefits into one. The result has the code and details of the first

@@ -21,6 +21,9 @@ type RefundRequest struct {
 	// Reversal makes the request a ReversePayment. It requires Everything and Payment. Without PaymentAmount, all of the
 	// payment has gone back.
 	Reversal bool
+	// Fee is what the shop keeps of the lines' price, and Goodwill what it gives back without goods. Both require an order
+	// with priced lines.
+	Fee, Goodwill int64
 }
 
 // RefundState is the state of an order's refund.
@@ -53,6 +56,8 @@ type OrderRefund struct {
 	Reversal      bool
 	// OtherPayments lists the payments that stood beside the one that a refund of everything has named.
 	OtherPayments []string
+	// Return is nil unless the order has priced lines, and the refund is a return or goodwill.
+	Return *OrderReturn
 }
 
 // BenefitAmount is an amount of one benefit of an order, in minor units.
@@ -87,12 +92,12 @@ func (r *RefundRequest) values() []string {
 	}
 }
 
-// addedValues returns the canonical fields that store format 6 adds, or nil.
+// addedValues returns the canonical fields that store formats 6 and 7 add, or nil.
 func (r *RefundRequest) addedValues() []string {
-	if r.PaymentAmount == nil && !r.Reversal {
+	if r.PaymentAmount == nil && !r.Reversal && r.Fee+r.Goodwill == 0 {
 		return nil
 	}
-	return []string{r.Payment, optionalValue(r.PaymentAmount), flagValue(r.Reversal)}
+	return []string{r.Payment, optionalValue(r.PaymentAmount), flagValue(r.Reversal), itoa(r.Fee), itoa(r.Goodwill)}
 }
 
 // Differing returns the names of the fields in which a retry differs from r.
@@ -104,6 +109,8 @@ func (r *RefundRequest) Differing(retry *RefundRequest) []string {
 	}
 	d.Add("payment_id", r.Payment == retry.Payment || r.Payment == "" || retry.Payment == "")
 	d.Add("payment_amount_minor", r.mayAddAmount(retry) || optionalValue(r.PaymentAmount) == optionalValue(retry.PaymentAmount))
+	d.Add("fee_minor", r.Fee == retry.Fee)
+	d.Add("goodwill_minor", r.Goodwill == retry.Goodwill)
 	d.Add("reversal", r.Reversal == retry.Reversal || r.KeepWallets && retry.KeepWallets) // both are a chargeback
 	return d
 }
@@ -146,7 +153,11 @@ func (c *Command) validateOrderRefund() *Rejection {
 		return r
 	}
 	request := c.refundRequest()
-	switch partial := len(request.Lines)+len(request.Amounts) > 0; {
+	if r := request.checkReturn(); r != nil {
+		return r
+	}
+
+	switch partial := len(request.Lines)+len(request.Amounts) > 0 || request.Goodwill > 0; {
 	case partial && request.Everything:
 		return Invalid("everything", "true", "false", "cannot be combined with lines or amounts_minor")
 	case !partial && !request.Everything && !request.givesMoneyBack():

@@ -27,6 +27,8 @@ type Bill struct {
 	Verdict    Verdict
 	Revision   uint64
 	Difference int64
+	// Owed is what the customer has yet to get back for returns. It requires priced lines.
+	Owed int64
 }
 
 // CodeType is what a checkout takes a code for. The zero value accepts any code.

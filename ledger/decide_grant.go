@@ -25,7 +25,7 @@ func (c *Command) checkTerms() *Rejection {
 	if r := checkGrantKinds(c.Kinds); r != nil {
 		return r
 	}
-	return c.checkGrantTimes()
+	return cmp.Or(c.checkGrantTimes(), c.checkStoreCredit())
 }
 
 // checkGrantKinds requires sorted kinds without commas, because a receipt stores them as one comma-separated value.

@@ -22,7 +22,7 @@ func fundsCorrelation(tracingID string, free bool) string {
 	switch {
 	case free:
 		return freeMark
-	case tracingID == freeMark:
+	case tracingID == freeMark, tracingID == storeCreditMark:
 		return escapedKeyPrefix + tracingID
 	default:
 		return tracingID

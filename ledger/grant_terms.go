@@ -44,6 +44,8 @@ type Terms struct {
 	Notice time.Duration
 	// PaidBy is the order with which a campaign pays for a grant, or empty; see [Command.PayingOrder].
 	PaidBy string
+	// Order is the order whose debt a grant pays as store credit, or empty. It requires store format 7.
+	Order string
 }
 
 // terms returns the command's terms, which are zero if it has none.

@@ -35,6 +35,7 @@ func (lotRules) fund(v *BudgetView, c *Command, g Grant) BudgetDecision {
 	arrival.Plain, arrival.Notice = !c.hasGrantTerms(), c.terms().Notice
 	w.lots.Add(w.home.name, arrival)
 	w.book(EntryFund, c.ID)
+	w.markStoreCredit(v, c)
 
 	d := w.decision(v, c)
 	if !arrival.Plain && w.home.Lots.Full() {

@@ -29,6 +29,7 @@ func (lotRules) void(v *BudgetView, c *Command) BudgetDecision {
 	if c.Amount == 0 || c.Terms.IntoDebt {
 		w.markOrigin(&target)
 	}
+	w.markStoreCredit(v, c)
 
 	moved, expired := -w.sumEntries(EntryVoid), int64(0)
 	if target.undoable {

@@ -70,9 +70,10 @@ var settingDocs = map[string]string{
 	"guesses.window":     "How long an invalid coupon code counts toward limit (duration).",
 	"guesses.attributes": "Attributes whose guesses are counted, each separately; a request with none of them is counted by its order (comma-separated names).",
 
-	"facts.deadline":   "How long a fact may stay pending before it becomes an exception (duration).",
-	"facts.retry_base": "Initial retry delay of a pending fact; it doubles up to retry_max (duration).",
-	"facts.retry_max":  "Maximum retry delay of a pending fact (duration).",
+	"facts.payout_deadline": "How long an order may owe its customer money before a case opens; 0 means the default (duration).",
+	"facts.deadline":        "How long a fact may stay pending before it becomes an exception (duration).",
+	"facts.retry_base":      "Initial retry delay of a pending fact; it doubles up to retry_max (duration).",
+	"facts.retry_max":       "Maximum retry delay of a pending fact (duration).",
 
 	"relay.lease":            "Time without a heartbeat before other relays take over a relay's partitions (duration).",
 	"relay.poll":             "Polling interval for new events and sink changes that no watch reports (duration).",

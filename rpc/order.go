@@ -5,7 +5,10 @@ import (
 	"errors"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/order"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
@@ -94,4 +97,35 @@ func (s *reservationService) GetOrder(
 		return nil, err
 	}
 	return convert.OrderSummaryOf(m.GetOrderId(), summary), nil
+}
+
+// debtReader extends Reader likewise.
+type debtReader interface {
+	Debts(ctx context.Context, tenant string, page db.Page) (debts []fact.Row, next string, err error)
+}
+
+var _ debtReader = (*views.Views)(nil)
+
+func (s *reservationService) ListOwingOrders(
+	ctx context.Context, m *cofferv1.ListOwingOrdersRequest,
+) (*cofferv1.ListOwingOrdersResponse, error) {
+	reader, ok := s.reads.(debtReader)
+	if !ok {
+		return nil, errors.New("list owing orders: the server's reader has no debts")
+	}
+
+	debts, next, err := reader.Debts(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	if err != nil {
+		return nil, err
+	}
+
+	res := &cofferv1.ListOwingOrdersResponse{NextPageToken: next}
+	for i := range debts {
+		d := &debts[i]
+		res.Orders = append(res.Orders, &cofferv1.OwingOrder{
+			OrderId: d.Order, OwedMinor: d.Stake.Amount, Currency: d.Stake.Currency,
+			StartTime: convert.Timestamp(d.Received), Overdue: d.State == fact.Exception,
+		})
+	}
+	return res, nil
 }

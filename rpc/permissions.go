@@ -78,6 +78,7 @@ var permissions = map[string]permission{
 	cofferv1connect.ReservationServiceReleaseOrderProcedure:     {serviceRole | checkoutRole | supportRole, false},
 	cofferv1connect.ReservationServiceRefundOrderProcedure:      {serviceRole | proposerRole | checkoutRole | supportRole, false},
 	cofferv1connect.ReservationServiceReversePaymentProcedure:   {serviceRole | proposerRole | checkoutRole | supportRole, false},
+	cofferv1connect.ReservationServiceListOwingOrdersProcedure:  {readerRoles | orderStaff, false},
 	cofferv1connect.ReservationServiceGetOrderProcedure:         {readerRoles | checkoutRole | orderStaff, false},
 	cofferv1connect.ReservationServiceReserveProcedure:          {serviceRole, false},
 	cofferv1connect.ReservationServiceCommitProcedure:           {serviceRole | proposerRole, false},

@@ -34,6 +34,7 @@ ReservationService ReleaseOrder service
 ReservationService RefundOrder service proposer
 ReservationService ReversePayment service proposer
 ReservationService GetOrder service auditor approver proposer
+ReservationService ListOwingOrders service auditor approver proposer
 ReservationService Reserve service
 ReservationService Commit service proposer
 ReservationService Extend service
@@ -187,7 +188,7 @@ support CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatche
 support CouponService CheckCode CheckCodes
 support ApprovalService GetApprovalPolicy ListApprovals GetApproval Reject
 support LedgerService ListRefusals ExplainOrder
-support ReservationService GetOrder GetReservation ListReservations FindReservations RefundOrder Refund
+support ReservationService GetOrder ListOwingOrders GetReservation ListReservations FindReservations RefundOrder Refund
 support ReservationService Reverse ReversePayment Preview Execute
 support CreditService GetWallet ListWallets Statement GetJob CreateWallet Grant
 support CreditService Refund ReleaseHold
@@ -203,7 +204,7 @@ finance CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatche
 finance ApprovalService GetApprovalPolicy ListApprovals GetApproval
 finance LedgerService ListRefusals ExplainOrder ListEntries Replay VerifyChain ListCases
 finance LedgerService Reconcile
-finance ReservationService GetOrder GetReservation ListReservations FindReservations Preview Execute
+finance ReservationService GetOrder ListOwingOrders GetReservation ListReservations FindReservations Preview Execute
 finance CreditService GetWallet ListWallets Statement GetJob
 finance PaymentService GetPayment ListPayments BookStatement CloseStatement ListStatements ResolveStatement
 finance PaymentService GetChannel ListChannels

@@ -178,6 +178,7 @@ func bytesOf(c *ledger.Command) int {
 	}
 
 	bytes := benefitBytes * max(1, len(c.Cart.Benefits), len(c.Cart.Buckets))
+	bytes += lineBytes * len(c.Cart.Lines)
 	for i := range c.Cart.Benefits {
 		bytes += quoteBytes(c.Cart.Benefits[i].Quote)
 	}

@@ -52,7 +52,8 @@ ledger/difference: ledger/internal/ownid ledger ledger/casefile ledger/fact ledg
 ledger/event: ledger
 ledger/fact: ledger ledger/casefile ledger/internal/ownid ledger/internal/revision ledger/money ledger/work ledger/internal/account
 ledger/internal/account: ledger
-ledger/internal/revision: ledger/internal/ownid ledger ledger/money ledger/internal/account
+ledger/internal/basket: ledger
+ledger/internal/revision: ledger/internal/ownid ledger ledger/money ledger/internal/account ledger/internal/basket
 ledger/invariant:
 ledger/kv:
 ledger/kv/distant: ledger/kv
@@ -65,7 +66,7 @@ ledger/kv/memkv: ledger/kv
 ledger/kv/pgkv: ledger/kv ledger/kv/internal/limits
 ledger/kv/testengine: ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/fdbkv ledger/kv/pgkv
 ledger/money: ledger
-ledger/order: ledger ledger/event ledger/internal/revision ledger/money ledger/internal/account
+ledger/order: ledger ledger/event ledger/internal/revision ledger/money ledger/internal/account ledger/internal/basket
 ledger/paste:
 ledger/pause:
 ledger/payment: ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/internal/account
@@ -109,7 +110,7 @@ ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event l
 ledger/store/regions: ledger ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/cases ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/exceptions
 ledger/store/reports: ledger ledger/region ledger/archive ledger/coupon ledger/kv ledger/report ledger/store/coupons ledger/store/db ledger/store/schema ledger/store/views ledger/store/internal/hints ledger/store/internal/sums ledger/store/lists
 ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
-ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work ledger/internal/account
+ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work ledger/internal/account ledger/internal/basket
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/... ledger/report
 ledger/store/views: ledger ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema ledger/store/internal/catalog ledger/difference
 ledger/work: ledger

@@ -97,10 +97,11 @@ const (
 	Underpaid    Kind = iota + 105 // the customer has given less than the total
 	Overpaid                       // the customer has given more
 	OrderUnclear                   // an amount is unknown, or a problem is outside the total
+	RefundOwed                     // the customer has been owed money for too long (store format 7)
 )
 
 // OfFact reports whether the subject of such a case is a fact.
-func (k Kind) OfFact() bool { return k == FactException || k >= PaidTwice && k <= OrderUnclear }
+func (k Kind) OfFact() bool { return k == FactException || k >= PaidTwice && k <= RefundOwed }
 
 // Severity is the urgency of a case.
 type Severity uint8
@@ -153,6 +154,7 @@ var kinds = map[Kind]struct {
 	Underpaid:     {"UNDERPAID", Critical, "coffer fact resolve"},
 	Overpaid:      {"OVERPAID", Critical, "coffer fact resolve"},
 	OrderUnclear:  {"ORDER_UNCLEAR", Warning, "coffer fact resolve"},
+	RefundOwed:    {"REFUND_OWED", Warning, "coffer fact resolve"},
 	DeadLetters:   {"DEAD_LETTERS", Notice, "coffer queue dead"},
 	EventsParked:  {"EVENTS_PARKED", Notice, "coffer events parked"},
 	ApprovalAsked: {"APPROVAL_ASKED", Notice, "coffer approval approve"},

@@ -45,7 +45,7 @@ func (w *whole) explains(net int64) bool {
 
 // refunded returns what the file's refunds would be if it knew those of the order.
 func (w *whole) refunded() int64 {
-	amount := w.account.Refunded - w.account.Benefits.Refunded
+	amount := w.account.PaidBack()
 	if w.File.IncludesWallets {
 		amount += w.sumWallets(w.beforeRefunds()) - w.sumWallets(w.afterRefunds())
 	}

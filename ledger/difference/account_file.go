@@ -25,6 +25,8 @@ func (w *whole) compareFile() finding {
 	switch {
 	case w.File == nil, w.File.State == 0:
 		return finding{}
+	case w.account.Returns.AllGoodsBack && (w.File.State == Cancelled || w.saysRefunded()):
+		return w.compareReturned()
 	case w.File.State == Cancelled:
 		return w.compareCancelled()
 	case w.saysRefunded() && !w.hasRefundWithoutPayment():
@@ -94,6 +96,15 @@ func (w *whole) compareCancelled() finding {
 	return finding{cases, w.proposeRefund()}
 }
 
+// compareReturned compares an order of which the file and its priced lines agree that the goods are back. Only the payouts
+// can differ, and many files leave them out for such an order.
+func (w *whole) compareReturned() finding {
+	if w.File.Refunded == 0 || w.moneyAgrees() {
+		return w.compareEnded("refunded")
+	}
+	return w.amountsDiffer()
+}
+
 // compareEnded looks for holds of an order that nobody is going to pay.
 func (w *whole) compareEnded(state string) finding {
 	maySucceed := slices.ContainsFunc(w.Payments, func(p payment.Payment) bool { return p.Holds() })
@@ -128,10 +139,14 @@ func (w *whole) comparePaid() finding {
 	case w.moneyAgrees() && len(duplicatesInFile(w.Order)) > 0: // HELD_TWICE explains the discount
 		return finding{}
 	default:
-		amount := w.difference()
-		evidence := fmt.Sprintf("%s, but %s; they differ by %s", w.describeFile(), w.describeGiven(), w.money(amount))
-		return finding{cases: w.casesOf(casefile.PaymentDiffers, nil, amount, evidence)}
+		return w.amountsDiffer()
 	}
+}
+
+func (w *whole) amountsDiffer() finding {
+	amount := w.difference()
+	evidence := fmt.Sprintf("%s, but %s; they differ by %s", w.describeFile(), w.describeGiven(), w.money(amount))
+	return finding{cases: w.casesOf(casefile.PaymentDiffers, nil, amount, evidence)}
 }
 
 // describeFile returns the figures of the order file.

@@ -92,7 +92,9 @@ func (o *Order) Changed() (last time.Time) {
 	}
 	for i := range o.Facts {
 		// The report of a verdict is no change. A statement may have caused it.
-		if f := &o.Facts[i]; f.Kind != fact.OrderUnbalanced || !o.HasAccount() {
+		f := &o.Facts[i]
+		isReport := f.Kind == fact.OrderUnbalanced || f.Kind == fact.OrderOwes
+		if !isReport || !o.HasAccount() {
 			observe(f.Received)
 		}
 	}

@@ -44,6 +44,7 @@ const (
 	PaymentFailed
 	CustomerErased        // has no order; its Correlation is the ID of the erasure
 	LimitThresholdReached // its Order is the order or job that has raised the usage
+	OrderOwed             // its Amount is what the order now owes its customer; requires store format 7
 )
 
 const (
@@ -58,6 +59,7 @@ var milestoneTypes = map[MilestoneKind]string{
 	OrderReleased:     orderPrefix + "released.v1",
 	OrderRefunded:     orderPrefix + "refunded.v1",
 	OrderRefundUndone: orderPrefix + "refund_undone.v1",
+	OrderOwed:         orderPrefix + "owed.v1",
 	PaymentSucceeded:  paymentPrefix + "succeeded.v1",
 	PaymentFailed:     paymentPrefix + "failed.v1",
 	CustomerErased:    customerPrefix + "erased.v1",

@@ -37,11 +37,12 @@ const (
 	PaymentDeclined // the payment may be tried again under the same ID
 	PaymentReversed // the payment has gone back; this and later kinds require store format 6
 	OrderUnbalanced // only the ledger reports it; see OfGap
+	OrderOwes       // likewise; see OfDebt
 )
 
 var kindNames = [...]string{
 	"", "PAYMENT_SUCCEEDED", "PAYMENT_FAILED", "ORDER_CANCELLED", "REFUND_SUCCEEDED", "REFUND_CANCELLED", "JOB_SUCCEEDED", "JOB_FAILED",
-	"ORDER_COMPLETED", "PAYMENT_DECLINED", "PAYMENT_REVERSED", "ORDER_UNBALANCED",
+	"ORDER_COMPLETED", "PAYMENT_DECLINED", "PAYMENT_REVERSED", "ORDER_UNBALANCED", "ORDER_OWES",
 }
 
 func (k Kind) String() string {

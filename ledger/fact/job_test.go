@@ -89,7 +89,7 @@ func TestOrderFactsLeaveJobsAlone(t *testing.T) {
 		if k.isJob() || k == RefundSucceeded {
 			continue // a charge fact, or one that requires lines
 		}
-		if k == PaymentReversed || k == OrderUnbalanced {
+		if k == PaymentReversed || k == OrderUnbalanced || k == OrderOwes {
 			continue // the whole order decides it, and leaves charges out of its benefits
 		}
 		v := jobView(ledger.StateReserved)

@@ -41,6 +41,11 @@ func (p *planner) planOrderRefund(f *Row, r *revision.Refund) Verdict {
 		return v
 	}
 
+	resume := ledger.ResumeOrder(f.Tenant, f.Order)
+	if p.view.History.WaitsInVain(r, p.view.Now, revision.BenefitsOf(p.view.Reservations)) && p.view.refusal(&resume) == nil {
+		return p.awaitRevision(f)
+	}
+
 	st := problemStep(problem)
 	if ignoresDeadline(st) { // the order does not learn that an approval was denied or has expired
 		st.code = ""

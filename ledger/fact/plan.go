@@ -75,10 +75,7 @@ func Plan(v *View) []Verdict {
 	p.facts = slices.Clone(v.Facts)
 	slices.SortStableFunc(p.facts, planningOrder)
 
-	plan := p.plan
-	if v.Revising() {
-		plan = p.awaitRevision
-	}
+	revising := v.Revising()
 
 	var out []Verdict
 	for i := range p.facts {
@@ -87,7 +84,16 @@ func Plan(v *View) []Verdict {
 			continue
 		}
 
-		verdict := plan(f)
+		var verdict Verdict
+		switch {
+		case f.Kind == OrderOwes:
+			verdict = p.planDebt(f)
+		case revising:
+			verdict = p.awaitRevision(f)
+		default:
+			verdict = p.plan(f)
+		}
+
 		provisional := len(verdict.Send) > 0 || verdict.Blocked
 		if !provisional {
 			f.State = verdict.State // later facts see the new state

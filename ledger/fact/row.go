@@ -91,6 +91,9 @@ func (r *Row) Cases() []casefile.Case {
 	case r.Kind == OrderUnbalanced:
 		c.Kind = cmp.Or(gapKinds[r.Code], casefile.OrderUnclear)
 		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)
+	case r.Kind == OrderOwes:
+		c.Kind = casefile.RefundOwed
+		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)
 	case r.Code == revision.CodePaidTwice:
 		c.Kind = casefile.PaidTwice
 		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)
@@ -124,15 +127,21 @@ type Schedule struct {
 	Deadline time.Duration
 	// Base and Max are the initial and maximum backoff; see [work.Backoff].
 	Base, Max time.Duration
+	// PayoutDeadline is the Deadline of an order's debt. Zero means the default.
+	PayoutDeadline time.Duration
 }
 
 // DefaultSchedule retries after about 1 s, 2 s, … 5 min, for one day.
 func DefaultSchedule() Schedule {
-	return Schedule{Deadline: 24 * time.Hour, Base: time.Second, Max: 5 * time.Minute}
+	return Schedule{Deadline: 24 * time.Hour, Base: time.Second, Max: 5 * time.Minute, PayoutDeadline: 7 * 24 * time.Hour}
 }
 
 // next returns the time of the next retry, capped at the deadline if that is still ahead.
 func (s Schedule) next(now time.Time, r *Row) time.Time {
+	if r.Kind == OrderOwes { // the order reports each change itself
+		return r.Deadline
+	}
+
 	at := now.Add(work.Backoff(s.Base, s.Max, r.Tries, r.Tenant, r.Source, r.Event))
 	if r.Deadline.After(now) && at.After(r.Deadline) {
 		return r.Deadline

@@ -127,6 +127,7 @@ var rules = map[Kind]rule{
 	},
 	// The order as a whole decides these two, and they do nothing to a single benefit.
 	PaymentReversed: {rank: 3, ref: true, findEffect: findNothing, on: neverActs},
+	OrderOwes:       {rank: 7, findEffect: findNothing, on: neverActs},
 	OrderUnbalanced: {rank: 7, findEffect: findNothing, on: neverActs},
 	JobSucceeded: {
 		rank: 1, findEffect: findDelivery,

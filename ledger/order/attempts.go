@@ -56,9 +56,7 @@ func findRefund(res *ledger.Reservation, id string) (*ledger.Attempt, *ledger.Re
 }
 
 func shareOf(res *ledger.Reservation, a *ledger.Attempt, amount int64) revision.Share {
-	return revision.Share{Attempt: a.Number, BenefitAmount: ledger.BenefitAmount{
-		Benefit: res.Key.Benefit, Budget: a.Leg.Bucket.Budget, Currency: a.Leg.Currency, Amount: amount,
-	}}
+	return revision.ShareOf(res.Key.Benefit, a, amount)
 }
 
 // setAmount makes an Adjust or a Reverse state an amount. An Adjust to zero would otherwise end a free benefit's hold.

@@ -15,7 +15,7 @@ func (c cart) price() *account.Price {
 	if request.Total == nil {
 		return nil
 	}
-	return &account.Price{Total: *request.Total, Currency: request.Currency}
+	return &account.Price{Total: *request.Total + c.fees(), Currency: request.Currency}
 }
 
 // paysTotal reports whether a benefit in the given currency counts towards the order's total. Points do not.
@@ -37,7 +37,11 @@ func (c cart) findRoom() (room int64, _ *ledger.Rejection) {
 	fixed, paidUpTo := c.leastBenefits()
 
 	total := *request.Total
-	if least := received + fixed + paidUpTo; total < least {
+
+	// b has come back, and 16 are owed. Goods of 10 may replace it, although the customer has given 6 more.
+	received -= c.fees()
+	least := received - h.Owes(c.order.Benefits) + fixed + paidUpTo
+	if total < least {
 		return 0, &ledger.Rejection{
 			Code: ledger.TotalTooLow, Field: "total_minor", Value: fmt.Sprint(total), Limit: fmt.Sprint("at least ", least),
 			Currency: request.Currency, Requested: total, Available: least,
@@ -49,7 +53,7 @@ func (c cart) findRoom() (room int64, _ *ledger.Rejection) {
 	if !known && request.UpToTotal == 0 {
 		return paidUpTo, nil
 	}
-	return total - received - fixed, nil
+	return max(paidUpTo, total-received-fixed), nil
 }
 
 // leastBenefits returns what the benefits pay of the total in any case: those that are fixed or omitted, and the paid
@@ -72,7 +76,7 @@ func (c cart) leastBenefits() (fixed, paidUpTo int64) {
 // oldQuoteNote warns the sender of an edit that has raised the total and a quoted benefit, without a new quote. The old
 // lines would share what the benefit pays for the new ones.
 func oldQuoteNote(c call) string {
-	if c.command.Cart.Total == nil || !c.History.RaisesTotal() {
+	if c.command.Cart.Total == nil || c.History.HasLines() || !c.History.RaisesTotal() {
 		return ""
 	}
 

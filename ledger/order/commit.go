@@ -100,6 +100,10 @@ func checkLine(c call, l *revision.Line) *ledger.Rejection {
 // checkCommitQuote checks the quote that a CommitOrder brings for a benefit. That of a benefit which an earlier commit
 // has paid is ignored, so that a caller can always send all quotes.
 func checkCommitQuote(o *Order, r *revision.Revision, benefit string, q *ledger.Quote) *ledger.Rejection {
+	if r.Basket != nil {
+		return ledger.Invalid("quotes", "given", "none; send them with the revision", "cannot change priced lines")
+	}
+
 	l := r.Line(benefit)
 	if l == nil || o.attempt(l) == nil {
 		return checkQuoteOutsideCart(o.benefit(benefit))

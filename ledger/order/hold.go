@@ -19,6 +19,9 @@ func beginHold(c call) (_ *Change, err error) {
 	next := newCart(c)
 	next.Recorded = true
 	next.Targets = c.History.Pins(c.Benefits)
+	if next.hasLines() {
+		next.takeQuotedLines()
+	}
 	next.Moved, err = next.findMoved(c.tx)
 	if err != nil {
 		return nil, err
@@ -27,7 +30,7 @@ func beginHold(c call) (_ *Change, err error) {
 	if r := next.checkBenefits(); r != nil {
 		return nil, r
 	}
-	if r := next.checkTotal(); r != nil {
+	if r := cmp.Or(next.checkTotal(), next.checkLines()); r != nil {
 		return nil, r
 	}
 
@@ -124,9 +127,13 @@ func rejectedDigest(c *ledger.Command) string {
 	masked := *c
 	masked.Cart = &ledger.Cart{Benefits: slices.Clone(c.Cart.Benefits), Net: c.Cart.Net, UpToTotal: c.Cart.UpToTotal}
 	masked.Cart.Total, masked.Cart.Currency = c.Cart.Total, c.Cart.Currency
+	masked.Cart.Lines = c.Cart.Lines
 	for i := range masked.Cart.Benefits {
 		if b := &masked.Cart.Benefits[i]; b.CodeID != "" {
 			b.Amount, b.Currency = 0, ""
+		}
+		if len(c.Cart.Lines) > 0 { // the pending change no longer has the quotes as they came
+			masked.Cart.Benefits[i].Quote = nil
 		}
 	}
 	return masked.CartDigest()

@@ -85,6 +85,11 @@ func (withHistory) recordRevision(c cart) {
 		}
 	}
 
+	r.Basket = c.basket(&r)
+	if o.History.Format7 && o.paid() {
+		r.Expires = c.Started.Add(c.Command.TTL)
+	}
+
 	o.History.Accept(r, o.Benefits)
 	o.folded = true // the revision states all that the order holds
 

@@ -33,7 +33,8 @@ func announceRelease(o *Order) {
 // announceRefund announces the pending refund or undo, which has moved the given shares. Shares that can move only later
 // get an event of their own.
 func announceRefund(o *Order, r *revision.Refund, moved []ledger.BenefitAmount) {
-	if (r.Spare || r.Announced || r.Scope == revision.NoBenefit) && len(moved) == 0 {
+	onlyMoney := r.Spare || r.Scope == revision.NoBenefit || isPayout(o, r)
+	if (onlyMoney || r.Announced) && len(moved) == 0 {
 		return
 	}
 	r.Announced = true

@@ -102,7 +102,8 @@ func (f refunder) checkRoom(c *ledger.Command) *ledger.Rejection {
 // hearRepeat checks a repeated command, and has any steps that were rejected tried again.
 func (f refunder) hearRepeat(c *ledger.Command, r *revision.Refund) error {
 	// A refund has no request if its undo came first.
-	requested := r.Request.Everything || r.Request.PaymentAmount != nil || len(r.Request.Lines)+len(r.Request.Amounts) > 0
+	statesMoney := r.Request.PaymentAmount != nil || r.Request.Goodwill > 0
+	requested := r.Request.Everything || statesMoney || len(r.Request.Lines)+len(r.Request.Amounts) > 0
 	if c.Op == ledger.OpRefundOrder && requested {
 		if fields := r.Request.Differing(c.Cart.Refund); len(fields) > 0 {
 			conflict := refundConflict(r.ID, fields...)

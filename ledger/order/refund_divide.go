@@ -18,6 +18,10 @@ type division struct {
 	scope revision.Scope
 	// plan is nil unless the refund is a reversal.
 	plan *revision.Plan
+	// goods is nil unless the refund is a return of priced lines.
+	goods *revision.Goods
+	// abandoned lists the unpaid edits that the refund voids.
+	abandoned []*revision.Revision
 
 	shares   []revision.Share
 	refusals refusalList
@@ -59,7 +63,12 @@ func (d *division) divide() error {
 		d.addPriced(res, a, allocation)
 		d.requoteWithoutPurchases(res.Key.Benefit, a, allocation)
 	}
-	for _, res := range free { // last, because they depend on whether anything else remains
+	return d.finish(free)
+}
+
+// finish adds the zero-cost benefits, which depend on whether anything else remains.
+func (d *division) finish(free []*ledger.Reservation) error {
+	for _, res := range free {
 		d.addFree(res, lastPaid(res))
 	}
 
@@ -143,8 +152,12 @@ func (d *division) addPriced(res *ledger.Reservation, a *ledger.Attempt, allocat
 func (d *division) addLines(res *ledger.Reservation, a *ledger.Attempt, lines revision.LineSet, allocation *ledger.Allocation) int64 {
 	request, key := &d.refund.Request, res.Key.Benefit
 	if d.History.Exchanges(key, lines.Of(request.Lines), allocation) {
-		d.refusals.add(key, errEditFirst("an unpaid edit has already taken units of these lines out of its quote"))
-		return 0
+		edit := d.History.Current()
+		if d.isOnOffer(edit) {
+			d.refusals.add(key, errEditFirst("an unpaid edit has already taken units of these lines out of its quote"))
+			return 0
+		}
+		d.abandoned = append(d.abandoned, edit)
 	}
 
 	share := shareOf(res, a, 0)

@@ -91,7 +91,8 @@ func noteProposedAmount(view *ledger.OrderRefund, c *ledger.Command, r *revision
 // stay overpaid, and ask for the same refund again.
 func (f refunder) excessOf(r *revision.Refund) int64 {
 	request := &r.Request
-	if request.PaymentAmount == nil || request.Reversal || len(request.Lines)+len(request.Amounts) > 0 {
+	setsPrice := len(request.Lines)+len(request.Amounts) > 0 && !f.History.HasLines()
+	if request.PaymentAmount == nil || request.Reversal || setsPrice {
 		return 0
 	}
 	return min(*request.PaymentAmount, f.History.ExcessBefore(r.ID, *request.PaymentAmount, f.Benefits))

@@ -20,6 +20,8 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 	findShares := d.planRefund
 	if f.History.IsReversal(&r.Request, f.Benefits) {
 		findShares = d.planReversal
+	} else if d.isReturn() {
+		findShares = d.planReturn
 	}
 	if err := findShares(); err != nil {
 		return err
@@ -42,6 +44,9 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 	r.Code, r.Reason = "", ""
 
 	f.History.DeductFromEdits(d.returned)
+	for _, edit := range d.abandoned {
+		edit.End = revision.Void
+	}
 	return nil
 }
 
@@ -90,6 +95,8 @@ func (d *division) recordCircumstances() error {
 	switch {
 	case d.plan != nil:
 		d.History.RecordReversal(r, d.plan)
+	case d.goods != nil:
+		d.paidLines().RecordReturn(r, d.goods, d.shares)
 	case d.ofWholeOrder() && d.scope == revision.WholeOrder:
 		d.History.RecordRepaid(r, d.Benefits)
 	}

@@ -12,7 +12,7 @@ import (
 
 // refundView describes a refund to the caller.
 func refundView(o *Order, r *revision.Refund) *ledger.OrderRefund {
-	view := &ledger.OrderRefund{ID: r.ID, State: refundState(o, r), Shares: amountsOf(r.Shares)}
+	view := &ledger.OrderRefund{ID: r.ID, State: refundState(o, r), Shares: amountsOf(r.Shares), Return: returnView(r)}
 	if r.Spare || r.Scope == revision.NoBenefit && r.Reversal.Completes {
 		view.SparePayment = r.Request.Payment
 	}

@@ -67,6 +67,8 @@ type Change struct {
 	Moved []string
 	// Room is what the total of a HoldOrder leaves for its up-to benefits. Like Targets, it is fixed at the start.
 	Room int64
+	// Quoted has the lines of each benefit's quote, if the HoldOrder has priced lines.
+	Quoted [][]ledger.QuoteLine
 }
 
 // Hold is the saved state of a benefit, for rollback. Attempt is 0 if the benefit was new, and Live is false if it held

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
@@ -19,8 +20,19 @@ type Summary struct {
 	// Successes lists all payments for which the customer was charged.
 	Successes []Success
 	Refunds   []*ledger.OrderRefund
+	// Lines lists the priced lines that remain, Fees is what returns have kept, and Credits lists the store credit.
+	Lines   []LineShares
+	Fees    int64
+	Credits []revision.Credit
 	// Changing is set while the order has work left, and Archived if any benefit is in the archive.
 	Changing, Archived bool
+}
+
+// LineShares says who has paid for a priced line. Shares is by benefit key, and Money is the rest of the price.
+type LineShares struct {
+	ledger.PricedLine
+	Shares map[string]int64
+	Money  int64
 }
 
 // Success is a successful payment of an order.
@@ -57,6 +69,10 @@ func (o *Order) Summarize() (*Summary, error) {
 	s.State = stateOf(o, s.Order)
 	s.Successes = successesOf(h, s.Order.Bill.Currency)
 
+	if lines := h.Lines(o.Benefits); lines != nil {
+		s.Lines, s.Fees, s.Credits = sharesOf(lines.Table()), lines.Fees(), h.Debt.Credits
+	}
+
 	s.Paid, _ = h.Paid()
 	if h.HasReversal() {
 		s.Paid = s.Order.Bill.Revision
@@ -66,6 +82,7 @@ func (o *Order) Summarize() (*Summary, error) {
 	movesMoney := s.Changing && (o.Pending == nil || o.Pending.Command.Op != ledger.OpHoldOrder)
 	if bill := &s.Order.Bill; movesMoney && len(s.Successes) > 0 {
 		bill.Verdict, bill.Difference = ledger.VerdictReview, 0
+		bill.Owed = min(bill.Owed, h.Debt.Reported)
 	}
 
 	for i := range h.Payments {
@@ -86,6 +103,21 @@ func (o *Order) Summarize() (*Summary, error) {
 		}
 	}
 	return s, nil
+}
+
+func sharesOf(t *basket.Table) (all []LineShares) {
+	for _, l := range t.Lines {
+		s := LineShares{Shares: map[string]int64{}, Money: l.Shares[basket.MoneyColumn]}
+		s.PricedLine = ledger.PricedLine{ID: l.ID, Quantity: l.Quantity, Price: t.PriceOf(&l), Shipping: l.Shipping}
+
+		for column, p := range t.Payers {
+			if p.Kind != basket.Money {
+				s.Shares[p.Benefit] = l.Shares[column]
+			}
+		}
+		all = append(all, s)
+	}
+	return all
 }
 
 func successesOf(h *revision.History, currency string) (all []Success) {
@@ -133,6 +165,16 @@ func paidState(o *Order) ledger.State {
 		a := lastPaid(res)
 		return a != nil && (a.Leg.Reversed > 0 || a.State == ledger.StateReversed)
 	})
+	// The benefits alone do not tell whether priced lines are left.
+	if o.History.HasLines() && !whole {
+		switch returns := o.History.Account(o.Benefits).Returns; {
+		case returns.AllGoodsBack:
+			return ledger.StateReversed
+		case refunded, returns.Value > 0:
+			return ledger.StatePartlyReversed
+		}
+	}
+
 	switch {
 	case (whole || refunded) && !revision.Benefits(o.Benefits).AnySpent():
 		return ledger.StateReversed

@@ -41,6 +41,8 @@ func (d *Day) Add(e *ledger.Entry) {
 		movement = expired
 	case e.Peer != nil && (e.Type == ledger.EntryFund || e.Type == ledger.EntryDefund):
 		movement = merged
+	case e.OfStoreCredit():
+		movement = refunded
 	case e.OfFreeCredits():
 		movement = grantedFree
 	}

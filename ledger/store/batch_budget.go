@@ -2,6 +2,7 @@ package store
 
 import (
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -25,6 +26,12 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 			return err
 		}
 	}
+	if c.CreditedOrder(nil) != "" {
+		if err := b.require(schema.Format7, "store credit for an order"); err != nil {
+			return err
+		}
+	}
+
 	v := ledger.BudgetView{Now: b.now, Format: b.format}
 	if err := b.loadBudgetView(c, &v); err != nil {
 		return err
@@ -33,10 +40,15 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 	if err := b.books.WithLots(func() { d = ledger.DecideBudget(&v, c) }); err != nil {
 		return err
 	}
+
+	var credited *rows.Order
 	if d.Rejection == nil && !d.Result.Replayed {
 		if err := b.s.Regions.VerifyIncoming(b.tx, c); err != nil {
 			return err
 		}
+
+		credited = b.creditedOrder(c, &v)
+		d.Rejection = checkCredit(c, credited)
 	}
 	addCurrency(d.Rejection, v.Budget)
 	if err := b.review.AdmitBudget(c, &v, &d); err != nil {
@@ -48,6 +60,9 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 	b.applying = true
 	if err := b.applyBudget(c, &d); err != nil {
 		return err
+	}
+	if credited != nil {
+		b.recordCredit(c, &d, credited)
 	}
 	if v.Into != nil {
 		merged, err := b.books.Merged(v.Buckets[0], b.format)

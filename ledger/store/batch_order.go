@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -43,20 +44,8 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 	if o.Unusable != nil {
 		return o.Unusable
 	}
-	if c.Cart.Paid || c.Cart.Net || c.Cart.UpToTotal > 0 {
-		if err := b.require(schema.Format4, "a cart with paid, net or up_to_total_minor"); err != nil {
-			return err
-		}
-	}
-	if statesMoney(c.Cart) {
-		if err := b.require(schema.Format6, "an order's total, a payment's amount or a reversal"); err != nil {
-			return err
-		}
-	}
-	if c.Cart.Channel != "" || c.RepairsOrder() {
-		if err := b.require(schema.Format7, "a commit with a channel, or the repair of a whole order"); err != nil {
-			return err
-		}
+	if err := b.checkCartFormat(c); err != nil {
+		return err
 	}
 	if c.Op.RefundsOrder() {
 		if err := b.require(schema.Format4, "a refund of a whole order"); err != nil {
@@ -64,13 +53,7 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 		}
 		b.s.db.MarkChanged(b.tx, b.now, o.Tenant, o.ID) // it can resolve a case without writing an entry
 	}
-	if b.format < schema.Format4 {
-		o.History = nil
-	} else {
-		o.History.Format5 = b.format >= schema.Format5
-		o.History.Format6 = b.format >= schema.Format6
-		o.History.Format7 = b.format >= schema.Format7
-	}
+	b.setFormat(o)
 	if !c.Budget.IsZero() {
 		if out.Budget, err = b.books.Budget(c.Budget); err != nil {
 			return err
@@ -98,6 +81,42 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 		return reportErr
 	}
 	return err
+}
+
+// checkCartFormat rejects a command with a field that the store's format does not allow.
+func (b *batch) checkCartFormat(c *ledger.Command) error {
+	if c.Cart.Paid || c.Cart.Net || c.Cart.UpToTotal > 0 {
+		if err := b.require(schema.Format4, "a cart with paid, net or up_to_total_minor"); err != nil {
+			return err
+		}
+	}
+	if statesMoney(c.Cart) {
+		if err := b.require(schema.Format6, "an order's total, a payment's amount or a reversal"); err != nil {
+			return err
+		}
+	}
+	if c.Cart.Channel != "" || c.RepairsOrder() {
+		if err := b.require(schema.Format7, "a commit with a channel, or the repair of a whole order"); err != nil {
+			return err
+		}
+	}
+
+	needsLines := c.Cart.Refund != nil && c.Cart.Refund.Fee+c.Cart.Refund.Goodwill > 0
+	if len(c.Cart.Lines) > 0 || needsLines {
+		return b.require(schema.Format7, "an order with priced lines")
+	}
+	return nil
+}
+
+// setFormat tells an order by which rules to decide.
+func (b *batch) setFormat(o *rows.Order) {
+	if b.format < schema.Format4 {
+		o.History = nil
+	} else {
+		o.History.Format5 = b.format >= schema.Format5
+		o.History.Format6 = b.format >= schema.Format6
+		o.History.Format7 = b.format >= schema.Format7
+	}
 }
 
 // statesMoney reports whether a request has a part in the equation of its order's total.

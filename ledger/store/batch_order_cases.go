@@ -45,7 +45,13 @@ func (b *batch) reportGaps() error {
 	for _, o := range b.rows.Orders() {
 		h := o.History
 		ran := o.Unusable == nil && h != nil && h.Format6
-		if ran && o.Pending == nil && cmp.Or(h.Case.Reported, h.OpenGap(o.Benefits)) != (account.Gap{}) {
+		if !ran || o.Pending != nil {
+			continue
+		}
+
+		hasDebt := o.AnnounceDebt() || h.Debt.Reported > 0
+		hasGap := cmp.Or(h.Case.Reported, h.OpenGap(o.Benefits)) != account.Gap{}
+		if hasDebt || hasGap {
 			unbalanced = append(unbalanced, jobs.Unbalanced{Tenant: o.Tenant, Order: o.ID, View: b.factView(o)})
 		}
 	}

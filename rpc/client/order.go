@@ -50,6 +50,11 @@ func (c *Client) GetOrder(ctx context.Context, req *cofferv1.GetOrderRequest) (*
 	return call(ctx, c, kindRead, c.reservations.GetOrder, req)
 }
 
+// ListOwingOrders returns one page of the orders that owe their customers money.
+func (c *Client) ListOwingOrders(ctx context.Context, req *cofferv1.ListOwingOrdersRequest) (*cofferv1.ListOwingOrdersResponse, error) {
+	return call(ctx, c, kindRead, c.reservations.ListOwingOrders, req)
+}
+
 // wholeOrder runs a command on a whole order.
 func wholeOrder[Req proto.Message, Res interface{ GetOrder() *cofferv1.Order }](
 	ctx context.Context, c *Client, unary func(context.Context, Req) (Res, error), req Req,

@@ -89,8 +89,9 @@ func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.R
 	starts, badStart := TimeOf("start_time", m.GetStartTime())
 	expires, badExpiry := TimeOf("expire_time", m.GetExpireTime())
 	notice, badNotice := DurationOf("notice", m.GetNotice())
-	if !starts.IsZero() || !expires.IsZero() || m.GetFree() || notice != 0 {
-		c.Terms = &ledger.Terms{Starts: starts, Ends: expires, Free: m.GetFree(), Notice: notice}
+	hasTimes := !starts.IsZero() || !expires.IsZero() || notice != 0
+	if hasTimes || m.GetFree() || m.GetOrderId() != "" {
+		c.Terms = &ledger.Terms{Starts: starts, Ends: expires, Free: m.GetFree(), Notice: notice, Order: m.GetOrderId()}
 	}
 	var r *ledger.Rejection
 	c.TTL, r = DurationOf("expires_in", m.GetExpiresIn())

@@ -32,11 +32,13 @@ func HoldOrderOf(tenant string, m *cofferv1.HoldOrderRequest) (ledger.Command, *
 	if m != nil && m.TotalMinor != nil {
 		c.Cart.Total, c.Cart.Currency = new(m.GetTotalMinor()), m.GetCurrency()
 	}
+	addLines(c.Cart, m)
+
 	for _, b := range m.GetBenefits() {
 		benefit := ledger.CartBenefit{
 			Key: b.GetBenefitKey(), Budget: optionalBudget(tenant, b.GetBudget()), Amount: b.GetAmountMinor(),
 			Currency: cmp.Or(b.GetCurrency(), m.GetCurrency()), UpTo: b.GetUpTo(), ZeroCost: b.GetZeroCost(), Quote: quoteOf(b.GetQuote()), Code: b.GetCode(),
-			CodeType: CodeTypes.From(b.GetCodeType()),
+			CodeType: CodeTypes.From(b.GetCodeType()), LineIDs: b.GetLineIds(),
 		}
 		if b.GetWallet() != "" {
 			if b.GetBudget() != "" {
@@ -83,12 +85,15 @@ func wholeOrderMessage(c *ledger.Command) *cofferv1.Command {
 			b := &c.Cart.Benefits[i]
 			benefit := &cofferv1.CartBenefit{
 				BenefitKey: b.Key, Budget: b.Budget.String(), AmountMinor: b.Amount, Currency: b.Currency, UpTo: b.UpTo, ZeroCost: b.ZeroCost, Quote: quoteMessage(b.Quote), Code: b.Code,
-				CodeType: CodeTypes.To(b.CodeType),
+				CodeType: CodeTypes.To(b.CodeType), LineIds: b.LineIDs,
 			}
 			if b.Wallet {
 				benefit.Budget, benefit.Wallet = "", benefit.GetBudget()
 			}
 			m.Benefits = append(m.Benefits, benefit)
+		}
+		for _, l := range c.Cart.Lines {
+			m.Lines = append(m.Lines, pricedLineMessage(l))
 		}
 		return &cofferv1.Command{Command: &cofferv1.Command_HoldOrder{HoldOrder: m}}
 	case ledger.OpCommitOrder:
@@ -115,6 +120,7 @@ func OrderOf(r *ledger.Result) *cofferv1.Order {
 	bill := &r.Order.Bill
 	m.TotalMinor, m.DueMinor, m.Currency, m.HoldsEnded = bill.Total, bill.Due, bill.Currency, bill.HoldsEnded
 	m.Verdict, m.VerdictRevision, m.DifferenceMinor = orderVerdicts.To(bill.Verdict), bill.Revision, bill.Difference
+	m.OwedMinor = bill.Owed
 
 	for i := range r.Order.Benefits {
 		b := &r.Order.Benefits[i]
@@ -135,7 +141,7 @@ func readOrder(tenant string, m *cofferv1.Order) ledger.Result {
 	if m != nil {
 		r.Order.Bill = ledger.Bill{
 			Total: m.TotalMinor, Due: m.DueMinor, Currency: m.GetCurrency(), HoldsEnded: m.GetHoldsEnded(),
-			Verdict: orderVerdicts.From(m.GetVerdict()), Revision: m.GetVerdictRevision(), Difference: m.GetDifferenceMinor(),
+			Verdict: orderVerdicts.From(m.GetVerdict()), Revision: m.GetVerdictRevision(), Difference: m.GetDifferenceMinor(), Owed: m.GetOwedMinor(),
 		}
 	}
 

@@ -18,6 +18,7 @@ func RefundOrderOf(tenant string, m *cofferv1.RefundOrderRequest) ledger.Command
 		c.Cart.Refund = &ledger.RefundRequest{
 			Lines: refundLinesOf(m.GetLines()), Amounts: m.GetAmountsMinor(),
 			Everything: m.GetEverything(), KeepWallets: m.GetKeepWallets(), Payment: m.GetPaymentId(),
+			Fee: m.GetFeeMinor(), Goodwill: m.GetGoodwillMinor(),
 		}
 		if m != nil {
 			c.Cart.Refund.PaymentAmount = m.PaymentAmountMinor
@@ -76,6 +77,7 @@ func refundOrderMessage(c *ledger.Command) *cofferv1.RefundOrderRequest {
 		m.Lines, m.AmountsMinor = refundLineMessages(r.Lines), r.Amounts
 		m.Everything, m.KeepWallets, m.PaymentId = r.Everything, r.KeepWallets, r.Payment
 		m.PaymentAmountMinor = r.PaymentAmount
+		m.FeeMinor, m.GoodwillMinor = r.Fee, r.Goodwill
 	}
 	return m
 }
@@ -88,7 +90,7 @@ func orderRefundMessage(r *ledger.OrderRefund) *cofferv1.OrderRefund {
 	m := &cofferv1.OrderRefund{
 		RefundId: r.ID, State: orderRefundStates.To(r.State), UnmatchedLineIds: r.Unmatched, Note: Text(r.Note),
 		SparePaymentId: r.SparePayment, PaymentId: r.Payment, PaymentAmountMinor: r.PaymentAmount, Reversal: r.Reversal,
-		OtherPaymentIds: r.OtherPayments,
+		OtherPaymentIds: r.OtherPayments, Returned: returnMessage(r.Return),
 	}
 	for _, s := range r.Shares {
 		m.Shares = append(m.Shares, &cofferv1.RefundShare{
@@ -107,6 +109,7 @@ func readOrderRefund(tenant string, m *cofferv1.OrderRefund) *ledger.OrderRefund
 		ID: m.GetRefundId(), State: orderRefundStates.From(m.GetState()),
 		Unmatched: m.GetUnmatchedLineIds(), Note: m.GetNote(), SparePayment: m.GetSparePaymentId(),
 		Payment: m.GetPaymentId(), PaymentAmount: m.PaymentAmountMinor, Reversal: m.GetReversal(), OtherPayments: m.GetOtherPaymentIds(),
+		Return: readReturn(m.GetReturned()),
 	}
 	for _, s := range m.GetShares() {
 		r.Shares = append(r.Shares, ledger.BenefitAmount{
@@ -123,6 +126,7 @@ func OrderSummaryOf(id string, s *order.Summary) *cofferv1.GetOrderResponse {
 		Order: OrderOf(&ledger.Result{Key: ledger.OrderKey{Order: id}, Order: s.Order}), Status: orderStatuses.To(s.State),
 		PaidRevision: s.Paid, LastRevision: s.Last, PaymentIds: s.Payments, Changing: s.Changing, Archived: s.Archived,
 	}
+	summarizeLines(m, s)
 	for _, p := range s.Successes {
 		m.Payments = append(m.Payments, &cofferv1.OrderPayment{
 			PaymentId: p.ID, Revision: p.Revision, AmountMinor: p.Amount, StandingMinor: p.Standing, Currency: p.Currency, Returned: p.Returned,

@@ -31,6 +31,7 @@ var factKinds = enumMap[cofferv1.FactKind, fact.Kind]{
 	{cofferv1.FactKind_FACT_KIND_PAYMENT_DECLINED, fact.PaymentDeclined},
 	{cofferv1.FactKind_FACT_KIND_PAYMENT_REVERSED, fact.PaymentReversed},
 	{cofferv1.FactKind_FACT_KIND_ORDER_UNBALANCED, fact.OrderUnbalanced},
+	{cofferv1.FactKind_FACT_KIND_ORDER_OWES, fact.OrderOwes},
 }
 
 var reversalWallets = enumMap[cofferv1.ReversalWallets, fact.Wallets]{

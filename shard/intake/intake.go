@@ -47,25 +47,28 @@ type Config struct {
 	// RetryBase and RetryMax are the initial and maximum intervals of the exponential backoff for a pending fact.
 	RetryBase time.Duration `yaml:"retry_base"`
 	RetryMax  time.Duration `yaml:"retry_max"`
+	// PayoutDeadline is how long an order may owe its customer money before a case opens. Zero means the default.
+	PayoutDeadline time.Duration `yaml:"payout_deadline"`
 }
 
 // DefaultConfig returns the default settings, with a deadline of one day.
 func DefaultConfig() Config {
 	d := fact.DefaultSchedule()
-	return Config{Deadline: d.Deadline, RetryBase: d.Base, RetryMax: d.Max}
+	return Config{Deadline: d.Deadline, RetryBase: d.Base, RetryMax: d.Max, PayoutDeadline: d.PayoutDeadline}
 }
 
 // Validate returns an error that lists every field that is out of range.
 func (c Config) Validate() error {
 	return errors.Join(
 		bounds.Check("deadline", c.Deadline, time.Second, 90*24*time.Hour),
+		bounds.Check("payout_deadline", c.PayoutDeadline, 0, 90*24*time.Hour),
 		bounds.Check("retry_base", c.RetryBase, 10*time.Millisecond, time.Hour),
 		bounds.Check("retry_max", c.RetryMax, max(c.RetryBase, 10*time.Millisecond), 24*time.Hour),
 	)
 }
 
 func (c Config) schedule() fact.Schedule {
-	return fact.Schedule{Deadline: c.Deadline, Base: c.RetryBase, Max: c.RetryMax}
+	return fact.Schedule{Deadline: c.Deadline, Base: c.RetryBase, Max: c.RetryMax, PayoutDeadline: c.PayoutDeadline}
 }
 
 const (
@@ -285,5 +288,10 @@ func (in *Intake) Resolve(ctx context.Context, id fact.ID, reason string) (fact.
 	if r := id.Validate(); r != nil {
 		return fact.Row{}, false, r
 	}
-	return in.store.ResolveFact(ctx, id, reason)
+
+	row, replayed, err := in.store.ResolveFact(ctx, id, reason)
+	if err == nil && row.Kind == fact.OrderOwes { // if this fails, the scanner resumes the order
+		in.exec.DoAll(ctx, []ledger.Command{ledger.ResumeOrder(row.Tenant, row.Order)})
+	}
+	return row, replayed, err
 }

@@ -60,6 +60,9 @@ func (c *call) prepare(results []ledger.Reply) {
 		c.attach(results)
 	case blocked:
 		c.sent = ledger.ResumeOrder(c.original.Key.Tenant, c.original.Key.Order)
+		if order := c.original.CreditedOrder(nil); order != "" {
+			c.sent = ledger.ResumeOrder(c.original.Budget.Tenant, order)
+		}
 	case startsOver:
 		c.sent = *c.original
 	}

@@ -24,11 +24,12 @@ type Order struct {
 	RefundedAsWhole bool
 	Benefits        Benefits
 	Money           Money
+	Returns         Returns
 }
 
 // Benefits adds up an order's benefits in the currency of its total.
 type Benefits struct {
-	// Spent is net of all that has returned. Refunded is what has returned for goods.
+	// Spent is net of all that has returned. Refunded is what has returned for goods, apart from priced lines.
 	Spent, Refunded int64
 	// Offered is what a payment for the revision has yet to spend, whether or not it is still held.
 	Offered int64
@@ -43,14 +44,15 @@ type Account struct {
 	Refunded, Total int64
 	// Settled adds up the payments that the verdict counts.
 	Settled Sum
-	// Gap is valid if the revision is the paid one.
-	Gap Gap
+	// Gap and Owed are valid if the revision is the paid one.
+	Gap  Gap
+	Owed int64
 }
 
 // Gap is the result of comparing the paid revision with what the customer has given.
 type Gap struct {
 	Verdict ledger.Verdict
-	// Amount is what the customer has given, less the total. It is 0 without a total.
+	// Amount is what the customer has given, less the total and what is owed. It is 0 without a total.
 	Amount int64
 	// Doubts counts the payments and problems that Amount does not account for.
 	Doubts uint32
@@ -66,24 +68,37 @@ func (g Gap) NeedsPerson() bool {
 
 // Of computes the account of an order.
 func Of(o Order) Account {
+	a := solve(o)
+	if o.Returns.Paid && o.Returns.Waived != 0 {
+		o.Returns.Waived = a.stillWaived()
+		return solve(o)
+	}
+	return a
+}
+
+func solve(o Order) Account {
 	a := Account{Order: o}
 	currency := o.Price.Currency
 
 	// Goods come back for which the coupon returns 4, the gift card 20 and the bank 16. The total falls from 100 to 60.
 	a.Refunded = o.Benefits.Refunded + o.Money.refunded(currency)
+	a.Refunded += o.Returns.Value + o.Returns.Waived
 	if !o.RefundedAsWhole {
-		a.Total = max(0, o.Price.Gross()-a.Refunded)
+		a.Total = min(max(0, o.Price.Gross()-a.Refunded), a.maxTotal())
 	}
 
 	a.Settled = o.Money.sum(currency, func(p Payment) bool { return p.Settled })
+	if o.Returns.HasLines {
+		a.Owed = owedOf(a.surplus(), a.claim())
+	}
 
-	a.Gap = Gap{Amount: a.given() - a.Total, Doubts: a.doubts()}
+	a.Gap = Gap{Amount: a.surplus() - a.Owed, Doubts: a.doubts()}
 	a.Gap.Verdict = a.verdict()
 	return a
 }
 
 // given returns the right side of the equation.
-func (a Account) given() int64 { return a.Benefits.Spent + a.Settled.Amount }
+func (a Account) given() int64 { return a.Benefits.Spent + a.Settled.Amount - a.Returns.Credited }
 
 // doubts counts the reasons why the equation may be wrong.
 func (a Account) doubts() uint32 {
@@ -98,13 +113,10 @@ func (a Account) doubts() uint32 {
 func (a Account) verdict() ledger.Verdict {
 	nothingGiven := a.given() == 0
 
-	// An order that has always cost 0 is shipped.
-	allGoodsBack := a.RefundedAsWhole || a.Total == 0 && a.Price.Total > 0
-
 	switch {
 	case a.Gap.Doubts > 0:
 		return ledger.VerdictReview
-	case nothingGiven && allGoodsBack:
+	case a.Gap.Amount == 0 && a.allGoodsBack():
 		return ledger.VerdictRefunded
 	case a.Gap.Amount > 0:
 		return ledger.VerdictOverpaid
@@ -118,6 +130,17 @@ func (a Account) verdict() ledger.Verdict {
 	}
 }
 
+func (a Account) allGoodsBack() bool {
+	switch {
+	case a.RefundedAsWhole:
+		return true
+	case a.Returns.HasLines:
+		return a.Returns.AllGoodsBack
+	default: // an order that has always cost 0 is shipped
+		return a.Total == 0 && a.Price.Total > 0
+	}
+}
+
 // Due returns what the customer has yet to pay, and false if that is unknown. forgiven is what the order lacks and must
 // not ask the customer for.
 func (a Account) Due(forgiven int64) (amount int64, known bool) {
@@ -125,6 +148,7 @@ func (a Account) Due(forgiven int64) (amount int64, known bool) {
 
 	// The order is paid, and an edit raises its total to 130 and its coupon to 13: 130 - 60 - 3 - 40 = 27 are due.
 	amount = a.Total - a.Benefits.Spent - a.Benefits.Offered - arrived.Amount - forgiven
+	amount += a.Returns.Credited
 
 	known = arrived.Unknown == 0 && !a.Price.Unclear && !a.Benefits.Archived
 	return max(0, amount), known

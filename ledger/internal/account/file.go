@@ -15,7 +15,8 @@ func (a Account) Explains(net int64) bool {
 		reversals = append(reversals, p.reversals()...)
 	}
 
-	possible := []int64{a.Settled.Amount}
+	// A shop may or may not count store credit as a refund.
+	possible := []int64{a.Settled.Amount, a.Settled.Amount - a.Returns.Credited}
 	for _, amount := range reversals[:min(len(reversals), maxReversals)] {
 		for _, without := range possible {
 			possible = append(possible, without+amount)
@@ -27,7 +28,7 @@ func (a Account) Explains(net int64) bool {
 // reversals divides what has gone back of the payment without goods into its events.
 func (p Payment) reversals() (amounts []int64) {
 	b := p.Balance()
-	rest := p.Amount - b.Refunded - b.Standing
+	rest := p.Amount - b.Refunded - b.PaidOut - b.Standing
 
 	for _, item := range p.Match().booked.Items {
 		isPart := item.Kind == Reversal && !item.Undone && item.Amount < rest

@@ -35,7 +35,7 @@ type Item struct {
 	Amount int64
 	// Excess is how much of a Part's refund has paid back an overpayment.
 	Excess int64
-	// Disputed is how much had been reversed before the Rest went back.
+	// Disputed is how much had been reversed or paid out before the Rest went back.
 	Disputed int64
 }
 
@@ -46,6 +46,7 @@ type Kind uint8
 const (
 	Refund   Kind = iota // they do, so the total falls
 	Reversal             // they do not, as in a dispute or a cancelled authorization
+	Payout               // the order has priced lines, whose return is a message of its own
 )
 
 // Extent says how much of a payment an item gives back.
@@ -65,6 +66,8 @@ type Balance struct {
 	Standing int64
 	// Refunded is what has gone back for goods, and Reversed what has gone back without.
 	Refunded, Reversed int64
+	// PaidOut is what payouts have given back, other than an overpayment.
+	PaidOut int64
 	// Captured is set until a call gives back the payment as a whole. Refunds of parts do not end that, even if they
 	// reach its amount.
 	Captured bool
@@ -80,7 +83,9 @@ func (p Payment) Balance() Balance {
 	if len(p.Rows) > 0 {
 		m := p.Match()
 		b.Refunded = m.completed.sumItems().Refunded
-		b.Standing = m.booked.sumItems().Standing
+
+		booked := m.booked.sumItems()
+		b.Standing, b.PaidOut = booked.Standing, booked.PaidOut
 	}
 
 	// Nothing stands of a payment of 0 either, although it has not gone back.
@@ -101,6 +106,9 @@ func (p Payment) sumItems() (b Balance) {
 			b.FullyReversed = true
 		case item.Kind == Reversal:
 			b.Reversed += item.Amount
+		case item.Kind == Payout:
+			b.PaidOut += item.Amount - item.Excess
+			b.Reversed += item.Excess
 		default:
 			// The customer has paid 45 instead of 40, and gets 8 back. Only 3 lower the total, or the order would stay overpaid.
 			b.Refunded += item.Amount - item.Excess
@@ -109,7 +117,7 @@ func (p Payment) sumItems() (b Balance) {
 	}
 
 	// A bank may dispute all 40 after a refund of 16. Together, the items never count for more than the payment.
-	b.Standing = max(0, p.Amount-b.Refunded-b.Reversed)
+	b.Standing = max(0, p.Amount-b.Refunded-b.Reversed-b.PaidOut)
 
 	// Disputes of 15 and 25 act as one dispute of 40. So does one of 24 after a refund of 16.
 	if p.Known && b.Reversed > 0 && b.Standing == 0 {
@@ -131,7 +139,7 @@ func (p Payment) sumItems() (b Balance) {
 func (b *Balance) deductRest(rest *Item, amount int64) {
 	// 15 of the 40 were disputed, so the refund has paid out 25. If the shop wins the dispute, the 15 stand again.
 	disputed := min(rest.Disputed, amount)
-	won := max(0, disputed-b.Reversed)
+	won := max(0, disputed-b.Reversed-b.PaidOut)
 	b.Standing = min(b.Standing, won)
 
 	if rest.Kind == Refund {
@@ -192,10 +200,18 @@ func (m Money) sum(currency string, selected func(Payment) bool) (s Sum) {
 }
 
 // refunded returns what the payments have given back for goods.
-func (m Money) refunded(currency string) (sum int64) {
+func (m Money) refunded(currency string) int64 {
+	return m.total(currency, func(b Balance) int64 { return b.Refunded })
+}
+
+func (m Money) paidOut(currency string) int64 {
+	return m.total(currency, func(b Balance) int64 { return b.PaidOut })
+}
+
+func (m Money) total(currency string, figure func(Balance) int64) (sum int64) {
 	for _, p := range m {
 		if p.isIn(currency) {
-			sum += p.Balance().Refunded
+			sum += figure(p.Balance())
 		}
 	}
 	return sum

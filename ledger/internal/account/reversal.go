@@ -6,7 +6,7 @@ package account
 //
 // The customer has paid the 40 twice, and one payment is reversed. 60 + 40 still cover the 100, so no benefit returns.
 func (a Account) IsCoveredWithout(amount int64) bool {
-	return !a.Price.Unclear && a.Gap.Amount >= amount
+	return !a.Price.Unclear && a.surplus() >= amount
 }
 
 // Needs reports whether the order needs a payment. If not, the refund of all of that payment takes no goods back.
@@ -20,14 +20,21 @@ func (a Account) Needs(p Payment) bool {
 	standing := a.Settled.Amount - others.Amount
 
 	// Goodwill of 40 has lowered the total to 60, which the benefits cover. That does not make the payment a duplicate.
-	return !a.IsCoveredWithout(standing + p.Balance().Refunded)
+	b := p.Balance()
+	return !a.IsCoveredWithout(standing + b.Refunded + b.PaidOut)
 }
 
 // SpendsAgain reports whether the order takes back the benefits that the reversal of p has returned. value is what they
 // are worth in the currency of the total.
 func (a Account) SpendsAgain(p Payment, value int64) bool {
 	// A chargeback has returned the 40, and the 60 of the coupon and the gift card.
-	missing := -a.Gap.Amount
+	missing := a.Returns.Waived - a.surplus()
+
+	// b has come back since, so 16 of a payment that stands again are the customer's, and replace no benefit.
+	captured := p.Balance().Captured
+	if captured {
+		missing += max(0, a.claim())
+	}
 
 	// The customer has paid all 100 in money since, so the gift card is not charged again. A benefit outside the equation,
 	// such as points, cannot be paid that way.
@@ -36,7 +43,7 @@ func (a Account) SpendsAgain(p Payment, value int64) bool {
 	}
 
 	// The shop has won the dispute, so the purchase is as it was.
-	if p.Balance().Captured {
+	if captured {
 		return true
 	}
 

@@ -21,9 +21,11 @@ func (h *History) Account(benefits Benefits) account.Account {
 
 // accountOf returns the order's account for a priced revision.
 func (h *History) accountOf(r *Revision, benefits Benefits) account.Account {
-	return account.Of(account.Order{
-		Price: *r.Price, RefundedAsWhole: h.refundedAsWhole(r), Benefits: h.sumBenefits(r, benefits), Money: h.Money(),
-	})
+	o := account.Order{Price: *r.Price, RefundedAsWhole: h.refundedAsWhole(r), Benefits: h.sumBenefits(r, benefits), Money: h.Money()}
+	if r.hasLines() {
+		o.Returns = Lines{h, r, benefits}.figures()
+	}
+	return account.Of(o)
 }
 
 // sumBenefits adds up the benefits in the currency of a priced revision.
@@ -32,7 +34,7 @@ func (h *History) sumBenefits(r *Revision, benefits Benefits) account.Benefits {
 	sum := account.Benefits{Spent: benefits.spent(currency), Archived: h.lacksArchived(benefits)}
 
 	benefits.eachRefund(func(a *ledger.Attempt, rc *ledger.Receipt) {
-		if a.Leg.Currency == currency && h.IsForGoods(rc.ID) {
+		if a.Leg.Currency == currency && h.lowersTotal(rc.ID) {
 			sum.Refunded += rc.Outcome.Amount
 		}
 	})
@@ -68,6 +70,13 @@ func (h *History) IsForGoods(id string) bool {
 
 	registered := h.registeredReturn(id)
 	return registered == nil || registered.Kind != OfPayment
+}
+
+// lowersTotal is like IsForGoods, but leaves out the returns of priced lines, which count with their whole price.
+func (h *History) lowersTotal(id string) bool {
+	r := h.Refund(id)
+	ofLines := r != nil && r.Goods != nil
+	return !ofLines && h.IsForGoods(id)
 }
 
 // lacksArchived reports whether a benefit that was bought is in the archive, so that its amounts are not at hand. A later

@@ -42,13 +42,25 @@ func (h *History) OpenGap(benefits Benefits) account.Gap {
 
 // AcceptGap records that a person accepts the order as it is.
 func (h *History) AcceptGap(benefits Benefits) {
-	if gap := h.OpenGap(benefits); gap != (account.Gap{}) {
-		h.Case.Accepted, h.Case.Reported = gap, account.Gap{}
+	gap := h.OpenGap(benefits)
+	if gap == (account.Gap{}) {
+		return
 	}
+
+	// The customer has paid 30 instead of 40. The lines then cost 90, so that their return pays out only 30.
+	if h.HasLines() {
+		a := h.Account(benefits)
+		h.Debt.Waived = a.Returns.Waived + min(-gap.Amount, a.Total)
+		gap = h.OpenGap(benefits)
+	}
+	h.Case.Accepted, h.Case.Reported = gap, account.Gap{}
 }
 
 // ForgetAccepted ends the acceptance of a gap that has changed, so that it does not cover a later one of the same size.
 func (h *History) ForgetAccepted(benefits Benefits) {
+	if h.Debt.Waived != 0 {
+		h.Debt.Waived = h.Account(benefits).Returns.Waived
+	}
 	if !h.isAccepted(benefits) {
 		h.Case.Accepted = account.Gap{}
 	}
@@ -158,6 +170,16 @@ func describeAccount(number uint64, a account.Account) (parts []string) {
 
 	const format = "revision %d costs %s, benefits have paid %s, and payments %s"
 	parts = append(parts, fmt.Sprintf(format, number, text(a.Total), text(a.Benefits.Spent), text(a.Settled.Amount)))
+
+	if credited := a.Returns.Credited; credited > 0 {
+		parts = append(parts, text(credited)+" have gone back as store credit or outside Coffer")
+	}
+	if a.Owed > 0 {
+		parts = append(parts, text(a.Owed)+" are owed for returns")
+	}
+	if a.Returns.HasLines && a.Gap.Amount < 0 && a.PaidBack() > a.Returns.InMoney {
+		parts = append(parts, "payouts exceed the returns, so enter any missing return or goodwill (coffer order refund)")
+	}
 
 	for _, p := range a.Money {
 		parts = append(parts, describeRows(p, a.Price.Currency)...)

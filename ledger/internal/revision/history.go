@@ -50,6 +50,7 @@ type Bindings struct {
 	Repairs []uint64
 	// Changed is when a call last changed the order's money, which need not move a benefit.
 	Changed time.Time
+	Debt    Debt
 }
 
 // HasBindings reports whether there is anything to store.
@@ -118,6 +119,9 @@ func (h *History) Accept(r Revision, benefits Benefits) {
 		h.inheritQuotes(&r, previous, benefits)
 	}
 
+	if r.hasLines() {
+		Lines{h, &r, benefits}.complete()
+	}
 	if r.priced() {
 		h.completePrice(&r, benefits)
 	}

@@ -66,7 +66,22 @@ func (h *History) MoneyOf(p *Payment) account.Payment {
 			m.Items = append(m.Items, item)
 		}
 	}
+
+	if len(m.Items) > 0 && h.HasLines() {
+		m.Items = asPayouts(m.Items)
+	}
 	return m
+}
+
+// asPayouts returns the items of a payment for priced lines. A return moves no money unless it says so, and the money takes
+// no goods back.
+func asPayouts(items []account.Item) []account.Item {
+	for i := range items {
+		if item := &items[i]; item.Kind == account.Refund && item.Extent == account.Part {
+			item.Kind = account.Payout
+		}
+	}
+	return slices.DeleteFunc(items, func(item account.Item) bool { return item.Extent == account.Unstated })
 }
 
 // item returns what a call on the order says about p, if anything.

@@ -27,6 +27,10 @@ func (h *History) completePrice(r *Revision, benefits Benefits) {
 	r.Price.Unclear = !known
 	r.Price.Refunded = h.accountOf(r, benefits).Refunded
 	r.Price.Due, _ = h.due(r, benefits)
+
+	if r.hasLines() && h.HasLines() {
+		r.Basket.Exchanged = h.accountOf(r, benefits).Exchanges(h.Owes(benefits))
+	}
 }
 
 // Received returns how much of a new total the payments have covered, allowing for an accepted difference. It returns
@@ -37,7 +41,7 @@ func (h *History) Received(currency string, benefits Benefits) (amount int64, kn
 	if arrived.Unknown > 0 || mayBeLess || h.lacksArchived(benefits) {
 		return 0, false
 	}
-	return arrived.Amount + h.notToCharge(currency, benefits), true
+	return arrived.Amount - h.Debt.credited() + h.notToCharge(currency, benefits), true
 }
 
 // notToCharge returns what the order lacks, and must not ask the customer for.
@@ -47,6 +51,10 @@ func (h *History) notToCharge(currency string, benefits Benefits) int64 {
 
 // HasRefundWithoutAmount reports whether lines have come back, and nobody has said what the payment gave back for them.
 func (h *History) HasRefundWithoutAmount(benefits Benefits) (found bool) {
+	if h.HasLines() {
+		return false
+	}
+
 	benefits.eachRefund(func(_ *ledger.Attempt, rc *ledger.Receipt) {
 		found = found || rc.ByLines() && h.Refund(rc.ID) == nil && h.registeredReturn(rc.ID) == nil
 	})
@@ -76,10 +84,11 @@ func (h *History) CheckCurrency(currency string) *ledger.Rejection {
 	if !paid.priced() || paid.Price.Currency == currency {
 		return nil
 	}
-	return otherCurrency(currency, paid.Price)
+	return OtherCurrency(currency, paid.Price)
 }
 
-func otherCurrency(currency string, price *account.Price) *ledger.Rejection {
+// OtherCurrency returns the rejection of a currency that is not that of a total.
+func OtherCurrency(currency string, price *account.Price) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.CurrencyMismatch, Field: "currency", Value: currency, Limit: price.Currency,
 		Message: "is not the currency of the order's total",
@@ -108,7 +117,7 @@ func (h *History) CheckAmount(id string, cart *ledger.Cart, benefits Benefits) (
 		return false, nil
 	}
 	if cart.Currency != "" && cart.Currency != r.Price.Currency {
-		return false, otherCurrency(cart.Currency, r.Price)
+		return false, OtherCurrency(cart.Currency, r.Price)
 	}
 
 	var before int64 // a raised authorization includes what it has paid already

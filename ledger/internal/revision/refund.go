@@ -60,6 +60,8 @@ type Refund struct {
 	Repair *Repair
 	// OnlyWallets is set if the request names nothing but amounts of wallets.
 	OnlyWallets bool
+	// Goods is nil unless the refund is a return of priced lines, or goodwill on them.
+	Goods *Goods
 
 	// The remaining fields keep a side effect from being repeated when the steps run again.
 
@@ -80,6 +82,14 @@ type Share struct {
 	Lines LineSet
 	// Done is set once the order has seen the share refunded or, after an undo, taken back.
 	Done bool
+}
+
+// ShareOf returns a share of the given amount, for an attempt of a benefit.
+func ShareOf(benefit string, a *ledger.Attempt, amount int64) Share {
+	return Share{
+		BenefitAmount: ledger.BenefitAmount{Benefit: benefit, Budget: a.Leg.Bucket.Budget, Currency: a.Leg.Currency, Amount: amount},
+		Attempt:       a.Number,
+	}
 }
 
 // Requote changes the unrefunded order lines that a benefit pays for.
@@ -135,10 +145,10 @@ func (r *Refund) Share(benefit string) *Share {
 // HasWaitingRefund reports whether any refund has yet to be priced. h may be nil.
 func (h *History) HasWaitingRefund() bool { return h.findRefund((*Refund).Waits) != nil }
 
-// Whole reports whether r is a refund of the whole order that is in effect.
+// Whole reports whether r is a refund of the whole order, with its money, that is in effect.
 func (r *Refund) Whole() bool {
 	coversOrder := r.Request.Everything && !r.Spare && (r.Scope == WholeOrder || r.Scope == LastPayment)
-	return coversOrder && r.inEffect()
+	return coversOrder && r.inEffect() && r.Goods == nil
 }
 
 // Has reports whether op has taken effect on a share of r. It returns false if the benefit is archived.

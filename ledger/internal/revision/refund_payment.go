@@ -54,4 +54,8 @@ func (r *Refund) takesBackPurchase(p *Payment) bool {
 	return ofWholeOrder && boughtEarlier
 }
 
-func (r *Refund) ofEverything() bool { return r.Priced && r.Request.Everything && r.Reversal == nil }
+// ofEverything reports whether r takes back both the goods and the money.
+func (r *Refund) ofEverything() bool {
+	onlyOneSide := r.Reversal != nil || r.Goods != nil
+	return r.Priced && r.Request.Everything && !onlyOneSide
+}

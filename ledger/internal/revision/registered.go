@@ -91,6 +91,10 @@ func (h *History) ExplainsRefunds() bool {
 		return false
 	}
 
+	if h.HasLines() {
+		return true
+	}
+
 	// A dispute takes no goods back, so the verdict shows what is missing.
 	disputed := slices.ContainsFunc(h.Returns, func(r Return) bool { return r.Kind == OfPayment })
 	if len(h.Rows) > 0 || disputed && h.Format7 && h.HasTotal() {

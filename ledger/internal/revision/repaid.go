@@ -7,7 +7,7 @@ import "slices"
 // Repaid is one of those payments. It requires store format 6.
 type Repaid struct {
 	ID string
-	// Reversed is the part that had gone back already. The shop owes it again if that reversal is undone.
+	// Reversed is the part that had gone back already. The shop owes it again if that reversal or payout is undone.
 	Reversed int64
 }
 
@@ -19,7 +19,8 @@ func (h *History) RecordRepaid(r *Refund, benefits Benefits) {
 	for _, p := range h.Successes() {
 		needed := p.Bought || allNeeded && p.Settled
 		if needed && h.MoneyOf(p).HasFunds() || p.ID == r.Request.Payment {
-			r.Repaid = append(r.Repaid, Repaid{ID: p.ID, Reversed: h.MoneyOf(p).Balance().Reversed})
+			b := h.MoneyOf(p).Balance()
+			r.Repaid = append(r.Repaid, Repaid{ID: p.ID, Reversed: b.Reversed + b.PaidOut})
 		}
 	}
 }

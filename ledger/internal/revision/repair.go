@@ -33,6 +33,9 @@ func (h *History) Version(benefits Benefits) uint64 {
 	for i := range h.Refunds {
 		parts = append(parts, fmt.Sprint(h.Refunds[i].Priced, h.Refunds[i].Cancelled()))
 	}
+	for _, c := range h.Debt.Credits {
+		parts = append(parts, fmt.Sprint(c.Amount))
+	}
 	benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
 		parts = append(parts, benefit, fmt.Sprint(NetSpent(a)))
 	})

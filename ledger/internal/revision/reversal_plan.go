@@ -49,6 +49,10 @@ func (h *History) PlanReversal(r *Refund, kept []string, benefits Benefits) *Pla
 	// If the second goes back, 3 return, and the first revision applies again. Without any payment left, all 13 return.
 	after.fallBack(plan, h.fallbacks(), benefits)
 
+	if r := plan.Fallback; r.hasLines() && (Lines{h, r, benefits}).hasLaterReturns() {
+		return &Plan{Scope: NoBenefit, Reversal: Reversal{LastHeld: h.Accepted}}
+	}
+
 	// What a wallet still pays for has not gone back, so the customer owes the rest of it.
 	if slices.ContainsFunc(kept, func(benefit string) bool { return plan.Amounts[benefit] > 0 }) {
 		plan.Ends = nil
@@ -104,7 +108,14 @@ func (h *History) spentBeyond(r *Revision, benefits Benefits) map[string]int64 {
 				stays += c.left
 			}
 		}
-		if beyond := NetSpent(a) - min(stays, l.Amount-l.StillRefunded(a)); beyond > 0 {
+		stays = min(stays, l.Amount-l.StillRefunded(a))
+
+		if r.hasLines() {
+			lines := Lines{h, r, benefits}
+			stays = lines.shareOf(benefit) + lines.FeesOf(benefit)
+		}
+
+		if beyond := NetSpent(a) - stays; beyond > 0 {
 			amounts[benefit] = beyond
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
@@ -17,6 +18,13 @@ type Revision struct {
 	Lines []Line
 	// Price is nil if the revision states no total.
 	Price *account.Price
+
+	// The remaining fields require store format 7.
+
+	// Basket is nil if the revision has no priced lines.
+	Basket *Basket
+	// Expires is when the offer of an edit ends, even if it holds nothing. It is zero for the revisions of an unpaid order.
+	Expires time.Time
 }
 
 // End is the reason why a revision holds nothing any more.
@@ -98,6 +106,10 @@ func (r *Revision) held(benefits Benefits) bool {
 
 // includes reports whether r has at least the total of the earlier revision, and what that has yet to spend.
 func (r *Revision) includes(earlier *Revision, benefits Benefits) bool {
+	if r.hasLines() != earlier.hasLines() {
+		return false
+	}
+
 	if r.priced() && earlier.priced() {
 		if r.Price.Gross() < earlier.Price.Gross() || r.Price.Currency != earlier.Price.Currency {
 			return false

@@ -23,6 +23,9 @@ func (h *History) Next(benefits Benefits) Work {
 		h.retryUndos(benefits)
 		h.retakeShares(benefits)
 	}
+	if buyer == nil && h.HasLines() {
+		h.Lines(benefits).releaseShares()
+	}
 
 	if h.Started() {
 		if lower := h.surplus(benefits); len(lower) > 0 {

@@ -11,7 +11,7 @@ import (
 // Bill returns the order's total, what is due, and the verdict. The history must be started.
 func (h *History) Bill(now time.Time, benefits Benefits) ledger.Bill {
 	current, paid := h.Current(), h.judged()
-	bill := ledger.Bill{HoldsEnded: h.holdsEnded(current, now, benefits)}
+	bill := ledger.Bill{HoldsEnded: h.holdsEnded(current, now, benefits), Owed: h.Owes(benefits)}
 
 	shown := current
 	onOffer := h.Unpaid(current.Number) && current.End != Released
@@ -54,7 +54,9 @@ func (h *History) verdict(gap account.Gap, benefits Benefits) ledger.Verdict {
 	verdict := gap.Verdict
 	if gap == h.Case.Accepted {
 		verdict = ledger.VerdictShip
-		if h.refundedAsWhole(h.judged()) {
+
+		allLinesBack := h.HasLines() && h.Account(benefits).Returns.AllGoodsBack
+		if allLinesBack || h.refundedAsWhole(h.judged()) {
 			verdict = ledger.VerdictRefunded
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Unbalanced is an order that has a gap, or has had one until now. View lacks only its facts.
+// Unbalanced is an order that has a gap or a debt, or has had one until now. View lacks only its facts.
 type Unbalanced struct {
 	Tenant, Order string
 	View          *fact.View
@@ -42,6 +42,7 @@ func (s *Store) ReportGaps(tx kv.Tx, orders []Unbalanced) error {
 	var changes []factChange
 	for i, o := range orders {
 		changes = append(changes, s.planGap(o, stored[i])...)
+		changes = append(changes, s.planDebt(o, stored[i])...)
 	}
 
 	var before, after []casefile.Case
@@ -65,7 +66,7 @@ func (s *Store) ReportGaps(tx kv.Tx, orders []Unbalanced) error {
 
 // planGap returns the changes after which only the order's present gap has an open fact.
 func (s *Store) planGap(o Unbalanced, stored []fact.Row) (changes []factChange) {
-	open := slices.DeleteFunc(stored, func(r fact.Row) bool { return r.Kind != fact.OrderUnbalanced || !r.State.Open() })
+	open := openFacts(stored, fact.OrderUnbalanced)
 	v, h := o.View, o.View.History
 	gap := h.OpenGap(revision.BenefitsOf(v.Reservations))
 
@@ -83,14 +84,24 @@ func (s *Store) planGap(o Unbalanced, stored []fact.Row) (changes []factChange) 
 		v.Facts = append(v.Facts, s.newInternal(v.Now, fact.OfGap(o.Tenant, o.Order, h)))
 	}
 
+	return s.planReports(v, len(open), !leaveToWorker)
+}
+
+func openFacts(stored []fact.Row, kind fact.Kind) []fact.Row {
+	return slices.DeleteFunc(slices.Clone(stored), func(r fact.Row) bool { return r.Kind != kind || !r.State.Open() })
+}
+
+// planReports plans the facts of v, of which the given number are stored already. A new one stays as it is unless
+// decidesNew is set.
+func (s *Store) planReports(v *fact.View, stored int, decidesNew bool) (changes []factChange) {
 	for _, verdict := range fact.Plan(v) {
 		i := slices.IndexFunc(v.Facts, func(r fact.Row) bool { return r.ID == verdict.ID })
-
 		change := factChange{next: v.Facts[i]}
-		if i < len(open) {
-			change.old = &open[i]
+		if i < stored {
+			change.old = &v.Facts[i]
 		}
-		if change.old != nil || !leaveToWorker {
+
+		if change.old != nil || decidesNew {
 			change.next, _ = fact.Mark(v.Now, change.next, &verdict, s.internalSchedule())
 		}
 		changes = append(changes, change)

@@ -153,9 +153,11 @@ func (o *accountOrder) currentCases() []casefile.Case {
 	return difference.OfStatements(o.tenant, o.id, o.History)
 }
 
-// hasWork reports whether the order has a new verdict to report, or a refund whose payment a row may have named.
+// hasWork reports whether the order has a new verdict or debt to report, or a refund whose payment a row may have named.
 func (o *accountOrder) hasWork() bool {
-	return o.History.OpenGap(o.benefits) != o.gap || o.History.HasWaitingRefund()
+	h := o.History
+	hasNews := h.OpenGap(o.benefits) != o.gap || h.Owes(o.benefits) != h.Debt.Reported
+	return hasNews || h.HasWaitingRefund()
 }
 
 // book records the bookings with the given indexes, and sets their results.

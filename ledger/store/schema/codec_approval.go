@@ -186,6 +186,8 @@ const (
 	approvalIntoDebt                // Terms.IntoDebt (format 6)
 	approvalUpTo                    // Terms.UpTo (format 6)
 	approvalRepair                  // the repair of a whole order (format 7)
+	approvalFee                     // the fee or the goodwill of a return (format 7)
+	approvalOrder                   // Terms.Order (format 7)
 )
 
 // EncodeApproval encodes an approval request.
@@ -261,6 +263,7 @@ func EncodeApproval(r *approval.Request) []byte {
 	e.mark(approvalIntoDebt, terms != nil && terms.IntoDebt)
 	e.mark(approvalUpTo, terms != nil && terms.UpTo)
 	e.proposedRepair(&r.Command)
+	e.proposedReturn(&r.Command)
 	return e
 }
 
@@ -320,6 +323,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		terms.UpTo = d.mark(approvalUpTo)
 	}
 	d.proposedRepair(&r.Command)
+	d.proposedReturn(&r.Command)
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}

@@ -104,6 +104,7 @@ func EncodeRevision(r *revision.Revision) []byte {
 		}
 	})
 	e.revisionTotal(r)
+	e.revisionLines(r)
 	return e
 }
 
@@ -125,6 +126,7 @@ func DecodeRevision(number uint64, v []byte) (revision.Revision, error) {
 		}
 	})
 	d.revisionTotal(&r)
+	d.revisionLines(&r)
 	return r, d.end()
 }
 
@@ -168,6 +170,7 @@ func EncodeBindings(b *revision.Bindings) []byte {
 	})
 	e.bindingsTotal(b)
 	e.bindingsAccount(b)
+	e.debt(&b.Debt)
 	return e
 }
 
@@ -193,6 +196,7 @@ func DecodeBindings(v []byte) (revision.Bindings, error) {
 	})
 	d.bindingsTotal(&b)
 	d.bindingsAccount(&b)
+	d.debt(&b.Debt)
 	return b, d.end()
 }
 
@@ -202,9 +206,10 @@ const (
 	orderRecorded
 	orderHistory
 	orderTotal
+	orderLines
 )
 
-// orderTags appends what formats 4 to 6 add to an order's row.
+// orderTags appends what formats 4 to 7 add to an order's row.
 func (e *enc) orderTags(o *order.Row) {
 	p := o.Pending
 	e.tagged(orderDue, p == nil && !o.Due.IsZero(), func() { e.time(o.Due) })
@@ -227,6 +232,7 @@ func (e *enc) orderTags(o *order.Row) {
 	})
 	e.tagged(orderHistory, o.InlineHistory != "", func() { e.str(o.InlineHistory) })
 	e.changeTotal(p)
+	e.changeLines(p)
 }
 
 func (d *dec) orderTags(o *order.Row) {
@@ -237,6 +243,7 @@ func (d *dec) orderTags(o *order.Row) {
 	}
 	d.tagged(orderHistory, func() { o.InlineHistory = d.str() })
 	d.changeTotal(o.Pending)
+	d.changeLines(o.Pending)
 }
 
 func (d *dec) recordedChange(p *order.Change) {

@@ -45,6 +45,7 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 	e.tagged(refundScope, r.Scope != revision.WholeOrder, func() { e.uvarint(uint64(r.Scope)) })
 	e.refundTotal(r)
 	e.refundAccount(r)
+	e.refundLines(r)
 	return e
 }
 
@@ -67,6 +68,7 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 	d.tagged(refundScope, func() { r.Scope = revision.Scope(d.bounded(uint64(revision.NoBenefit))) })
 	d.refundTotal(&r)
 	d.refundAccount(&r)
+	d.refundLines(&r)
 	return r, d.end()
 }
 

@@ -30,14 +30,23 @@ var (
 	})
 	FactsByState = Facts.index(Index[fact.Row]{
 		Name: "state index", Layout: layout[fact.Row](TableFact, factTenant, FactByState, factState, spreadFact, factReceived, factOrder, factSource, factEvent),
+		When: isListedByState,
+	})
+	// Debts lists the orders that owe money (format 7).
+	Debts = Facts.index(Index[fact.Row]{
+		Name: "debt index", Layout: layout[fact.Row](TableFact, factTenant, factDebts, factReceived, factOrder, factSource, factEvent),
+		When: func(f *fact.Row) bool { return f.Kind == fact.OrderOwes && f.State.Open() },
 	})
 	factsDue = Facts.index(Index[fact.Row]{
 		Name: dueIndex, Effect: "it will not be retried",
 		Layout: lane[fact.Row](LaneFact, factTenant, "", spreadFact, factDue, factOrder, factSource, factEvent),
 		When:   func(f *fact.Row) bool { return !f.Due.IsZero() },
 	})
-	factCounts = Facts.counter(Index[fact.Row]{Layout: layout[fact.Row](TableFact, "", factState)})
+	factCounts = Facts.counter(Index[fact.Row]{Layout: layout[fact.Row](TableFact, "", factState), When: isListedByState})
 )
+
+// isListedByState leaves out a debt that is within its deadline. That is normal for days, so it is no backlog of facts.
+func isListedByState(f *fact.Row) bool { return f.Kind != fact.OrderOwes || f.State != fact.Pending }
 
 var spreadFact = spreadBy(factEvent, func(f *fact.Row) bool { return f.Spread })
 

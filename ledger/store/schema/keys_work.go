@@ -40,6 +40,7 @@ const (
 	jobOpen     = 2
 	factRows    = 0
 	FactByState = 1
+	factDebts   = 2
 )
 
 // dueIndex is the name of the due index in messages.

@@ -96,7 +96,7 @@ func DecodeMilestones(v []byte) (all []event.Milestone, at time.Time, err error)
 	d, tenant, at := openMilestones(v)
 	for range d.bounded(MaxPointerBytes) {
 		m := event.Milestone{
-			Kind: event.MilestoneKind(d.bounded(uint64(event.LimitThresholdReached))), Sequence: d.uvarint(), Order: d.str(),
+			Kind: event.MilestoneKind(d.bounded(uint64(event.OrderOwed))), Sequence: d.uvarint(), Order: d.str(),
 			Revision: d.uvarint(), Payment: d.str(), Refund: d.str(), Amount: d.svarint(), Currency: d.str(),
 			Correlation: d.str(),
 		}

@@ -993,10 +993,15 @@ components:
           description: Must match the budget's currency. Defaults to the currency of the request.
           maxLength: 12
           type: string
+        line_ids:
+          description: The priced lines that the benefit pays for, which must have room for amount_minor. By default, a discount pays for the goods, and a wallet for all that the discounts leave. It excludes a quote with lines.
+          items:
+            type: string
+          type: array
         quote:
           allOf:
             - $ref: '#/components/schemas/Quote'
-          description: The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If unset, an earlier quote is kept and scaled to the amount.
+          description: The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If unset, an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name funders, or to divide a discount itself.
         up_to:
           description: 'If true, amount_minor is a maximum: the benefit takes as much of it as the budget and its limits allow. A new benefit is rejected if nothing is left.'
           type: boolean
@@ -3620,11 +3625,21 @@ components:
         changing:
           description: True while a command or a payment is changing the order. The amounts may then show part of the change.
           type: boolean
+        fees_minor:
+          description: What returns have kept as fees. With the prices of the lines, it makes the total.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         last_revision:
           description: The highest revision that was accepted, rejected, released or is in progress. The next one must be higher.
           example: "42"
           pattern: ^[0-9]+$
           type: string
+        lines:
+          description: The priced lines of the paid revision, or else of the current one, less returns and goodwill.
+          items:
+            $ref: '#/components/schemas/PricedLineShares'
+          type: array
         order:
           $ref: '#/components/schemas/Order'
         paid_revision:
@@ -3657,6 +3672,11 @@ components:
             - ORDER_STATUS_PARTLY_REFUNDED
             - ORDER_STATUS_REFUNDED
           type: string
+        store_credits:
+          description: The grants that have paid what the order owed.
+          items:
+            $ref: '#/components/schemas/StoreCredit'
+          type: array
       type: object
     GetParkedRequest:
       properties:
@@ -4011,6 +4031,10 @@ components:
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
+        order_id:
+          description: Makes the grant store credit, which pays what this order owes for its returns. More than that is rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
+          maxLength: 128
+          type: string
         priority:
           description: Grants with lower values are spent first.
           type: integer
@@ -4067,6 +4091,11 @@ components:
           description: The currency of the benefits that name none.
           maxLength: 12
           type: string
+        lines:
+          description: The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+          items:
+            $ref: '#/components/schemas/PricedLine'
+          type: array
         net:
           description: Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another benefit and has no new quote for this one. The benefit then stays as it is.
           type: boolean
@@ -5138,6 +5167,25 @@ components:
           description: Empty on the last page.
           type: string
       type: object
+    ListOwingOrdersRequest:
+      properties:
+        page_size:
+          description: Maximum number of results, up to 1000. Defaults to 100.
+          type: integer
+        page_token:
+          maxLength: 2048
+          type: string
+      type: object
+    ListOwingOrdersResponse:
+      properties:
+        next_page_token:
+          description: Empty on the last page.
+          type: string
+        orders:
+          items:
+            $ref: '#/components/schemas/OwingOrder'
+          type: array
+      type: object
     ListParkedRequest:
       properties:
         page_size:
@@ -5621,6 +5669,7 @@ components:
             - FACT_KIND_PAYMENT_DECLINED
             - FACT_KIND_PAYMENT_REVERSED
             - FACT_KIND_ORDER_UNBALANCED
+            - FACT_KIND_ORDER_OWES
           type: string
         lines:
           description: The benefits that the fact applies to, up to 128. If empty, the fact applies to the order's benefits, also up to 128. Must be empty for a job.
@@ -5704,6 +5753,11 @@ components:
           description: Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds. Empty otherwise.
           type: string
         order_id:
+          type: string
+        owed_minor:
+          description: What the customer is still owed for returns and goodwill. It is 0 without priced lines.
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
         refund:
           allOf:
@@ -5869,6 +5923,10 @@ components:
           type: string
         refund_id:
           type: string
+        returned:
+          allOf:
+            - $ref: '#/components/schemas/OrderReturn'
+          description: Set for a return or goodwill on an order with priced lines.
         reversal:
           description: True if only the payment has gone back, so that the order's total stays.
           type: boolean
@@ -5892,6 +5950,29 @@ components:
           items:
             type: string
           type: array
+      type: object
+    OrderReturn:
+      description: OrderReturn says what a return or goodwill is worth.
+      properties:
+        fee_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        lines:
+          description: The units that came back. Empty for goodwill.
+          items:
+            $ref: '#/components/schemas/RefundLine'
+          type: array
+        owed_minor:
+          description: 'What the return has added to Order.owed_minor: its price, less the fee, the benefits'' shares and any shortfall of the order. It never changes. Pay out this amount, but no more than the order still owes.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        price_minor:
+          description: Their price, or the amount of the goodwill.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
       type: object
     Outcome:
       description: Outcome is the result of an accepted command on an order's benefit. It shows the reservation immediately after that command.
@@ -5978,6 +6059,26 @@ components:
           type: string
         percent:
           type: integer
+      type: object
+    OwingOrder:
+      description: OwingOrder is an order that owes its customer money.
+      properties:
+        currency:
+          type: string
+        order_id:
+          type: string
+        overdue:
+          description: True once the debt has outlasted facts.payout_deadline, and so has a case.
+          type: boolean
+        owed_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        start_time:
+          description: Since when the order has owed money without a break.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
       type: object
     ParkedKey:
       description: ParkedKey is a key whose events are set aside after a delivery failure, so that other keys are not blocked.
@@ -6322,6 +6423,46 @@ components:
             $ref: '#/components/schemas/WalletChange'
           type: array
       type: object
+    PricedLine:
+      description: PricedLine is a priced line of a cart.
+      properties:
+        line_id:
+          maxLength: 128
+          type: string
+        price_minor:
+          description: The price of all units together, with tax and before the listed benefits.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        quantity:
+          description: The number of units, up to 1000000000. Defaults to 1.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        shipping:
+          description: Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is refunded.
+          type: boolean
+      required:
+        - line_id
+      type: object
+    PricedLineShares:
+      description: PricedLineShares says who has paid for a line, and so gets what if all its units come back.
+      properties:
+        line:
+          $ref: '#/components/schemas/PricedLine'
+        money_minor:
+          description: The rest of the price.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        shares_minor:
+          additionalProperties:
+            example: "1250"
+            pattern: ^-?[0-9]+$
+            type: string
+          description: The shares by benefit key, each in its benefit's currency.
+          type: object
+      type: object
     QueueJob:
       properties:
         attempt:
@@ -6429,7 +6570,7 @@ components:
             $ref: '#/components/schemas/QuoteFunder'
           type: array
         lines:
-          description: The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount.
+          description: The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount. Required, except in a cart with priced lines.
           items:
             $ref: '#/components/schemas/QuoteLine'
           type: array
@@ -6445,8 +6586,6 @@ components:
             - ROUNDING_DOWN
             - ROUNDING_UP
           type: string
-      required:
-        - lines
       type: object
     QuoteFunder:
       properties:
@@ -6785,13 +6924,23 @@ components:
           maxLength: 128
           type: string
         everything:
-          description: Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this refund is undone, the undo or the late report of another one moves nothing. It excludes lines and amounts_minor.
+          description: Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this refund is undone, the undo or the late report of another one moves nothing. It excludes lines and amounts_minor. On an order with priced lines, and without payment_id and keep_wallets, it is the return of all lines, whose money is then owed.
           type: boolean
+        fee_minor:
+          description: What the shop keeps of the returned lines' price. It comes from their money share, and then from the shares of wallets, and stays in the total. It requires priced lines.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        goodwill_minor:
+          description: Lowers the total and the lines' money shares although no goods come back, so that the order owes this amount. It requires priced lines, and excludes lines, amounts_minor and everything.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         keep_wallets:
           description: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as in a chargeback. With payment_id, only what that payment bought returns while another payment stands.
           type: boolean
         lines:
-          description: The units that come back. Each benefit returns what its quote allots to them, and one without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
+          description: 'The units that come back. Each benefit returns what its quote allots to them, and one without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent. Priced lines need no quotes: the total falls by their price, each benefit gets its share back, and the order owes the rest.'
           items:
             $ref: '#/components/schemas/RefundLine'
           type: array
@@ -6799,7 +6948,10 @@ components:
           maxLength: 128
           type: string
         payment_amount_minor:
-          description: What the payment gives back; it requires payment_id, unless it is 0. The order's total falls by this amount and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial capture. It excludes everything. After a refund of lines without it, Coffer cannot say what is due for an edit; a repeat of the refund may add it.
+          description: |-
+            What the payment gives back; it requires payment_id, unless it is 0. The order's total falls by this amount and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial capture. It excludes everything. After a refund of lines without it, Coffer cannot say what is due for an edit; a repeat of the refund may add it.
+
+            On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back an overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone alone.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -9092,6 +9244,20 @@ components:
       properties:
         saga:
           $ref: '#/components/schemas/Saga'
+      type: object
+    StoreCredit:
+      description: StoreCredit is a payout into a wallet.
+      properties:
+        amount_minor:
+          description: The granted amount, less what was voided.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        grant:
+          description: The idempotency key of the grant.
+          type: string
+        wallet:
+          type: string
       type: object
     SubmitFactsRequest:
       properties:
@@ -13459,6 +13625,30 @@ paths:
       summary: HoldOrder
       tags:
         - ReservationService
+  /coffer.v1.ReservationService/ListOwingOrders:
+    post:
+      description: ListOwingOrders lists the orders that owe their customers money, oldest debt first.
+      operationId: ReservationListOwingOrders
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListOwingOrdersRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListOwingOrdersResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ListOwingOrders
+      tags:
+        - ReservationService
   /coffer.v1.ReservationService/ListReservations:
     post:
       description: ListReservations lists the reservations of a budget or the jobs of a wallet, ordered by age. Changes from the last two seconds may be missing.
@@ -13557,7 +13747,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/RefundOrder:
     post:
-      description: RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each benefit's share. A refund id takes effect once, and a rejected refund moves nothing.
+      description: RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines, a return says what the customer is owed, and a payment's amount alone reports a payout.
       operationId: ReservationRefundOrder
       parameters:
         - $ref: '#/components/parameters/tenant'

@@ -2,6 +2,7 @@ package budgetcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -109,6 +110,7 @@ type walletGrant struct {
 	Wallet             string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
 	cli.RequiredAmount `embed:""`
 	Currency           string `help:"Currency; must match the wallet's (default: the wallet's)." placeholder:"CREDIT"`
+	Order              string `help:"Order whose debt for a return the grant pays, as store credit." placeholder:"ID"`
 	grantTerms         `embed:""`
 	cli.KeyFlag        `embed:""`
 	cli.DryRunFlag     `embed:""`
@@ -127,6 +129,14 @@ Examples:
   coffer wallet grant acme --amount 100 --key welcome --expires-in 720h --priority 10 --for gpu`
 }
 
+// Check rejects an empty order, such as an unset shell variable, with which the customer would be paid twice.
+func (w *walletGrant) Check(given map[string]bool) error {
+	if given["order"] && w.Order == "" {
+		return errors.New("--order is empty")
+	}
+	return w.RequiredAmount.Check(given)
+}
+
 // Run executes "coffer wallet grant".
 func (w *walletGrant) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
@@ -142,7 +152,9 @@ func (w *walletGrant) Run(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		req := w.applyTo(&cofferv1.GrantRequest{Wallet: w.Wallet, AmountMinor: amount, Currency: w.Currency, IdempotencyKey: w.IdempotencyKey()})
+		req := w.applyTo(&cofferv1.GrantRequest{
+			Wallet: w.Wallet, AmountMinor: amount, Currency: w.Currency, IdempotencyKey: w.IdempotencyKey(), OrderId: w.Order,
+		})
 		if w.DryRun {
 			return display.Preview(ctx, c, s, req)
 		}

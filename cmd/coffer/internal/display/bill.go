@@ -21,6 +21,9 @@ func bill(c *cli.Context, o *cofferv1.Order) {
 		}
 		c.Printf("total %s, due %s\n", terminal.Money(o.GetTotalMinor(), o.GetCurrency()), due)
 	}
+	if o.GetOwedMinor() > 0 {
+		c.Printf("owed to the customer: %s\n", terminal.Money(o.GetOwedMinor(), o.GetCurrency()))
+	}
 	if o.GetHoldsEnded() && o.GetDueMinor() > 0 {
 		c.Printf("the holds have ended; hold a new revision before you charge\n")
 	}

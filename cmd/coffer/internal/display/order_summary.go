@@ -39,6 +39,10 @@ func OrderSummary(c *cli.Context, res *cofferv1.GetOrderResponse) {
 		c.Printf("\n")
 		benefitTable(c, o.GetBenefits())
 	}
+	if len(res.GetLines()) > 0 {
+		c.Printf("\n")
+		lineTable(c, res)
+	}
 	if len(res.GetPayments()) > 0 && o.TotalMinor != nil {
 		c.Printf("\n")
 		paymentTable(c, res.GetPayments())
@@ -46,6 +50,8 @@ func OrderSummary(c *cli.Context, res *cofferv1.GetOrderResponse) {
 	if len(res.GetRefunds()) > 0 {
 		c.Printf("\n")
 		refundTable(c, res.GetRefunds()...)
+		returnNotes(c, o.GetCurrency(), res.GetRefunds()...)
+		storeCredits(c, res)
 	}
 	bill(c, o)
 }
@@ -81,6 +87,7 @@ func orderRefund(c *cli.Context, o *cofferv1.Order) error {
 			c.Printf("already done; this is the refund's current state\n\n")
 		}
 		refundTable(c, o.GetRefund())
+		returnNotes(c, o.GetCurrency(), o.GetRefund())
 		bill(c, o)
 	})
 }

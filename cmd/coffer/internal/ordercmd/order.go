@@ -26,6 +26,7 @@ type Order struct {
 	Get            orderGet            `cmd:"" help:"Show an order's status, benefits and refunds."`
 	Explain        orderExplain        `cmd:"" help:"Show everything that happened to an order."`
 	List           orderList           `cmd:"" help:"List the orders of a budget by state and age."`
+	Owing          orderOwing          `cmd:"" help:"List the orders that owe their customers money."`
 	Find           orderFind           `cmd:"" help:"Find orders by payment, refund, operation or correlation ID."`
 
 	Reserve   orderReserve   `cmd:"" group:"One benefit at a time:" help:"Hold money for one benefit of one order."`

@@ -52,7 +52,7 @@ func isProvisional(currency string) bool { return strings.HasPrefix(currency, no
 // the quote's total, because the server rejects any other amount before it looks at the code. In all other cases it
 // returns the amount unchanged.
 func provisionalAmount(amount int64, currency string, quote *cofferv1.Quote) int64 {
-	if quote == nil || !isProvisional(currency) {
+	if len(quote.GetLines()) == 0 || !isProvisional(currency) {
 		return amount
 	}
 	var total int64

@@ -25,7 +25,9 @@ type orderHold struct {
 	Benefit             []string      `help:"A benefit of the cart; repeatable, up to 16." placeholder:"KEY,budget=BUDGET,amount=12.34" sep:"none" xor:"cart"`
 	Empty               bool          `help:"The cart has no benefits; remove all that the order holds." xor:"cart"`
 	Revision            uint64        `help:"Version of the cart; must increase with each change (default: the next one)." placeholder:"N" range:"1 or more"`
-	Total               string        `help:"Price of the order before its benefits. With it, the result says what is due." placeholder:"100.00"`
+	Item                []string      `help:"A line of goods, with the price of all its units; repeatable." placeholder:"LINE=PRICE[/UNITS]" sep:"none"`
+	Shipping            []string      `help:"A line for shipping; repeatable." placeholder:"LINE=PRICE" sep:"none"`
+	Total               string        `help:"Price of the order before its benefits (default: the sum of its lines). With it, the result says what is due." placeholder:"100.00"`
 	Currency            string        `help:"Currency of the total and of the codes (default: that of the benefits)." placeholder:"BRL"`
 	Net                 bool          `help:"Confirm that the amounts exclude what was refunded."`
 	UpToTotal           string        `help:"The most that the up-to benefits take together, in the order given." placeholder:"70.00"`
@@ -53,9 +55,11 @@ A benefit is its key, followed by options that are separated by commas:
   up-to=12.34                  as much of the amount as is available
   zero-cost                    no money, but one use in limits
   currency=BRL                 default: that of the budget or wallet
-  quote=FILE                   the benefit's share of each order line, for refunds by line
+  lines=shoes+socks            the only lines that it pays for
+  quote=FILE                   its funders, or your own division over the lines
 
-A quote's amounts are in minor units, and add up to the benefit. Only lines is required:
+With --item, Coffer divides the benefits over the lines, so that a return can say who gets what.
+A quote then needs no lines. Its amounts are in minor units, and add up to the benefit:
 
   {"quote_id": "q-7", "rounding": "ROUNDING_HALF_UP",
    "lines": [{"line_id": "A", "quantity": 3, "amount_minor": 1000},
@@ -63,16 +67,22 @@ A quote's amounts are in minor units, and add up to the benefit. Only lines is r
    "funders": [{"funder_id": "brand", "weight": 60}, {"funder_id": "shop", "weight": 40}]}
 
 Examples:
-  coffer order hold o-1001 --revision 1 --total 100.00 --benefit coupon:SPRING,budget=SPRING,amount=12.50
+  coffer order hold o-1001 --revision 1 --item shoes=100.00 --item socks=60.00/3 \
+    --shipping post=5.00 --benefit coupon:SPRING,budget=SPRING,amount=12.50
   coffer order hold o-1001 --revision 2 --attribute customer=c-17 \
     --benefit coupon:SPRING,budget=SPRING,amount=8.00 --benefit credit,wallet=c-17,up-to=70.00
   coffer order hold o-1002 --up-to-total 70.00 \
     --benefit card,wallet=gift-1,up-to=70.00 --benefit credit,wallet=c-17,up-to=70.00`
 }
 
-// Check requires --benefit or --empty, so that a forgotten flag does not empty the cart.
+// Check requires lines, --benefit or --empty, so that a forgotten flag does not empty the cart.
 func (o *orderHold) Check(given map[string]bool) error {
-	if !given["benefit"] && !given["empty"] {
+	hasLines := given["item"] || given["shipping"]
+	if hasLines && !given["total"] {
+		return nil
+	}
+
+	if !hasLines && !given["benefit"] && !given["empty"] {
 		return errors.New("a cart is required; pass --benefit KEY,budget=BUDGET,amount=12.34 for each benefit, or --empty")
 	}
 	return checkAmountFlag(given, "total", o.Total)
@@ -99,8 +109,7 @@ func (o *orderHold) Run(c *cli.Context) error {
 			return err
 		}
 		req.UpToTotalMinor = total
-		req.TotalMinor, req.Currency, err = o.total(ctx, s, benefits)
-		if err != nil {
+		if err := o.addPrices(ctx, s, benefits, req); err != nil {
 			return err
 		}
 		return runOnOrder(ctx, c, s, o.DryRun, s.HoldOrder, req)
@@ -190,7 +199,7 @@ type benefitFlag struct {
 // Options of --benefit. A benefit has exactly one of amountOptions.
 var (
 	amountOptions  = []string{"amount", "minor", "up-to", "zero-cost"}
-	benefitOptions = slices.Concat([]string{"budget", "wallet", "code"}, amountOptions, []string{"currency", "quote", "type"})
+	benefitOptions = slices.Concat([]string{"budget", "wallet", "code"}, amountOptions, []string{"currency", "quote", "type", "lines"})
 )
 
 func (b *benefitFlag) parse(text string) (err error) {
@@ -247,6 +256,10 @@ func (b *benefitFlag) message() (m *cofferv1.CartBenefit, err error) {
 		BenefitKey: b.key, Budget: b.options["budget"], Wallet: b.options["wallet"], Code: b.options["code"], Currency: b.options["currency"],
 		UpTo: b.options["up-to"] != "", ZeroCost: zeroCost, Quote: b.quote, CodeType: cli.CodeType(b.options["type"]),
 	}
+	if lines := b.options["lines"]; lines != "" {
+		m.LineIds = strings.Split(lines, "+")
+	}
+
 	if minor := b.options["minor"]; minor != "" {
 		if m.AmountMinor, err = strconv.ParseInt(minor, 10, 64); err != nil {
 			return nil, cli.Usagef("--benefit %s: minor is %.40q (allowed: a whole number of minor units)", b.key, minor)

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
-	"strings"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
@@ -139,24 +137,4 @@ func (a amountOfOrder) currencyIn(res *cofferv1.GetOrderResponse) string {
 		}
 	}
 	return cmp.Or(ofPayment, res.GetOrder().GetCurrency())
-}
-
-// total returns --total in minor units. If the benefits agree on a currency, that is the default.
-func (o *orderHold) total(ctx context.Context, s *cli.Server, benefits []benefitFlag) (*int64, string, error) {
-	var known []string
-	for _, b := range benefits {
-		if currency := b.options["currency"]; !isProvisional(currency) && !slices.Contains(known, currency) {
-			known = append(known, currency)
-		}
-	}
-
-	flag := amountOfOrder{order: o.Order, flag: "--total", major: o.Total, currency: o.Currency}
-	switch {
-	case o.Currency != "":
-	case len(known) == 1:
-		flag.currency = known[0]
-	case len(known) == 0 && len(benefits) > 0 && strings.Trim(o.Total, "0.") != "": // the server will refuse these codes
-		flag.currency = unknownCurrency(o.Total)
-	}
-	return flag.parse(ctx, s)
 }

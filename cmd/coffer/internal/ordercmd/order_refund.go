@@ -20,10 +20,12 @@ type orderRefund struct {
 	Item                []string `help:"Order line that comes back, and how many units (default: 1); repeatable." placeholder:"LINE[=UNITS]" sep:"none"`
 	Amounts             []string `help:"Amount that one benefit returns, such as gift=5.00; repeatable." name:"benefit" placeholder:"KEY=AMOUNT" sep:"none"`
 	All                 bool     `help:"Refund all that is committed and not yet refunded." xor:"amount"`
+	Fee                 string   `help:"What the shop keeps of the price of priced lines." placeholder:"2.00"`
+	Goodwill            string   `help:"Amount to give back without goods, on an order with priced lines." placeholder:"5.00"`
 	KeepWallets         bool     `help:"With --all, leave gift cards and store credit spent, as after a chargeback."`
 	Undo                bool     `help:"Take the refund back, because it failed or a dispute was won."`
 	Payment             string   `help:"Payment that the provider has refunded. The refund then waits if it does not fit yet." placeholder:"ID"`
-	PaymentAmount       string   `help:"What that payment gives back. Alone, it records goodwill or a partial capture." placeholder:"12.34"`
+	PaymentAmount       string   `help:"What that payment gives back. Alone, it is a payout or, without priced lines, goodwill." placeholder:"12.34"`
 	Currency            string   `help:"Currency of that amount (default: that of the payment)." placeholder:"BRL"`
 	cli.AmountFlags     `embed:""`
 	Attempt             uint32   `help:"Attempt number of the benefit, 1 to 16." default:"1" range:"1 to 16"`
@@ -35,16 +37,21 @@ type orderRefund struct {
 
 // Help returns the extended help text.
 func (orderRefund) Help() string {
-	return `With --item, each benefit returns what its quote allots to those units. --benefit refunds an
-amount, or with 0 leaves a benefit out of the lines. --all also returns zero-cost uses and
-releases an unpaid edit. A rejected refund moves nothing.
+	return `If the order has priced lines, --item and --all enter a return: each benefit gets its share back,
+and the order owes the rest. Pay that out, and report it with --payment and --payment-amount
+under the provider's refund ID. --all with --payment says that all the money is back too.
+
+Without priced lines, each benefit returns what its quote allots to the units of --item, unless
+--benefit KEY=0 leaves it out. --benefit alone refunds an amount. --all also returns zero-cost
+uses and ends an unpaid edit. A rejected refund moves nothing.
 
 With a benefit after the order ID, only that benefit is refunded: by --amount, --item or
 --all. A concurrent refund may then cause --all to be rejected or to leave a remainder, but
 never to refund too much.
 
 Examples:
-  coffer order refund o-1001 --refund r-1 --item socks=2 --item shoes --payment p-1 --payment-amount 86.33
+  coffer order refund o-1001 --refund r-1 --item socks=2 --item shoes --fee 2.00
+  coffer order refund o-1001 --refund re_1 --payment p-1 --payment-amount 86.33
   coffer order refund o-1001 --refund r-2 --benefit gift=5.00
   coffer order refund o-1001 --refund r-3 --all
   coffer order refund o-1001 --refund r-3 --undo
@@ -63,7 +70,7 @@ func (o *orderRefund) Check(given map[string]bool) error {
 	if o.Benefit == "" {
 		return o.checkWholeOrder(given)
 	}
-	for _, flag := range []string{"benefit", "keep-wallets", "undo", "payment", "payment-amount", "currency"} {
+	for _, flag := range []string{"benefit", "keep-wallets", "undo", "payment", "payment-amount", "currency", "fee", "goodwill"} {
 		if given[flag] {
 			return fmt.Errorf("--%s applies to the whole order; omit the benefit after the order ID", flag)
 		}

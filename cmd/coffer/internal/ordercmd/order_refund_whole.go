@@ -18,14 +18,19 @@ func (o *orderRefund) checkWholeOrder(given map[string]bool) error {
 	if err := (orderOrBenefitArgs{}).checkScope(given); err != nil {
 		return err
 	}
+	onlyMoney := given["payment-amount"] || given["goodwill"]
 	switch partial := given["item"] || given["line"] || given["benefit"]; {
 	case o.Given():
 		return errors.New("an amount must name its benefit; pass --benefit KEY=AMOUNT")
+	case given["fee"] && o.Fee == "":
+		return errors.New("--fee is empty")
+	case given["goodwill"] && o.Goodwill == "":
+		return errors.New("--goodwill is empty")
 	case o.KeepWallets && !o.All:
 		return cli.UnusedFlagError("keep-wallets", "with --all")
 	case partial && o.All:
 		return errors.New("--all can't be used together with --item or --benefit")
-	case !partial && !o.All && !o.Undo && !given["payment-amount"]:
+	case !partial && !o.All && !o.Undo && !onlyMoney:
 		return errors.New("say what to refund; pass --item LINE=UNITS, --benefit KEY=AMOUNT or --all")
 	}
 	return checkAmountFlag(given, "payment-amount", o.PaymentAmount)
@@ -44,10 +49,40 @@ func (o *orderRefund) refundOrder(ctx context.Context, c *cli.Context, s *cli.Se
 		return err
 	}
 
+	fee, err := o.inOrderCurrency(ctx, s, "--fee", o.Fee)
+	if err != nil {
+		return err
+	}
+	goodwill, err := o.inOrderCurrency(ctx, s, "--goodwill", o.Goodwill)
+	if err != nil {
+		return err
+	}
+
 	return runOnOrder(ctx, c, s, o.DryRun, s.RefundWholeOrder, &cofferv1.RefundOrderRequest{
-		OrderId: o.Order, RefundId: o.Refund, Lines: lines, AmountsMinor: amounts, Everything: o.All,
+		OrderId: o.Order, RefundId: o.Refund, Lines: lines, AmountsMinor: amounts, Everything: o.All, FeeMinor: fee, GoodwillMinor: goodwill,
 		KeepWallets: o.KeepWallets, Undo: o.Undo, PaymentId: o.Payment, PaymentAmountMinor: paymentAmount, CorrelationId: o.Correlation,
 	})
+}
+
+// inOrderCurrency parses an amount in the currency of the order's total. It returns 0 if the flag is not given.
+func (o *orderRefund) inOrderCurrency(ctx context.Context, s *cli.Server, flag, major string) (int64, error) {
+	if major == "" {
+		return 0, nil
+	}
+
+	res, err := s.GetOrder(ctx, &cofferv1.GetOrderRequest{OrderId: o.Order})
+	if err != nil {
+		return 0, s.ExplainUnsent("order "+o.Order, err)
+	}
+	if res.GetOrder().GetCurrency() == "" {
+		return 0, cli.Usagef("%s requires an order with priced lines", flag)
+	}
+
+	amount, err := terminal.ParseMajor(flag, major, res.GetOrder().GetCurrency())
+	if err != nil {
+		return 0, cli.Usage(err)
+	}
+	return amount, nil
 }
 
 // amounts parses the values of --benefit, each in the currency of its benefit.

@@ -38,6 +38,7 @@
 //	balances [NAME...]            prints balances
 //	cases                         prints the open cases
 //	events ORDER                  prints the events of a whole order
+//	lines ORDER                   prints who has paid for its priced lines, in minor units
 //	raise                         raises the store to the newest format
 //
 // # Reconciliation

@@ -156,6 +156,9 @@ func describeBill(o *cofferv1.Order) (text string) {
 	if o.GetDifferenceMinor() != 0 {
 		text += " by " + major(o.GetDifferenceMinor(), o.GetCurrency())
 	}
+	if o.GetOwedMinor() != 0 {
+		text += "; owes " + major(o.GetOwedMinor(), o.GetCurrency())
+	}
 	return text
 }
 

@@ -28,6 +28,7 @@ var words = map[string]func(n *node, args []string) error{
 	"events":   showEvents,
 	"expire":   expire,
 	"file":     writeFile,
+	"lines":    showLines,
 	"outcome":  showOutcome,
 	"quote":    writeQuote,
 	"raise":    func(n *node, _ []string) error { return n.raise() },
@@ -93,6 +94,22 @@ func showCases(n *node, _ []string) error {
 	return err
 }
 
+func showLines(n *node, args []string) error {
+	s, err := n.store.Views.OrderSummary(n.ctx, tenant, cmp.Or(args...))
+	if err != nil {
+		return err
+	}
+
+	for _, l := range s.Lines {
+		shares := []string{fmt.Sprint("money ", l.Money)}
+		for _, key := range slices.Sorted(maps.Keys(l.Shares)) {
+			shares = append(shares, fmt.Sprint(key, " ", l.Shares[key]))
+		}
+		n.printf("%s", list(fmt.Sprintf("%d of %s for %d", l.Quantity, l.ID, l.Price), shares))
+	}
+	return nil
+}
+
 func showEvents(n *node, args []string) error {
 	if len(args) != 1 {
 		return errors.New("usage: events ORDER")
@@ -123,6 +140,10 @@ func describeMilestone(e *event.Event) string {
 	var items []string
 	for _, b := range m.Benefits {
 		items = append(items, b.Benefit+" "+major(b.Amount, b.Currency))
+	}
+
+	if m.Kind == event.OrderOwed {
+		items = append(items, major(m.Amount, m.Currency))
 	}
 
 	kind := strings.TrimSuffix(strings.TrimPrefix(e.Type(), "coffer."), ".v1")

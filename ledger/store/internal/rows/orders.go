@@ -58,17 +58,44 @@ func (s *Rows) prefetchOrders(cmds []*ledger.Command) {
 		if !c.Op.OnOrder() || s.orders[c.Key] != nil {
 			continue
 		}
-		if s.orders == nil {
-			s.orders, s.sortedOrders = make(map[ledger.OrderKey]*Order, len(cmds)-i), make([]*Order, 0, len(cmds)-i)
-		}
-		o := &Order{history: history.Of(s.keys, c.Key.Tenant, c.Key.Order)}
-		o.stored.Key = s.keys.Order(c.Key.Tenant, c.Key.Order)
-		o.Tenant, o.ID, o.Now, o.Scratch, o.Benefits = c.Key.Tenant, c.Key.Order, s.now, &s.orderScratch, o.firstBenefits[:0]
-		s.orders[c.Key], s.sortedOrders = o, append(s.sortedOrders, o)
+		s.addOrder(c.Key, len(cmds)-i)
 	}
 	slices.SortFunc(s.sortedOrders, func(x, y *Order) int { return bytes.Compare(x.stored.Key, y.stored.Key) })
 	for _, o := range s.sortedOrders {
 		o.reservations = history.ReadReservations(s.keys, s.tx, o.Tenant, o.ID)
+	}
+}
+
+// addOrder adds an order that is not read yet. expected is as for add.
+func (s *Rows) addOrder(k ledger.OrderKey, expected int) *Order {
+	if s.orders == nil {
+		s.orders, s.sortedOrders = make(map[ledger.OrderKey]*Order, expected), make([]*Order, 0, expected)
+	}
+	o := &Order{history: history.Of(s.keys, k.Tenant, k.Order)}
+	o.stored.Key = s.keys.Order(k.Tenant, k.Order)
+	o.Tenant, o.ID, o.Now, o.Scratch, o.Benefits = k.Tenant, k.Order, s.now, &s.orderScratch, o.firstBenefits[:0]
+	s.orders[k], s.sortedOrders = o, append(s.sortedOrders, o)
+	return o
+}
+
+// prefetchCreditedOrders issues the reads of the orders whose store credit the commands grant or void. Only a grant's
+// receipt names the order of a void, so the receipts must be loaded.
+func (s *Rows) prefetchCreditedOrders(cmds []*ledger.Command) {
+	for _, c := range cmds {
+		var grant *ledger.BudgetReceipt
+		if name := c.NamedGrant(); name != "" {
+			grant = s.Receipt(c.Budget.Tenant, name).Value
+		}
+
+		k := ledger.OrderKey{Tenant: c.Budget.Tenant, Order: c.CreditedOrder(grant)}
+		if k.Order == "" || s.orders[k] != nil {
+			continue
+		}
+
+		o := s.addOrder(k, 1)
+		o.reservations = history.ReadReservations(s.keys, s.tx, o.Tenant, o.ID)
+		o.stored.Prefetch(s.tx, cell.Serializable)
+		o.history.Prefetch(s.tx)
 	}
 }
 

@@ -123,6 +123,7 @@ func (s *Rows) Load(cmds []*ledger.Command) error {
 	if err := s.loadReceipts(); err != nil {
 		return err
 	}
+	s.prefetchCreditedOrders(cmds)
 	if err := s.loadOrders(cmds); err != nil {
 		return err
 	}

@@ -1080,7 +1080,10 @@ type GrantRequest struct {
 	// Marks credits that the customer has not paid for, such as goodwill. Reports count all others as bought.
 	Free bool `protobuf:"varint,10,opt,name=free,proto3" json:"free,omitempty"`
 	// Publishes the note grant.expiring this long before the credits expire, if any are unspent. It requires an expiry.
-	Notice        *durationpb.Duration `protobuf:"bytes,11,opt,name=notice,proto3" json:"notice,omitempty"`
+	Notice *durationpb.Duration `protobuf:"bytes,11,opt,name=notice,proto3" json:"notice,omitempty"`
+	// Makes the grant store credit, which pays what this order owes for its returns. More than that is rejected with
+	// REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
+	OrderId       string `protobuf:"bytes,12,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1190,6 +1193,13 @@ func (x *GrantRequest) GetNotice() *durationpb.Duration {
 		return x.Notice
 	}
 	return nil
+}
+
+func (x *GrantRequest) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
 }
 
 type GrantResponse struct {
@@ -5124,7 +5134,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06limits\x18\x04 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\bR\x06limits\"]\n" +
 	"\x14CreateWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xf9\x03\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x9e\x04\n" +
 	"\fGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12*\n" +
@@ -5142,7 +5152,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"expireTime\x12\x12\n" +
 	"\x04free\x18\n" +
 	" \x01(\bR\x04free\x121\n" +
-	"\x06notice\x18\v \x01(\v2\x19.google.protobuf.DurationR\x06notice\"V\n" +
+	"\x06notice\x18\v \x01(\v2\x19.google.protobuf.DurationR\x06notice\x12#\n" +
+	"\border_id\x18\f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderId\"V\n" +
 	"\rGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x8a\x02\n" +

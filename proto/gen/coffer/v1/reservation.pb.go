@@ -161,7 +161,7 @@ const (
 	OrderVerdict_ORDER_VERDICT_UNDERPAID OrderVerdict = 3
 	// The customer has given too much. Pay the difference back, and report that with ReversePayment.
 	OrderVerdict_ORDER_VERDICT_OVERPAID OrderVerdict = 4
-	// The whole order is refunded.
+	// The whole order is refunded. With priced lines, only shipping and fees are left, and money may still be owed.
 	OrderVerdict_ORDER_VERDICT_REFUNDED OrderVerdict = 5
 	// Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being changed or
 	// is archived.
@@ -359,6 +359,10 @@ type HoldOrderRequest struct {
 	// With it, the response says what is due, and up_to benefits take at most what the other benefits and the payments
 	// leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
 	TotalMinor *int64 `protobuf:"varint,9,opt,name=total_minor,json=totalMinor,proto3,oneof" json:"total_minor,omitempty"`
+	// The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their
+	// sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and
+	// only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+	Lines []*PricedLine `protobuf:"bytes,10,rep,name=lines,proto3" json:"lines,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -458,11 +462,90 @@ func (x *HoldOrderRequest) GetTotalMinor() int64 {
 	return 0
 }
 
+func (x *HoldOrderRequest) GetLines() []*PricedLine {
+	if x != nil {
+		return x.Lines
+	}
+	return nil
+}
+
 func (x *HoldOrderRequest) GetCorrelationId() string {
 	if x != nil {
 		return x.CorrelationId
 	}
 	return ""
+}
+
+// PricedLine is a priced line of a cart.
+type PricedLine struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	LineId string                 `protobuf:"bytes,1,opt,name=line_id,json=lineId,proto3" json:"line_id,omitempty"`
+	// The number of units, up to 1000000000. Defaults to 1.
+	Quantity int64 `protobuf:"varint,2,opt,name=quantity,proto3" json:"quantity,omitempty"`
+	// The price of all units together, with tax and before the listed benefits.
+	PriceMinor int64 `protobuf:"varint,3,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
+	// Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is refunded.
+	Shipping      bool `protobuf:"varint,4,opt,name=shipping,proto3" json:"shipping,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PricedLine) Reset() {
+	*x = PricedLine{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PricedLine) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PricedLine) ProtoMessage() {}
+
+func (x *PricedLine) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PricedLine.ProtoReflect.Descriptor instead.
+func (*PricedLine) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *PricedLine) GetLineId() string {
+	if x != nil {
+		return x.LineId
+	}
+	return ""
+}
+
+func (x *PricedLine) GetQuantity() int64 {
+	if x != nil {
+		return x.Quantity
+	}
+	return 0
+}
+
+func (x *PricedLine) GetPriceMinor() int64 {
+	if x != nil {
+		return x.PriceMinor
+	}
+	return 0
+}
+
+func (x *PricedLine) GetShipping() bool {
+	if x != nil {
+		return x.Shipping
+	}
+	return false
 }
 
 // CartBenefit is one benefit that an order should hold.
@@ -485,21 +568,25 @@ type CartBenefit struct {
 	// If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
 	ZeroCost bool `protobuf:"varint,7,opt,name=zero_cost,json=zeroCost,proto3" json:"zero_cost,omitempty"`
 	// The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If unset,
-	// an earlier quote is kept and scaled to the amount.
+	// an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name funders, or
+	// to divide a discount itself.
 	Quote *Quote `protobuf:"bytes,8,opt,name=quote,proto3" json:"quote,omitempty"`
 	// The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the benefit; it
 	// counts as one use. A different code replaces the hold.
 	Code string `protobuf:"bytes,9,opt,name=code,proto3" json:"code,omitempty"`
 	// What the code must be. Any other is rejected like an unknown code. Without it, a coupon that is typed as a gift
 	// card pays the whole amount from its campaign.
-	CodeType      CodeType `protobuf:"varint,10,opt,name=code_type,json=codeType,proto3,enum=coffer.v1.CodeType" json:"code_type,omitempty"`
+	CodeType CodeType `protobuf:"varint,10,opt,name=code_type,json=codeType,proto3,enum=coffer.v1.CodeType" json:"code_type,omitempty"`
+	// The priced lines that the benefit pays for, which must have room for amount_minor. By default, a discount pays for
+	// the goods, and a wallet for all that the discounts leave. It excludes a quote with lines.
+	LineIds       []string `protobuf:"bytes,11,rep,name=line_ids,json=lineIds,proto3" json:"line_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CartBenefit) Reset() {
 	*x = CartBenefit{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -511,7 +598,7 @@ func (x *CartBenefit) String() string {
 func (*CartBenefit) ProtoMessage() {}
 
 func (x *CartBenefit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -524,7 +611,7 @@ func (x *CartBenefit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CartBenefit.ProtoReflect.Descriptor instead.
 func (*CartBenefit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{1}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CartBenefit) GetBenefitKey() string {
@@ -597,6 +684,13 @@ func (x *CartBenefit) GetCodeType() CodeType {
 	return CodeType_CODE_TYPE_UNSPECIFIED
 }
 
+func (x *CartBenefit) GetLineIds() []string {
+	if x != nil {
+		return x.LineIds
+	}
+	return nil
+}
+
 type HoldOrderResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Order         *Order                 `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
@@ -606,7 +700,7 @@ type HoldOrderResponse struct {
 
 func (x *HoldOrderResponse) Reset() {
 	*x = HoldOrderResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -618,7 +712,7 @@ func (x *HoldOrderResponse) String() string {
 func (*HoldOrderResponse) ProtoMessage() {}
 
 func (x *HoldOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -631,7 +725,7 @@ func (x *HoldOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldOrderResponse.ProtoReflect.Descriptor instead.
 func (*HoldOrderResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *HoldOrderResponse) GetOrder() *Order {
@@ -672,7 +766,7 @@ type CommitOrderRequest struct {
 
 func (x *CommitOrderRequest) Reset() {
 	*x = CommitOrderRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -684,7 +778,7 @@ func (x *CommitOrderRequest) String() string {
 func (*CommitOrderRequest) ProtoMessage() {}
 
 func (x *CommitOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -697,7 +791,7 @@ func (x *CommitOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitOrderRequest.ProtoReflect.Descriptor instead.
 func (*CommitOrderRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CommitOrderRequest) GetOrderId() string {
@@ -772,7 +866,7 @@ type CommitOrderResponse struct {
 
 func (x *CommitOrderResponse) Reset() {
 	*x = CommitOrderResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -784,7 +878,7 @@ func (x *CommitOrderResponse) String() string {
 func (*CommitOrderResponse) ProtoMessage() {}
 
 func (x *CommitOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -797,7 +891,7 @@ func (x *CommitOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitOrderResponse.ProtoReflect.Descriptor instead.
 func (*CommitOrderResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CommitOrderResponse) GetOrder() *Order {
@@ -821,7 +915,7 @@ type ReleaseOrderRequest struct {
 
 func (x *ReleaseOrderRequest) Reset() {
 	*x = ReleaseOrderRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -833,7 +927,7 @@ func (x *ReleaseOrderRequest) String() string {
 func (*ReleaseOrderRequest) ProtoMessage() {}
 
 func (x *ReleaseOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -846,7 +940,7 @@ func (x *ReleaseOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseOrderRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseOrderRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReleaseOrderRequest) GetOrderId() string {
@@ -879,7 +973,7 @@ type ReleaseOrderResponse struct {
 
 func (x *ReleaseOrderResponse) Reset() {
 	*x = ReleaseOrderResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -891,7 +985,7 @@ func (x *ReleaseOrderResponse) String() string {
 func (*ReleaseOrderResponse) ProtoMessage() {}
 
 func (x *ReleaseOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -904,7 +998,7 @@ func (x *ReleaseOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseOrderResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseOrderResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReleaseOrderResponse) GetOrder() *Order {
@@ -920,13 +1014,15 @@ type RefundOrderRequest struct {
 	// The refund's id within the order. The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
 	RefundId string `protobuf:"bytes,2,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
 	// The units that come back. Each benefit returns what its quote allots to them, and one without a quote returns
-	// nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
+	// nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent. Priced lines need no
+	// quotes: the total falls by their price, each benefit gets its share back, and the order owes the rest.
 	Lines []*RefundLine `protobuf:"bytes,3,rep,name=lines,proto3" json:"lines,omitempty"`
 	// Amounts by benefit key, such as for a gift card alone. If the benefit's quote has one of the lines, the amount must
 	// be its share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its use.
 	AmountsMinor map[string]int64 `protobuf:"bytes,4,rep,name=amounts_minor,json=amountsMinor,proto3" json:"amounts_minor,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this refund is undone,
-	// the undo or the late report of another one moves nothing. It excludes lines and amounts_minor.
+	// the undo or the late report of another one moves nothing. It excludes lines and amounts_minor. On an order with
+	// priced lines, and without payment_id and keep_wallets, it is the return of all lines, whose money is then owed.
 	Everything bool `protobuf:"varint,5,opt,name=everything,proto3" json:"everything,omitempty"`
 	// Takes the refund back, because it failed or a dispute was won. Only the order and refund ids are read. If the undo
 	// arrives first, the refund never takes effect. What cannot be taken back opens a case; repeat the undo to collect it.
@@ -942,7 +1038,16 @@ type RefundOrderRequest struct {
 	// the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial capture. It
 	// excludes everything. After a refund of lines without it, Coffer cannot say what is due for an edit; a repeat of
 	// the refund may add it.
+	//
+	// On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back an
+	// overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone alone.
 	PaymentAmountMinor *int64 `protobuf:"varint,9,opt,name=payment_amount_minor,json=paymentAmountMinor,proto3,oneof" json:"payment_amount_minor,omitempty"`
+	// What the shop keeps of the returned lines' price. It comes from their money share, and then from the shares of
+	// wallets, and stays in the total. It requires priced lines.
+	FeeMinor int64 `protobuf:"varint,10,opt,name=fee_minor,json=feeMinor,proto3" json:"fee_minor,omitempty"`
+	// Lowers the total and the lines' money shares although no goods come back, so that the order owes this amount. It
+	// requires priced lines, and excludes lines, amounts_minor and everything.
+	GoodwillMinor int64 `protobuf:"varint,11,opt,name=goodwill_minor,json=goodwillMinor,proto3" json:"goodwill_minor,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -951,7 +1056,7 @@ type RefundOrderRequest struct {
 
 func (x *RefundOrderRequest) Reset() {
 	*x = RefundOrderRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -963,7 +1068,7 @@ func (x *RefundOrderRequest) String() string {
 func (*RefundOrderRequest) ProtoMessage() {}
 
 func (x *RefundOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -976,7 +1081,7 @@ func (x *RefundOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundOrderRequest.ProtoReflect.Descriptor instead.
 func (*RefundOrderRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RefundOrderRequest) GetOrderId() string {
@@ -1042,6 +1147,20 @@ func (x *RefundOrderRequest) GetPaymentAmountMinor() int64 {
 	return 0
 }
 
+func (x *RefundOrderRequest) GetFeeMinor() int64 {
+	if x != nil {
+		return x.FeeMinor
+	}
+	return 0
+}
+
+func (x *RefundOrderRequest) GetGoodwillMinor() int64 {
+	if x != nil {
+		return x.GoodwillMinor
+	}
+	return 0
+}
+
 func (x *RefundOrderRequest) GetCorrelationId() string {
 	if x != nil {
 		return x.CorrelationId
@@ -1059,7 +1178,7 @@ type RefundOrderResponse struct {
 
 func (x *RefundOrderResponse) Reset() {
 	*x = RefundOrderResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1190,7 @@ func (x *RefundOrderResponse) String() string {
 func (*RefundOrderResponse) ProtoMessage() {}
 
 func (x *RefundOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1203,7 @@ func (x *RefundOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundOrderResponse.ProtoReflect.Descriptor instead.
 func (*RefundOrderResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RefundOrderResponse) GetOrder() *Order {
@@ -1117,7 +1236,7 @@ type ReversePaymentRequest struct {
 
 func (x *ReversePaymentRequest) Reset() {
 	*x = ReversePaymentRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1129,7 +1248,7 @@ func (x *ReversePaymentRequest) String() string {
 func (*ReversePaymentRequest) ProtoMessage() {}
 
 func (x *ReversePaymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1142,7 +1261,7 @@ func (x *ReversePaymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReversePaymentRequest.ProtoReflect.Descriptor instead.
 func (*ReversePaymentRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReversePaymentRequest) GetOrderId() string {
@@ -1204,7 +1323,7 @@ type ReversePaymentResponse struct {
 
 func (x *ReversePaymentResponse) Reset() {
 	*x = ReversePaymentResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1216,7 +1335,7 @@ func (x *ReversePaymentResponse) String() string {
 func (*ReversePaymentResponse) ProtoMessage() {}
 
 func (x *ReversePaymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1229,7 +1348,7 @@ func (x *ReversePaymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReversePaymentResponse.ProtoReflect.Descriptor instead.
 func (*ReversePaymentResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReversePaymentResponse) GetOrder() *Order {
@@ -1262,13 +1381,15 @@ type OrderRefund struct {
 	// The other payments that stood when this refund of everything named one. The whole order is refunded, so refund
 	// them too.
 	OtherPaymentIds []string `protobuf:"bytes,10,rep,name=other_payment_ids,json=otherPaymentIds,proto3" json:"other_payment_ids,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Set for a return or goodwill on an order with priced lines.
+	Returned      *OrderReturn `protobuf:"bytes,11,opt,name=returned,proto3" json:"returned,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OrderRefund) Reset() {
 	*x = OrderRefund{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1280,7 +1401,7 @@ func (x *OrderRefund) String() string {
 func (*OrderRefund) ProtoMessage() {}
 
 func (x *OrderRefund) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1293,7 +1414,7 @@ func (x *OrderRefund) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderRefund.ProtoReflect.Descriptor instead.
 func (*OrderRefund) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *OrderRefund) GetRefundId() string {
@@ -1366,6 +1487,86 @@ func (x *OrderRefund) GetOtherPaymentIds() []string {
 	return nil
 }
 
+func (x *OrderRefund) GetReturned() *OrderReturn {
+	if x != nil {
+		return x.Returned
+	}
+	return nil
+}
+
+// OrderReturn says what a return or goodwill is worth.
+type OrderReturn struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The units that came back. Empty for goodwill.
+	Lines []*RefundLine `protobuf:"bytes,1,rep,name=lines,proto3" json:"lines,omitempty"`
+	// Their price, or the amount of the goodwill.
+	PriceMinor int64 `protobuf:"varint,2,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
+	FeeMinor   int64 `protobuf:"varint,3,opt,name=fee_minor,json=feeMinor,proto3" json:"fee_minor,omitempty"`
+	// What the return has added to Order.owed_minor: its price, less the fee, the benefits' shares and any shortfall of
+	// the order. It never changes. Pay out this amount, but no more than the order still owes.
+	OwedMinor     int64 `protobuf:"varint,4,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrderReturn) Reset() {
+	*x = OrderReturn{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrderReturn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrderReturn) ProtoMessage() {}
+
+func (x *OrderReturn) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrderReturn.ProtoReflect.Descriptor instead.
+func (*OrderReturn) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *OrderReturn) GetLines() []*RefundLine {
+	if x != nil {
+		return x.Lines
+	}
+	return nil
+}
+
+func (x *OrderReturn) GetPriceMinor() int64 {
+	if x != nil {
+		return x.PriceMinor
+	}
+	return 0
+}
+
+func (x *OrderReturn) GetFeeMinor() int64 {
+	if x != nil {
+		return x.FeeMinor
+	}
+	return 0
+}
+
+func (x *OrderReturn) GetOwedMinor() int64 {
+	if x != nil {
+		return x.OwedMinor
+	}
+	return 0
+}
+
 // RefundShare is one benefit's part of a refund.
 type RefundShare struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -1380,7 +1581,7 @@ type RefundShare struct {
 
 func (x *RefundShare) Reset() {
 	*x = RefundShare{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1392,7 +1593,7 @@ func (x *RefundShare) String() string {
 func (*RefundShare) ProtoMessage() {}
 
 func (x *RefundShare) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1405,7 +1606,7 @@ func (x *RefundShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundShare.ProtoReflect.Descriptor instead.
 func (*RefundShare) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RefundShare) GetBenefitKey() string {
@@ -1445,7 +1646,7 @@ type GetOrderRequest struct {
 
 func (x *GetOrderRequest) Reset() {
 	*x = GetOrderRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1457,7 +1658,7 @@ func (x *GetOrderRequest) String() string {
 func (*GetOrderRequest) ProtoMessage() {}
 
 func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1470,7 +1671,7 @@ func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrderRequest.ProtoReflect.Descriptor instead.
 func (*GetOrderRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetOrderRequest) GetOrderId() string {
@@ -1497,14 +1698,20 @@ type GetOrderResponse struct {
 	// True if benefits were read from the archive. Once all are archived, revisions, payments and refunds are omitted.
 	Archived bool `protobuf:"varint,8,opt,name=archived,proto3" json:"archived,omitempty"`
 	// The payments that have succeeded, oldest first, including those that have gone back or bought nothing.
-	Payments      []*OrderPayment `protobuf:"bytes,9,rep,name=payments,proto3" json:"payments,omitempty"`
+	Payments []*OrderPayment `protobuf:"bytes,9,rep,name=payments,proto3" json:"payments,omitempty"`
+	// The priced lines of the paid revision, or else of the current one, less returns and goodwill.
+	Lines []*PricedLineShares `protobuf:"bytes,10,rep,name=lines,proto3" json:"lines,omitempty"`
+	// What returns have kept as fees. With the prices of the lines, it makes the total.
+	FeesMinor int64 `protobuf:"varint,11,opt,name=fees_minor,json=feesMinor,proto3" json:"fees_minor,omitempty"`
+	// The grants that have paid what the order owed.
+	StoreCredits  []*StoreCredit `protobuf:"bytes,12,rep,name=store_credits,json=storeCredits,proto3" json:"store_credits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetOrderResponse) Reset() {
 	*x = GetOrderResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1516,7 +1723,7 @@ func (x *GetOrderResponse) String() string {
 func (*GetOrderResponse) ProtoMessage() {}
 
 func (x *GetOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1529,7 +1736,7 @@ func (x *GetOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrderResponse.ProtoReflect.Descriptor instead.
 func (*GetOrderResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetOrderResponse) GetOrder() *Order {
@@ -1595,6 +1802,338 @@ func (x *GetOrderResponse) GetPayments() []*OrderPayment {
 	return nil
 }
 
+func (x *GetOrderResponse) GetLines() []*PricedLineShares {
+	if x != nil {
+		return x.Lines
+	}
+	return nil
+}
+
+func (x *GetOrderResponse) GetFeesMinor() int64 {
+	if x != nil {
+		return x.FeesMinor
+	}
+	return 0
+}
+
+func (x *GetOrderResponse) GetStoreCredits() []*StoreCredit {
+	if x != nil {
+		return x.StoreCredits
+	}
+	return nil
+}
+
+// PricedLineShares says who has paid for a line, and so gets what if all its units come back.
+type PricedLineShares struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Line  *PricedLine            `protobuf:"bytes,1,opt,name=line,proto3" json:"line,omitempty"`
+	// The shares by benefit key, each in its benefit's currency.
+	SharesMinor map[string]int64 `protobuf:"bytes,2,rep,name=shares_minor,json=sharesMinor,proto3" json:"shares_minor,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The rest of the price.
+	MoneyMinor    int64 `protobuf:"varint,3,opt,name=money_minor,json=moneyMinor,proto3" json:"money_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PricedLineShares) Reset() {
+	*x = PricedLineShares{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PricedLineShares) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PricedLineShares) ProtoMessage() {}
+
+func (x *PricedLineShares) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PricedLineShares.ProtoReflect.Descriptor instead.
+func (*PricedLineShares) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *PricedLineShares) GetLine() *PricedLine {
+	if x != nil {
+		return x.Line
+	}
+	return nil
+}
+
+func (x *PricedLineShares) GetSharesMinor() map[string]int64 {
+	if x != nil {
+		return x.SharesMinor
+	}
+	return nil
+}
+
+func (x *PricedLineShares) GetMoneyMinor() int64 {
+	if x != nil {
+		return x.MoneyMinor
+	}
+	return 0
+}
+
+// StoreCredit is a payout into a wallet.
+type StoreCredit struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// The idempotency key of the grant.
+	Grant string `protobuf:"bytes,2,opt,name=grant,proto3" json:"grant,omitempty"`
+	// The granted amount, less what was voided.
+	AmountMinor   int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoreCredit) Reset() {
+	*x = StoreCredit{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoreCredit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoreCredit) ProtoMessage() {}
+
+func (x *StoreCredit) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoreCredit.ProtoReflect.Descriptor instead.
+func (*StoreCredit) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *StoreCredit) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *StoreCredit) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
+func (x *StoreCredit) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+type ListOwingOrdersRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Maximum number of results, up to 1000. Defaults to 100.
+	PageSize      uint32 `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListOwingOrdersRequest) Reset() {
+	*x = ListOwingOrdersRequest{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListOwingOrdersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListOwingOrdersRequest) ProtoMessage() {}
+
+func (x *ListOwingOrdersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListOwingOrdersRequest.ProtoReflect.Descriptor instead.
+func (*ListOwingOrdersRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *ListOwingOrdersRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListOwingOrdersRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+type ListOwingOrdersResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Orders []*OwingOrder          `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
+	// Empty on the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListOwingOrdersResponse) Reset() {
+	*x = ListOwingOrdersResponse{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListOwingOrdersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListOwingOrdersResponse) ProtoMessage() {}
+
+func (x *ListOwingOrdersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListOwingOrdersResponse.ProtoReflect.Descriptor instead.
+func (*ListOwingOrdersResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *ListOwingOrdersResponse) GetOrders() []*OwingOrder {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+func (x *ListOwingOrdersResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+// OwingOrder is an order that owes its customer money.
+type OwingOrder struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	OrderId   string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	OwedMinor int64                  `protobuf:"varint,2,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
+	Currency  string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	// Since when the order has owed money without a break.
+	StartTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	// True once the debt has outlasted facts.payout_deadline, and so has a case.
+	Overdue       bool `protobuf:"varint,5,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwingOrder) Reset() {
+	*x = OwingOrder{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwingOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwingOrder) ProtoMessage() {}
+
+func (x *OwingOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwingOrder.ProtoReflect.Descriptor instead.
+func (*OwingOrder) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *OwingOrder) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *OwingOrder) GetOwedMinor() int64 {
+	if x != nil {
+		return x.OwedMinor
+	}
+	return 0
+}
+
+func (x *OwingOrder) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *OwingOrder) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *OwingOrder) GetOverdue() bool {
+	if x != nil {
+		return x.Overdue
+	}
+	return false
+}
+
 // OrderPayment is a successful payment of an order.
 type OrderPayment struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1614,7 +2153,7 @@ type OrderPayment struct {
 
 func (x *OrderPayment) Reset() {
 	*x = OrderPayment{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1626,7 +2165,7 @@ func (x *OrderPayment) String() string {
 func (*OrderPayment) ProtoMessage() {}
 
 func (x *OrderPayment) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1639,7 +2178,7 @@ func (x *OrderPayment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderPayment.ProtoReflect.Descriptor instead.
 func (*OrderPayment) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *OrderPayment) GetPaymentId() string {
@@ -1715,14 +2254,16 @@ type Order struct {
 	// How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a total.
 	DifferenceMinor int64 `protobuf:"varint,13,opt,name=difference_minor,json=differenceMinor,proto3" json:"difference_minor,omitempty"`
 	// Set if a hold or release has changed no benefit, because the order is in this other region. Send the call there.
-	Region        string `protobuf:"bytes,14,opt,name=region,proto3" json:"region,omitempty"`
+	Region string `protobuf:"bytes,14,opt,name=region,proto3" json:"region,omitempty"`
+	// What the customer is still owed for returns and goodwill. It is 0 without priced lines.
+	OwedMinor     int64 `protobuf:"varint,15,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Order) Reset() {
 	*x = Order{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1734,7 +2275,7 @@ func (x *Order) String() string {
 func (*Order) ProtoMessage() {}
 
 func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1747,7 +2288,7 @@ func (x *Order) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Order.ProtoReflect.Descriptor instead.
 func (*Order) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Order) GetOrderId() string {
@@ -1848,6 +2389,13 @@ func (x *Order) GetRegion() string {
 	return ""
 }
 
+func (x *Order) GetOwedMinor() int64 {
+	if x != nil {
+		return x.OwedMinor
+	}
+	return 0
+}
+
 // BenefitState is the state of one benefit of an order.
 type BenefitState struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -1870,7 +2418,7 @@ type BenefitState struct {
 
 func (x *BenefitState) Reset() {
 	*x = BenefitState{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1882,7 +2430,7 @@ func (x *BenefitState) String() string {
 func (*BenefitState) ProtoMessage() {}
 
 func (x *BenefitState) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +2443,7 @@ func (x *BenefitState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BenefitState.ProtoReflect.Descriptor instead.
 func (*BenefitState) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *BenefitState) GetBenefitKey() string {
@@ -2006,7 +2554,7 @@ type ReserveRequest struct {
 
 func (x *ReserveRequest) Reset() {
 	*x = ReserveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2018,7 +2566,7 @@ func (x *ReserveRequest) String() string {
 func (*ReserveRequest) ProtoMessage() {}
 
 func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2031,7 +2579,7 @@ func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveRequest.ProtoReflect.Descriptor instead.
 func (*ReserveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReserveRequest) GetOrderId() string {
@@ -2139,6 +2687,7 @@ type Quote struct {
 	QuoteId  string   `protobuf:"bytes,1,opt,name=quote_id,json=quoteId,proto3" json:"quote_id,omitempty"`
 	Rounding Rounding `protobuf:"varint,2,opt,name=rounding,proto3,enum=coffer.v1.Rounding" json:"rounding,omitempty"`
 	// The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount.
+	// Required, except in a cart with priced lines.
 	Lines []*QuoteLine `protobuf:"bytes,3,rep,name=lines,proto3" json:"lines,omitempty"`
 	// The parties that share the cost of each line, in proportion to their weights. If empty, the budget is the only
 	// funder.
@@ -2149,7 +2698,7 @@ type Quote struct {
 
 func (x *Quote) Reset() {
 	*x = Quote{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2161,7 +2710,7 @@ func (x *Quote) String() string {
 func (*Quote) ProtoMessage() {}
 
 func (x *Quote) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2174,7 +2723,7 @@ func (x *Quote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quote.ProtoReflect.Descriptor instead.
 func (*Quote) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Quote) GetQuoteId() string {
@@ -2218,7 +2767,7 @@ type QuoteLine struct {
 
 func (x *QuoteLine) Reset() {
 	*x = QuoteLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2230,7 +2779,7 @@ func (x *QuoteLine) String() string {
 func (*QuoteLine) ProtoMessage() {}
 
 func (x *QuoteLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2243,7 +2792,7 @@ func (x *QuoteLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteLine.ProtoReflect.Descriptor instead.
 func (*QuoteLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *QuoteLine) GetLineId() string {
@@ -2278,7 +2827,7 @@ type QuoteFunder struct {
 
 func (x *QuoteFunder) Reset() {
 	*x = QuoteFunder{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2839,7 @@ func (x *QuoteFunder) String() string {
 func (*QuoteFunder) ProtoMessage() {}
 
 func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2852,7 @@ func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteFunder.ProtoReflect.Descriptor instead.
 func (*QuoteFunder) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *QuoteFunder) GetFunderId() string {
@@ -2329,7 +2878,7 @@ type ReserveResponse struct {
 
 func (x *ReserveResponse) Reset() {
 	*x = ReserveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2341,7 +2890,7 @@ func (x *ReserveResponse) String() string {
 func (*ReserveResponse) ProtoMessage() {}
 
 func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2354,7 +2903,7 @@ func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveResponse.ProtoReflect.Descriptor instead.
 func (*ReserveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReserveResponse) GetOutcome() *Outcome {
@@ -2396,7 +2945,7 @@ type CommitRequest struct {
 
 func (x *CommitRequest) Reset() {
 	*x = CommitRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2408,7 +2957,7 @@ func (x *CommitRequest) String() string {
 func (*CommitRequest) ProtoMessage() {}
 
 func (x *CommitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2421,7 +2970,7 @@ func (x *CommitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRequest.ProtoReflect.Descriptor instead.
 func (*CommitRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CommitRequest) GetOrderId() string {
@@ -2503,7 +3052,7 @@ type CommitResponse struct {
 
 func (x *CommitResponse) Reset() {
 	*x = CommitResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2515,7 +3064,7 @@ func (x *CommitResponse) String() string {
 func (*CommitResponse) ProtoMessage() {}
 
 func (x *CommitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2528,7 +3077,7 @@ func (x *CommitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResponse.ProtoReflect.Descriptor instead.
 func (*CommitResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CommitResponse) GetOutcome() *Outcome {
@@ -2559,7 +3108,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2571,7 +3120,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2584,7 +3133,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ExtendRequest) GetOrderId() string {
@@ -2645,7 +3194,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2657,7 +3206,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2670,7 +3219,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ExtendResponse) GetOutcome() *Outcome {
@@ -2697,7 +3246,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2709,7 +3258,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2722,7 +3271,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReleaseRequest) GetOrderId() string {
@@ -2776,7 +3325,7 @@ type ReleaseResponse struct {
 
 func (x *ReleaseResponse) Reset() {
 	*x = ReleaseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2788,7 +3337,7 @@ func (x *ReleaseResponse) String() string {
 func (*ReleaseResponse) ProtoMessage() {}
 
 func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2801,7 +3350,7 @@ func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReleaseResponse) GetOutcome() *Outcome {
@@ -2832,7 +3381,7 @@ type ReclaimRequest struct {
 
 func (x *ReclaimRequest) Reset() {
 	*x = ReclaimRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2844,7 +3393,7 @@ func (x *ReclaimRequest) String() string {
 func (*ReclaimRequest) ProtoMessage() {}
 
 func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2857,7 +3406,7 @@ func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimRequest.ProtoReflect.Descriptor instead.
 func (*ReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReclaimRequest) GetOrderId() string {
@@ -2918,7 +3467,7 @@ type ReclaimResponse struct {
 
 func (x *ReclaimResponse) Reset() {
 	*x = ReclaimResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2930,7 +3479,7 @@ func (x *ReclaimResponse) String() string {
 func (*ReclaimResponse) ProtoMessage() {}
 
 func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2943,7 +3492,7 @@ func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimResponse.ProtoReflect.Descriptor instead.
 func (*ReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReclaimResponse) GetOutcome() *Outcome {
@@ -2978,7 +3527,7 @@ type ReverseRequest struct {
 
 func (x *ReverseRequest) Reset() {
 	*x = ReverseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3539,7 @@ func (x *ReverseRequest) String() string {
 func (*ReverseRequest) ProtoMessage() {}
 
 func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3552,7 @@ func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseRequest.ProtoReflect.Descriptor instead.
 func (*ReverseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReverseRequest) GetOrderId() string {
@@ -3079,7 +3628,7 @@ type RefundLine struct {
 
 func (x *RefundLine) Reset() {
 	*x = RefundLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3091,7 +3640,7 @@ func (x *RefundLine) String() string {
 func (*RefundLine) ProtoMessage() {}
 
 func (x *RefundLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3104,7 +3653,7 @@ func (x *RefundLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundLine.ProtoReflect.Descriptor instead.
 func (*RefundLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RefundLine) GetLineId() string {
@@ -3130,7 +3679,7 @@ type ReverseResponse struct {
 
 func (x *ReverseResponse) Reset() {
 	*x = ReverseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3142,7 +3691,7 @@ func (x *ReverseResponse) String() string {
 func (*ReverseResponse) ProtoMessage() {}
 
 func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3155,7 +3704,7 @@ func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseResponse.ProtoReflect.Descriptor instead.
 func (*ReverseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReverseResponse) GetOutcome() *Outcome {
@@ -3183,7 +3732,7 @@ type ReinstateRequest struct {
 
 func (x *ReinstateRequest) Reset() {
 	*x = ReinstateRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3195,7 +3744,7 @@ func (x *ReinstateRequest) String() string {
 func (*ReinstateRequest) ProtoMessage() {}
 
 func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3208,7 +3757,7 @@ func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateRequest.ProtoReflect.Descriptor instead.
 func (*ReinstateRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReinstateRequest) GetOrderId() string {
@@ -3262,7 +3811,7 @@ type ReinstateResponse struct {
 
 func (x *ReinstateResponse) Reset() {
 	*x = ReinstateResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3274,7 +3823,7 @@ func (x *ReinstateResponse) String() string {
 func (*ReinstateResponse) ProtoMessage() {}
 
 func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3287,7 +3836,7 @@ func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateResponse.ProtoReflect.Descriptor instead.
 func (*ReinstateResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReinstateResponse) GetOutcome() *Outcome {
@@ -3315,7 +3864,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3327,7 +3876,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3340,7 +3889,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ResolveRequest) GetOrderId() string {
@@ -3396,7 +3945,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3408,7 +3957,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3421,7 +3970,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ResolveResponse) GetResolution() Resolution {
@@ -3455,7 +4004,7 @@ type GetReservationRequest struct {
 
 func (x *GetReservationRequest) Reset() {
 	*x = GetReservationRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3467,7 +4016,7 @@ func (x *GetReservationRequest) String() string {
 func (*GetReservationRequest) ProtoMessage() {}
 
 func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3480,7 +4029,7 @@ func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationRequest.ProtoReflect.Descriptor instead.
 func (*GetReservationRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GetReservationRequest) GetOrderId() string {
@@ -3507,7 +4056,7 @@ type GetReservationResponse struct {
 
 func (x *GetReservationResponse) Reset() {
 	*x = GetReservationResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3519,7 +4068,7 @@ func (x *GetReservationResponse) String() string {
 func (*GetReservationResponse) ProtoMessage() {}
 
 func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3532,7 +4081,7 @@ func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationResponse.ProtoReflect.Descriptor instead.
 func (*GetReservationResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GetReservationResponse) GetAttempts() []*Reservation {
@@ -3568,7 +4117,7 @@ type ListReservationsRequest struct {
 
 func (x *ListReservationsRequest) Reset() {
 	*x = ListReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3580,7 +4129,7 @@ func (x *ListReservationsRequest) String() string {
 func (*ListReservationsRequest) ProtoMessage() {}
 
 func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3593,7 +4142,7 @@ func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsRequest.ProtoReflect.Descriptor instead.
 func (*ListReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListReservationsRequest) GetBudget() string {
@@ -3678,7 +4227,7 @@ type ListReservationsResponse struct {
 
 func (x *ListReservationsResponse) Reset() {
 	*x = ListReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3690,7 +4239,7 @@ func (x *ListReservationsResponse) String() string {
 func (*ListReservationsResponse) ProtoMessage() {}
 
 func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3703,7 +4252,7 @@ func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsResponse.ProtoReflect.Descriptor instead.
 func (*ListReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListReservationsResponse) GetReservations() []*Reservation {
@@ -3756,7 +4305,7 @@ type FindReservationsRequest struct {
 
 func (x *FindReservationsRequest) Reset() {
 	*x = FindReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3768,7 +4317,7 @@ func (x *FindReservationsRequest) String() string {
 func (*FindReservationsRequest) ProtoMessage() {}
 
 func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3781,7 +4330,7 @@ func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsRequest.ProtoReflect.Descriptor instead.
 func (*FindReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *FindReservationsRequest) GetId() string {
@@ -3830,7 +4379,7 @@ type FindReservationsResponse struct {
 
 func (x *FindReservationsResponse) Reset() {
 	*x = FindReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3842,7 +4391,7 @@ func (x *FindReservationsResponse) String() string {
 func (*FindReservationsResponse) ProtoMessage() {}
 
 func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3855,7 +4404,7 @@ func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsResponse.ProtoReflect.Descriptor instead.
 func (*FindReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *FindReservationsResponse) GetReservations() []*Reservation {
@@ -3926,7 +4475,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3938,7 +4487,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3951,7 +4500,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Command) GetCommand() isCommand_Command {
@@ -4269,7 +4818,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4281,7 +4830,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4294,7 +4843,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ExecuteRequest) GetCommands() []*Command {
@@ -4319,7 +4868,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4331,7 +4880,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4344,7 +4893,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *CommandResult) GetResult() isCommandResult_Result {
@@ -4430,7 +4979,7 @@ type CommandError struct {
 
 func (x *CommandError) Reset() {
 	*x = CommandError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4442,7 +4991,7 @@ func (x *CommandError) String() string {
 func (*CommandError) ProtoMessage() {}
 
 func (x *CommandError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4455,7 +5004,7 @@ func (x *CommandError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandError.ProtoReflect.Descriptor instead.
 func (*CommandError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CommandError) GetCode() string {
@@ -4481,7 +5030,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4493,7 +5042,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4506,7 +5055,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ExecuteResponse) GetResults() []*CommandResult {
@@ -4537,7 +5086,7 @@ type ExecuteBulkRequest struct {
 
 func (x *ExecuteBulkRequest) Reset() {
 	*x = ExecuteBulkRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4549,7 +5098,7 @@ func (x *ExecuteBulkRequest) String() string {
 func (*ExecuteBulkRequest) ProtoMessage() {}
 
 func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4562,7 +5111,7 @@ func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExecuteBulkRequest) GetTemplate() *Command {
@@ -4617,7 +5166,7 @@ type AttributeColumn struct {
 
 func (x *AttributeColumn) Reset() {
 	*x = AttributeColumn{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4629,7 +5178,7 @@ func (x *AttributeColumn) String() string {
 func (*AttributeColumn) ProtoMessage() {}
 
 func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4642,7 +5191,7 @@ func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttributeColumn.ProtoReflect.Descriptor instead.
 func (*AttributeColumn) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *AttributeColumn) GetValues() []string {
@@ -4663,7 +5212,7 @@ type RowError struct {
 
 func (x *RowError) Reset() {
 	*x = RowError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4675,7 +5224,7 @@ func (x *RowError) String() string {
 func (*RowError) ProtoMessage() {}
 
 func (x *RowError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4688,7 +5237,7 @@ func (x *RowError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowError.ProtoReflect.Descriptor instead.
 func (*RowError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RowError) GetRow() uint32 {
@@ -4719,7 +5268,7 @@ type ExecuteBulkResponse struct {
 
 func (x *ExecuteBulkResponse) Reset() {
 	*x = ExecuteBulkResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4731,7 +5280,7 @@ func (x *ExecuteBulkResponse) String() string {
 func (*ExecuteBulkResponse) ProtoMessage() {}
 
 func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4744,7 +5293,7 @@ func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ExecuteBulkResponse) GetStatuses() []RowStatus {
@@ -4798,7 +5347,7 @@ type PreviewRequest struct {
 
 func (x *PreviewRequest) Reset() {
 	*x = PreviewRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4810,7 +5359,7 @@ func (x *PreviewRequest) String() string {
 func (*PreviewRequest) ProtoMessage() {}
 
 func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4823,7 +5372,7 @@ func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PreviewRequest) GetOf() isPreviewRequest_Of {
@@ -5147,7 +5696,7 @@ type PreviewResponse struct {
 
 func (x *PreviewResponse) Reset() {
 	*x = PreviewResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5159,7 +5708,7 @@ func (x *PreviewResponse) String() string {
 func (*PreviewResponse) ProtoMessage() {}
 
 func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5172,7 +5721,7 @@ func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewResponse.ProtoReflect.Descriptor instead.
 func (*PreviewResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{54}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *PreviewResponse) GetResult() *CommandResult {
@@ -5236,7 +5785,7 @@ type WalletChange struct {
 
 func (x *WalletChange) Reset() {
 	*x = WalletChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5248,7 +5797,7 @@ func (x *WalletChange) String() string {
 func (*WalletChange) ProtoMessage() {}
 
 func (x *WalletChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5261,7 +5810,7 @@ func (x *WalletChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletChange.ProtoReflect.Descriptor instead.
 func (*WalletChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *WalletChange) GetBefore() *Wallet {
@@ -5290,7 +5839,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5302,7 +5851,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5315,7 +5864,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{56}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *LimitChange) GetBefore() *LimitUsage {
@@ -5336,7 +5885,7 @@ var File_coffer_v1_reservation_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb1\x04\n" +
+	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe9\x04\n" +
 	"\x10HoldOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
@@ -5350,12 +5899,22 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x03net\x18\a \x01(\bR\x03net\x122\n" +
 	"\x11up_to_total_minor\x18\b \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0eupToTotalMinor\x12-\n" +
 	"\vtotal_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\n" +
-	"totalMinor\x88\x01\x01\x12/\n" +
+	"totalMinor\x88\x01\x01\x126\n" +
+	"\x05lines\x18\n" +
+	" \x03(\v2\x15.coffer.v1.PricedLineB\t\xbaH\x06\x92\x01\x03\x10\xc8\x01R\x05lines\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x0e\n" +
-	"\f_total_minor\"\x83\x03\n" +
+	"\f_total_minor\"\x9c\x01\n" +
+	"\n" +
+	"PricedLine\x12#\n" +
+	"\aline_id\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x06lineId\x12#\n" +
+	"\bquantity\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\bquantity\x12(\n" +
+	"\vprice_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\n" +
+	"priceMinor\x12\x1a\n" +
+	"\bshipping\x18\x04 \x01(\bR\bshipping\"\xa9\x03\n" +
 	"\vCartBenefit\x12+\n" +
 	"\vbenefit_key\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\n" +
@@ -5369,7 +5928,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x05quote\x18\b \x01(\v2\x10.coffer.v1.QuoteR\x05quote\x12\x1c\n" +
 	"\x04code\x18\t \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04code\x12:\n" +
 	"\tcode_type\x18\n" +
-	" \x01(\x0e2\x13.coffer.v1.CodeTypeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bcodeType\";\n" +
+	" \x01(\x0e2\x13.coffer.v1.CodeTypeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bcodeType\x12$\n" +
+	"\bline_ids\x18\v \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\xc8\x01R\alineIds\";\n" +
 	"\x11HoldOrderResponse\x12&\n" +
 	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xea\x03\n" +
 	"\x12CommitOrderRequest\x12%\n" +
@@ -5396,7 +5956,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
 	"\x14ReleaseOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xc6\x04\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\x9c\x05\n" +
 	"\x12RefundOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12'\n" +
@@ -5411,7 +5971,10 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
 	"payment_id\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\tpaymentId\x12!\n" +
 	"\fkeep_wallets\x18\b \x01(\bR\vkeepWallets\x12>\n" +
-	"\x14payment_amount_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\x12paymentAmountMinor\x88\x01\x01\x12/\n" +
+	"\x14payment_amount_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\x12paymentAmountMinor\x88\x01\x01\x12$\n" +
+	"\tfee_minor\x18\n" +
+	" \x01(\x03B\a\xbaH\x04\"\x02(\x00R\bfeeMinor\x12.\n" +
+	"\x0egoodwill_minor\x18\v \x01(\x03B\a\xbaH\x04\"\x02(\x00R\rgoodwillMinor\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a?\n" +
 	"\x11AmountsMinorEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -5433,7 +5996,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationIdB\x0f\n" +
 	"\r_amount_minor\"@\n" +
 	"\x16ReversePaymentResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xb0\x03\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xe4\x03\n" +
 	"\vOrderRefund\x12\x1b\n" +
 	"\trefund_id\x18\x01 \x01(\tR\brefundId\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.coffer.v1.OrderRefundStateR\x05state\x12.\n" +
@@ -5446,8 +6009,16 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x14payment_amount_minor\x18\b \x01(\x03H\x00R\x12paymentAmountMinor\x88\x01\x01\x12\x1a\n" +
 	"\breversal\x18\t \x01(\bR\breversal\x12*\n" +
 	"\x11other_payment_ids\x18\n" +
-	" \x03(\tR\x0fotherPaymentIdsB\x17\n" +
-	"\x15_payment_amount_minor\"\x85\x01\n" +
+	" \x03(\tR\x0fotherPaymentIds\x122\n" +
+	"\breturned\x18\v \x01(\v2\x16.coffer.v1.OrderReturnR\breturnedB\x17\n" +
+	"\x15_payment_amount_minor\"\x97\x01\n" +
+	"\vOrderReturn\x12+\n" +
+	"\x05lines\x18\x01 \x03(\v2\x15.coffer.v1.RefundLineR\x05lines\x12\x1f\n" +
+	"\vprice_minor\x18\x02 \x01(\x03R\n" +
+	"priceMinor\x12\x1b\n" +
+	"\tfee_minor\x18\x03 \x01(\x03R\bfeeMinor\x12\x1d\n" +
+	"\n" +
+	"owed_minor\x18\x04 \x01(\x03R\towedMinor\"\x85\x01\n" +
 	"\vRefundShare\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12\x16\n" +
@@ -5456,7 +6027,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\famount_minor\x18\x04 \x01(\x03R\vamountMinor\"8\n" +
 	"\x0fGetOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\"\xf4\x02\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\"\x83\x04\n" +
 	"\x10GetOrderResponse\x12&\n" +
 	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.coffer.v1.OrderStatusR\x06status\x12#\n" +
@@ -5467,7 +6038,40 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\arefunds\x18\x06 \x03(\v2\x16.coffer.v1.OrderRefundR\arefunds\x12\x1a\n" +
 	"\bchanging\x18\a \x01(\bR\bchanging\x12\x1a\n" +
 	"\barchived\x18\b \x01(\bR\barchived\x123\n" +
-	"\bpayments\x18\t \x03(\v2\x17.coffer.v1.OrderPaymentR\bpayments\"\xf9\x01\n" +
+	"\bpayments\x18\t \x03(\v2\x17.coffer.v1.OrderPaymentR\bpayments\x121\n" +
+	"\x05lines\x18\n" +
+	" \x03(\v2\x1b.coffer.v1.PricedLineSharesR\x05lines\x12\x1d\n" +
+	"\n" +
+	"fees_minor\x18\v \x01(\x03R\tfeesMinor\x12;\n" +
+	"\rstore_credits\x18\f \x03(\v2\x16.coffer.v1.StoreCreditR\fstoreCredits\"\xef\x01\n" +
+	"\x10PricedLineShares\x12)\n" +
+	"\x04line\x18\x01 \x01(\v2\x15.coffer.v1.PricedLineR\x04line\x12O\n" +
+	"\fshares_minor\x18\x02 \x03(\v2,.coffer.v1.PricedLineShares.SharesMinorEntryR\vsharesMinor\x12\x1f\n" +
+	"\vmoney_minor\x18\x03 \x01(\x03R\n" +
+	"moneyMinor\x1a>\n" +
+	"\x10SharesMinorEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"^\n" +
+	"\vStoreCredit\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
+	"\x05grant\x18\x02 \x01(\tR\x05grant\x12!\n" +
+	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\"h\n" +
+	"\x16ListOwingOrdersRequest\x12%\n" +
+	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
+	"\n" +
+	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"p\n" +
+	"\x17ListOwingOrdersResponse\x12-\n" +
+	"\x06orders\x18\x01 \x03(\v2\x15.coffer.v1.OwingOrderR\x06orders\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xb7\x01\n" +
+	"\n" +
+	"OwingOrder\x12\x19\n" +
+	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1d\n" +
+	"\n" +
+	"owed_minor\x18\x02 \x01(\x03R\towedMinor\x12\x1a\n" +
+	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x129\n" +
+	"\n" +
+	"start_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12\x18\n" +
+	"\aoverdue\x18\x05 \x01(\bR\aoverdue\"\xf9\x01\n" +
 	"\fOrderPayment\x12\x1d\n" +
 	"\n" +
 	"payment_id\x18\x01 \x01(\tR\tpaymentId\x12\x1a\n" +
@@ -5477,7 +6081,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x1a\n" +
 	"\breturned\x18\x06 \x01(\bR\breturnedB\x0f\n" +
 	"\r_amount_minorB\x11\n" +
-	"\x0f_standing_minor\"\x97\x04\n" +
+	"\x0f_standing_minor\"\xb6\x04\n" +
 	"\x05Order\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x123\n" +
@@ -5495,7 +6099,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\averdict\x18\v \x01(\x0e2\x17.coffer.v1.OrderVerdictR\averdict\x12)\n" +
 	"\x10verdict_revision\x18\f \x01(\x04R\x0fverdictRevision\x12)\n" +
 	"\x10difference_minor\x18\r \x01(\x03R\x0fdifferenceMinor\x12\x16\n" +
-	"\x06region\x18\x0e \x01(\tR\x06regionB\x0e\n" +
+	"\x06region\x18\x0e \x01(\tR\x06region\x12\x1d\n" +
+	"\n" +
+	"owed_minor\x18\x0f \x01(\x03R\towedMinorB\x0e\n" +
 	"\f_total_minorB\f\n" +
 	"\n" +
 	"_due_minor\"\xff\x02\n" +
@@ -5537,11 +6143,11 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdc\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xda\x01\n" +
 	"\x05Quote\x12#\n" +
 	"\bquote_id\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aquoteId\x129\n" +
-	"\brounding\x18\x02 \x01(\x0e2\x13.coffer.v1.RoundingB\b\xbaH\x05\x82\x01\x02\x10\x01R\brounding\x127\n" +
-	"\x05lines\x18\x03 \x03(\v2\x14.coffer.v1.QuoteLineB\v\xbaH\b\x92\x01\x05\b\x01\x10\xc8\x01R\x05lines\x12:\n" +
+	"\brounding\x18\x02 \x01(\x0e2\x13.coffer.v1.RoundingB\b\xbaH\x05\x82\x01\x02\x10\x01R\brounding\x125\n" +
+	"\x05lines\x18\x03 \x03(\v2\x14.coffer.v1.QuoteLineB\t\xbaH\x06\x92\x01\x03\x10\xc8\x01R\x05lines\x12:\n" +
 	"\afunders\x18\x04 \x03(\v2\x16.coffer.v1.QuoteFunderB\b\xbaH\x05\x92\x01\x02\x10\bR\afunders\"\x81\x01\n" +
 	"\tQuoteLine\x12#\n" +
 	"\aline_id\x18\x01 \x01(\tB\n" +
@@ -5838,14 +6444,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x12ROW_STATUS_APPLIED\x10\x01\x12\x17\n" +
 	"\x13ROW_STATUS_REPLAYED\x10\x02\x12\x16\n" +
 	"\x12ROW_STATUS_SKIPPED\x10\x03\x12\x17\n" +
-	"\x13ROW_STATUS_REJECTED\x10\x042\xb2\f\n" +
+	"\x13ROW_STATUS_REJECTED\x10\x042\x91\r\n" +
 	"\x12ReservationService\x12F\n" +
 	"\tHoldOrder\x12\x1b.coffer.v1.HoldOrderRequest\x1a\x1c.coffer.v1.HoldOrderResponse\x12L\n" +
 	"\vCommitOrder\x12\x1d.coffer.v1.CommitOrderRequest\x1a\x1e.coffer.v1.CommitOrderResponse\x12O\n" +
 	"\fReleaseOrder\x12\x1e.coffer.v1.ReleaseOrderRequest\x1a\x1f.coffer.v1.ReleaseOrderResponse\x12L\n" +
 	"\vRefundOrder\x12\x1d.coffer.v1.RefundOrderRequest\x1a\x1e.coffer.v1.RefundOrderResponse\x12U\n" +
 	"\x0eReversePayment\x12 .coffer.v1.ReversePaymentRequest\x1a!.coffer.v1.ReversePaymentResponse\x12H\n" +
-	"\bGetOrder\x12\x1a.coffer.v1.GetOrderRequest\x1a\x1b.coffer.v1.GetOrderResponse\"\x03\x90\x02\x01\x12@\n" +
+	"\bGetOrder\x12\x1a.coffer.v1.GetOrderRequest\x1a\x1b.coffer.v1.GetOrderResponse\"\x03\x90\x02\x01\x12]\n" +
+	"\x0fListOwingOrders\x12!.coffer.v1.ListOwingOrdersRequest\x1a\".coffer.v1.ListOwingOrdersResponse\"\x03\x90\x02\x01\x12@\n" +
 	"\aReserve\x12\x19.coffer.v1.ReserveRequest\x1a\x1a.coffer.v1.ReserveResponse\x12=\n" +
 	"\x06Commit\x12\x18.coffer.v1.CommitRequest\x1a\x19.coffer.v1.CommitResponse\x12=\n" +
 	"\x06Extend\x12\x18.coffer.v1.ExtendRequest\x1a\x19.coffer.v1.ExtendResponse\x12@\n" +
@@ -5875,7 +6482,7 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
 var file_coffer_v1_reservation_proto_goTypes = []any{
 	(OrderRefundState)(0),               // 0: coffer.v1.OrderRefundState
 	(OrderStatus)(0),                    // 1: coffer.v1.OrderStatus
@@ -5883,270 +6490,289 @@ var file_coffer_v1_reservation_proto_goTypes = []any{
 	(Resolution)(0),                     // 3: coffer.v1.Resolution
 	(RowStatus)(0),                      // 4: coffer.v1.RowStatus
 	(*HoldOrderRequest)(nil),            // 5: coffer.v1.HoldOrderRequest
-	(*CartBenefit)(nil),                 // 6: coffer.v1.CartBenefit
-	(*HoldOrderResponse)(nil),           // 7: coffer.v1.HoldOrderResponse
-	(*CommitOrderRequest)(nil),          // 8: coffer.v1.CommitOrderRequest
-	(*CommitOrderResponse)(nil),         // 9: coffer.v1.CommitOrderResponse
-	(*ReleaseOrderRequest)(nil),         // 10: coffer.v1.ReleaseOrderRequest
-	(*ReleaseOrderResponse)(nil),        // 11: coffer.v1.ReleaseOrderResponse
-	(*RefundOrderRequest)(nil),          // 12: coffer.v1.RefundOrderRequest
-	(*RefundOrderResponse)(nil),         // 13: coffer.v1.RefundOrderResponse
-	(*ReversePaymentRequest)(nil),       // 14: coffer.v1.ReversePaymentRequest
-	(*ReversePaymentResponse)(nil),      // 15: coffer.v1.ReversePaymentResponse
-	(*OrderRefund)(nil),                 // 16: coffer.v1.OrderRefund
-	(*RefundShare)(nil),                 // 17: coffer.v1.RefundShare
-	(*GetOrderRequest)(nil),             // 18: coffer.v1.GetOrderRequest
-	(*GetOrderResponse)(nil),            // 19: coffer.v1.GetOrderResponse
-	(*OrderPayment)(nil),                // 20: coffer.v1.OrderPayment
-	(*Order)(nil),                       // 21: coffer.v1.Order
-	(*BenefitState)(nil),                // 22: coffer.v1.BenefitState
-	(*ReserveRequest)(nil),              // 23: coffer.v1.ReserveRequest
-	(*Quote)(nil),                       // 24: coffer.v1.Quote
-	(*QuoteLine)(nil),                   // 25: coffer.v1.QuoteLine
-	(*QuoteFunder)(nil),                 // 26: coffer.v1.QuoteFunder
-	(*ReserveResponse)(nil),             // 27: coffer.v1.ReserveResponse
-	(*CommitRequest)(nil),               // 28: coffer.v1.CommitRequest
-	(*CommitResponse)(nil),              // 29: coffer.v1.CommitResponse
-	(*ExtendRequest)(nil),               // 30: coffer.v1.ExtendRequest
-	(*ExtendResponse)(nil),              // 31: coffer.v1.ExtendResponse
-	(*ReleaseRequest)(nil),              // 32: coffer.v1.ReleaseRequest
-	(*ReleaseResponse)(nil),             // 33: coffer.v1.ReleaseResponse
-	(*ReclaimRequest)(nil),              // 34: coffer.v1.ReclaimRequest
-	(*ReclaimResponse)(nil),             // 35: coffer.v1.ReclaimResponse
-	(*ReverseRequest)(nil),              // 36: coffer.v1.ReverseRequest
-	(*RefundLine)(nil),                  // 37: coffer.v1.RefundLine
-	(*ReverseResponse)(nil),             // 38: coffer.v1.ReverseResponse
-	(*ReinstateRequest)(nil),            // 39: coffer.v1.ReinstateRequest
-	(*ReinstateResponse)(nil),           // 40: coffer.v1.ReinstateResponse
-	(*ResolveRequest)(nil),              // 41: coffer.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 42: coffer.v1.ResolveResponse
-	(*GetReservationRequest)(nil),       // 43: coffer.v1.GetReservationRequest
-	(*GetReservationResponse)(nil),      // 44: coffer.v1.GetReservationResponse
-	(*ListReservationsRequest)(nil),     // 45: coffer.v1.ListReservationsRequest
-	(*ListReservationsResponse)(nil),    // 46: coffer.v1.ListReservationsResponse
-	(*FindReservationsRequest)(nil),     // 47: coffer.v1.FindReservationsRequest
-	(*FindReservationsResponse)(nil),    // 48: coffer.v1.FindReservationsResponse
-	(*Command)(nil),                     // 49: coffer.v1.Command
-	(*ExecuteRequest)(nil),              // 50: coffer.v1.ExecuteRequest
-	(*CommandResult)(nil),               // 51: coffer.v1.CommandResult
-	(*CommandError)(nil),                // 52: coffer.v1.CommandError
-	(*ExecuteResponse)(nil),             // 53: coffer.v1.ExecuteResponse
-	(*ExecuteBulkRequest)(nil),          // 54: coffer.v1.ExecuteBulkRequest
-	(*AttributeColumn)(nil),             // 55: coffer.v1.AttributeColumn
-	(*RowError)(nil),                    // 56: coffer.v1.RowError
-	(*ExecuteBulkResponse)(nil),         // 57: coffer.v1.ExecuteBulkResponse
-	(*PreviewRequest)(nil),              // 58: coffer.v1.PreviewRequest
-	(*PreviewResponse)(nil),             // 59: coffer.v1.PreviewResponse
-	(*WalletChange)(nil),                // 60: coffer.v1.WalletChange
-	(*LimitChange)(nil),                 // 61: coffer.v1.LimitChange
-	nil,                                 // 62: coffer.v1.HoldOrderRequest.AttributesEntry
-	nil,                                 // 63: coffer.v1.CommitOrderRequest.QuotesEntry
-	nil,                                 // 64: coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	nil,                                 // 65: coffer.v1.ReserveRequest.AttributesEntry
-	nil,                                 // 66: coffer.v1.ListReservationsRequest.AttributesEntry
-	nil,                                 // 67: coffer.v1.ExecuteBulkRequest.AttributesEntry
-	(*durationpb.Duration)(nil),         // 68: google.protobuf.Duration
-	(CodeType)(0),                       // 69: coffer.v1.CodeType
-	(ReversalWallets)(0),                // 70: coffer.v1.ReversalWallets
-	(ReservationState)(0),               // 71: coffer.v1.ReservationState
-	(*timestamppb.Timestamp)(nil),       // 72: google.protobuf.Timestamp
-	(Rounding)(0),                       // 73: coffer.v1.Rounding
-	(*Outcome)(nil),                     // 74: coffer.v1.Outcome
-	(Operation)(0),                      // 75: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 76: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 77: coffer.v1.Reservation
-	(*Job)(nil),                         // 78: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 79: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 80: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 81: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 82: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 83: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 84: coffer.v1.ReleaseHoldRequest
-	(*FundBudgetRequest)(nil),           // 85: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 86: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 87: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 88: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 89: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 90: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 91: coffer.v1.UpdateBudgetRequest
-	(*GrantRequest)(nil),                // 92: coffer.v1.GrantRequest
-	(*VoidGrantRequest)(nil),            // 93: coffer.v1.VoidGrantRequest
-	(*UpdateGrantRequest)(nil),          // 94: coffer.v1.UpdateGrantRequest
-	(*SetPlanRequest)(nil),              // 95: coffer.v1.SetPlanRequest
-	(*EndPlanRequest)(nil),              // 96: coffer.v1.EndPlanRequest
-	(*UpdateWalletRequest)(nil),         // 97: coffer.v1.UpdateWalletRequest
-	(*MergeWalletsRequest)(nil),         // 98: coffer.v1.MergeWalletsRequest
-	(*ExtendGiftCardRequest)(nil),       // 99: coffer.v1.ExtendGiftCardRequest
-	(*TransferCreditsRequest)(nil),      // 100: coffer.v1.TransferCreditsRequest
-	(*UndoVoidRequest)(nil),             // 101: coffer.v1.UndoVoidRequest
-	(*Budget)(nil),                      // 102: coffer.v1.Budget
-	(*Event)(nil),                       // 103: coffer.v1.Event
-	(*Wallet)(nil),                      // 104: coffer.v1.Wallet
-	(*LimitUsage)(nil),                  // 105: coffer.v1.LimitUsage
+	(*PricedLine)(nil),                  // 6: coffer.v1.PricedLine
+	(*CartBenefit)(nil),                 // 7: coffer.v1.CartBenefit
+	(*HoldOrderResponse)(nil),           // 8: coffer.v1.HoldOrderResponse
+	(*CommitOrderRequest)(nil),          // 9: coffer.v1.CommitOrderRequest
+	(*CommitOrderResponse)(nil),         // 10: coffer.v1.CommitOrderResponse
+	(*ReleaseOrderRequest)(nil),         // 11: coffer.v1.ReleaseOrderRequest
+	(*ReleaseOrderResponse)(nil),        // 12: coffer.v1.ReleaseOrderResponse
+	(*RefundOrderRequest)(nil),          // 13: coffer.v1.RefundOrderRequest
+	(*RefundOrderResponse)(nil),         // 14: coffer.v1.RefundOrderResponse
+	(*ReversePaymentRequest)(nil),       // 15: coffer.v1.ReversePaymentRequest
+	(*ReversePaymentResponse)(nil),      // 16: coffer.v1.ReversePaymentResponse
+	(*OrderRefund)(nil),                 // 17: coffer.v1.OrderRefund
+	(*OrderReturn)(nil),                 // 18: coffer.v1.OrderReturn
+	(*RefundShare)(nil),                 // 19: coffer.v1.RefundShare
+	(*GetOrderRequest)(nil),             // 20: coffer.v1.GetOrderRequest
+	(*GetOrderResponse)(nil),            // 21: coffer.v1.GetOrderResponse
+	(*PricedLineShares)(nil),            // 22: coffer.v1.PricedLineShares
+	(*StoreCredit)(nil),                 // 23: coffer.v1.StoreCredit
+	(*ListOwingOrdersRequest)(nil),      // 24: coffer.v1.ListOwingOrdersRequest
+	(*ListOwingOrdersResponse)(nil),     // 25: coffer.v1.ListOwingOrdersResponse
+	(*OwingOrder)(nil),                  // 26: coffer.v1.OwingOrder
+	(*OrderPayment)(nil),                // 27: coffer.v1.OrderPayment
+	(*Order)(nil),                       // 28: coffer.v1.Order
+	(*BenefitState)(nil),                // 29: coffer.v1.BenefitState
+	(*ReserveRequest)(nil),              // 30: coffer.v1.ReserveRequest
+	(*Quote)(nil),                       // 31: coffer.v1.Quote
+	(*QuoteLine)(nil),                   // 32: coffer.v1.QuoteLine
+	(*QuoteFunder)(nil),                 // 33: coffer.v1.QuoteFunder
+	(*ReserveResponse)(nil),             // 34: coffer.v1.ReserveResponse
+	(*CommitRequest)(nil),               // 35: coffer.v1.CommitRequest
+	(*CommitResponse)(nil),              // 36: coffer.v1.CommitResponse
+	(*ExtendRequest)(nil),               // 37: coffer.v1.ExtendRequest
+	(*ExtendResponse)(nil),              // 38: coffer.v1.ExtendResponse
+	(*ReleaseRequest)(nil),              // 39: coffer.v1.ReleaseRequest
+	(*ReleaseResponse)(nil),             // 40: coffer.v1.ReleaseResponse
+	(*ReclaimRequest)(nil),              // 41: coffer.v1.ReclaimRequest
+	(*ReclaimResponse)(nil),             // 42: coffer.v1.ReclaimResponse
+	(*ReverseRequest)(nil),              // 43: coffer.v1.ReverseRequest
+	(*RefundLine)(nil),                  // 44: coffer.v1.RefundLine
+	(*ReverseResponse)(nil),             // 45: coffer.v1.ReverseResponse
+	(*ReinstateRequest)(nil),            // 46: coffer.v1.ReinstateRequest
+	(*ReinstateResponse)(nil),           // 47: coffer.v1.ReinstateResponse
+	(*ResolveRequest)(nil),              // 48: coffer.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 49: coffer.v1.ResolveResponse
+	(*GetReservationRequest)(nil),       // 50: coffer.v1.GetReservationRequest
+	(*GetReservationResponse)(nil),      // 51: coffer.v1.GetReservationResponse
+	(*ListReservationsRequest)(nil),     // 52: coffer.v1.ListReservationsRequest
+	(*ListReservationsResponse)(nil),    // 53: coffer.v1.ListReservationsResponse
+	(*FindReservationsRequest)(nil),     // 54: coffer.v1.FindReservationsRequest
+	(*FindReservationsResponse)(nil),    // 55: coffer.v1.FindReservationsResponse
+	(*Command)(nil),                     // 56: coffer.v1.Command
+	(*ExecuteRequest)(nil),              // 57: coffer.v1.ExecuteRequest
+	(*CommandResult)(nil),               // 58: coffer.v1.CommandResult
+	(*CommandError)(nil),                // 59: coffer.v1.CommandError
+	(*ExecuteResponse)(nil),             // 60: coffer.v1.ExecuteResponse
+	(*ExecuteBulkRequest)(nil),          // 61: coffer.v1.ExecuteBulkRequest
+	(*AttributeColumn)(nil),             // 62: coffer.v1.AttributeColumn
+	(*RowError)(nil),                    // 63: coffer.v1.RowError
+	(*ExecuteBulkResponse)(nil),         // 64: coffer.v1.ExecuteBulkResponse
+	(*PreviewRequest)(nil),              // 65: coffer.v1.PreviewRequest
+	(*PreviewResponse)(nil),             // 66: coffer.v1.PreviewResponse
+	(*WalletChange)(nil),                // 67: coffer.v1.WalletChange
+	(*LimitChange)(nil),                 // 68: coffer.v1.LimitChange
+	nil,                                 // 69: coffer.v1.HoldOrderRequest.AttributesEntry
+	nil,                                 // 70: coffer.v1.CommitOrderRequest.QuotesEntry
+	nil,                                 // 71: coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	nil,                                 // 72: coffer.v1.PricedLineShares.SharesMinorEntry
+	nil,                                 // 73: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 74: coffer.v1.ListReservationsRequest.AttributesEntry
+	nil,                                 // 75: coffer.v1.ExecuteBulkRequest.AttributesEntry
+	(*durationpb.Duration)(nil),         // 76: google.protobuf.Duration
+	(CodeType)(0),                       // 77: coffer.v1.CodeType
+	(ReversalWallets)(0),                // 78: coffer.v1.ReversalWallets
+	(*timestamppb.Timestamp)(nil),       // 79: google.protobuf.Timestamp
+	(ReservationState)(0),               // 80: coffer.v1.ReservationState
+	(Rounding)(0),                       // 81: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 82: coffer.v1.Outcome
+	(Operation)(0),                      // 83: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 84: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 85: coffer.v1.Reservation
+	(*Job)(nil),                         // 86: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 87: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 88: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 89: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 90: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 91: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 92: coffer.v1.ReleaseHoldRequest
+	(*FundBudgetRequest)(nil),           // 93: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 94: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 95: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 96: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 97: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 98: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 99: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 100: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 101: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 102: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 103: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 104: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 105: coffer.v1.UpdateWalletRequest
+	(*MergeWalletsRequest)(nil),         // 106: coffer.v1.MergeWalletsRequest
+	(*ExtendGiftCardRequest)(nil),       // 107: coffer.v1.ExtendGiftCardRequest
+	(*TransferCreditsRequest)(nil),      // 108: coffer.v1.TransferCreditsRequest
+	(*UndoVoidRequest)(nil),             // 109: coffer.v1.UndoVoidRequest
+	(*Budget)(nil),                      // 110: coffer.v1.Budget
+	(*Event)(nil),                       // 111: coffer.v1.Event
+	(*Wallet)(nil),                      // 112: coffer.v1.Wallet
+	(*LimitUsage)(nil),                  // 113: coffer.v1.LimitUsage
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
-	6,   // 0: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
-	68,  // 1: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
-	62,  // 2: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
-	24,  // 3: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
-	69,  // 4: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
-	21,  // 5: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
-	63,  // 6: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
-	21,  // 7: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
-	21,  // 8: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
-	37,  // 9: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
-	64,  // 10: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	21,  // 11: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
-	70,  // 12: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
-	21,  // 13: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
-	0,   // 14: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
-	17,  // 15: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
-	21,  // 16: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
-	1,   // 17: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
-	16,  // 18: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
-	20,  // 19: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
-	22,  // 20: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
-	16,  // 21: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
-	2,   // 22: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
-	71,  // 23: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
-	72,  // 24: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
-	68,  // 25: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
-	24,  // 26: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	65,  // 27: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	73,  // 28: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
-	25,  // 29: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
-	26,  // 30: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	74,  // 31: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	24,  // 32: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	74,  // 33: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	68,  // 34: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	74,  // 35: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	74,  // 36: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	74,  // 37: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	37,  // 38: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	74,  // 39: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	74,  // 40: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	75,  // 41: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
-	3,   // 42: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	74,  // 43: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	76,  // 44: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	77,  // 45: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	71,  // 46: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	68,  // 47: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	68,  // 48: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	66,  // 49: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	77,  // 50: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	78,  // 51: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	77,  // 52: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	78,  // 53: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
-	23,  // 54: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
-	28,  // 55: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
-	30,  // 56: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
-	32,  // 57: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
-	34,  // 58: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
-	36,  // 59: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
-	39,  // 60: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
-	41,  // 61: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	5,   // 62: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
-	8,   // 63: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
-	10,  // 64: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
-	12,  // 65: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
-	14,  // 66: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
-	79,  // 67: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	80,  // 68: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	81,  // 69: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	82,  // 70: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	83,  // 71: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	84,  // 72: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
-	49,  // 73: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	74,  // 74: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	42,  // 75: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	52,  // 76: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	21,  // 77: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	76,  // 78: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	51,  // 79: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	49,  // 80: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	67,  // 81: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
-	52,  // 82: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
-	4,   // 83: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
-	56,  // 84: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
-	49,  // 85: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	85,  // 86: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	86,  // 87: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	87,  // 88: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	88,  // 89: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	89,  // 90: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	90,  // 91: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	91,  // 92: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	92,  // 93: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	93,  // 94: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	94,  // 95: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	95,  // 96: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	96,  // 97: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	97,  // 98: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	98,  // 99: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
-	99,  // 100: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	100, // 101: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
-	101, // 102: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
-	51,  // 103: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	102, // 104: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	102, // 105: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	61,  // 106: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	103, // 107: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	60,  // 108: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
-	104, // 109: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
-	104, // 110: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
-	105, // 111: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	105, // 112: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	24,  // 113: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	55,  // 114: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	5,   // 115: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	8,   // 116: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	10,  // 117: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	12,  // 118: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	14,  // 119: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	18,  // 120: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	23,  // 121: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	28,  // 122: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	30,  // 123: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	32,  // 124: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	34,  // 125: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	36,  // 126: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	36,  // 127: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	39,  // 128: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	41,  // 129: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	43,  // 130: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	45,  // 131: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	47,  // 132: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	58,  // 133: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	50,  // 134: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	54,  // 135: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	7,   // 136: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	9,   // 137: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	11,  // 138: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	13,  // 139: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	15,  // 140: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	19,  // 141: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	27,  // 142: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	29,  // 143: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	31,  // 144: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	33,  // 145: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	35,  // 146: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	38,  // 147: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	38,  // 148: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	40,  // 149: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	42,  // 150: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	44,  // 151: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	46,  // 152: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	48,  // 153: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	59,  // 154: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	53,  // 155: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	57,  // 156: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	136, // [136:157] is the sub-list for method output_type
-	115, // [115:136] is the sub-list for method input_type
-	115, // [115:115] is the sub-list for extension type_name
-	115, // [115:115] is the sub-list for extension extendee
-	0,   // [0:115] is the sub-list for field type_name
+	7,   // 0: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
+	76,  // 1: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	69,  // 2: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	6,   // 3: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
+	31,  // 4: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
+	77,  // 5: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
+	28,  // 6: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
+	70,  // 7: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	28,  // 8: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
+	28,  // 9: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
+	44,  // 10: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
+	71,  // 11: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	28,  // 12: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
+	78,  // 13: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
+	28,  // 14: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
+	0,   // 15: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
+	19,  // 16: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
+	18,  // 17: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
+	44,  // 18: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
+	28,  // 19: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
+	1,   // 20: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
+	17,  // 21: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
+	27,  // 22: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
+	22,  // 23: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
+	23,  // 24: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
+	6,   // 25: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
+	72,  // 26: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
+	26,  // 27: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
+	79,  // 28: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
+	29,  // 29: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
+	17,  // 30: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
+	2,   // 31: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
+	80,  // 32: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	79,  // 33: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	76,  // 34: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	31,  // 35: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
+	73,  // 36: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	81,  // 37: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	32,  // 38: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
+	33,  // 39: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
+	82,  // 40: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	31,  // 41: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
+	82,  // 42: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	76,  // 43: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	82,  // 44: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	82,  // 45: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	82,  // 46: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	44,  // 47: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
+	82,  // 48: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	82,  // 49: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	83,  // 50: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	3,   // 51: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
+	82,  // 52: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	84,  // 53: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	85,  // 54: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	80,  // 55: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	76,  // 56: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	76,  // 57: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	74,  // 58: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	85,  // 59: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	86,  // 60: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	85,  // 61: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	86,  // 62: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	30,  // 63: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
+	35,  // 64: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
+	37,  // 65: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
+	39,  // 66: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
+	41,  // 67: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
+	43,  // 68: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
+	46,  // 69: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
+	48,  // 70: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
+	5,   // 71: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
+	9,   // 72: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
+	11,  // 73: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
+	13,  // 74: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
+	15,  // 75: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
+	87,  // 76: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	88,  // 77: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	89,  // 78: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	90,  // 79: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	91,  // 80: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	92,  // 81: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	56,  // 82: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
+	82,  // 83: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	49,  // 84: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	59,  // 85: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	28,  // 86: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	84,  // 87: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	58,  // 88: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	56,  // 89: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	75,  // 90: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	59,  // 91: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	4,   // 92: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	63,  // 93: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	56,  // 94: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	93,  // 95: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	94,  // 96: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	95,  // 97: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	96,  // 98: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	97,  // 99: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	98,  // 100: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	99,  // 101: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	100, // 102: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	101, // 103: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	102, // 104: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	103, // 105: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	104, // 106: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	105, // 107: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	106, // 108: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
+	107, // 109: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
+	108, // 110: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	109, // 111: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
+	58,  // 112: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	110, // 113: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	110, // 114: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	68,  // 115: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	111, // 116: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	67,  // 117: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
+	112, // 118: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
+	112, // 119: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
+	113, // 120: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	113, // 121: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	31,  // 122: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	62,  // 123: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	5,   // 124: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	9,   // 125: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	11,  // 126: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	13,  // 127: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	15,  // 128: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	20,  // 129: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	24,  // 130: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
+	30,  // 131: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	35,  // 132: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	37,  // 133: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	39,  // 134: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	41,  // 135: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	43,  // 136: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	43,  // 137: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	46,  // 138: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	48,  // 139: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	50,  // 140: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	52,  // 141: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	54,  // 142: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	65,  // 143: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	57,  // 144: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	61,  // 145: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	8,   // 146: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	10,  // 147: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	12,  // 148: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	14,  // 149: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	16,  // 150: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	21,  // 151: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	25,  // 152: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	34,  // 153: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	36,  // 154: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	38,  // 155: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	40,  // 156: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	42,  // 157: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	45,  // 158: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	45,  // 159: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	47,  // 160: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	49,  // 161: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	51,  // 162: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	53,  // 163: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	55,  // 164: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	66,  // 165: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	60,  // 166: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	64,  // 167: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	146, // [146:168] is the sub-list for method output_type
+	124, // [124:146] is the sub-list for method input_type
+	124, // [124:124] is the sub-list for extension type_name
+	124, // [124:124] is the sub-list for extension extendee
+	0,   // [0:124] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -6159,13 +6785,13 @@ func file_coffer_v1_reservation_proto_init() {
 	file_coffer_v1_event_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_reservation_proto_msgTypes[0].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[3].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[7].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[9].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[11].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[15].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[16].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[44].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[4].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[8].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[10].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[12].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[22].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[23].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[51].OneofWrappers = []any{
 		(*Command_Reserve)(nil),
 		(*Command_Commit)(nil),
 		(*Command_Extend)(nil),
@@ -6186,13 +6812,13 @@ func file_coffer_v1_reservation_proto_init() {
 		(*Command_Settle)(nil),
 		(*Command_ReleaseHold)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[46].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[53].OneofWrappers = []any{
 		(*CommandResult_Outcome)(nil),
 		(*CommandResult_Resolution)(nil),
 		(*CommandResult_Error)(nil),
 		(*CommandResult_Order)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[53].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[60].OneofWrappers = []any{
 		(*PreviewRequest_Command)(nil),
 		(*PreviewRequest_Fund)(nil),
 		(*PreviewRequest_Defund)(nil),
@@ -6219,7 +6845,7 @@ func file_coffer_v1_reservation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_reservation_proto_rawDesc), len(file_coffer_v1_reservation_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   63,
+			NumMessages:   71,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

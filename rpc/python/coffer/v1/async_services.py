@@ -508,6 +508,7 @@ class CreditService(AsyncService):
         expire_time: Timestamp | None = None,
         free: bool | None = None,
         notice: Duration | None = None,
+        order_id: str | None = None,
     ) -> messages.GrantResponse:
         """Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate
         grant. Grants are spent before the wallet's general balance, by lowest priority value and then by earliest
@@ -532,6 +533,9 @@ class CreditService(AsyncService):
 
         notice: Publishes the note grant.expiring this long before the credits expire, if any are unspent. It
         requires an expiry.
+
+        order_id: Makes the grant store credit, which pays what this order owes for its returns. More than that is
+        rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
         """
         return await self._unary("CreditService/Grant", messages.GrantResponse, {
             "wallet": wallet,
@@ -545,6 +549,7 @@ class CreditService(AsyncService):
             "expire_time": expire_time,
             "free": free,
             "notice": notice,
+            "order_id": order_id,
         })
 
     async def void_grant(
@@ -1486,6 +1491,7 @@ class ReservationService(AsyncService):
         net: bool | None = None,
         up_to_total_minor: int | None = None,
         total_minor: int | None = None,
+        lines: List[messages.PricedLine] | None = None,
         correlation_id: str | None = None,
     ) -> messages.HoldOrderResponse:
         """HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the
@@ -1519,6 +1525,11 @@ class ReservationService(AsyncService):
         benefits and the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another
         currency do not count towards it.
 
+        lines: The goods and shipping, without what was returned. Their prices must add up to total_minor, which
+        defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what.
+        An edit has lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its
+        total.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/HoldOrder", messages.HoldOrderResponse, {
@@ -1531,6 +1542,7 @@ class ReservationService(AsyncService):
             "net": net,
             "up_to_total_minor": up_to_total_minor,
             "total_minor": total_minor,
+            "lines": lines,
             "correlation_id": correlation_id,
         })
 
@@ -1621,16 +1633,21 @@ class ReservationService(AsyncService):
         payment_id: str | None = None,
         keep_wallets: bool | None = None,
         payment_amount_minor: int | None = None,
+        fee_minor: int | None = None,
+        goodwill_minor: int | None = None,
         correlation_id: str | None = None,
     ) -> messages.RefundOrderResponse:
         """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
-        each benefit's share. A refund id takes effect once, and a rejected refund moves nothing.
+        each benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has
+        priced lines, a return says what the customer is owed, and a payment's amount alone reports a payout.
 
         refund_id: The refund's id within the order. The same id with other lines or amounts is an
         IDEMPOTENCY_CONFLICT.
 
         lines: The units that come back. Each benefit returns what its quote allots to them, and one without a quote
-        returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
+        returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent. Priced
+        lines need no quotes: the total falls by their price, each benefit gets its share back, and the order owes
+        the rest.
 
         amounts_minor: Amounts by benefit key, such as for a gift card alone. If the benefit's quote has one of the
         lines, the amount must be its share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its
@@ -1638,7 +1655,8 @@ class ReservationService(AsyncService):
 
         everything: Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this
         refund is undone, the undo or the late report of another one moves nothing. It excludes lines and
-        amounts_minor.
+        amounts_minor. On an order with priced lines, and without payment_id and keep_wallets, it is the return of
+        all lines, whose money is then owed.
 
         undo: Takes the refund back, because it failed or a dispute was won. Only the order and refund ids are read.
         If the undo arrives first, the refund never takes effect. What cannot be taken back opens a case; repeat the
@@ -1657,6 +1675,16 @@ class ReservationService(AsyncService):
         goodwill or a partial capture. It excludes everything. After a refund of lines without it, Coffer cannot say
         what is due for an edit; a repeat of the refund may add it.
 
+        On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back
+        an overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone
+        alone.
+
+        fee_minor: What the shop keeps of the returned lines' price. It comes from their money share, and then from
+        the shares of wallets, and stays in the total. It requires priced lines.
+
+        goodwill_minor: Lowers the total and the lines' money shares although no goods come back, so that the order
+        owes this amount. It requires priced lines, and excludes lines, amounts_minor and everything.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
@@ -1669,6 +1697,8 @@ class ReservationService(AsyncService):
             "payment_id": payment_id,
             "keep_wallets": keep_wallets,
             "payment_amount_minor": payment_amount_minor,
+            "fee_minor": fee_minor,
+            "goodwill_minor": goodwill_minor,
             "correlation_id": correlation_id,
         })
 
@@ -1722,6 +1752,21 @@ class ReservationService(AsyncService):
         """
         return await self._unary("ReservationService/GetOrder", messages.GetOrderResponse, {
             "order_id": order_id,
+        })
+
+    async def list_owing_orders(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListOwingOrdersResponse:
+        """ListOwingOrders lists the orders that owe their customers money, oldest debt first.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("ReservationService/ListOwingOrders", messages.ListOwingOrdersResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
         })
 
     async def reserve(

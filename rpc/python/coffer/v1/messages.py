@@ -1607,6 +1607,7 @@ class Quote(TypedDict, total=False):
     quote_id: str
     rounding: Rounding
     #: The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount.
+    #: Required, except in a cart with priced lines.
     lines: List[QuoteLine]
     #: The parties that share the cost of each line, in proportion to their weights. If empty, the budget is the
     #: only funder.
@@ -1644,7 +1645,8 @@ class CartBenefit(TypedDict, total=False):
     #: If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
     zero_cost: bool
     #: The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If
-    #: unset, an earlier quote is kept and scaled to the amount.
+    #: unset, an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name
+    #: funders, or to divide a discount itself.
     quote: Quote
     #: The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the
     #: benefit; it counts as one use. A different code replaces the hold.
@@ -1652,6 +1654,22 @@ class CartBenefit(TypedDict, total=False):
     #: What the code must be. Any other is rejected like an unknown code. Without it, a coupon that is typed as a
     #: gift card pays the whole amount from its campaign.
     code_type: CodeType
+    #: The priced lines that the benefit pays for, which must have room for amount_minor. By default, a discount
+    #: pays for the goods, and a wallet for all that the discounts leave. It excludes a quote with lines.
+    line_ids: List[str]
+
+
+class PricedLine(TypedDict, total=False):
+    """PricedLine is a priced line of a cart.
+    """
+    line_id: str
+    #: The number of units, up to 1000000000. Defaults to 1.
+    quantity: int
+    #: The price of all units together, with tax and before the listed benefits.
+    price_minor: int
+    #: Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is
+    #: refunded.
+    shipping: bool
 
 
 class BenefitState(TypedDict):
@@ -1694,6 +1712,24 @@ class RefundShare(TypedDict):
     amount_minor: int
 
 
+class RefundLine(TypedDict, total=False):
+    line_id: str
+    quantity: int
+
+
+class OrderReturn(TypedDict):
+    """OrderReturn says what a return or goodwill is worth.
+    """
+    #: The units that came back. Empty for goodwill.
+    lines: List[RefundLine]
+    #: Their price, or the amount of the goodwill.
+    price_minor: int
+    fee_minor: int
+    #: What the return has added to Order.owed_minor: its price, less the fee, the benefits' shares and any
+    #: shortfall of the order. It never changes. Pay out this amount, but no more than the order still owes.
+    owed_minor: int
+
+
 class OrderRefund(TypedDict):
     """OrderRefund is a refund made with RefundOrder, or a reversal made with ReversePayment.
     """
@@ -1717,6 +1753,8 @@ class OrderRefund(TypedDict):
     #: The other payments that stood when this refund of everything named one. The whole order is refunded, so
     #: refund them too.
     other_payment_ids: List[str]
+    #: Set for a return or goodwill on an order with priced lines.
+    returned: NotRequired[OrderReturn]
 
 
 #: OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
@@ -1733,7 +1771,7 @@ OrderVerdict = Literal[
     "ORDER_VERDICT_UNDERPAID",
     # The customer has given too much. Pay the difference back, and report that with ReversePayment.
     "ORDER_VERDICT_OVERPAID",
-    # The whole order is refunded.
+    # The whole order is refunded. With priced lines, only shipping and fees are left, and money may still be owed.
     "ORDER_VERDICT_REFUNDED",
     # Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being changed
     # or is archived.
@@ -1776,6 +1814,8 @@ class Order(TypedDict):
     #: Set if a hold or release has changed no benefit, because the order is in this other region. Send the call
     #: there.
     region: str
+    #: What the customer is still owed for returns and goodwill. It is 0 without priced lines.
+    owed_minor: int
 
 
 class HoldOrderResponse(TypedDict):
@@ -1788,11 +1828,6 @@ class CommitOrderResponse(TypedDict):
 
 class ReleaseOrderResponse(TypedDict):
     order: NotRequired[Order]
-
-
-class RefundLine(TypedDict, total=False):
-    line_id: str
-    quantity: int
 
 
 class RefundOrderResponse(TypedDict):
@@ -1846,6 +1881,26 @@ class OrderPayment(TypedDict):
     returned: bool
 
 
+class PricedLineShares(TypedDict):
+    """PricedLineShares says who has paid for a line, and so gets what if all its units come back.
+    """
+    line: NotRequired[PricedLine]
+    #: The shares by benefit key, each in its benefit's currency.
+    shares_minor: Dict[str, int]
+    #: The rest of the price.
+    money_minor: int
+
+
+class StoreCredit(TypedDict):
+    """StoreCredit is a payout into a wallet.
+    """
+    wallet: str
+    #: The idempotency key of the grant.
+    grant: str
+    #: The granted amount, less what was voided.
+    amount_minor: int
+
+
 class GetOrderResponse(TypedDict):
     order: NotRequired[Order]
     status: OrderStatus
@@ -1864,6 +1919,30 @@ class GetOrderResponse(TypedDict):
     archived: bool
     #: The payments that have succeeded, oldest first, including those that have gone back or bought nothing.
     payments: List[OrderPayment]
+    #: The priced lines of the paid revision, or else of the current one, less returns and goodwill.
+    lines: List[PricedLineShares]
+    #: What returns have kept as fees. With the prices of the lines, it makes the total.
+    fees_minor: int
+    #: The grants that have paid what the order owed.
+    store_credits: List[StoreCredit]
+
+
+class OwingOrder(TypedDict):
+    """OwingOrder is an order that owes its customer money.
+    """
+    order_id: str
+    owed_minor: int
+    currency: str
+    #: Since when the order has owed money without a break.
+    start_time: NotRequired[str]
+    #: True once the debt has outlasted facts.payout_deadline, and so has a case.
+    overdue: bool
+
+
+class ListOwingOrdersResponse(TypedDict):
+    orders: List[OwingOrder]
+    #: Empty on the last page.
+    next_page_token: str
 
 
 class ReserveResponse(TypedDict):
@@ -2260,6 +2339,10 @@ class HoldOrderRequest(TypedDict, total=False):
     #: the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not
     #: count towards it.
     total_minor: int
+    #: The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to
+    #: their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has
+    #: lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+    lines: List[PricedLine]
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -2304,13 +2387,16 @@ class RefundOrderRequest(TypedDict, total=False):
     #: The refund's id within the order. The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
     refund_id: str
     #: The units that come back. Each benefit returns what its quote allots to them, and one without a quote returns
-    #: nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
+    #: nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent. Priced lines need no
+    #: quotes: the total falls by their price, each benefit gets its share back, and the order owes the rest.
     lines: List[RefundLine]
     #: Amounts by benefit key, such as for a gift card alone. If the benefit's quote has one of the lines, the
     #: amount must be its share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its use.
     amounts_minor: Dict[str, int]
     #: Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this refund is
-    #: undone, the undo or the late report of another one moves nothing. It excludes lines and amounts_minor.
+    #: undone, the undo or the late report of another one moves nothing. It excludes lines and amounts_minor. On an
+    #: order with priced lines, and without payment_id and keep_wallets, it is the return of all lines, whose money
+    #: is then owed.
     everything: bool
     #: Takes the refund back, because it failed or a dispute was won. Only the order and refund ids are read. If the
     #: undo arrives first, the refund never takes effect. What cannot be taken back opens a case; repeat the undo to
@@ -2327,7 +2413,16 @@ class RefundOrderRequest(TypedDict, total=False):
     #: and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial
     #: capture. It excludes everything. After a refund of lines without it, Coffer cannot say what is due for an
     #: edit; a repeat of the refund may add it.
+    #:
+    #: On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back an
+    #: overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone alone.
     payment_amount_minor: int
+    #: What the shop keeps of the returned lines' price. It comes from their money share, and then from the shares
+    #: of wallets, and stays in the total. It requires priced lines.
+    fee_minor: int
+    #: Lowers the total and the lines' money shares although no goods come back, so that the order owes this amount.
+    #: It requires priced lines, and excludes lines, amounts_minor and everything.
+    goodwill_minor: int
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -2533,6 +2628,9 @@ class GrantRequest(TypedDict, total=False):
     #: Publishes the note grant.expiring this long before the credits expire, if any are unspent. It requires an
     #: expiry.
     notice: Duration
+    #: Makes the grant store credit, which pays what this order owes for its returns. More than that is rejected
+    #: with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
+    order_id: str
 
 
 class VoidGrantRequest(TypedDict, total=False):
@@ -2972,6 +3070,9 @@ FactKind = Literal[
     "FACT_KIND_PAYMENT_REVERSED",
     # An order is underpaid, overpaid or unclear. Only the server reports this. ResolveFact accepts the difference.
     "FACT_KIND_ORDER_UNBALANCED",
+    # An order owes its customer money. Only Coffer reports it. Resolving it records that the debt was settled
+    # otherwise.
+    "FACT_KIND_ORDER_OWES",
 ]
 
 

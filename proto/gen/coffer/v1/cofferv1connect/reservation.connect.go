@@ -42,6 +42,9 @@ const (
 	// ReservationServiceGetOrderProcedure is the procedure name of the ReservationService's GetOrder
 	// RPC.
 	ReservationServiceGetOrderProcedure = "/coffer.v1.ReservationService/GetOrder"
+	// ReservationServiceListOwingOrdersProcedure is the procedure name of the ReservationService's
+	// ListOwingOrders RPC.
+	ReservationServiceListOwingOrdersProcedure = "/coffer.v1.ReservationService/ListOwingOrders"
 	// ReservationServiceReserveProcedure is the procedure name of the ReservationService's Reserve RPC.
 	ReservationServiceReserveProcedure = "/coffer.v1.ReservationService/Reserve"
 	// ReservationServiceCommitProcedure is the procedure name of the ReservationService's Commit RPC.
@@ -120,6 +123,14 @@ var (
 			StreamType:       connect.StreamTypeUnary,
 			Schema:           v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("GetOrder"),
 			Procedure:        ReservationServiceGetOrderProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	reservationServiceListOwingOrdersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("ListOwingOrders"),
+			Procedure:        ReservationServiceListOwingOrdersProcedure,
 			IdempotencyLevel: connect.IdempotencyNoSideEffects,
 		}
 	})
@@ -246,7 +257,8 @@ type ReservationServiceClient interface {
 	// ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
 	ReleaseOrder(context.Context, *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error)
 	// RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each
-	// benefit's share. A refund id takes effect once, and a rejected refund moves nothing.
+	// benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines,
+	// a return says what the customer is owed, and a payment's amount alone reports a payout.
 	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
 	// ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed
 	// capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return,
@@ -254,6 +266,8 @@ type ReservationServiceClient interface {
 	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
 	// GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
+	// ListOwingOrders lists the orders that owe their customers money, oldest debt first.
+	ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
 	// Commit spends all or part of a hold.
@@ -313,7 +327,8 @@ type ReservationServiceHandler interface {
 	// ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
 	ReleaseOrder(context.Context, *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error)
 	// RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each
-	// benefit's share. A refund id takes effect once, and a rejected refund moves nothing.
+	// benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines,
+	// a return says what the customer is owed, and a payment's amount alone reports a payout.
 	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
 	// ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed
 	// capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return,
@@ -321,6 +336,8 @@ type ReservationServiceHandler interface {
 	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
 	// GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
+	// ListOwingOrders lists the orders that owe their customers money, oldest debt first.
+	ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
 	// Commit spends all or part of a hold.
@@ -373,6 +390,7 @@ func RegisterReservationServiceHandler(server *connect.Server, svc ReservationSe
 		connect.Method{Spec: reservationServiceRefundOrderSpec(), Handler: adapter.refundOrder},
 		connect.Method{Spec: reservationServiceReversePaymentSpec(), Handler: adapter.reversePayment},
 		connect.Method{Spec: reservationServiceGetOrderSpec(), Handler: adapter.getOrder},
+		connect.Method{Spec: reservationServiceListOwingOrdersSpec(), Handler: adapter.listOwingOrders},
 		connect.Method{Spec: reservationServiceReserveSpec(), Handler: adapter.reserve},
 		connect.Method{Spec: reservationServiceCommitSpec(), Handler: adapter.commit},
 		connect.Method{Spec: reservationServiceExtendSpec(), Handler: adapter.extend},
@@ -416,6 +434,10 @@ func (UnimplementedReservationServiceHandler) ReversePayment(context.Context, *v
 
 func (UnimplementedReservationServiceHandler) GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.GetOrder is not implemented")
+}
+
+func (UnimplementedReservationServiceHandler) ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.ListOwingOrders is not implemented")
 }
 
 func (UnimplementedReservationServiceHandler) Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error) {
@@ -525,6 +547,14 @@ func (c *reservationServiceClient) ReversePayment(ctx context.Context, req *v1.R
 func (c *reservationServiceClient) GetOrder(ctx context.Context, req *v1.GetOrderRequest) (*v1.GetOrderResponse, error) {
 	var res v1.GetOrderResponse
 	if err := c.client.CallUnary(ctx, reservationServiceGetOrderSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *reservationServiceClient) ListOwingOrders(ctx context.Context, req *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error) {
+	var res v1.ListOwingOrdersResponse
+	if err := c.client.CallUnary(ctx, reservationServiceListOwingOrdersSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -718,6 +748,18 @@ func (h reservationServiceHandler) getOrder(ctx context.Context, _ connect.Spec,
 		return err
 	}
 	res, err := h.svc.GetOrder(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h reservationServiceHandler) listOwingOrders(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListOwingOrdersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListOwingOrders(ctx, &req)
 	if err != nil {
 		return err
 	}

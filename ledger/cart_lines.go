@@ -1,0 +1,151 @@
+package ledger
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// PricedLine is a line of a cart. It requires store format 7.
+type PricedLine struct {
+	ID string
+	// Price is that of all units together, before the cart's benefits.
+	Quantity, Price int64
+	Shipping        bool
+}
+
+// OrderReturn is what a return or goodwill is worth on an order with priced lines.
+type OrderReturn struct {
+	Lines      []RefundLine
+	Price, Fee int64
+	// Owed is what it has added to the order's debt.
+	Owed int64
+}
+
+// checkLines checks the priced lines of a HoldOrder.
+func (c *Cart) checkLines() *Rejection {
+	if len(c.Lines) == 0 {
+		return nil
+	}
+	if len(c.Lines) > MaxQuoteLines {
+		return Invalid("lines", fmt.Sprint(len(c.Lines)), fmt.Sprintf("up to %d lines", MaxQuoteLines), "exceeds the maximum count")
+	}
+
+	var sum int64
+	ids := map[string]bool{}
+	for i, l := range c.Lines {
+		if r := l.check(ids); r != nil {
+			r.Field = fmt.Sprintf("lines[%d].%s", i, r.Field)
+			return r
+		}
+		sum += l.Price
+	}
+
+	if c.Total == nil || *c.Total != sum {
+		return Invalid("total_minor", optionalValue(c.Total), itoa(sum), "is not the sum of the lines' prices")
+	}
+	return c.CheckSize(len(c.Benefits))
+}
+
+func (l PricedLine) check(seen map[string]bool) *Rejection {
+	if l.Quantity < 1 || l.Quantity > MaxQuantity {
+		return Invalid("quantity", itoa(l.Quantity), fmt.Sprintf("1 to %d", MaxQuantity), "is out of range")
+	}
+	return cmp.Or(checkUniqueID("line_id", l.ID, seen), checkPrice("price_minor", &l.Price))
+}
+
+// CheckSize rejects a cart whose priced lines are too large to be stored with the shares of so many benefits.
+func (c *Cart) CheckSize(benefits int) *Rejection {
+	const lineBytes, shareBytes = 16, 8
+
+	size := 0
+	for _, l := range c.Lines {
+		size += len(l.ID) + lineBytes + benefits*shareBytes
+	}
+	for _, b := range c.Benefits {
+		size += b.Quote.size()
+		for _, id := range b.LineIDs {
+			size += len(id)
+		}
+	}
+	if size <= MaxCartQuoteBytes {
+		return nil
+	}
+
+	r := Invalid("lines", fmt.Sprintf("%d bytes", size), fmt.Sprintf("%d bytes", MaxCartQuoteBytes), "exceeds the maximum size")
+	r.Instead = "use shorter line IDs, or fewer lines, benefits or quotes"
+	return r
+}
+
+// checkNamedLines checks the priced lines that a benefit refers to.
+func (c *Cart) checkNamedLines(b *CartBenefit) *Rejection {
+	var quoted []QuoteLine
+	if b.Quote != nil && len(c.Lines) > 0 {
+		quoted = b.Quote.Lines
+	}
+	if len(quoted) > 0 && len(b.LineIDs) > 0 {
+		return Invalid("line_ids", "given", "none", "cannot be combined with quote.lines")
+	}
+
+	seen := map[string]bool{}
+	for _, id := range b.LineIDs {
+		if c.unitsOf(id) == 0 {
+			return Invalid("line_ids", Excerpt(id), "the ID of one of the cart's lines", "is not a priced line")
+		}
+		if r := checkUniqueID("line_ids", id, seen); r != nil {
+			return r
+		}
+	}
+
+	for _, l := range quoted {
+		if c.unitsOf(l.ID) != l.Quantity {
+			return Invalid("quote.lines", Excerpt(l.ID), "the ID and the quantity of one of the cart's lines", "is not a priced line")
+		}
+	}
+	return nil
+}
+
+func (c *Cart) unitsOf(id string) int64 {
+	if i := slices.IndexFunc(c.Lines, func(l PricedLine) bool { return l.ID == id }); i >= 0 {
+		return c.Lines[i].Quantity
+	}
+	return 0
+}
+
+// appendLines appends the priced lines to the input of a digest.
+func (c *Cart) appendLines(b []byte) []byte {
+	for _, l := range c.Lines {
+		b = appendField(appendField(b, l.ID), flagValue(l.Shipping))
+		b = appendInt(appendInt(b, l.Quantity), l.Price)
+	}
+
+	for _, benefit := range c.Benefits {
+		for _, id := range benefit.LineIDs {
+			b = appendField(appendField(b, benefit.Key), id)
+		}
+	}
+	return b
+}
+
+// checkReturn checks the fields of a refund that require priced lines.
+func (r *RefundRequest) checkReturn() *Rejection {
+	if rejection := cmp.Or(checkPrice("fee_minor", &r.Fee), checkPrice("goodwill_minor", &r.Goodwill)); rejection != nil {
+		return rejection
+	}
+
+	namesMore := r.Everything || len(r.Lines)+len(r.Amounts) > 0
+	switch {
+	case r.Goodwill > 0 && namesMore:
+		return Invalid("goodwill_minor", itoa(r.Goodwill), "0", "cannot be combined with lines, amounts_minor or everything")
+	case r.Fee > 0 && !r.ReturnsLines():
+		return Invalid("fee_minor", itoa(r.Fee), "0", "requires lines, or everything without payment_id and keep_wallets")
+	}
+	return nil
+}
+
+// ReturnsLines reports whether the request is a return, if its order has priced lines. A refund of everything that names
+// its payment says more: that the money is back too.
+func (r *RefundRequest) ReturnsLines() bool {
+	allLines := r.Everything && r.Payment == "" && !r.KeepWallets
+	return len(r.Lines) > 0 || allLines
+}

@@ -1,0 +1,182 @@
+package basket
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Benefit is an amount that is to be divided over a cart's lines.
+type Benefit struct {
+	Payer
+	Amount int64
+	// Stated is the shop's own division, and Named lists the only lines to pay for. At most one of them is set.
+	Stated []ledger.QuoteLine
+	Named  []string
+}
+
+// IsRestricted reports whether the benefit pays only for some lines.
+func (b *Benefit) IsRestricted() bool { return len(b.Stated)+len(b.Named) > 0 }
+
+// division is a table whose benefits are being placed. Until then, a line's money share is the room that it has left.
+type division struct {
+	*Table
+	// kept has the units of each line that were paid before.
+	kept *Table
+	// rest is what each column has yet to place.
+	rest []int64
+}
+
+// Divide returns the table of a cart. paid has the lines that the order has paid for already, and may be empty. No line is
+// exceeded. unfit lists the restricted benefits whose lines lack the room, so that they pay for other lines too.
+func Divide(lines []ledger.PricedLine, benefits []Benefit, paid *Table) (_ *Table, unfit []string) {
+	// Those with the least choice go first. A wallet pays for what the discounts leave.
+	benefits = slices.Clone(benefits)
+	slices.SortStableFunc(benefits, func(x, y Benefit) int {
+		return cmp.Or(cmp.Compare(x.choice(), y.choice()), cmp.Compare(x.Kind, y.Kind))
+	})
+
+	d := newDivision(lines, benefits, paid)
+	for _, b := range benefits {
+		d.placeFixed(&b)
+	}
+
+	for _, b := range benefits {
+		if !d.placeRest(&b) {
+			unfit = append(unfit, b.Benefit)
+		}
+	}
+	return d.Table, unfit
+}
+
+// choice returns among how many lines the benefit is free to choose.
+func (b *Benefit) choice() int {
+	if !b.IsRestricted() {
+		return math.MaxInt
+	}
+	return len(b.Named)
+}
+
+func newDivision(lines []ledger.PricedLine, benefits []Benefit, paid *Table) *division {
+	d := &division{Table: &Table{Payers: []Payer{{Kind: Money}}}, rest: []int64{0}}
+
+	var kept []ledger.RefundLine
+	for _, l := range lines {
+		d.Lines = append(d.Lines, Line{ID: l.ID, Quantity: l.Quantity, Shipping: l.Shipping, Shares: []int64{l.Price}})
+
+		if units := min(l.Quantity, paid.Units(l.ID)); units > 0 {
+			kept = append(kept, ledger.RefundLine{ID: l.ID, Quantity: units})
+		}
+	}
+	d.kept = paid.Part(kept)
+
+	for _, b := range benefits {
+		d.addPayer(b.Payer)
+		d.rest = append(d.rest, b.Amount)
+	}
+	return d
+}
+
+// placeFixed places the amounts that the shop has stated, or else those that the benefit has paid before. An edit adds c,
+// and raises the coupon from 10 to 15. The lines a and b keep their 6 and 4, so that they return what was paid for them.
+func (d *division) placeFixed(b *Benefit) {
+	d.place(b, func(l *Line) int64 {
+		if len(b.Stated) == 0 {
+			return d.paidBefore(l, b.Benefit)
+		}
+		if i := slices.IndexFunc(b.Stated, func(q ledger.QuoteLine) bool { return q.ID == l.ID }); i >= 0 {
+			return b.Stated[i].Amount
+		}
+		return 0
+	})
+}
+
+// placeRest places what is left of a benefit, and reports whether its own lines had the room.
+func (d *division) placeRest(b *Benefit) (fits bool) {
+	if b.Kind == Points {
+		d.placePoints(b)
+		return true
+	}
+
+	room := func(l *Line) int64 { return l.Shares[MoneyColumn] }
+	unpaid := func(l *Line) int64 { return max(0, room(l)-d.paidBefore(l, "")) }
+
+	// A benefit replaces money that was paid before only if the new lines are full, as when that payment has gone back.
+	for _, limit := range []func(*Line) int64{unpaid, room} {
+		d.place(b, only(b.prefers, limit))
+		d.place(b, only(b.mayPay, limit))
+	}
+
+	fits = d.rest[d.Column(b.Benefit)] == 0 || !b.IsRestricted()
+	d.place(b, room)
+	return fits
+}
+
+// placePoints spreads points in proportion to the prices, preferably over the goods that are new.
+func (d *division) placePoints(b *Benefit) {
+	isNew := func(l *Line) bool { return b.prefers(l) && l.Quantity > d.kept.Units(l.ID) }
+	units := func(l *Line) int64 { return l.Quantity }
+
+	column := d.Column(b.Benefit)
+	for _, weight := range []func(*Line) int64{only(isNew, d.PriceOf), only(b.prefers, d.PriceOf), only(b.mayPay, units), units} {
+		d.add(column, ledger.Apportion(d.rest[column], d.each(weight)))
+	}
+}
+
+func (b *Benefit) mayPay(l *Line) bool { return !b.IsRestricted() || slices.Contains(b.Named, l.ID) }
+
+// prefers keeps a discount off shipping while the goods have room, because shipping is seldom refunded.
+func (b *Benefit) prefers(l *Line) bool {
+	if b.IsRestricted() {
+		return b.mayPay(l)
+	}
+	return !l.Shipping || b.Kind == Wallet
+}
+
+// only returns a figure that is 0 for the lines that are not selected.
+func only(selected func(*Line) bool, figure func(*Line) int64) func(*Line) int64 {
+	return func(l *Line) int64 {
+		if !selected(l) {
+			return 0
+		}
+		return figure(l)
+	}
+}
+
+// paidBefore returns what a benefit, or the money for "", has paid for the kept units of a line.
+func (d *division) paidBefore(l *Line, benefit string) int64 {
+	kept, column := d.kept.Line(l.ID), d.kept.Column(benefit)
+	if kept == nil || column < 0 {
+		return 0
+	}
+	return kept.Shares[column]
+}
+
+// place places as much of a benefit as fits within a limit for each line, in proportion to those limits.
+func (d *division) place(b *Benefit, limit func(*Line) int64) {
+	column := d.Column(b.Benefit)
+	if d.rest[column] == 0 {
+		return
+	}
+
+	limits := d.each(func(l *Line) int64 {
+		if b.Kind == Points {
+			return limit(l)
+		}
+		return min(limit(l), l.Shares[MoneyColumn])
+	})
+	d.add(column, ledger.Apportion(min(d.rest[column], sum(limits)), limits))
+}
+
+func (d *division) add(column int, shares []int64) {
+	for i, share := range shares {
+		d.rest[column] -= share
+		d.Lines[i].Shares[column] += share
+
+		if d.Payers[column].Kind != Points {
+			d.Lines[i].Shares[MoneyColumn] -= share
+		}
+	}
+}

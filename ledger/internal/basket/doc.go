@@ -1,0 +1,29 @@
+// Package basket divides the priced lines of an order among those who pay for them. It is pure, and imports ledger.
+//
+// The examples use an order of 100:
+//
+//	line  price  money  coupon  gift card
+//	a        60     24       6         30
+//	b        40     16       4         20
+//
+// [Divide] computes that table when the cart is held. A return takes its rows out of the table, and so needs no quotes.
+// Separate quotes would each round a unit by themselves, and could return more than its price together.
+//
+// # Rules
+//
+// Each rule has a script of its name in testdata. Package revision applies the returns to the table, and package account
+// says what is owed.
+//
+//   - division: Discounts pay for the goods or the lines that they name, and wallets for what is left (Divide).
+//   - return: A return lowers the total by its price, gives each benefit its share, and owes the rest (Table.Part).
+//   - fee: A fee stays in the total, and comes from the money before the wallets (Table.DivideFee).
+//   - payout: A payout moves neither a benefit nor the total, and a failed one is owed again (package account).
+//   - goodwill: Goodwill and an accepted difference lower the money shares (Table.ScalePrice).
+//   - chargeback: A chargeback pays what is owed, and no benefit returns twice (package revision).
+//   - debt: An order that owes money is listed, and gets a case at the deadline (package fact).
+//   - store-credit: A grant can pay what is owed, and its void makes that owed again (package store).
+//   - exchange: An edit uses what is owed, and leaves the paid lines their shares (Divide).
+//   - abandoned-edit: An edit that is no longer on offer blocks no return (package revision).
+//   - reconciled-return: A refund in a statement is a payout, and an order file is compared with the payouts (package difference).
+//   - format-6: An older store has neither priced lines nor store credit (package store).
+package basket

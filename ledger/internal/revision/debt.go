@@ -1,0 +1,48 @@
+package revision
+
+// MaxCredits is the maximum number of grants of store credit for one order.
+const MaxCredits = 32
+
+// Debt holds what settles the returns of an order, apart from payouts. It requires store format 7, and priced lines.
+type Debt struct {
+	Credits []Credit
+	// Settled is what a person has declared to be settled outside Coffer.
+	Settled int64
+	// Waived is that of [account.Returns].
+	Waived int64
+
+	// Reported is the amount owed that the latest fact reports. Reports counts those facts.
+	Reported int64
+	Reports  uint32
+}
+
+// Credit is a grant of store credit. Amount is net of its voids.
+type Credit struct {
+	Wallet, Grant string
+	Amount        int64
+}
+
+func (d *Debt) credited() int64 {
+	sum := d.Settled
+	for _, c := range d.Credits {
+		sum += c.Amount
+	}
+	return sum
+}
+
+// Void makes the order owe again what a void has taken back of a grant.
+func (d *Debt) Void(grant string, amount int64) {
+	for i := range d.Credits {
+		if c := &d.Credits[i]; c.Grant == grant {
+			c.Amount = max(0, c.Amount-amount)
+		}
+	}
+}
+
+// Owes returns what the order owes its customer.
+func (h *History) Owes(benefits Benefits) int64 {
+	if !h.HasLines() {
+		return 0
+	}
+	return h.Account(benefits).Owed
+}

@@ -1,0 +1,69 @@
+package revision
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// An unpaid edit may leave out goods that are paid, and use their price for others. If those goods came back as a return
+// too, the customer would get their price twice. So the return waits while the edit is on offer, and voids it afterwards.
+
+// IsOnOffer reports whether the customer may be about to pay for the unpaid edit r.
+func (h *History) IsOnOffer(r *Revision, now time.Time, benefits Benefits) bool {
+	if h.pinned(r) {
+		return true
+	}
+	if r != h.Current() || r.End != Live {
+		return false
+	}
+
+	needsHold := func(l Line) bool {
+		_, due := benefits.Lacks(&l)
+		return l.State == Open && due
+	}
+	if slices.ContainsFunc(r.Lines, needsHold) {
+		return !h.holdsEnded(r, now, benefits)
+	}
+	return now.Before(r.Expires)
+}
+
+// unpaidEdits returns the revisions that a payment could still buy after the paid one.
+func (h *History) unpaidEdits() (edits []*Revision) {
+	for i := range h.Revisions {
+		if r := &h.Revisions[i]; r.End != Void && h.Unpaid(r.Number) {
+			edits = append(edits, r)
+		}
+	}
+	return edits
+}
+
+// EditsWithout returns the unpaid edits that a return contradicts: those with fewer units of one of its lines or, for the
+// return of everything, all.
+func (l Lines) EditsWithout(request *ledger.RefundRequest) []*Revision {
+	paid := l.listed()
+
+	return slices.DeleteFunc(l.history.unpaidEdits(), func(r *Revision) bool {
+		if request.Everything || !r.hasLines() {
+			return false
+		}
+
+		edited := Lines{l.history, r, l.benefits}.listed()
+		return !slices.ContainsFunc(request.Lines, func(u ledger.RefundLine) bool { return edited.Units(u.ID) < paid.Units(u.ID) })
+	})
+}
+
+// WaitsInVain reports whether r waits for an edit that has been abandoned since. The expiry of a hold does not run its
+// order, so somebody must resume it.
+func (h *History) WaitsInVain(r *Refund, now time.Time, benefits Benefits) bool {
+	waitsForEdit := r.Waits() && r.Code == ledger.IllegalState && len(r.Request.Lines) > 0 && !h.Awaits(&r.Request)
+	if !waitsForEdit {
+		return false
+	}
+
+	edits := h.unpaidEdits()
+	canEnd := func(edit *Revision) bool { return !edit.Expires.IsZero() }
+	isOnOffer := func(edit *Revision) bool { return h.IsOnOffer(edit, now, benefits) }
+	return slices.ContainsFunc(edits, canEnd) && !slices.ContainsFunc(edits, isOnOffer)
+}

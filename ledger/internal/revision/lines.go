@@ -1,0 +1,217 @@
+package revision
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
+	"github.com/coffer-ledger/coffer/ledger/internal/basket"
+)
+
+// Basket holds the priced lines of a revision. It requires store format 7.
+type Basket struct {
+	basket.Table
+
+	// The remaining fields say what the table allows for, because it had happened when the revision was held.
+
+	// Returned lists the returns, by their index in History.Refunds.
+	Returned []int
+	// Refunded is what each payer had got back by amount.
+	Refunded []int64
+	// Exchanged is that of [account.Returns].
+	Exchanged int64
+}
+
+// HasLines reports whether the order has paid for priced lines. All its paid revisions then have them. h may be nil.
+func (h *History) HasLines() bool { return h != nil && h.lastBought().hasLines() }
+
+func (r *Revision) hasLines() bool { return r != nil && r.Basket != nil }
+
+// Lines is the view of an order with priced lines, as one of its revisions states them.
+type Lines struct {
+	history  *History
+	revision *Revision
+	benefits Benefits
+}
+
+// Lines returns the lines of the paid revision, or else of the current one. It returns nil if that has none.
+func (h *History) Lines(benefits Benefits) *Lines {
+	if r := h.Accounted(); r.hasLines() {
+		return &Lines{h, r, benefits}
+	}
+	return nil
+}
+
+// complete records the circumstances under which a new revision states its lines.
+func (l Lines) complete() {
+	h, b := l.history, l.revision.Basket
+
+	for i := range h.Refunds {
+		if h.Refunds[i].isStandingReturn() {
+			b.Returned = append(b.Returned, i)
+		}
+	}
+	for _, p := range b.Payers {
+		b.Refunded = append(b.Refunded, l.refundedByAmount(p.Benefit))
+	}
+}
+
+// changes returns the goods that have come back since the revision was held, and those whose earlier return is undone.
+func (l Lines) changes() (returned, restored []*Goods) {
+	for i := range l.history.Refunds {
+		r := &l.history.Refunds[i]
+
+		switch before, now := slices.Contains(l.revision.Basket.Returned, i), r.isStandingReturn(); {
+		case now && !before:
+			returned = append(returned, r.Goods)
+		case before && !now:
+			restored = append(restored, r.Goods)
+		}
+	}
+	return returned, restored
+}
+
+// listed returns the units that the customer still has, at the revision's prices.
+func (l Lines) listed() *basket.Table {
+	t := l.revision.Basket.Clone()
+	returned, restored := l.changes()
+
+	for _, g := range restored {
+		t.Add(g.Table)
+	}
+	for _, g := range returned {
+		t.Remove(g.asListedBy(l.revision))
+	}
+
+	if l.history.refundedAsWhole(l.revision) {
+		t.Lines = nil
+	}
+	return t
+}
+
+// Table returns the units that the customer still has, with what each payer would get back for them.
+func (l Lines) Table() *basket.Table {
+	t, a := l.listed(), l.account()
+
+	// A late payment could not spend the gift card's 50, and a person has accepted that. The card's shares then fall to 0,
+	// and the customer still gets all 40 of their money back.
+	waived := max(0, a.Returns.Waived)
+
+	for column, p := range t.Payers {
+		if p.Kind == basket.Money {
+			continue
+		}
+
+		share := l.shareOf(p.Benefit)
+		if p.Kind != basket.Points {
+			unspent := min(waived, max(0, share-l.spentOnLines(p.Benefit)))
+			share -= unspent
+			waived -= unspent
+		}
+		t.ScaleShare(column, share)
+	}
+
+	t.ScalePrice(max(0, a.Total-l.Fees()))
+	return t
+}
+
+func (l Lines) account() account.Account { return l.history.accountOf(l.revision, l.benefits) }
+
+// shareOf returns what a benefit is to pay for the remaining lines.
+func (l Lines) shareOf(benefit string) int64 {
+	b := l.revision.Basket
+	returned, restored := l.changes()
+
+	// The gift card gets 5 back by amount, which leaves 27 and 18 for a and b.
+	var share int64
+	if column := b.Column(benefit); column >= 0 {
+		refundedSince := l.refundedByAmount(benefit) - b.Refunded[column]
+		share = b.Share(column) - refundedSince
+	}
+
+	for _, g := range restored {
+		share += g.Share(g.Column(benefit))
+	}
+	for _, g := range returned {
+		share -= g.Share(g.Column(benefit))
+	}
+	return max(0, share)
+}
+
+// refundedByAmount returns what a benefit has got back other than for lines, or with a payment.
+func (l Lines) refundedByAmount(benefit string) (sum int64) {
+	if res := l.benefits.Get(benefit); res != nil {
+		Benefits{res}.eachRefund(func(_ *ledger.Attempt, rc *ledger.Receipt) {
+			if l.history.lowersTotal(rc.ID) {
+				sum += rc.Outcome.Amount
+			}
+		})
+	}
+	return sum
+}
+
+// spentOnLines returns what a benefit has really spent, other than on fees. A chargeback makes it less than its share.
+func (l Lines) spentOnLines(benefit string) int64 {
+	res := l.benefits.Get(benefit)
+	if res == nil || Active(res) == nil {
+		return 0
+	}
+	return max(0, NetSpent(Active(res))-l.FeesOf(benefit))
+}
+
+// Fees returns what the order's returns have kept.
+func (l Lines) Fees() int64 { return l.sumFees(func(r *Refund) int64 { return r.Request.Fee }) }
+
+// FeesOf returns the part of the fees that a benefit has paid.
+func (l Lines) FeesOf(benefit string) int64 {
+	return l.sumFees(func(r *Refund) int64 { return r.Goods.feeOf(benefit) })
+}
+
+func (l Lines) sumFees(fee func(*Refund) int64) (sum int64) {
+	for i := range l.history.Refunds {
+		switch r := &l.history.Refunds[i]; {
+		case r.isStandingReturn():
+			sum += fee(r)
+		case r.Whole() && r.ofGoods(): // it has given the earlier fees back
+			sum = 0
+		}
+	}
+	return sum
+}
+
+// figures returns what the account needs to know of the lines.
+func (l Lines) figures() account.Returns {
+	h, b := l.history, l.revision.Basket
+	f := account.Returns{
+		HasLines: true, Paid: l.revision == h.judged(), ListPrice: b.Price() + l.Fees(),
+		Credited: h.Debt.credited(), Waived: h.Debt.Waived, Exchanged: b.Exchanged,
+	}
+
+	anyReturned := false
+	for i := range h.Refunds {
+		r := &h.Refunds[i]
+		if r.Goods != nil {
+			f.Unrelated += r.Goods.Unrelated
+		}
+
+		if r.isStandingReturn() {
+			f.Value += r.value()
+			f.InMoney += r.inMoney(l.revision.Price.Currency)
+			anyReturned = anyReturned || len(r.Goods.Lines) > 0
+		}
+	}
+
+	units := b.Goods()
+	returned, restored := l.changes()
+	for _, g := range restored {
+		units += g.Goods()
+		f.ListPrice += g.Price()
+	}
+	for _, g := range returned {
+		units -= g.Goods()
+		f.ListPrice -= g.asListedBy(l.revision).Price()
+	}
+
+	f.AllGoodsBack = anyReturned && units <= 0
+	return f
+}

@@ -1,0 +1,192 @@
+package revision
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/basket"
+)
+
+// Goods is the part of a [Refund] that only the return of priced lines has. Goodwill is a return without lines. It requires
+// store format 7.
+type Goods struct {
+	// Table has the units that came back, with what each payer has paid for them.
+	*basket.Table
+	// Listed has the same units as the revision Revision lists them, which is before any goodwill.
+	Listed   *basket.Table
+	Revision uint64
+	// Fees has each payer's part of the fee.
+	Fees []int64
+	// Owed and Unrelated are the results of [account.Account.OwedFor] and [account.Account.UnrelatedPayouts].
+	Owed, Unrelated int64
+}
+
+func (g *Goods) asListedBy(r *Revision) *basket.Table {
+	if r.Number == g.Revision {
+		return g.Listed
+	}
+	return g.Table
+}
+
+func (g *Goods) feeOf(benefit string) int64 {
+	if column := g.Column(benefit); column >= 0 {
+		return g.Fees[column]
+	}
+	return 0
+}
+
+// dueTo returns what a benefit is to get back.
+func (g *Goods) dueTo(benefit string) int64 { return g.Share(g.Column(benefit)) - g.feeOf(benefit) }
+
+func (r *Refund) isStandingReturn() bool { return r.Goods != nil && r.inEffect() }
+
+// value returns by how much a return lowers the total.
+func (r *Refund) value() int64 { return r.Goods.Price() + r.Request.Goodwill - r.Request.Fee }
+
+// inMoney returns the part of a return's value that no benefit has got.
+func (r *Refund) inMoney(currency string) int64 {
+	rest := r.value()
+	for _, s := range r.Shares {
+		if s.Currency == currency {
+			rest -= s.Amount
+		}
+	}
+	return rest
+}
+
+// ReturnPlan is the result of pricing a return.
+type ReturnPlan struct {
+	Goods *Goods
+	// Amounts is what each benefit gets back now, by its key.
+	Amounts map[string]int64
+	// LastGoods is set if it takes back the order's last goods.
+	LastGoods bool
+}
+
+// PlanReturn prices a return or goodwill. It changes nothing.
+func (l Lines) PlanReturn(request *ledger.RefundRequest) (*ReturnPlan, *ledger.Rejection) {
+	t, units := l.Table(), request.Lines
+	if request.Everything {
+		units = t.All()
+	}
+	if r := l.checkUnits(units, t); r != nil {
+		return nil, r
+	}
+
+	g := &Goods{Table: t.Part(units), Listed: l.listed().Part(units), Revision: l.revision.Number}
+	if r := l.checkAmounts(request, g.MaxFee(), t.Share(basket.MoneyColumn)); r != nil {
+		return nil, r
+	}
+	g.Fees = g.DivideFee(request.Fee)
+
+	// A chargeback has returned the coupon's 10, so it cannot get 4 more for b. See releaseShares.
+	t.Remove(g.Table)
+	plan := &ReturnPlan{Goods: g, Amounts: map[string]int64{}, LastGoods: g.Goods() > 0 && t.Goods() == 0}
+	for _, p := range t.Payers {
+		spare := l.spare(p.Benefit, t) - g.feeOf(p.Benefit)
+		plan.Amounts[p.Benefit] = max(0, min(g.dueTo(p.Benefit), spare))
+	}
+	return plan, nil
+}
+
+// spare returns what a benefit has spent beyond its share of a table.
+func (l Lines) spare(benefit string, t *basket.Table) int64 {
+	return l.spentOnLines(benefit) - t.Share(t.Column(benefit))
+}
+
+func (l Lines) checkUnits(units []ledger.RefundLine, t *basket.Table) *ledger.Rejection {
+	for i, u := range units {
+		left := t.Units(u.ID)
+		if u.Quantity <= left {
+			continue
+		}
+
+		hadLine := func(r *Refund) bool { return r.Goods != nil && r.Goods.Line(u.ID) != nil }
+		if l.revision.Basket.Line(u.ID) == nil && l.history.findRefund(hadLine) == nil {
+			return &ledger.Rejection{
+				Code: ledger.QuoteLineNotFound, Field: fmt.Sprintf("lines[%d].line_id", i), Value: ledger.Excerpt(u.ID),
+				Message: "is not a paid line of the order", Instead: "list its lines (coffer order get)",
+			}
+		}
+		return &ledger.Rejection{
+			Code: ledger.RefundExceedsCommit, Field: fmt.Sprintf("lines[%d].quantity", i), Value: fmt.Sprint(u.Quantity), Limit: fmt.Sprint("up to ", left),
+			Message: "exceeds the units of line " + ledger.Excerpt(u.ID) + " that have not come back", Instead: "list its lines (coffer order get)",
+		}
+	}
+	return nil
+}
+
+func (l Lines) checkAmounts(request *ledger.RefundRequest, maxFee, maxGoodwill int64) *ledger.Rejection {
+	tooHigh := func(code ledger.Code, field string, amount, limit int64, message string) *ledger.Rejection {
+		return &ledger.Rejection{
+			Code: code, Field: field, Value: fmt.Sprint(amount), Limit: fmt.Sprint("up to ", limit), Currency: l.revision.Price.Currency, Message: message,
+		}
+	}
+
+	switch {
+	case len(request.Amounts) > 0:
+		return ledger.Invalid("amounts_minor", "given", "none", "cannot be combined with priced lines; refund an amount under its own ID")
+	case request.Fee > maxFee:
+		return tooHigh(ledger.InvalidArgument, "fee_minor", request.Fee, maxFee, "exceeds what the customer has given for these lines")
+	case request.Goodwill > maxGoodwill:
+		return tooHigh(ledger.RefundExceedsPaid, "goodwill_minor", request.Goodwill, maxGoodwill, "exceeds the money shares of the remaining lines")
+	}
+	return nil
+}
+
+// RecordReturn makes r the return that was planned for it. r must not be in effect yet.
+func (l Lines) RecordReturn(r *Refund, g *Goods, shares []Share) {
+	before := l.account()
+
+	r.Goods, r.Shares = g, shares
+	g.Unrelated = before.UnrelatedPayouts()
+	g.Owed = before.OwedFor(r.inMoney(before.Price.Currency))
+}
+
+// releaseShares has one return give a benefit the share that it could not get at the time. The shop has won the dispute, and
+// the coupon has spent its 10 again. It now gets its 4 for b, which would otherwise be owed to the customer.
+func (l Lines) releaseShares() {
+	h := l.history
+	if h.findRefund((*Refund).Due) != nil {
+		return
+	}
+
+	for i := range h.Refunds {
+		r := &h.Refunds[i]
+		if !r.isStandingReturn() {
+			continue
+		}
+
+		l.benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
+			due := r.Goods.dueTo(benefit)
+			withheld := due > 0 && r.Share(benefit) == nil
+			if withheld && l.spare(benefit, l.Table()) >= due {
+				r.Shares = append(r.Shares, ShareOf(benefit, a, due))
+				r.Advance(Retry)
+			}
+		})
+		if r.Due() {
+			return
+		}
+	}
+}
+
+// hasLaterReturns reports whether units have come back of a line that an edit has added to this revision. The revision
+// cannot apply again then, because its total would fall by goods that it never had.
+func (l Lines) hasLaterReturns() bool {
+	returned, _ := l.changes()
+	own := l.listed()
+
+	return slices.ContainsFunc(returned, func(g *Goods) bool {
+		edit := l.history.Find(g.Revision)
+		if edit == nil || edit.Number <= l.revision.Number {
+			return false
+		}
+
+		edited := Lines{l.history, edit, l.benefits}.listed()
+		return slices.ContainsFunc(g.Lines, func(line basket.Line) bool {
+			return edit.Basket.Units(line.ID) > l.revision.Basket.Units(line.ID) || edited.Units(line.ID) > own.Units(line.ID)
+		})
+	})
+}

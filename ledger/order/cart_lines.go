@@ -1,0 +1,164 @@
+package order
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/basket"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// wholeOrderLine is the only line of a benefit's own quote, if its order has priced lines.
+const wholeOrderLine = "order"
+
+// takeQuotedLines moves the lines of the cart's quotes into the change. The order's table is the only record of lines, so a
+// benefit keeps a quote only for its ID and its funders.
+func (c cart) takeQuotedLines() {
+	request := *c.Command.Cart // the original belongs to the caller
+	request.Benefits = slices.Clone(request.Benefits)
+	c.Command.Cart = &request
+	c.Quoted = make([][]ledger.QuoteLine, len(request.Benefits))
+
+	for i := range request.Benefits {
+		b := &request.Benefits[i]
+		if b.Quote == nil {
+			continue
+		}
+
+		q := *b.Quote
+		c.Quoted[i], b.Quote = q.Lines, nil
+		if q.ID != "" || len(q.Funders) > 0 {
+			q.Lines = []ledger.QuoteLine{{ID: wholeOrderLine, Quantity: 1, Amount: b.Amount}}
+			b.Quote = &q
+		}
+	}
+}
+
+func (c cart) hasLines() bool { return len(c.Command.Cart.Lines) > 0 }
+
+// paidLines returns the priced lines that the order has paid for, or nil.
+func (o *Order) paidLines() *revision.Lines {
+	if !o.History.HasLines() {
+		return nil
+	}
+	return o.History.Lines(o.Benefits)
+}
+
+// fees returns what earlier returns have kept. It stays in the total, although the cart has no line for it.
+func (c cart) fees() int64 {
+	if paid := c.order.paidLines(); paid != nil {
+		return paid.Fees()
+	}
+	return 0
+}
+
+// checkLines rejects a cart whose priced lines do not fit the order, or its benefits.
+func (c cart) checkLines() *ledger.Rejection {
+	h := c.order.History
+	_, isEdit := h.Paid()
+
+	switch {
+	case h.HasLines() && !c.hasLines():
+		return ledger.Invalid("lines", "unset", "the lines that the customer keeps or adds", "is required, because the order was paid with priced lines")
+	case !c.hasLines():
+		return nil
+	case isEdit && !h.HasLines():
+		return ledger.Invalid("lines", "given", "none", "cannot be added to an order that was paid without priced lines")
+	case isEdit && c.Command.Cart.Currency != h.Accounted().Price.Currency:
+		return revision.OtherCurrency(c.Command.Cart.Currency, h.Accounted().Price)
+	}
+	return c.checkDivision()
+}
+
+// checkDivision divides the cart as if each up-to benefit took its whole amount. Less only leaves more room.
+func (c cart) checkDivision() *ledger.Rejection {
+	benefits := c.payers(func(res *ledger.Reservation) (int64, basket.Kind) {
+		if b := c.requested(res.Key.Benefit); b != nil {
+			return c.gross(b) - c.standing(b).Reversed, c.kindOf(b.Currency, b.Wallet)
+		}
+		if a := revision.Active(res); a != nil {
+			return revision.NetSpent(a), c.kindOf(a.Leg.Currency, a.Charge != nil)
+		}
+		return 0, 0
+	})
+
+	if r := c.Command.Cart.CheckSize(len(benefits)); r != nil {
+		return r
+	}
+	if !slices.ContainsFunc(benefits, func(b basket.Benefit) bool { return b.IsRestricted() }) {
+		return nil
+	}
+
+	_, unfit := c.divide(benefits)
+	if len(unfit) == 0 {
+		return nil
+	}
+
+	r := ledger.Invalid("benefits", ledger.Excerpt(unfit[0]), "", "exceeds what the other benefits leave of the lines that it names")
+	r.Instead = "lower its amount, name more lines, or state each line's amount in the quotes"
+	return r
+}
+
+// basket returns the priced lines of the cart's revision r, or nil.
+func (c cart) basket(r *revision.Revision) *revision.Basket {
+	if !c.hasLines() {
+		return nil
+	}
+
+	table, _ := c.divide(c.payers(func(res *ledger.Reservation) (int64, basket.Kind) {
+		l := r.Line(res.Key.Benefit)
+		if l == nil {
+			return 0, 0
+		}
+
+		a := revision.Active(res)
+		return l.Amount - l.Refunded, c.kindOf(a.Leg.Currency, a.Charge != nil)
+	}))
+	return &revision.Basket{Table: *table}
+}
+
+func (c cart) kindOf(currency string, isWallet bool) basket.Kind {
+	switch {
+	case !c.paysTotal(currency):
+		return basket.Points
+	case isWallet:
+		return basket.Wallet
+	default:
+		return basket.Discount
+	}
+}
+
+// payers returns the benefits that pay for lines, given what each costs. Those that the cart omits come first, and then
+// the others in its order.
+func (c cart) payers(cost func(*ledger.Reservation) (int64, basket.Kind)) (benefits []basket.Benefit) {
+	paid := c.order.paidLines()
+
+	add := func(b basket.Benefit, res *ledger.Reservation) {
+		b.Benefit = res.Key.Benefit
+		b.Amount, b.Kind = cost(res)
+		if paid != nil {
+			b.Amount -= paid.FeesOf(b.Benefit)
+		}
+		if b.Amount > 0 {
+			benefits = append(benefits, b)
+		}
+	}
+
+	for _, res := range c.order.Benefits {
+		if c.requested(res.Key.Benefit) == nil {
+			add(basket.Benefit{}, res)
+		}
+	}
+	for i, b := range c.benefits() {
+		add(basket.Benefit{Stated: c.Quoted[i], Named: b.LineIDs}, c.order.benefit(b.Key))
+	}
+	return benefits
+}
+
+func (c cart) divide(benefits []basket.Benefit) (_ *basket.Table, unfit []string) {
+	before := &basket.Table{}
+	if paid := c.order.paidLines(); paid != nil {
+		before = paid.Table()
+	}
+	return basket.Divide(c.Command.Cart.Lines, benefits, before)
+}

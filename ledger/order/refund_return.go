@@ -1,0 +1,83 @@
+package order
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// isReturn reports whether the refund is a return of priced lines, or goodwill on them. A repair is neither, because it
+// says that the money is back too.
+func (d *division) isReturn() bool {
+	request := &d.refund.Request
+	if request.Fee+request.Goodwill > 0 {
+		return true
+	}
+	return d.History.HasLines() && request.ReturnsLines() && d.refund.Repair == nil
+}
+
+// isPayout reports whether r only gives money back, on an order with priced lines.
+func isPayout(o *Order, r *revision.Refund) bool {
+	takesGoods := r.Goods != nil || r.Request.Everything
+	return o.History.HasLines() && !takesGoods && len(r.Shares) == 0
+}
+
+// planReturn finds the shares of a return.
+func (d *division) planReturn() error {
+	request := &d.refund.Request
+	if r := d.checkRefundable(request); r != nil {
+		return r
+	}
+
+	lines := d.paidLines()
+	if lines == nil {
+		return errNoLines(request)
+	}
+
+	plan, rejection := lines.PlanReturn(request)
+	if rejection != nil {
+		return rejection
+	}
+	d.goods, d.matched, d.partial = plan.Goods, revision.AllLines(request.Lines), !plan.LastGoods
+
+	// The return of everything cancels the order, and with it every edit.
+	d.abandoned = lines.EditsWithout(request)
+	if !request.Everything && slices.ContainsFunc(d.abandoned, d.isOnOffer) {
+		return errEditFirst("an unpaid edit has already taken units of these lines out of the order")
+	}
+
+	priced, free := d.paidBenefits()
+	for _, res := range priced {
+		switch amount := plan.Amounts[res.Key.Benefit]; {
+		case d.refundedAlone(res):
+			d.refusals.add(res.Key.Benefit, refundConflict(d.refund.ID, "lines"))
+		case amount > 0:
+			d.add(res, shareOf(res, lastPaid(res), amount), nil)
+		}
+	}
+	return d.finish(free)
+}
+
+func (d *division) isOnOffer(edit *revision.Revision) bool {
+	return !d.History.Format7 || d.History.IsOnOffer(edit, d.Now, d.Benefits)
+}
+
+func errNoLines(request *ledger.RefundRequest) *ledger.Rejection {
+	field := "fee_minor"
+	if request.Goodwill > 0 {
+		field = "goodwill_minor"
+	}
+
+	r := ledger.Invalid(field, "given", "none", "requires an order with priced lines")
+	r.Instead = "state what the payment gives back (coffer order refund --payment-amount)"
+	return r
+}
+
+// returnView describes a return, or returns nil for any other refund.
+func returnView(r *revision.Refund) *ledger.OrderReturn {
+	if r.Goods == nil {
+		return nil
+	}
+	return &ledger.OrderReturn{Lines: r.Goods.All(), Price: r.Goods.Price() + r.Request.Goodwill, Fee: r.Request.Fee, Owed: r.Goods.Owed}
+}

@@ -1,0 +1,56 @@
+package convert
+
+import (
+	"cmp"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/order"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// addLines gives a HoldOrder its priced lines, whose sum is the default of its total.
+func addLines(c *ledger.Cart, m *cofferv1.HoldOrderRequest) {
+	var sum int64
+	for _, l := range m.GetLines() {
+		c.Lines = append(c.Lines, ledger.PricedLine{
+			ID: l.GetLineId(), Quantity: cmp.Or(l.GetQuantity(), 1), Price: l.GetPriceMinor(), Shipping: l.GetShipping(),
+		})
+		sum += l.GetPriceMinor() // validation rejects prices that can overflow
+	}
+
+	if len(c.Lines) > 0 && c.Total == nil {
+		c.Total, c.Currency = new(sum), m.GetCurrency()
+	}
+}
+
+func pricedLineMessage(l ledger.PricedLine) *cofferv1.PricedLine {
+	return &cofferv1.PricedLine{LineId: l.ID, Quantity: l.Quantity, PriceMinor: l.Price, Shipping: l.Shipping}
+}
+
+// returnMessage converts a return, which may be nil.
+func returnMessage(r *ledger.OrderReturn) *cofferv1.OrderReturn {
+	if r == nil {
+		return nil
+	}
+	return &cofferv1.OrderReturn{Lines: refundLineMessages(r.Lines), PriceMinor: r.Price, FeeMinor: r.Fee, OwedMinor: r.Owed}
+}
+
+// readReturn is the inverse of returnMessage.
+func readReturn(m *cofferv1.OrderReturn) *ledger.OrderReturn {
+	if m == nil {
+		return nil
+	}
+	return &ledger.OrderReturn{Lines: refundLinesOf(m.GetLines()), Price: m.GetPriceMinor(), Fee: m.GetFeeMinor(), Owed: m.GetOwedMinor()}
+}
+
+// summarizeLines adds an order's priced lines, fees and store credit to its summary.
+func summarizeLines(m *cofferv1.GetOrderResponse, s *order.Summary) {
+	m.FeesMinor = s.Fees
+
+	for _, l := range s.Lines {
+		m.Lines = append(m.Lines, &cofferv1.PricedLineShares{Line: pricedLineMessage(l.PricedLine), SharesMinor: l.Shares, MoneyMinor: l.Money})
+	}
+	for _, c := range s.Credits {
+		m.StoreCredits = append(m.StoreCredits, &cofferv1.StoreCredit{Wallet: c.Wallet, Grant: c.Grant, AmountMinor: c.Amount})
+	}
+}
