@@ -6,7 +6,7 @@
 set -euo pipefail
 server=${1:-http://127.0.0.1:7420} orders=${2:-50}
 deadline=20 # seconds per call, with its retries
-price=2000  # of each article, in cents
+socks=2000  # the price of a pair, in cents
 
 # field NAME: prints the first field of that name in the last response.
 field() { [[ $response =~ \"$1\":\ *\"?([^\",}]*) ]] && echo "${BASH_REMATCH[1]}"; }
@@ -48,26 +48,31 @@ unknown() { [[ $(field code) =~ ^(unavailable|deadline_exceeded|internal)?$ ]]; 
 # release REVISION: returns the holds of $order, and blocks that revision if it is still in flight.
 release() { call ReservationService/ReleaseOrder order_id "$order" revision "$1" || fail; }
 
-# hold REVISION [LINE DISCOUNT]...: sends the whole cart of $order, and succeeds if it is held.
+# hold REVISION [LINE PRICE]...: sends the whole cart of $order with a discount of 10%, and succeeds if it is held.
 hold() {
-  local revision=$1 lines= discount=0 total=0
+  local revision=$1 lines= total=0
   shift
   while (($#)); do
-    lines+=",{\"line_id\":\"$1\",\"quantity\":1,\"amount_minor\":$2}" discount=$((discount + $2)) total=$((total + price))
+    lines+=",{\"line_id\":\"$1\",\"price_minor\":$2}" total=$((total + $2))
     shift 2
   done
-  call ReservationService/HoldOrder order_id "$order" revision "$revision" total_minor $total currency BRL ttl 900s benefits \
-    "[{\"benefit_key\":\"coupon\",\"code\":\"$code\",\"code_type\":\"CODE_TYPE_COUPON\",\"amount_minor\":$discount,\"quote\":{\"lines\":[${lines#,}]}}]" && return 0
+  call ReservationService/HoldOrder order_id "$order" revision "$revision" lines "[${lines#,}]" currency BRL ttl 900s benefits \
+    "[{\"benefit_key\":\"coupon\",\"code\":\"$code\",\"code_type\":\"CODE_TYPE_COUPON\",\"amount_minor\":$((total / 10))}]" && return 0
   [[ $(field reason) == INSUFFICIENT_BUDGET ]] || unknown || fail
   release "$revision"
   return 1
 }
 
-# refund_socks: refunds one line of $order. If no response arrives, the order shows whether the refund took effect.
-refund_socks() {
-  call ReservationService/RefundOrder order_id "$order" refund_id r-1 payment_id "pay-$order" payment_amount_minor $((price - socks)) \
-    lines '[{"line_id":"socks","quantity":1}]' && return 0
+# return_socks: returns one line of $order. If no response arrives, the order shows whether the return took effect.
+return_socks() {
+  call ReservationService/RefundOrder order_id "$order" refund_id r-1 lines '[{"line_id":"socks","quantity":1}]' && return 0
   unknown && call ReservationService/GetOrder order_id "$order" && [[ $(field refund_id) == r-1 ]] || fail
+}
+
+# pay_out AMOUNT: reports the bank's refund for $order, after which nothing is owed.
+pay_out() {
+  call ReservationService/RefundOrder order_id "$order" refund_id re_1 payment_id "pay-$order" payment_amount_minor "$1" || fail
+  [[ $(field owed_minor) == 0 && $(field verdict) == ORDER_VERDICT_SHIP ]] || fail
 }
 
 run=$(date +%s)-$$
@@ -79,24 +84,25 @@ for budget in "${budgets[@]}"; do
 done
 
 for ((number = 1; number <= orders; number++)); do
-  order=$run-$number b=$((number % 2)) socks=200 shoes=$((300 + 25 * (number % 10))) # discounts in cents
-  code=${budgets[b]}
+  order=$run-$number b=$((number % 2)) shoes=$((3000 + 250 * (number % 10)))
+  code=${budgets[b]} discount=$(((socks + shoes) / 10))
   call CouponService/CheckCode code "$code" code_type CODE_TYPE_COUPON order_id "$order" || fail
   [[ $(field valid) == true ]] || continue # sold without the coupon
   hold 1 socks $socks || continue
   hold 2 socks $socks shoes $shoes || continue
   due=$(field due_minor) || fail
   if ((number % 8 == 0)); then # the card is declined, and the customer may try again
-    reserved[b]=$((reserved[b] + socks + shoes))
+    reserved[b]=$((reserved[b] + discount))
   elif ((number % 5 == 0)); then # the customer cancels
     release 2
   else
     call ReservationService/CommitOrder order_id "$order" revision 2 payment_id "pay-$order" amount_minor "$due" paid true || fail
     [[ $(field verdict) == ORDER_VERDICT_SHIP ]] || fail
-    committed[b]=$((committed[b] + socks + shoes))
+    committed[b]=$((committed[b] + discount))
     if ((number % 7 == 0)); then
-      refund_socks
-      refunded[b]=$((refunded[b] + socks))
+      return_socks
+      pay_out "$(field owed_minor)"
+      refunded[b]=$((refunded[b] + socks / 10))
     fi
   fi
 done

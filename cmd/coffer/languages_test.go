@@ -48,7 +48,7 @@ func foreign(t *testing.T, language string, command ...string) string {
 }
 
 // The same example shop in four languages agrees with the ledger despite injected faults, a hold that never
-// arrives, and refund responses that are always lost.
+// arrives, and a return whose responses are always lost.
 func TestShops(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -76,7 +76,7 @@ func TestShops(t *testing.T) {
 	all.Wait()
 }
 
-// lossy returns the URL of a proxy that drops the holds of each shop's fourth order and all refund responses. Only
+// lossy returns the URL of a proxy that drops the holds of each shop's fourth order and all responses to returns. Only
 // ReleaseOrder and GetOrder can recover from these. It adds the marketing token to the calls that set up and read a
 // campaign, and the checkout token to all others.
 func lossy(t *testing.T, server, marketing, checkout string) string {

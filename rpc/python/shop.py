@@ -16,17 +16,17 @@ url = sys.argv[1] if len(sys.argv) > 1 else "http://127.0.0.1:7420"
 orders = int(sys.argv[2]) if len(sys.argv) > 2 else 50
 coffer = Client(url, deadline=20)  # seconds per call, with its retries
 reservations = coffer.reservations
-PRICE = 2000  # of each article, in cents
-SOCKS = 200  # the discount on a pair of socks, in cents
+SOCKS = 2000  # the price of a pair, in cents
 
 
-def hold(order: str, revision: int, code: str, discounts: dict[str, int]) -> int | None:
-    """Sends the whole cart, with the discount of each line, and returns what is due if it is held."""
+def hold(order: str, revision: int, code: str, prices: dict[str, int]) -> int | None:
+    """Sends the whole cart with a discount of 10%, and returns what is due if it is held."""
+    discount = sum(prices.values()) // 10
     try:
         cart = reservations.hold_order(
-            order_id=order, revision=revision, total_minor=PRICE * len(discounts), currency="BRL", ttl="15m", benefits=[{
-                "benefit_key": "coupon", "code": code, "code_type": "CODE_TYPE_COUPON", "amount_minor": sum(discounts.values()),
-                "quote": {"lines": [{"line_id": line, "quantity": 1, "amount_minor": n} for line, n in discounts.items()]}}])
+            order_id=order, revision=revision, currency="BRL", ttl="15m",
+            lines=[{"line_id": line, "price_minor": price} for line, price in prices.items()],
+            benefits=[{"benefit_key": "coupon", "code": code, "code_type": "CODE_TYPE_COUPON", "amount_minor": discount}])
         return cart["order"]["due_minor"]
     except CofferError as error:
         if error.reason != "INSUFFICIENT_BUDGET" and not error.unknown:
@@ -36,19 +36,29 @@ def hold(order: str, revision: int, code: str, discounts: dict[str, int]) -> int
     return None
 
 
-def refund_socks(order: str) -> None:
-    """Refunds one line. If no response arrives, the order shows whether the refund took effect."""
+def return_socks(order: str) -> int:
+    """Returns one line, and says what is owed. If no response arrives, the order shows whether the return took effect."""
     try:
-        reservations.refund_order(order_id=order, refund_id="r-1", lines=[{"line_id": "socks", "quantity": 1}],
-                                  payment_id=f"pay-{order}", payment_amount_minor=PRICE - SOCKS)
+        returned = reservations.refund_order(order_id=order, refund_id="r-1", lines=[{"line_id": "socks", "quantity": 1}])
+        return returned["order"]["owed_minor"]
     except CofferError as error:
-        if not error.unknown or not reservations.get_order(order_id=order)["refunds"]:
+        found = reservations.get_order(order_id=order) if error.unknown else None
+        if not found or not found["refunds"]:
             raise
+        return found["order"]["owed_minor"]
+
+
+def pay_out(order: str, amount: int) -> None:
+    """Reports the bank's refund, after which nothing is owed."""
+    after = reservations.refund_order(order_id=order, refund_id="re_1", payment_id=f"pay-{order}", payment_amount_minor=amount)["order"]
+    if after["owed_minor"] != 0 or after["verdict"] != "ORDER_VERDICT_SHIP":
+        sys.exit(f"a payout of {amount} does not settle {order}")
 
 
 def sell(number: int, order: str, code: str, own: Counter[str]) -> None:
     """Processes one order. Its number decides what the simulated customer does."""
-    shoes = 300 + 25 * (number % 10)
+    shoes = 3000 + 250 * (number % 10)
+    discount = (SOCKS + shoes) // 10
     if not coffer.coupons.check_code(code=code, code_type="CODE_TYPE_COUPON", order_id=order)["valid"]:
         return  # sold without the coupon
     due = hold(order, 1, code, {"socks": SOCKS})
@@ -57,7 +67,7 @@ def sell(number: int, order: str, code: str, own: Counter[str]) -> None:
     if due is None:
         return
     if number % 8 == 0:  # the card is declined, and the customer may try again
-        own["reserved"] += SOCKS + shoes
+        own["reserved"] += discount
         return
     if number % 5 == 0:  # the customer cancels
         reservations.release_order(order_id=order, revision=2)
@@ -65,10 +75,10 @@ def sell(number: int, order: str, code: str, own: Counter[str]) -> None:
     paid = reservations.commit_order(order_id=order, revision=2, payment_id=f"pay-{order}", amount_minor=due, paid=True)["order"]
     if paid["verdict"] != "ORDER_VERDICT_SHIP":
         sys.exit(f"do not ship {order}: {paid['verdict']}")
-    own["committed"] += SOCKS + shoes
+    own["committed"] += discount
     if number % 7 == 0:
-        refund_socks(order)
-        own["refunded"] += SOCKS
+        pay_out(order, return_socks(order))
+        own["refunded"] += SOCKS // 10
 
 
 run = uuid.uuid4().hex[:8]

@@ -12,20 +12,18 @@ const [url = "http://127.0.0.1:7420", orders = "50"] = process.argv.slice(2);
 // No shopper waits for this program. A page needs a deadline of a few seconds.
 const { budgets, coupons, reservations } = new Coffer({ baseUrl: url, deadlineMs: 60_000 });
 const currency = "BRL";
-const price = 2000n; // of each article, in cents
-const socks = 200n; // the discount on a pair of socks, in cents
+const socks = 2000n; // the price of a pair, in cents
 
 /** The shop's record of a budget, whose name is also its coupon code. */
 type Account = { budget: string; reserved: bigint; committed: bigint; refunded: bigint };
 
-/** Sends the whole cart, with the discount of each line, and returns what is due if it is held. */
+/** Sends the whole cart with a discount of 10%, and returns what is due if it is held. */
 async function hold(orderId: string, revision: bigint, code: string, cart: Record<string, bigint>): Promise<bigint | undefined> {
-  const lines = Object.entries(cart).map(([lineId, amountMinor]) => ({ lineId, quantity: 1n, amountMinor }));
-  const amountMinor = lines.reduce((sum, line) => sum + line.amountMinor, 0n);
-  const benefits = [{ benefitKey: "coupon", code, codeType: CodeType.COUPON, amountMinor, quote: { lines } }];
-  const totalMinor = price * BigInt(lines.length);
+  const lines = Object.entries(cart).map(([lineId, priceMinor]) => ({ lineId, priceMinor }));
+  const amountMinor = lines.reduce((sum, line) => sum + line.priceMinor, 0n) / 10n;
+  const benefits = [{ benefitKey: "coupon", code, codeType: CodeType.COUPON, amountMinor }];
   try {
-    const { order } = await reservations.holdOrder({ orderId, revision, totalMinor, benefits, currency, ttl: { seconds: 900n } });
+    const { order } = await reservations.holdOrder({ orderId, revision, lines, benefits, currency, ttl: { seconds: 900n } });
     return order?.dueMinor;
   } catch (error) {
     if (!(error instanceof CofferError) || (error.reason !== "INSUFFICIENT_BUDGET" && !error.unknown)) {
@@ -37,23 +35,34 @@ async function hold(orderId: string, revision: bigint, code: string, cart: Recor
   return undefined;
 }
 
-/** Refunds one line. If no response arrives, the order shows whether the refund took effect. */
-async function refundSocks(orderId: string): Promise<void> {
+/** Returns one line, and says what is owed. If no response arrives, the order shows whether the return took effect. */
+async function returnSocks(orderId: string): Promise<bigint> {
   try {
-    const bank = { paymentId: `pay-${orderId}`, paymentAmountMinor: price - socks };
-    await reservations.refundOrder({ orderId, refundId: "r-1", ...bank, lines: [{ lineId: "socks", quantity: 1n }] });
+    const { order } = await reservations.refundOrder({ orderId, refundId: "r-1", lines: [{ lineId: "socks", quantity: 1n }] });
+    return order!.owedMinor;
   } catch (error) {
     const unknown = error instanceof CofferError && error.unknown;
-    if (!unknown || (await reservations.getOrder({ orderId })).refunds.length === 0) {
+    const found = unknown ? await reservations.getOrder({ orderId }) : undefined;
+    if (!found?.refunds.length) {
       throw error;
     }
+    return found.order!.owedMinor;
+  }
+}
+
+/** Reports the bank's refund, after which nothing is owed. */
+async function payOut(orderId: string, amount: bigint): Promise<void> {
+  const { order } = await reservations.refundOrder({ orderId, refundId: "re_1", paymentId: `pay-${orderId}`, paymentAmountMinor: amount });
+  if (order?.owedMinor !== 0n || order.verdict !== OrderVerdict.SHIP) {
+    throw new Error(`a payout of ${amount} does not settle ${orderId}`);
   }
 }
 
 /** Processes one order. Its number decides what the simulated customer does. */
 async function sell(number: number, orderId: string, own: Account): Promise<void> {
   const code = own.budget;
-  const shoes = 300n + 25n * BigInt(number % 10);
+  const shoes = 3000n + 250n * BigInt(number % 10);
+  const discount = (socks + shoes) / 10n;
   const { valid } = await coupons.checkCode({ code, codeType: CodeType.COUPON, orderId });
   const held = valid && (await hold(orderId, 1n, code, { socks })) !== undefined;
   const due = held ? await hold(orderId, 2n, code, { socks, shoes }) : undefined;
@@ -61,7 +70,7 @@ async function sell(number: number, orderId: string, own: Account): Promise<void
     return; // sold without the coupon
   }
   if (number % 8 === 0) { // the card is declined, and the customer may try again
-    own.reserved += socks + shoes;
+    own.reserved += discount;
     return;
   }
   if (number % 5 === 0) { // the customer cancels
@@ -72,10 +81,10 @@ async function sell(number: number, orderId: string, own: Account): Promise<void
   if (order?.verdict !== OrderVerdict.SHIP) {
     throw new Error(`do not ship ${orderId}: ${OrderVerdict[order!.verdict]}`);
   }
-  own.committed += socks + shoes;
+  own.committed += discount;
   if (number % 7 === 0) {
-    await refundSocks(orderId);
-    own.refunded += socks;
+    await payOut(orderId, await returnSocks(orderId));
+    own.refunded += socks / 10n;
   }
 }
 

@@ -22,7 +22,6 @@ import (
 
 const (
 	currency = "BRL"
-	price    = 2000             // of each article, in cents
 	deadline = 20 * time.Second // of each call, with its retries
 )
 
@@ -66,9 +65,9 @@ func main() {
 // sell processes order number n, with a coupon if the budget allows. The number decides what the simulated customer
 // does.
 func sell(ctx context.Context, c *client.Client, n int, order string, acct *account) {
-	socks := &cofferv1.QuoteLine{LineId: "socks", Quantity: 1, AmountMinor: 200}
-	shoes := &cofferv1.QuoteLine{LineId: "shoes", Quantity: 1, AmountMinor: 300 + 25*int64(n%10)}
-	discount := socks.GetAmountMinor() + shoes.GetAmountMinor()
+	socks := &cofferv1.PricedLine{LineId: "socks", PriceMinor: 2000}
+	shoes := &cofferv1.PricedLine{LineId: "shoes", PriceMinor: 3000 + 250*int64(n%10)}
+	discount := discountOn(socks, shoes)
 	code, err := call(ctx, c.CheckCode, &cofferv1.CheckCodeRequest{Code: acct.budget, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, OrderId: order})
 	check(err)
 	var due *int64
@@ -95,21 +94,27 @@ func sell(ctx context.Context, c *client.Client, n int, order string, acct *acco
 		}
 		acct.committed += discount
 		if n%7 == 0 {
-			check(refundSocks(ctx, c, order, price-socks.GetAmountMinor()))
-			acct.refunded += socks.GetAmountMinor()
+			payOut(ctx, c, order, returnSocks(ctx, c, order))
+			acct.refunded += discountOn(socks)
 		}
 	}
 }
 
-// hold sends the whole cart, with the discount of each line, and returns what is due if it is held.
-func hold(ctx context.Context, c *client.Client, order string, revision uint64, code string, lines ...*cofferv1.QuoteLine) *int64 {
-	coupon := &cofferv1.CartBenefit{BenefitKey: "coupon", Code: code, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, Quote: &cofferv1.Quote{Lines: lines}}
+// discountOn returns 10% of the lines' price.
+func discountOn(lines ...*cofferv1.PricedLine) int64 {
+	var price int64
 	for _, line := range lines {
-		coupon.AmountMinor += line.GetAmountMinor()
+		price += line.GetPriceMinor()
 	}
+	return price / 10
+}
+
+// hold sends the whole cart, and returns what is due if it is held.
+func hold(ctx context.Context, c *client.Client, order string, revision uint64, code string, lines ...*cofferv1.PricedLine) *int64 {
+	coupon := &cofferv1.CartBenefit{BenefitKey: "coupon", Code: code, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: discountOn(lines...)}
 	cart, err := call(ctx, c.HoldOrder, &cofferv1.HoldOrderRequest{
 		OrderId: order, Revision: revision, Currency: currency, Ttl: durationpb.New(15 * time.Minute),
-		TotalMinor: new(price * int64(len(lines))), Benefits: []*cofferv1.CartBenefit{coupon},
+		Lines: lines, Benefits: []*cofferv1.CartBenefit{coupon},
 	})
 	if client.ReasonOf(err) != ledger.InsufficientBudget && !errors.Is(err, client.ErrOutcomeUnknown) {
 		check(err)
@@ -121,20 +126,33 @@ func hold(ctx context.Context, c *client.Client, order string, revision uint64, 
 	return nil
 }
 
-// refundSocks refunds one line. If no response arrives, the order shows whether the refund took effect.
-func refundSocks(ctx context.Context, c *client.Client, order string, bankShare int64) error {
-	_, err := call(ctx, c.RefundWholeOrder, &cofferv1.RefundOrderRequest{
+// returnSocks returns one line, and says what is owed. If no response arrives, the order shows whether the return took
+// effect.
+func returnSocks(ctx context.Context, c *client.Client, order string) int64 {
+	returned, err := call(ctx, c.RefundWholeOrder, &cofferv1.RefundOrderRequest{
 		OrderId: order, RefundId: "r-1", Lines: []*cofferv1.RefundLine{{LineId: "socks", Quantity: 1}},
-		PaymentId: "pay-" + order, PaymentAmountMinor: &bankShare,
 	})
 	if !errors.Is(err, client.ErrOutcomeUnknown) {
-		return err
+		check(err)
+		return returned.GetOwedMinor()
 	}
+
 	found, getErr := call(ctx, c.GetOrder, &cofferv1.GetOrderRequest{OrderId: order})
 	if len(found.GetRefunds()) == 0 {
-		return errors.Join(err, getErr)
+		check(errors.Join(err, getErr))
 	}
-	return nil
+	return found.GetOrder().GetOwedMinor()
+}
+
+// payOut reports the bank's refund, after which nothing is owed.
+func payOut(ctx context.Context, c *client.Client, order string, amount int64) {
+	after, err := call(ctx, c.RefundWholeOrder, &cofferv1.RefundOrderRequest{
+		OrderId: order, RefundId: "re_1", PaymentId: "pay-" + order, PaymentAmountMinor: &amount,
+	})
+	check(err)
+	if after.GetOwedMinor() != 0 || after.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_SHIP {
+		check(fmt.Errorf("a payout of %d does not settle %s", amount, order))
+	}
 }
 
 // call gives one call its own deadline, so that a call that runs out of time leaves some for the call that recovers.
