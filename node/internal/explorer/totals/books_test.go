@@ -218,7 +218,7 @@ func (b *books) complete(e event, w world, v view) (_ event, possible bool) {
 		return e, e.refund < maxRefund && b.canGiveBack(e, w, v)
 	case undoes:
 		r := b.refunds[e.refund]
-		e.via, e.payment = r.via, r.payment
+		e.via, e.payment, e.undone = r.via, r.payment, r.kind
 		return e, v.revision > 0 && e.refund <= b.nextRefund() && r.via != byRegistration
 	case accepts:
 		return e, v.differences != ""

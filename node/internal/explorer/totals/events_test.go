@@ -16,7 +16,7 @@ const (
 	maxRefund  = 6
 
 	// funds is the initial balance of the campaign and of the gift card.
-	funds = 9
+	funds, pricedFunds = 9, 99
 	// lineShare is what a benefit with a quote pays for the line "x". Its rest is for the line "y".
 	lineShare = 2
 )
@@ -42,6 +42,16 @@ type world struct {
 	// apart keeps the campaign from sharing a transaction, so that the order goes through its phases.
 	apart  bool
 	quoted [benefits]bool
+	// priced gives the cart priced lines.
+	priced bool
+}
+
+// cardFunds leaves a priced cart's gift card enough for every undo.
+func (w world) cardFunds() int {
+	if w.priced {
+		return pricedFunds
+	}
+	return funds
 }
 
 type kind uint8
@@ -63,6 +73,11 @@ const (
 	freezes                    // the gift card's wallet is frozen
 	voids                      // the gift card's grant is taken back
 	reconciles                 // a person imports a file or repairs a case
+
+	returns // priced lines come back, or the shop gives goodwill for them
+	credits // a grant pays what the order owes
+	repeats // every message is sent again
+	waits   // the deadline of a payout passes
 )
 
 // route is the way in which Coffer hears of a payment, a refund or a reversal.
@@ -89,12 +104,21 @@ type event struct {
 	benefits amounts
 	// rest is what stands of the payment, in the search for losses. A registered chargeback without an amount states it.
 	rest int
+	// units is what a return brings back, and cart what a revision adds.
+	units         [cartLines]int
+	cart          table
+	fee, goodwill int
+	// undone is the kind of message that an undo takes back.
+	undone kind
 
 	upTo      bool // the gift card pays what it can
 	misplaced bool // each code is typed into the field of the other
 	foreign   bool // the payment has another currency
 	line      bool // the refund is of the line "x"
 	keep      bool // the reversal leaves the gift card spent
+	all       bool // the return is of everything
+	advised   bool // the search adds the event to check a position
+	ofOffer   bool // the payment is for the last revision, not for the paid one
 }
 
 func (e event) isMoneyAlone() bool { return !e.line && e.benefits.sum() == 0 }
@@ -167,8 +191,8 @@ type figures struct {
 	revision, total, due int
 	holdsEnded           bool
 
-	verdict          string
-	paid, difference int
+	verdict                string
+	paid, difference, owed int
 }
 
 // excess returns the difference with its sign.
@@ -186,6 +210,8 @@ type answer struct {
 	note, refundNote bool
 	// shares is what a refund or reversal says that it has returned.
 	shares amounts
+	// price is what a return says that it is worth, and adds what it has added to the debt.
+	price, adds int
 }
 
 // view is what the shop can read after an event.
@@ -195,4 +221,7 @@ type view struct {
 	standing    [maxPayment + 1]int
 	// differences lists the open cases about a difference, such as "UNDERPAID 3", and otherCases the kinds of the rest.
 	differences, otherCases string
+
+	table                table
+	fees, credit, onCard int
 }

@@ -8,9 +8,11 @@
 //   - by following the verdict's advice, which must settle the difference.
 //
 // A second search loses one message of each history, and checks that reconciliation finds it (losses_test.go).
+// A third gives the cart priced lines, and has its own books, checks and model (priced_*_test.go).
 package totals
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -47,7 +49,7 @@ func setting(t *testing.T, name string, fallback int) int {
 }
 
 func TestCalls(t *testing.T) {
-	explore(t, false, func(s *search, sc scenario) {
+	explore(t, scenarios, world{}, func(s *search, sc scenario) {
 		if sc.name != scenarios[0].name {
 			long.Test(s.t)
 		}
@@ -57,7 +59,7 @@ func TestCalls(t *testing.T) {
 
 func TestEveryRoute(t *testing.T) {
 	long.Test(t)
-	explore(t, true, func(s *search, sc scenario) {
+	explore(t, scenarios, world{apart: true}, func(s *search, sc scenario) {
 		for via := range routes {
 			s.enumerate(sc, via)
 		}
@@ -67,12 +69,17 @@ func TestEveryRoute(t *testing.T) {
 // The walks mix the routes, and the events of all scenarios.
 func TestWalks(t *testing.T) {
 	long.Test(t)
+	exploreWalks(t, scenarios, world{}, routes)
+}
+
+// exploreWalks takes the routes below a bound.
+func exploreWalks(t *testing.T, scenarios []scenario, w world, routes route) {
 	var all []event
 	for _, sc := range scenarios {
 		all = append(all, sc.alphabet...)
 	}
 
-	explore(t, false, func(s *search, sc scenario) {
+	explore(t, scenarios, w, func(s *search, sc scenario) {
 		for seed := range setting(s.t, walksEnv, defaultWalks) {
 			random := rand.New(rand.NewPCG(uint64(seed), uint64(len(sc.name))))
 			events := slices.Clone(sc.start)
@@ -88,16 +95,16 @@ func TestWalks(t *testing.T) {
 	})
 }
 
-func explore(t *testing.T, apart bool, run func(*search, scenario)) {
+func explore(t *testing.T, scenarios []scenario, w world, run func(*search, scenario)) {
 	t.Parallel()
 	for _, sc := range scenarios {
 		t.Run(sc.name, func(t *testing.T) {
 			t.Parallel()
-			sc.world.apart = apart
+			sc.world.apart, sc.world.priced = w.apart, w.priced
 			s := &search{product: newProduct(t, sc.world), reported: map[string]bool{}}
 
 			run(s, sc)
-			t.Logf("%d steps, %d of them within the model's scope", s.steps, s.modelled)
+			t.Logf("%d states and %d steps, %d of them within the model's scope", s.states, s.steps, s.modelled)
 		})
 	}
 }
@@ -107,6 +114,10 @@ type state struct {
 	books books
 	model model
 	seen  view
+
+	// These replace books and model if the cart has priced lines.
+	till   till
+	priced pricedModel
 }
 
 // position is the shop, the model and the product after a sequence of events.
@@ -114,7 +125,9 @@ type position struct {
 	state
 	previous *position
 	last     event
-	got      answer
+	// asked is last before it got the amounts that the order has told, if it has any.
+	asked event
+	got   answer
 	// lines has the commands that stand for last.
 	lines []string
 
@@ -126,7 +139,7 @@ func (at *position) events() []event {
 	if at.previous == nil {
 		return nil
 	}
-	return append(at.previous.events(), at.last)
+	return append(at.previous.events(), cmp.Or(at.asked, at.last))
 }
 
 func (at *position) script() string {
@@ -140,8 +153,8 @@ func (at *position) script() string {
 // search does not go beyond a fault, and reports the first one of each sort.
 type search struct {
 	*product
-	reported        map[string]bool
-	steps, modelled int
+	reported                map[string]bool
+	states, steps, modelled int
 }
 
 func (s *search) report(f *fault) {
@@ -158,6 +171,10 @@ func (s *search) report(f *fault) {
 
 // try sends an event if it is possible, and otherwise stays where it is.
 func (s *search) try(from *position, e event) (*position, *fault) {
+	if s.world.priced {
+		return s.tryPriced(from, e)
+	}
+
 	e, possible := from.books.complete(e, s.world, from.seen)
 	if !possible {
 		return from, nil
@@ -217,6 +234,7 @@ func (s *search) enumerate(sc scenario, via route) {
 				at, f := s.try(from, e)
 				if f == nil && !visited[at.state] {
 					visited[at.state] = true
+					s.states++
 					next = append(next, at)
 					f = s.takeAdvice(at)
 				}
@@ -229,6 +247,10 @@ func (s *search) enumerate(sc scenario, via route) {
 
 // takeAdvice collects what is due or missing, or pays an excess back. No difference may remain.
 func (s *search) takeAdvice(from *position) *fault {
+	if s.world.priced {
+		return s.returnEverything(from)
+	}
+
 	var advice event
 	v := from.seen
 	for id := range maxPayment {
@@ -249,6 +271,7 @@ func (s *search) takeAdvice(from *position) *fault {
 		return nil
 	}
 
+	advice.advised = true
 	at, f := s.step(from, advice)
 	if f == nil && at.seen.differences != "" {
 		return at.fault("the advice", "a difference remains")
@@ -275,9 +298,7 @@ func (s *search) shorten(f *fault) *fault {
 
 	events := f.at.events()
 	length := len(events)
-	if last := f.at.last; last.payment == maxPayment || last.refund == maxRefund { // each walk takes its own advice
-		events = events[:length-1]
-	}
+	events = slices.DeleteFunc(events, func(e event) bool { return e.advised }) // each walk takes its own advice
 
 	for i := range events {
 		shorter := s.walk(slices.Delete(slices.Clone(events), i, i+1))

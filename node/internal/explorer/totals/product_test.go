@@ -196,6 +196,9 @@ func (p *product) observe() (v view) {
 		p.must(err)
 		v.figures = figuresOf(res.GetOrder())
 	}
+	if p.world.priced {
+		p.observeLines(&v, res)
+	}
 	for id := range v.standing {
 		for _, listed := range res.GetPayments() {
 			if listed.GetPaymentId() == paymentID(id) {
@@ -228,7 +231,7 @@ func figuresOf(o *cofferv1.Order) figures {
 	return figures{
 		revision: int(o.GetRevision()), total: orAbsent(o.TotalMinor), due: orAbsent(o.DueMinor), holdsEnded: o.GetHoldsEnded(),
 		verdict: strings.TrimPrefix(o.GetVerdict().String(), "ORDER_VERDICT_"),
-		paid:    int(o.GetVerdictRevision()), difference: int(o.GetDifferenceMinor()),
+		paid:    int(o.GetVerdictRevision()), difference: int(o.GetDifferenceMinor()), owed: int(o.GetOwedMinor()),
 	}
 }
 

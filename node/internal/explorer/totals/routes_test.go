@@ -64,8 +64,8 @@ func (p *product) pay(e event) {
 			OrderId: orderID, PaymentId: id, Revision: uint64(e.revision), Paid: e.kind == pays, AmountMinor: e.stated(),
 			Currency: when(e.foreign, "KRW"),
 		}
-		call(p, p.orders.CommitOrder, request, "order commit o --payment", id, "--revision", e.revision, when(e.kind == pays, "--paid"),
-			when(e.amount != 0, "--payment-amount", e.amount), when(e.foreign, "--currency KRW"))
+		call(p, p.orders.CommitOrder, request, "order commit o", when(id != "", "--payment", id), "--revision", e.revision,
+			when(e.kind == pays, "--paid"), when(e.amount != 0, "--payment-amount", e.amount), when(e.foreign, "--currency KRW"))
 	}
 }
 
@@ -143,7 +143,7 @@ func (p *product) undo(e event) {
 	switch {
 	case e.via == byFact:
 		p.submit(e, &cofferv1.NewFact{Kind: cofferv1.FactKind_FACT_KIND_REFUND_CANCELLED, ReferenceId: id})
-	case e.via == byCall && p.at.books.refunds[e.refund].kind == reverses:
+	case e.via == byCall && e.undone == reverses:
 		call(p, p.orders.ReversePayment, &cofferv1.ReversePaymentRequest{OrderId: orderID, ReversalId: id, Undo: true},
 			"order reverse-payment o --undo --reversal", id)
 	default:

@@ -17,14 +17,22 @@ func TestPrintsScripts(t *testing.T) {
 	}
 
 	var stories []string
-	for via := range routes {
-		at, f := s.follow(routed(events, via))
+	tell := func(s *search, events []event) {
+		at, f := s.follow(events)
 		if f != nil {
 			t.Fatalf("%s is wrong: %s\n%s", f.what, f.detail, at.script())
 		}
 		stories = append(stories, fmt.Sprintf("story\n----\n\n%s\norder get o | order.total_minor order.difference_minor\n----\n"+
 			"total_minor=%d difference_minor=%d\n", at.script(), at.seen.total, at.seen.difference))
 	}
+
+	for via := range routes {
+		tell(s, routed(events, via))
+	}
+	tell(&search{product: newProduct(t, world{priced: true})}, []event{
+		pricedCart(5, 8), buy(p1, 30), withFee(shoesBack, 1), storeCredit(7), undo(2), upTo(exchange(14)), buy(p3, asTold),
+		withPayout(sockBack, 5), goodwill(7), wait, payout(p1, 18), withFee(allBack, 3),
+	})
 
 	const path = "../testdata/totals.txt"
 	printed := strings.Join(stories, "\n")

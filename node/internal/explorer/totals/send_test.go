@@ -32,6 +32,8 @@ func call[Q, R any](p *product, method func(context.Context, Q) (R, error), requ
 	if r, ok := any(response).(interface{ GetOrder() *cofferv1.Order }); ok {
 		o := r.GetOrder()
 		p.at.got = answer{figures: figuresOf(o), note: o.GetNote() != "", refundNote: o.GetRefund().GetNote() != ""}
+		returned := o.GetRefund().GetReturned()
+		p.at.got.price, p.at.got.adds = int(returned.GetPriceMinor()), int(returned.GetOwedMinor())
 		for _, s := range o.GetRefund().GetShares() {
 			p.at.got.shares[slices.Index(keys[:], s.GetBenefitKey())] += int(s.GetAmountMinor())
 		}
@@ -70,6 +72,7 @@ func when(applies bool, words ...any) string {
 
 func (p *product) createWorld() {
 	campaign, card := budgets[coupon], budgets[gift]
+	onCard := int64(p.world.cardFunds())
 	policy := &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}
 	if p.world.strict {
 		policy = nil
@@ -82,8 +85,8 @@ func (p *product) createWorld() {
 		"budget fund", campaign, "--key a --amount", funds)
 	call(p, p.credits.CreateWallet, &cofferv1.CreateWalletRequest{Wallet: card, Currency: currency},
 		"wallet create", card, "--currency", currency)
-	call(p, p.credits.Grant, &cofferv1.GrantRequest{Wallet: card, AmountMinor: funds, Currency: currency, IdempotencyKey: "b"},
-		"wallet grant", card, "--key b --amount", funds)
+	call(p, p.credits.Grant, &cofferv1.GrantRequest{Wallet: card, AmountMinor: onCard, Currency: currency, IdempotencyKey: "b"},
+		"wallet grant", card, "--key b --amount", onCard)
 	for k, code := range codes {
 		call(p, p.coupons.CreateCode, &cofferv1.CreateCodeRequest{Budget: budgets[k], Code: code}, "code create", budgets[k], code)
 	}
@@ -119,14 +122,20 @@ func (p *product) send(e event) {
 	case releases:
 		call(p, p.orders.ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: orderID}, "order release o")
 	case expires:
-		p.print("clock advance", ttl+time.Minute)
-		p.at.now = p.at.now.Add(ttl + time.Minute)
-		p.must(p.expiry.Pass(p.t.Context()))
+		p.sleep(ttl + time.Minute)
+	case waits:
+		p.sleep(payoutDeadline + time.Minute)
 	case freezes:
 		call(p, p.budgets.FreezeBudget, &cofferv1.FreezeBudgetRequest{Budget: card, IdempotencyKey: "c"}, "budget freeze", card)
 	case voids:
 		call(p, p.credits.VoidGrant, &cofferv1.VoidGrantRequest{Wallet: card, Grant: "b", IdempotencyKey: "d"}, "wallet void", card, "b")
 	}
+}
+
+func (p *product) sleep(d time.Duration) {
+	p.print("clock advance", d)
+	p.at.now = p.at.now.Add(d)
+	p.must(p.expiry.Pass(p.t.Context()))
 }
 
 var (
@@ -179,7 +188,11 @@ func (p *product) hold(e event) {
 			flags += ",quote=" + keys[k] + ".json"
 		}
 	}
-	call(p, p.orders.HoldOrder, request, "order hold o --net --currency", currency, "--revision", e.revision, "--total", e.amount, flags)
+
+	lines, lineFlags := pricedLines(e.cart)
+	request.Lines = lines
+	call(p, p.orders.HoldOrder, request, "order hold o --net --currency", currency, "--revision", e.revision,
+		when(e.amount != 0, "--total", e.amount), lineFlags, flags)
 }
 
 // accept resolves the fact that is the subject of the difference's case.
