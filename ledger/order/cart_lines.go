@@ -58,7 +58,7 @@ func (c cart) checkLines() *ledger.Rejection {
 	_, isEdit := h.Paid()
 
 	switch {
-	case h.HasLines() && !c.hasLines():
+	case h.HasLines() && !c.hasLines() && !c.order.onTrial:
 		return ledger.Invalid("lines", "unset", "the lines that the customer keeps or adds", "is required, because the order was paid with priced lines")
 	case !c.hasLines():
 		return nil

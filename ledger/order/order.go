@@ -33,6 +33,8 @@ type Order struct {
 
 	// folded is set once the current Run has folded the commands on single benefits into History.
 	folded bool
+	// onTrial is set once Trial has made up a cart, which has no prices.
+	onTrial bool
 	// overfull is set once Benefits lacks reservations; see MaxReservations.
 	overfull bool
 	// allocations is the result of readAllocations for the revision that is being accepted.

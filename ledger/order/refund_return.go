@@ -35,6 +35,12 @@ func (d *division) planReturn() error {
 		return errNoLines(request)
 	}
 
+	// A refund of everything, such as a repair, has overtaken the return. The return applies if that refund is undone.
+	if len(request.Lines) > 0 && d.History.Account(d.Benefits).RefundedAsWhole {
+		d.postponed, d.matched = true, revision.AllLines(request.Lines)
+		return nil
+	}
+
 	plan, rejection := lines.PlanReturn(request)
 	if rejection != nil {
 		return rejection

@@ -74,6 +74,7 @@ func (f refunder) priceWaiting() (*revision.Refund, error) {
 			continue
 		}
 
+		r.Code = "" // it is priced as if it were new
 		err := f.price(r, ledger.Caller{Person: r.By})
 		if err == nil {
 			return r, nil

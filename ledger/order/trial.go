@@ -12,6 +12,7 @@ func (o *Order) Trial(c *ledger.Command) (hold *ledger.Command, own int64) {
 	b := ledger.CartBenefit{
 		Key: c.Key.Benefit, Budget: c.Budget, Amount: c.Amount, ZeroCost: c.ZeroCost, Currency: c.Currency, CodeID: c.CodeID,
 	}
+	o.onTrial = true
 	pins := o.History.Pins(o.Benefits)
 
 	for _, res := range o.Benefits {

@@ -61,6 +61,15 @@ func Imported(e *ledger.Entry) int64 {
 	return 0
 }
 
+// StoreCredit returns the store credit that an entry grants for a return, which reports count as refunded and not as funded.
+// It is negative for a void.
+func StoreCredit(e *ledger.Entry) int64 {
+	if e.OfStoreCredit() {
+		return e.Delta.Funded
+	}
+	return 0
+}
+
 // WithImported returns the figures with the sum of [Imported] moved from Funded to Opening.
 func (f Figures) WithImported(sum int64) Figures {
 	f.Imported = sum

@@ -63,7 +63,12 @@ func TestNoUnreadableStringIsShared(t *testing.T) {
 				}
 				tried++
 			case f.Kind() == protoreflect.StringKind:
-				t.Errorf("%s is a list of strings, which this test does not know", here)
+				m.Mutable(f).List().Append(protoreflect.ValueOfString("\xff"))
+				if encodeCommands(root) != nil {
+					t.Errorf("%s is shared although an element is not UTF-8", here)
+				}
+				m.Clear(f)
+				tried++
 			case f.Kind() == protoreflect.MessageKind && f.IsList():
 				l := m.Mutable(f).List()
 				spoil(root, l.AppendMutable().Message(), here+"[]")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -144,6 +145,8 @@ type meter struct {
 	kv.Store
 	mu     sync.Mutex
 	counts map[string]map[string]int
+	// written is the size of all keys and values that were set.
+	written atomic.Int64
 }
 
 // expect checks the average cost of each of the n checkouts in work.
@@ -198,10 +201,15 @@ func (t *tableTx) count(kind string, key []byte) {
 
 func (t *tableTx) Snapshot() kv.Reader   { return tableReader{t.Tx.Snapshot(), t} }
 func (t *tableTx) Get(k []byte) kv.Value { return tableReader{t.Tx, t}.Get(k) }
-func (t *tableTx) Set(k, v []byte)       { t.count("writes", k); t.Tx.Set(k, v) }
 func (t *tableTx) Add(k, v []byte)       { t.count("writes", k); t.Tx.Add(k, v) }
 func (t *tableTx) Clear(k []byte)        { t.count("writes", k); t.Tx.Clear(k) }
 func (t *tableTx) ClearRange(r kv.Range) { t.count("writes", r.Begin); t.Tx.ClearRange(r) }
+
+func (t *tableTx) Set(k, v []byte) {
+	t.count("writes", k)
+	t.meter.written.Add(int64(len(k) + len(v)))
+	t.Tx.Set(k, v)
+}
 
 func (t *tableTx) Range(r kv.Range, o kv.RangeOptions) kv.Rows {
 	return tableReader{t.Tx, t}.Range(r, o)

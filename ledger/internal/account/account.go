@@ -69,11 +69,12 @@ func (g Gap) NeedsPerson() bool {
 // Of computes the account of an order.
 func Of(o Order) Account {
 	a := solve(o)
-	if o.Returns.Paid && o.Returns.Waived != 0 {
-		o.Returns.Waived = a.stillWaived()
-		return solve(o)
+	if !o.Returns.HasLines {
+		return a
 	}
-	return a
+
+	o.Returns.Concessions = a.concessions()
+	return solve(o)
 }
 
 func solve(o Order) Account {
@@ -82,9 +83,9 @@ func solve(o Order) Account {
 
 	// Goods come back for which the coupon returns 4, the gift card 20 and the bank 16. The total falls from 100 to 60.
 	a.Refunded = o.Benefits.Refunded + o.Money.refunded(currency)
-	a.Refunded += o.Returns.Value + o.Returns.Waived
+	a.Refunded += o.Returns.Value + o.Returns.Waived + o.Returns.PricedIn
 	if !o.RefundedAsWhole {
-		a.Total = min(max(0, o.Price.Gross()-a.Refunded), a.maxTotal())
+		a.Total = max(0, o.Price.Gross()-a.Refunded)
 	}
 
 	a.Settled = o.Money.sum(currency, func(p Payment) bool { return p.Settled })
@@ -111,7 +112,7 @@ func (a Account) doubts() uint32 {
 }
 
 func (a Account) verdict() ledger.Verdict {
-	nothingGiven := a.given() == 0
+	nothingGiven := a.given() == 0 && a.Returns.Credited == 0
 
 	switch {
 	case a.Gap.Doubts > 0:

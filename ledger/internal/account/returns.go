@@ -1,7 +1,5 @@
 package account
 
-import "math"
-
 // With priced lines, goods and money come back separately, and the equation becomes:
 //
 //	total + owed = benefits spent + payments that stand - store credit
@@ -30,8 +28,7 @@ type Returns struct {
 	Credited int64
 	// Exchanged is what the revision has used of InMoney. Unrelated adds up the results of [Account.UnrelatedPayouts].
 	Exchanged, Unrelated int64
-	// Waived is the shortfall that a person has accepted. It is negative for an excess.
-	Waived int64
+	Concessions
 }
 
 // surplus returns what the customer has given beyond the total. It is negative for a shortfall.
@@ -40,7 +37,8 @@ func (a Account) surplus() int64 { return a.given() - a.Total }
 // claim returns the money of the returns that has not been paid out. It is negative if a payout has come first.
 func (a Account) claim() int64 {
 	r := &a.Returns
-	return r.InMoney + r.Unrelated - r.Exchanged - r.Credited - a.Money.paidOut(a.Price.Currency)
+	settled := a.Money.paidOut(a.Price.Currency) - r.Unrelated + r.Exchanged + r.Credited
+	return r.InMoney + r.PricedIn - max(0, settled)
 }
 
 // owedOf returns the debt of an order. The return of b gives a claim of 16. If the customer has paid 10 too little, only 6
@@ -60,23 +58,6 @@ func (a Account) OwedFor(inMoney int64) int64 {
 // 10 replace it. They use 10 of the 16.
 func (a Account) Exchanges(owed int64) int64 {
 	return a.claim() - owedOf(a.surplus()+a.Benefits.Offered, owed)
-}
-
-// stillWaived returns the part of an accepted difference that remains. A dispute of 10 was accepted, which has lowered the
-// total to 90. If the shop wins after all, the total is 100 again, and the order is not overpaid.
-func (a Account) stillWaived() int64 {
-	waived := a.Returns.Waived
-	rest := waived - a.Gap.Amount
-	return min(max(rest, min(0, waived)), max(0, waived))
-}
-
-// maxTotal keeps the remaining lines from costing more than they did. Goodwill of 5 is undone after all goods have come
-// back for 95. The customer has then overpaid 5, instead of having bought nothing for them.
-func (a Account) maxTotal() int64 {
-	if !a.Returns.HasLines {
-		return math.MaxInt64
-	}
-	return max(0, a.Returns.ListPrice) - min(0, a.Returns.Waived)
 }
 
 // PaidBack returns what the payments have given back for goods, or as payouts.

@@ -28,7 +28,7 @@ func (a Account) Needs(p Payment) bool {
 // are worth in the currency of the total.
 func (a Account) SpendsAgain(p Payment, value int64) bool {
 	// A chargeback has returned the 40, and the 60 of the coupon and the gift card.
-	missing := a.Returns.Waived - a.surplus()
+	missing := a.Returns.Revocable - a.surplus()
 
 	// b has come back since, so 16 of a payment that stands again are the customer's, and replace no benefit.
 	captured := p.Balance().Captured

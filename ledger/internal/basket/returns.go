@@ -44,6 +44,22 @@ func (t *Table) partOf(l *Line, units int64) Line {
 	return Line{ID: l.ID, Quantity: units, Shipping: l.Shipping, Shares: shares}
 }
 
+// PartLike returns the part of t that corresponds to a part of scaled, which is t after goodwill. Each payer gives up the
+// same fraction of a line in both, so that the rounding of a unit moves no share to another line.
+func (t *Table) PartLike(part, scaled *Table) *Table {
+	like := t.Part(part.All())
+
+	for i, taken := range part.Lines {
+		own, whole := t.Line(taken.ID), scaled.Line(taken.ID)
+		for column, share := range taken.Shares {
+			if rest := whole.Shares[column] - share; share+rest > 0 {
+				like.Lines[i].Shares[column] = ledger.Apportion(own.Shares[column], []int64{share, rest})[0]
+			}
+		}
+	}
+	return like
+}
+
 // Remove takes a part out of the table. The part may stem from another revision, so no share falls below 0.
 func (t *Table) Remove(part *Table) {
 	for _, removed := range part.Lines {

@@ -1,5 +1,7 @@
 package revision
 
+import "github.com/coffer-ledger/coffer/ledger/internal/account"
+
 // MaxCredits is the maximum number of grants of store credit for one order.
 const MaxCredits = 32
 
@@ -8,8 +10,7 @@ type Debt struct {
 	Credits []Credit
 	// Settled is what a person has declared to be settled outside Coffer.
 	Settled int64
-	// Waived is that of [account.Returns].
-	Waived int64
+	account.Concessions
 
 	// Reported is the amount owed that the latest fact reports. Reports counts those facts.
 	Reported int64

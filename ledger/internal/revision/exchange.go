@@ -67,3 +67,15 @@ func (h *History) WaitsInVain(r *Refund, now time.Time, benefits Benefits) bool 
 	isOnOffer := func(edit *Revision) bool { return h.IsOnOffer(edit, now, benefits) }
 	return slices.ContainsFunc(edits, canEnd) && !slices.ContainsFunc(edits, isOnOffer)
 }
+
+// capUnstated keeps a commit without a payment and an amount from counting for more than is still due. An edit had 10 due,
+// until the return of b covered them. If the commit counted as 10, the order would owe 16 instead of 6.
+func (h *History) capUnstated(p *Payment, r *Revision, benefits Benefits) {
+	if p.Amount.Stated || !r.priced() {
+		return
+	}
+
+	p.Amount.Stated = true // as 0, so that it does not lower what is due
+	due, _ := h.due(r, benefits)
+	p.Amount.Minor = min(due, r.Price.Due)
+}

@@ -47,10 +47,8 @@ func (h *History) AcceptGap(benefits Benefits) {
 		return
 	}
 
-	// The customer has paid 30 instead of 40. The lines then cost 90, so that their return pays out only 30.
 	if h.HasLines() {
-		a := h.Account(benefits)
-		h.Debt.Waived = a.Returns.Waived + min(-gap.Amount, a.Total)
+		h.Debt.Concessions = h.Account(benefits).Accept()
 		gap = h.OpenGap(benefits)
 	}
 	h.Case.Accepted, h.Case.Reported = gap, account.Gap{}
@@ -58,8 +56,8 @@ func (h *History) AcceptGap(benefits Benefits) {
 
 // ForgetAccepted ends the acceptance of a gap that has changed, so that it does not cover a later one of the same size.
 func (h *History) ForgetAccepted(benefits Benefits) {
-	if h.Debt.Waived != 0 {
-		h.Debt.Waived = h.Account(benefits).Returns.Waived
+	if h.HasLines() {
+		h.Debt.Concessions = h.Account(benefits).Returns.Concessions
 	}
 	if !h.isAccepted(benefits) {
 		h.Case.Accepted = account.Gap{}

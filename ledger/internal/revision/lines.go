@@ -45,6 +45,7 @@ func (h *History) Lines(benefits Benefits) *Lines {
 // complete records the circumstances under which a new revision states its lines.
 func (l Lines) complete() {
 	h, b := l.history, l.revision.Basket
+	h.Debt.Revocable = 0
 
 	for i := range h.Refunds {
 		if h.Refunds[i].isStandingReturn() {
@@ -184,10 +185,14 @@ func (l Lines) figures() account.Returns {
 	h, b := l.history, l.revision.Basket
 	f := account.Returns{
 		HasLines: true, Paid: l.revision == h.judged(), ListPrice: b.Price() + l.Fees(),
-		Credited: h.Debt.credited(), Waived: h.Debt.Waived, Exchanged: b.Exchanged,
+		Credited: h.Debt.credited(), Concessions: h.Debt.Concessions, Exchanged: b.Exchanged,
 	}
 
-	anyReturned := false
+	// Only the paid revision shows whether an accepted difference still exists.
+	if !f.Paid && f.Revocable != 0 && h.HasLines() {
+		f.Concessions = h.Account(l.benefits).Returns.Concessions
+	}
+
 	for i := range h.Refunds {
 		r := &h.Refunds[i]
 		if r.Goods != nil {
@@ -197,7 +202,6 @@ func (l Lines) figures() account.Returns {
 		if r.isStandingReturn() {
 			f.Value += r.value()
 			f.InMoney += r.inMoney(l.revision.Price.Currency)
-			anyReturned = anyReturned || len(r.Goods.Lines) > 0
 		}
 	}
 
@@ -212,6 +216,7 @@ func (l Lines) figures() account.Returns {
 		f.ListPrice -= g.asListedBy(l.revision).Price()
 	}
 
-	f.AllGoodsBack = anyReturned && units <= 0
+	boughtGoods := func(r Revision) bool { return r.hasLines() && r.Basket.Goods() > 0 && h.bought(r.Number) }
+	f.AllGoodsBack = units <= 0 && slices.ContainsFunc(h.Revisions, boughtGoods)
 	return f
 }

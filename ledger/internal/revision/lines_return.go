@@ -2,7 +2,6 @@ package revision
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/basket"
@@ -74,7 +73,8 @@ func (l Lines) PlanReturn(request *ledger.RefundRequest) (*ReturnPlan, *ledger.R
 		return nil, r
 	}
 
-	g := &Goods{Table: t.Part(units), Listed: l.listed().Part(units), Revision: l.revision.Number}
+	part := t.Part(units)
+	g := &Goods{Table: part, Listed: l.listed().PartLike(part, t), Revision: l.revision.Number}
 	if r := l.checkAmounts(request, g.MaxFee(), t.Share(basket.MoneyColumn)); r != nil {
 		return nil, r
 	}
@@ -139,54 +139,11 @@ func (l Lines) checkAmounts(request *ledger.RefundRequest, maxFee, maxGoodwill i
 func (l Lines) RecordReturn(r *Refund, g *Goods, shares []Share) {
 	before := l.account()
 
+	debt := &l.history.Debt
+	debt.Concessions = before.Returns.Concessions
+	debt.Revocable = 0
+
 	r.Goods, r.Shares = g, shares
 	g.Unrelated = before.UnrelatedPayouts()
 	g.Owed = before.OwedFor(r.inMoney(before.Price.Currency))
-}
-
-// releaseShares has one return give a benefit the share that it could not get at the time. The shop has won the dispute, and
-// the coupon has spent its 10 again. It now gets its 4 for b, which would otherwise be owed to the customer.
-func (l Lines) releaseShares() {
-	h := l.history
-	if h.findRefund((*Refund).Due) != nil {
-		return
-	}
-
-	for i := range h.Refunds {
-		r := &h.Refunds[i]
-		if !r.isStandingReturn() {
-			continue
-		}
-
-		l.benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
-			due := r.Goods.dueTo(benefit)
-			withheld := due > 0 && r.Share(benefit) == nil
-			if withheld && l.spare(benefit, l.Table()) >= due {
-				r.Shares = append(r.Shares, ShareOf(benefit, a, due))
-				r.Advance(Retry)
-			}
-		})
-		if r.Due() {
-			return
-		}
-	}
-}
-
-// hasLaterReturns reports whether units have come back of a line that an edit has added to this revision. The revision
-// cannot apply again then, because its total would fall by goods that it never had.
-func (l Lines) hasLaterReturns() bool {
-	returned, _ := l.changes()
-	own := l.listed()
-
-	return slices.ContainsFunc(returned, func(g *Goods) bool {
-		edit := l.history.Find(g.Revision)
-		if edit == nil || edit.Number <= l.revision.Number {
-			return false
-		}
-
-		edited := Lines{l.history, edit, l.benefits}.listed()
-		return slices.ContainsFunc(g.Lines, func(line basket.Line) bool {
-			return edit.Basket.Units(line.ID) > l.revision.Basket.Units(line.ID) || edited.Units(line.ID) > own.Units(line.ID)
-		})
-	})
 }

@@ -54,7 +54,7 @@ func (h *History) MoneyOf(p *Payment) account.Payment {
 
 	for i := range h.Refunds {
 		r := &h.Refunds[i]
-		if item, ok := r.item(p); ok {
+		if item, ok := r.item(p, h.HasLines()); ok {
 			item.ID, item.Undone = r.providerID(), r.Cancelled()
 			item.OnlyByID = m.Rows != nil && !h.mayMatchByAmount(r, p)
 			m.Items = append(m.Items, item)
@@ -85,12 +85,18 @@ func asPayouts(items []account.Item) []account.Item {
 }
 
 // item returns what a call on the order says about p, if anything.
-func (r *Refund) item(p *Payment) (_ account.Item, ok bool) {
+func (r *Refund) item(p *Payment, hasLines bool) (_ account.Item, ok bool) {
 	named := r.Request.Payment == p.ID
+
+	// Support has entered the return of b, and a webhook reports b again with its 16. That return does not fit, but the money
+	// has moved. If it stayed owed, the shop would pay it twice.
+	unfitPayout := hasLines && named && r.Waits() && r.Code != "" && !r.Request.Reversal
 
 	switch amount := r.Request.PaymentAmount; {
 	case r.returns(p):
 		return r.restOf(p), true
+	case unfitPayout && amount != nil:
+		return account.Item{Kind: account.Payout, Amount: *amount}, true
 	case r.Waits(), !named && r.Request.Payment != "":
 		return account.Item{}, false
 	case r.Reversal != nil && amount == nil:

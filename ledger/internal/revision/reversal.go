@@ -161,6 +161,13 @@ func (h *History) needsShares(r *Refund, benefits Benefits) bool {
 		}
 	}
 
+	// b has come back since the chargeback, so the coupon would keep only 6 of its 10. Without any goods, it keeps nothing.
+	if paid.hasLines() && value > 0 {
+		value = Lines{h, paid, benefits}.lacking(r.Shares)
+		if value == 0 {
+			return false
+		}
+	}
 	return h.accountOf(paid, benefits).SpendsAgain(h.MoneyOf(p), value)
 }
 

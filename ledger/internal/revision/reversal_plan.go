@@ -47,10 +47,16 @@ func (h *History) PlanReversal(r *Refund, kept []string, benefits Benefits) *Pla
 		return plan
 	}
 	// If the second goes back, 3 return, and the first revision applies again. Without any payment left, all 13 return.
-	after.fallBack(plan, h.fallbacks(), benefits)
+	after.fallBack(plan, p, h.fallbacks(), benefits)
 
 	if r := plan.Fallback; r.hasLines() && (Lines{h, r, benefits}).hasLaterReturns() {
 		return &Plan{Scope: NoBenefit, Reversal: Reversal{LastHeld: h.Accepted}}
+	}
+
+	// An exchange has cost the 16 that were owed, and 9 that are disputed. The customer may have its goods, so the order lacks
+	// the 9 instead of owing the 16 again.
+	if r.Request.KeepWallets && plan.Fallback.hasLines() && after.accountOf(plan.Fallback, benefits).Owed > 0 {
+		plan.Ends = nil
 	}
 
 	// What a wallet still pays for has not gone back, so the customer owes the rest of it.
@@ -78,10 +84,13 @@ func (h *History) returnOwnPurchases(plan *Plan, p *Payment, benefits Benefits) 
 }
 
 // fallBack ends the given revisions in turn, until one has a payment of its own or is covered by the others.
-func (h *History) fallBack(plan *Plan, revisions []*Revision, benefits Benefits) {
+func (h *History) fallBack(plan *Plan, reversed *Payment, revisions []*Revision, benefits Benefits) {
 	for _, r := range revisions {
 		amounts := h.spentBeyond(r, benefits)
-		if h.isFunded(r.Number) || h.coversWithout(r, amounts, benefits) {
+
+		// The goods of r have come back, and their money has bought others. That r costs nothing now does not pay for those.
+		paidForEdit := r.hasLines() && reversed.Revision <= r.Number
+		if h.isFunded(r.Number) || !paidForEdit && h.coversWithout(r, amounts, benefits) {
 			plan.Scope, plan.Amounts, plan.Fallback = OnePayment, amounts, r
 			plan.Purchases = slices.DeleteFunc(h.purchases(), func(number uint64) bool { return number <= h.purchaseOf(r.Number) })
 			return

@@ -135,6 +135,10 @@ func (h *History) buy(p *Payment, r *Revision, benefits Benefits) {
 		p.Amount.Stated = true
 	}
 
+	if p.Anonymous && h.HasLines() {
+		h.capUnstated(p, r, benefits)
+	}
+
 	p.Outcome, p.Bought = Succeeded, true
 	r.End = Live
 

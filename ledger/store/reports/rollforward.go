@@ -54,6 +54,9 @@ func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.R
 						Period: month, Count: 1,
 						Figures: report.RollForward(st.balances[m], st.balances[m+1], sums.expired).WithImported(sums.imported),
 					}
+					row.Funded -= sums.storeCredit
+					row.Refunded += sums.storeCredit
+
 					if debt, known := debts[budgetMonth{i, m}]; known && st.current[m+1] {
 						row.Debt, row.Outstanding = debt, row.Closing+debt
 					}
@@ -96,9 +99,9 @@ type stageMonth struct {
 	kind report.Kind
 }
 
-type creditSums struct{ expired, imported int64 }
+type creditSums struct{ expired, imported, storeCredit int64 }
 
-// sumCredits sums the credits that expired or were imported in each budget and month.
+// sumCredits sums the credits that expired, were imported or paid for returns in each budget and month.
 func (s *Reports) sumCredits(
 	ctx context.Context, budgets []views.Budget, kinds []report.Kind, positions [][][]views.Position,
 ) (map[stageMonth]creditSums, error) {
@@ -124,6 +127,7 @@ func (s *Reports) sumCredits(
 			for j := range b.Entries {
 				sum.expired += report.Expired(&b.Entries[j])
 				sum.imported += report.Imported(&b.Entries[j])
+				sum.storeCredit += report.StoreCredit(&b.Entries[j])
 			}
 			sums[key] = sum
 			return nil

@@ -2,6 +2,7 @@ package schema
 
 import (
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/order"
@@ -143,9 +144,11 @@ func (d *dec) feeAndGoodwill(t tag, r *ledger.RefundRequest) {
 }
 
 func (e *enc) debt(debt *revision.Debt) {
-	e.tagged(bindingsDebt, debt.Reports > 0 || debt.Waived != 0 || len(debt.Credits) > 0, func() {
+	e.tagged(bindingsDebt, debt.Reports > 0 || debt.Concessions != account.Concessions{} || len(debt.Credits) > 0, func() {
 		e.svarint(debt.Settled)
 		e.svarint(debt.Waived)
+		e.svarint(debt.Revocable)
+		e.svarint(debt.PricedIn)
 		e.svarint(debt.Reported)
 		e.uvarint(uint64(debt.Reports))
 
@@ -160,7 +163,9 @@ func (e *enc) debt(debt *revision.Debt) {
 
 func (d *dec) debt(debt *revision.Debt) {
 	d.tagged(bindingsDebt, func() {
-		*debt = revision.Debt{Settled: d.svarint(), Waived: d.svarint(), Reported: d.svarint(), Reports: d.u32()}
+		debt.Settled = d.svarint()
+		debt.Concessions = account.Concessions{Waived: d.svarint(), Revocable: d.svarint(), PricedIn: d.svarint()}
+		debt.Reported, debt.Reports = d.svarint(), d.u32()
 
 		for range d.bounded(revision.MaxCredits) {
 			debt.Credits = append(debt.Credits, revision.Credit{Wallet: d.str(), Grant: d.str(), Amount: d.svarint()})

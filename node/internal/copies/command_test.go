@@ -99,6 +99,7 @@ var usedBy = map[string][]ledger.Op{
 	"Terms.Successor": ops("VOID_GRANT"),
 	"Terms.Into":      ops("TRANSFER_CREDITS"),
 	"Terms.Notice":    ops("FUND"),
+	"Terms.Order":     ops("FUND"),
 	"Terms.PaidBy":    ops("FUND"),
 	"Terms.Free":      ops("FUND SET_PLAN"),
 
@@ -108,6 +109,8 @@ var usedBy = map[string][]ledger.Op{
 	"Cart.Refund.Reversal":        nil, // a request of its own; see TestCopiesOfAReversal
 	"Cart.Net":                    ops("HOLD_ORDER"),
 	"Cart.UpToTotal":              ops("HOLD_ORDER"),
+	"Cart.Lines":                  ops("HOLD_ORDER"),
+	"Cart.Benefits.LineIDs":       ops("HOLD_ORDER"),
 	"Cart.Total":                  ops("HOLD_ORDER"),
 	"Cart.Amount":                 ops("COMMIT_ORDER"),
 	"Cart.Currency":               ops("HOLD_ORDER COMMIT_ORDER"),
@@ -228,6 +231,7 @@ var commandCopies = map[string]commandCopy{
 			{codes, nil, "a code may be a secret, and a saga's definition and input are stored and shown"},
 			{"Cart.Benefits.CodeType", nil, "a step has no code"},
 			{"Cart.Repair", nil, "a repair comes from a case"},
+			{"Cart.Lines Cart.Benefits.LineIDs", nil, "they require a total"},
 			{"Cart.Total Cart.Amount Cart.Currency Cart.Channel", nil, "cancelling the step could not report what became of the payment"},
 			{"Partial Increase", nil, "cancelling the step could not restore the hold"},
 			{"Cart.Benefits", ops("COMMIT_ORDER"), "the step commits the cart with the quotes that it was held with"},
@@ -257,7 +261,7 @@ func TestGrantIsForwarded(t *testing.T) {
 	})
 	skip := func(path string) bool {
 		users, listed := usedBy[path]
-		notInRequest := slices.Contains([]string{"Correlation", "Term", "Terms.Name", "CallerKey"}, path)
+		notInRequest := slices.Contains([]string{"Correlation", "Term", "Terms.Name", "Terms.Order", "CallerKey"}, path)
 		return notInRequest || listed && !slices.Contains(users, ledger.OpFund)
 	}
 
@@ -299,7 +303,8 @@ func proposed(c *ledger.Command) (*ledger.Command, error) {
 }
 
 func pending(c *ledger.Command) (*ledger.Command, error) {
-	raw := schema.EncodeOrderRow(&order.Row{Pending: &order.Change{Command: *c, Recorded: true}})
+	quoted := make([][]ledger.QuoteLine, len(c.Cart.Benefits))
+	raw := schema.EncodeOrderRow(&order.Row{Pending: &order.Change{Command: *c, Recorded: true, Quoted: quoted}})
 	o, err := schema.DecodeOrderRow(tenant, c.Key.Order, raw)
 	if err != nil {
 		return nil, err

@@ -3626,7 +3626,7 @@ components:
           description: True while a command or a payment is changing the order. The amounts may then show part of the change.
           type: boolean
         fees_minor:
-          description: What returns have kept as fees. With the prices of the lines, it makes the total.
+          description: What returns have kept as fees, which is part of the total.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string

@@ -134,6 +134,8 @@ func (c *cursor) addEntries(b *ledger.Block) {
 		if c.class != campaigns {
 			t[expired] += report.Expired(e)
 			t[imported] += report.Imported(e)
+			t[funded] -= report.StoreCredit(e)
+			t[refunded] += report.StoreCredit(e)
 		}
 	}
 }

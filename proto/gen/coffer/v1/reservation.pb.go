@@ -1701,7 +1701,7 @@ type GetOrderResponse struct {
 	Payments []*OrderPayment `protobuf:"bytes,9,rep,name=payments,proto3" json:"payments,omitempty"`
 	// The priced lines of the paid revision, or else of the current one, less returns and goodwill.
 	Lines []*PricedLineShares `protobuf:"bytes,10,rep,name=lines,proto3" json:"lines,omitempty"`
-	// What returns have kept as fees. With the prices of the lines, it makes the total.
+	// What returns have kept as fees, which is part of the total.
 	FeesMinor int64 `protobuf:"varint,11,opt,name=fees_minor,json=feesMinor,proto3" json:"fees_minor,omitempty"`
 	// The grants that have paid what the order owed.
 	StoreCredits  []*StoreCredit `protobuf:"bytes,12,rep,name=store_credits,json=storeCredits,proto3" json:"store_credits,omitempty"`

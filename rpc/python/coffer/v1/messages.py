@@ -1921,7 +1921,7 @@ class GetOrderResponse(TypedDict):
     payments: List[OrderPayment]
     #: The priced lines of the paid revision, or else of the current one, less returns and goodwill.
     lines: List[PricedLineShares]
-    #: What returns have kept as fees. With the prices of the lines, it makes the total.
+    #: What returns have kept as fees, which is part of the total.
     fees_minor: int
     #: The grants that have paid what the order owed.
     store_credits: List[StoreCredit]

@@ -881,7 +881,7 @@ export type GetOrderResponse = Message<"coffer.v1.GetOrderResponse"> & {
   lines: PricedLineShares[];
 
   /**
-   * What returns have kept as fees. With the prices of the lines, it makes the total.
+   * What returns have kept as fees, which is part of the total.
    *
    * @generated from field: int64 fees_minor = 11;
    */

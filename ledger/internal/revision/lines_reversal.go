@@ -1,0 +1,70 @@
+package revision
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/basket"
+)
+
+// This file says what becomes of priced lines when a payment goes back, or comes back.
+
+// lacking returns how much of a reversal's shares the remaining lines and fees need, in the currency of the total.
+func (l Lines) lacking(shares []Share) (sum int64) {
+	for _, s := range shares {
+		if s.Currency == l.revision.Price.Currency {
+			sum += min(s.Amount, max(0, l.shareOf(s.Benefit)+l.FeesOf(s.Benefit)-l.spentOnLines(s.Benefit)))
+		}
+	}
+	return sum
+}
+
+// releaseShares has one return give a benefit the share that it could not get at the time. The shop has won the dispute, and
+// the coupon has spent its 10 again. It now gets its 4 for b, which would otherwise be owed to the customer.
+func (l Lines) releaseShares() {
+	h := l.history
+	if h.findRefund((*Refund).Due) != nil {
+		return
+	}
+
+	for i := range h.Refunds {
+		r := &h.Refunds[i]
+		if !r.isStandingReturn() {
+			continue
+		}
+
+		l.benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
+			due := r.Goods.dueTo(benefit)
+			if withheld := due > 0 && r.Share(benefit) == nil; !withheld {
+				return
+			}
+
+			if amount := min(due, l.spare(benefit, l.Table())); amount > 0 {
+				r.Shares = append(r.Shares, ShareOf(benefit, a, amount))
+				r.Advance(Retry)
+			}
+		})
+		if r.Due() {
+			return
+		}
+	}
+}
+
+// hasLaterReturns reports whether units have come back of a line that an edit has added to this revision. The revision
+// cannot apply again then, because its total would fall by goods that it never had.
+func (l Lines) hasLaterReturns() bool {
+	returned, _ := l.changes()
+	own := l.listed()
+
+	return slices.ContainsFunc(returned, func(g *Goods) bool {
+		edit := l.history.Find(g.Revision)
+		if edit == nil || edit.Number <= l.revision.Number {
+			return false
+		}
+
+		edited := Lines{l.history, edit, l.benefits}.listed()
+		return slices.ContainsFunc(g.Lines, func(line basket.Line) bool {
+			return edit.Basket.Units(line.ID) > l.revision.Basket.Units(line.ID) || edited.Units(line.ID) > own.Units(line.ID)
+		})
+	})
+}
