@@ -134,6 +134,7 @@ var pageCalls = map[string][2]string{
 	"approval":  {"ApprovalService/GetApproval", "id=" + approval.IDOf(&closing)},
 	"import":    {"ImportService/ImportRecords"},
 
+	"owing":       {"ReservationService/ListOwingOrders"},
 	"order-cases": {"CaseService/ListCases"},
 }
 

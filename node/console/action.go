@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
@@ -88,6 +89,9 @@ var actions = map[string]action{
 	"reclaim": {cofferv1connect.ReservationServiceReclaimProcedure, (*visit).confirmReclaim, (*visit).reclaim, "The funds were reclaimed and spent."},
 	"resolve": {cofferv1connect.ReservationServiceResolveProcedure, (*visit).confirmResolve, (*visit).resolve, "The request is resolved: it either took effect earlier or is now void."},
 
+	returnPath:      {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmReturn, (*visit).enterReturn, "The return was recorded."},
+	payoutPath:      {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmPayout, (*visit).recordPayout, "The payout was recorded."},
+	"store-credit":  {cofferv1connect.CreditServiceGrantProcedure, (*visit).confirmStoreCredit, (*visit).giveStoreCredit, "The store credit was given."},
 	refundOrderPath: {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmRefundOrder, (*visit).refundOrder, "The refund was recorded."},
 
 	"refund-job":  {cofferv1connect.CreditServiceRefundProcedure, (*visit).confirmRefundJob, (*visit).refundJob, "The charge was refunded."},
@@ -166,6 +170,9 @@ type confirmation struct {
 
 	// Error is the error from the last submission or from the preview.
 	Error *userError
+
+	// order, if set, is the order whose figures the preview compares with those after the action.
+	order *cofferv1.Order
 }
 
 // change is a named value, as it is now and as it would be after an action.

@@ -103,10 +103,7 @@ func (o *refundable) fields() (fields []field) {
 
 // paymentFields returns the inputs for what the bank gives back, if the order has a total.
 func (o *refundable) paymentFields() []field {
-	var ids []string
-	for _, p := range o.summary.refundablePayments() {
-		ids = append(ids, p.GetPaymentId())
-	}
+	ids := o.summary.PayoutPayments()
 	if ids == nil {
 		return nil
 	}

@@ -103,6 +103,8 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 	shop.holdPriced(1, 8000)
 	shop.payPriced("pi_1", 3000)
 	shop.reversePriced("dispute", "pi_1", 1000)
+	shop.sellLined()
+	shop.returnSock()
 	type mode struct {
 		width  int64
 		scheme string
@@ -126,6 +128,7 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 		"change-code?id=" + w.codeID, "search?q=HELLO",
 		"order?id=short", "order?id=basket", "refund-order?id=basket", "refund-order?id=basket&reason=r&" + sockUnits + "=1", "search?q=ana@example.com",
 		pricedPage, "refund-order?id=priced",
+		linedPage, "owing", "return?id=lined", "return?id=lined&reason=r&" + sockUnits + "=1", "payout?id=lined", "store-credit?order=lined",
 	} {
 		do(t, ctx, chromedp.Navigate(at+"/"+path))
 		for _, m := range modes {

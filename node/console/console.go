@@ -120,6 +120,7 @@ var views = map[string]view{
 	"approvals": (*visit).approvalList,
 	"approval":  (*visit).approval,
 
+	"owing":       (*visit).owingOrders,
 	"order-cases": (*visit).ordersWithCases,
 }
 

@@ -156,6 +156,7 @@ var caseLabels = map[string]string{
 	"UNDERPAID":      "Order underpaid",
 	"OVERPAID":       "Order overpaid",
 	"TERMS_DIFFER":   "Code or limit differs between regions",
+	"REFUND_OWED":    "Refund is overdue",
 	"ORDER_UNCLEAR":  "Order needs review",
 	"STORE_RESTORED": "Recent changes may be lost",
 	"WALLET_HISTORY": "Too old for the wallet's history",

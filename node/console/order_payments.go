@@ -1,6 +1,7 @@
 package console
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger/money"
@@ -77,6 +78,8 @@ func (s orderSummary) Returned(r *cofferv1.OrderRefund) (parts []string) {
 		}
 	}
 
+	parts = describeReturn(r.GetReturned(), currency)
+
 	switch {
 	case r.GetPaymentAmountMinor() > 0:
 		parts = append(parts, money.Text(r.GetPaymentAmountMinor(), currency)+" of payment "+r.GetPaymentId())
@@ -86,6 +89,24 @@ func (s orderSummary) Returned(r *cofferv1.OrderRefund) (parts []string) {
 
 	for _, share := range r.GetShares() {
 		parts = append(parts, money.Text(share.GetAmountMinor(), share.GetCurrency())+" of "+share.GetBenefitKey())
+	}
+	return parts
+}
+
+// describeReturn describes the goods and the money of a return, which may be nil.
+func describeReturn(r *cofferv1.OrderReturn, currency string) (parts []string) {
+	for _, l := range r.GetLines() {
+		parts = append(parts, fmt.Sprintf("%d × %s", l.GetQuantity(), l.GetLineId()))
+	}
+	if parts == nil && r.GetPriceMinor() > 0 {
+		parts = append(parts, "Goodwill of "+money.Text(r.GetPriceMinor(), currency))
+	}
+
+	if r.GetFeeMinor() > 0 {
+		parts = append(parts, "less a fee of "+money.Text(r.GetFeeMinor(), currency))
+	}
+	if r.GetOwedMinor() > 0 {
+		parts = append(parts, money.Text(r.GetOwedMinor(), currency)+" in money")
 	}
 	return parts
 }

@@ -34,11 +34,11 @@ func (v *visit) orderSummary(id string) (s orderSummary, err error) {
 // HasTotal reports whether the order's revision states its total.
 func (s orderSummary) HasTotal() bool { return s.GetOrder() != nil && s.GetOrder().TotalMinor != nil }
 
-// Refundable reports whether the order can be refunded as a whole.
+// Refundable reports whether the order can be refunded as a whole. One with priced lines has returns instead.
 func (s orderSummary) Refundable() bool {
 	spent := func(b *cofferv1.BenefitState) bool {
 		return b.GetCommittedMinor() > b.GetReversedMinor() || b.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED
 	}
 	hasValue := slices.ContainsFunc(s.GetOrder().GetBenefits(), spent) || len(s.refundablePayments()) > 0
-	return hasValue && !s.GetArchived()
+	return hasValue && !s.GetArchived() && !s.HasLines()
 }

@@ -49,6 +49,10 @@ func (s orderSummary) Advice() advice {
 		if s.GetOrder().GetDifferenceMinor() > 0 {
 			problem = "The customer has given " + s.difference() + " too little."
 		}
+		if s.HasLines() && slices.ContainsFunc(s.GetPayments(), hasGivenBack) {
+			problem += " If money went back for goods or as goodwill, enter that return."
+		}
+
 		const next = " Collect the difference, refund the order, or have an operator accept the difference."
 		return advice{Label: "underpaid", Heading: doNotShip, Text: problem + next + " " + s.note()}
 
@@ -70,6 +74,8 @@ func (s orderSummary) Advice() advice {
 		return advice{Label: enumLabel(s.GetStatus())}
 	}
 }
+
+func hasGivenBack(p *cofferv1.OrderPayment) bool { return p.GetStandingMinor() < p.GetAmountMinor() }
 
 func (s orderSummary) adviseShipping() advice {
 	a := advice{Label: "paid"}

@@ -110,6 +110,7 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 	if err := previewRefund(form, result.GetOrder()); err != nil {
 		return err
 	}
+	form.Changes = append(form.Changes, orderChanges(form.order, result.GetOrder())...)
 	for _, l := range res.GetLimits() {
 		form.Changes = append(form.Changes, limitChange(l.GetBefore(), l.GetAfter()))
 	}

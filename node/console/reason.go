@@ -7,6 +7,7 @@ import (
 	"encoding/base32"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -38,7 +39,8 @@ func (v *visit) reason() *schema.Reason {
 	r := &schema.Reason{Tenant: v.Tenant, ID: v.key, Text: v.arg("reason"), Author: cmp.Or(v.person.Name, "console")}
 
 	id := ledger.Truncate(v.arg("id"), maxBudgetBytes)
-	if v.arg("benefit") != "" || v.Path() == refundOrderPath {
+	onWholeOrder := slices.Contains([]string{refundOrderPath, returnPath, payoutPath}, v.Path())
+	if v.arg("benefit") != "" || onWholeOrder {
 		r.Order = id
 	} else {
 		// An erasure also looks for a wallet with the customer's ID as its name. No form has both fields.

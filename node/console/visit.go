@@ -61,6 +61,7 @@ func (v *visit) Can(action string) bool { return v.May(actions[action].procedure
 // is not listed.
 func (v *visit) CanSee(page string) bool {
 	return v.May(map[string]string{
+		"owing":  cofferv1connect.ReservationServiceListOwingOrdersProcedure,
 		"orders": cofferv1connect.ReservationServiceListReservationsProcedure, "limit": cofferv1connect.LimitServiceGetLimitProcedure,
 		"entries": cofferv1connect.LedgerServiceListEntriesProcedure, "proof": cofferv1connect.LedgerServiceReplayProcedure,
 		"export": cofferv1connect.ReportServiceExportProcedure, "report": cofferv1connect.ReportServiceGetReportProcedure,

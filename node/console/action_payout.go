@@ -1,0 +1,165 @@
+package console
+
+import (
+	"cmp"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/money"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// This file holds the list of the orders that owe money, and the two ways to pay it.
+
+const payoutPath = "payout"
+
+func (v *visit) owingOrders() (*page, error) {
+	res, err := v.reservations.ListOwingOrders(v.ctx, &cofferv1.ListOwingOrdersRequest{PageSize: pageSize, PageToken: v.arg("page")})
+	if err != nil {
+		return nil, err
+	}
+
+	data := newListPage(v, res.GetOrders(), res.GetNextPageToken())
+	return &page{Title: "Orders that owe money", Area: "Orders", Name: "owing", Data: data, CLI: "coffer order owing"}, nil
+}
+
+// PayoutPayments returns the IDs of the payments that can give money back.
+func (s orderSummary) PayoutPayments() (ids []string) {
+	for _, p := range s.refundablePayments() {
+		ids = append(ids, p.GetPaymentId())
+	}
+	return ids
+}
+
+func owedField(s orderSummary) field {
+	o := s.GetOrder()
+	return field{Name: "amount", Label: "Amount in " + o.GetCurrency(), Value: inputAmount(o.GetOwedMinor(), o.GetCurrency()), Max: 30}
+}
+
+func (v *visit) confirmPayout() (*confirmation, error) {
+	id := v.arg("id")
+	s, err := v.orderWithLines(id)
+	if err != nil {
+		return nil, err
+	}
+
+	form := &confirmation{
+		Title: "Record a payout for order " + id, Area: "Orders", Button: "Record payout", Back: v.To("order", "id", id),
+		Text: "This moves no money. Refund the payment at its provider first. If your shop reports refunds to Coffer, you need not record them here.",
+		Fields: []field{
+			{Name: "payment", Label: "Payment", Options: s.PayoutPayments()},
+			owedField(s),
+			{Name: "refund", Label: "Refund ID", Max: maxIDBytes, Hint: "Exactly as the provider shows it, so that the refund counts once"},
+			reasonField(v, "Recorded with the payout"),
+		},
+		CLI: "coffer order refund " + shellQuote(id) + " --refund ID --payment PAYMENT --payment-amount AMOUNT",
+	}
+	v.restoreValues(form.Fields)
+	return v.withRefundPreview(form, s, v.payoutRequest), nil
+}
+
+func (v *visit) payoutRequest(s orderSummary) (*cofferv1.RefundOrderRequest, error) {
+	amount, err := v.amountArg(s.GetOrder().GetCurrency())
+	if err != nil {
+		return nil, err
+	}
+
+	reason, err := v.attributedReason()
+	return &cofferv1.RefundOrderRequest{
+		OrderId: v.arg("id"), RefundId: v.arg("refund"), PaymentId: v.arg("payment"), PaymentAmountMinor: &amount, CorrelationId: reason,
+	}, err
+}
+
+func (v *visit) recordPayout() (string, error) { return v.sendRefund(v.payoutRequest) }
+
+// confirmStoreCredit is a form on a customer, as for goodwill, so the order has a parameter of its own.
+func (v *visit) confirmStoreCredit() (*confirmation, error) {
+	order := v.arg("order")
+	s, err := v.orderWithLines(order)
+	if err != nil {
+		return nil, err
+	}
+
+	customer, err := v.customerOf(order)
+	if err != nil {
+		return nil, err
+	}
+
+	form := &confirmation{
+		Title: "Give store credit for order " + order, Area: "Orders", Button: "Give credit", Back: v.To("order", "id", order),
+		Text: "The credit pays what the order owes, so do not refund this amount at the payment provider too.",
+		Fields: []field{
+			{Name: "id", Label: "Customer or wallet", Value: customer, Max: maxBudgetBytes},
+			owedField(s),
+			reasonField(v, "Shown in the wallet's statement"),
+		},
+		CLI: "coffer wallet grant WALLET --amount AMOUNT --order " + shellQuote(order),
+	}
+	v.restoreValues(form.Fields)
+	return v.withTwoSteps(form, func() error { return v.previewStoreCredit(form, s) }), nil
+}
+
+// customerOf returns the customer that an order's benefits name, or "".
+func (v *visit) customerOf(order string) (customer string, _ error) {
+	res, err := v.explainOrder(order)
+	for _, r := range res.GetReservations() {
+		customer = cmp.Or(r.GetAttributes()[ledger.CustomerAttribute], customer)
+	}
+	return customer, err
+}
+
+func (v *visit) previewStoreCredit(form *confirmation, s orderSummary) error {
+	g, err := v.storeCreditRequest(s)
+	if err != nil {
+		return err
+	}
+
+	owed, currency := s.GetOrder().GetOwedMinor(), g.GetCurrency()
+	if g.GetAmountMinor() > owed {
+		return formError("The order owes only " + money.Text(owed, currency) + ".")
+	}
+
+	w, err := v.customerWallet()
+	if err != nil {
+		return err
+	}
+
+	form.Changes = []change{{"Owed to the customer", money.Text(owed, currency), money.Text(owed-g.GetAmountMinor(), currency)}}
+	if w == nil {
+		form.Text += " This customer has no wallet yet, so check the spelling. A new wallet will be created."
+		return nil
+	}
+
+	g.Wallet = w.GetWallet()
+	return v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Grant{Grant: g}})
+}
+
+// storeCreditRequest returns the grant, still without its wallet.
+func (v *visit) storeCreditRequest(s orderSummary) (*cofferv1.GrantRequest, error) {
+	o := s.GetOrder()
+	amount, err := v.amountArg(o.GetCurrency())
+	if err != nil {
+		return nil, err
+	}
+
+	key, err := v.attributedReason()
+	return &cofferv1.GrantRequest{AmountMinor: amount, Currency: o.GetCurrency(), IdempotencyKey: key, OrderId: o.GetOrderId()}, err
+}
+
+func (v *visit) giveStoreCredit() (string, error) {
+	s, err := v.orderWithLines(v.arg("order"))
+	if err != nil {
+		return "", err
+	}
+
+	g, err := v.storeCreditRequest(s)
+	if err != nil {
+		return "", err
+	}
+
+	if g.Wallet, err = v.goodwillWallet(g.GetCurrency()); err != nil {
+		return "", err
+	}
+
+	_, err = v.credits.Grant(v.ctx, g)
+	return v.successURL(err, "order", "id", g.GetOrderId())
+}
