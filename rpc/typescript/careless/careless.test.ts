@@ -41,6 +41,31 @@ async function run(t: TestContext, dev: Dev, storeFor: (id: string, i: number) =
   assert.ok(outcomes.stopped > count / 50, `only ${outcomes.stopped} of ${count} shoppers pay a wrong amount`);
 }
 
+test("the README's program sells without a gift card, and after a mistyped one", async (t) => {
+  const dev = await Dev.start({ faults: false });
+  const program = new Program(dev);
+  t.after(() => program.stop());
+  t.after(() => dev.stop());
+
+  const lines = [{ line_id: "shoes", price_minor: 10_000 }];
+  for (const [i, code] of [null, "", "GIFT-MIST-YPED", " ", "é", "x".repeat(200)].entries()) {
+    const id = `order-${i}`;
+    const revision = code ? 2 : 1;
+    await dev.budget(id, 1250n, "BRL");
+
+    assert.deepEqual(await program.call("checkout", id, 1, lines, code), { result: [revision, 8750] });
+    assert.deepEqual(await program.call("paid", id, revision, "pay-1", 8750), { result: revision });
+  }
+
+  // The shopper reloads the page, and then corrects the code.
+  await dev.budget("corrected", 1250n, "BRL");
+  await dev.wallet("card", 5000n, "BRL");
+  await dev.coffer.coupons.createCode({ budget: "card", code: "GIFT-3C5V-8W2Z-K7PA" });
+  assert.deepEqual(await program.call("checkout", "corrected", 1, lines, "GIFT-3C5V-8W2Z-K7PB"), { result: [2, 8750] });
+  assert.deepEqual(await program.call("checkout", "corrected", 2, lines, "GIFT-3C5V-8W2Z-K7PB"), { result: [4, 8750] });
+  assert.deepEqual(await program.call("checkout", "corrected", 5, lines, "GIFT-3C5V-8W2Z-K7PA"), { result: [5, 3750] });
+});
+
 describe("careless shoppers", { concurrency: true }, () => {
   test("use the README's program", async (t) => {
     const dev = await Dev.start({ faults: false });

@@ -18,7 +18,7 @@ export class Program {
     this.answers = createInterface(this.python.stdout)[Symbol.asyncIterator]();
   }
 
-  async call<T>(...call: (string | number)[]): Promise<{ result: T; rejected?: string }> {
+  async call<T>(...call: unknown[]): Promise<{ result: T; rejected?: string }> {
     this.python.stdin.write(`${JSON.stringify(call)}\n`);
     const { value, done } = await this.answers.next();
     assert.ok(!done, "the README's program has crashed");
@@ -60,9 +60,13 @@ export class ReadmeStore implements Store {
     this.revision += form === this.form ? 0 : 1;
     this.form = form;
 
-    const { result, rejected } = await this.program.call<Page>("checkout", this.id, this.revision, Number(form.total), form.giftCode);
+    const lines = [
+      { line_id: "socks", quantity: 3, price_minor: Number(form.total) - 500 },
+      { line_id: "post", price_minor: 500, shipping: true },
+    ];
+    const { result, rejected } = await this.program.call<Page>("checkout", this.id, this.revision, lines, form.giftCode);
     if (rejected) {
-      assert.match(rejected, /^(CODE_REFUSED|INSUFFICIENT_BUDGET|TOTAL_TOO_LOW|ILLEGAL_STATE|STALE_REVISION)$/);
+      assert.match(rejected, /^(TOTAL_TOO_LOW|ILLEGAL_STATE|STALE_REVISION)$/);
       this.revision++; // the program may have tried that one too
       this.form = undefined;
       return undefined;

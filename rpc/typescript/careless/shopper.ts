@@ -1,5 +1,5 @@
 /**
- * A seeded shopper who reloads, keeps several tabs, types a code into the wrong field, pauses and pays twice.
+ * A seeded shopper who reloads, keeps several tabs, types a wrong code or none, pauses and pays twice.
  * Its checks read no order from Coffer: only what the bank took, and the balances of its own campaign and gift card.
  */
 import assert from "node:assert/strict";
@@ -37,7 +37,7 @@ export type Outcome = "shipped" | "stopped" | "unpaid";
 
 /** With a card of 50.00, these leave nothing, less than Stripe's minimum, and more. */
 const totals = [4000n, 6270n, 10_000n, 12_000n];
-const whims = ["reload", "new tab", "switch tab", "change cart", "wrong field", "pause", "spend card", "pay", "webhook"] as const;
+const whims = ["reload", "new tab", "switch tab", "change cart", "wrong code", "pause", "spend card", "pay", "webhook"] as const;
 
 export class Shopper {
   outcome?: Outcome;
@@ -104,8 +104,8 @@ export class Shopper {
           form = { ...form, total: this.pick(totals) };
           await this.show(tab, form);
           break;
-        case "wrong field":
-          await this.show(tab, { ...form, giftCode: `SAVE-${this.id}` });
+        case "wrong code":
+          await this.show(tab, { ...form, giftCode: this.pick([`SAVE-${this.id}`, `${this.card}x`, ""]) });
           break;
         case "pause":
           yield;

@@ -57,11 +57,15 @@ export class StripeStore implements Store {
   }
 
   private cart({ total, giftCode }: Form): Cart {
+    const lines = [
+      { lineId: "socks", quantity: 3n, priceMinor: total - 500n },
+      { lineId: "post", priceMinor: 500n, shipping: true },
+    ];
     const benefits = [
       { benefitKey: "sale", budget: this.p.id, amountMinor: 1250n },
       { benefitKey: "gift", code: giftCode, amountMinor: total, upTo: true },
     ];
-    return { orderId: this.p.id, totalMinor: total, currency: "BRL", ttl: { seconds: 900n }, benefits };
+    return { orderId: this.p.id, lines, currency: "BRL", ttl: { seconds: 900n }, benefits };
   }
 
   webhooks() {
@@ -72,19 +76,23 @@ export class StripeStore implements Store {
     const paid = [...this.p.intents.values()].filter(({ status }) => status === "succeeded");
     if (paid.length > 1) {
       this.p.intent = pick(paid);
-      this.p.refund("re_1", this.p.intent.amount, 0, "succeeded");
+      this.p.refund(this.p.intent.amount);
     }
     return paid.length > 1;
   }
 
   bankTook(): bigint {
-    const intents = [...this.p.intents.values()];
-    return BigInt(intents.reduce((sum, intent) => sum + intent.amount_received - intent.latest_charge.amount_refunded, 0));
+    return BigInt(this.p.bank.paid - this.p.bank.refunded);
   }
 
   ships(): bigint | undefined {
-    const { decision, totals } = this.p;
-    return decision?.action === "ship" ? (totals.get(decision.revision) ?? assert.fail("an unknown revision ships")) : undefined;
+    const { decision, carts } = this.p;
+    if (decision?.action !== "ship") {
+      return undefined;
+    }
+
+    const { lines } = carts.get(decision.revision) ?? assert.fail("an unknown revision ships");
+    return lines.reduce((sum, line) => sum + line.priceMinor, 0n);
   }
 }
 

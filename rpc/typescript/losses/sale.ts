@@ -2,10 +2,12 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 
+import type { Coffer } from "@coffer-ledger/client";
+
 import type { Purchase } from "../stripe/purchase.fixture.js";
 import { seed } from "../test/dev.js";
 
-/** What an event of Stripe reports. */
+/** What an event reports. Returns come from the warehouse, and all others from Stripe. */
 export type News =
   | "decline"
   | "authorization"
@@ -13,12 +15,17 @@ export type News =
   | "payment of an exchange"
   | "cancellation"
   | "cancelled authorization"
+  | "partial return"
+  | "full return"
+  | "payout"
   | "partial refund"
   | "full refund"
   | "failed refund"
   | "opened dispute"
   | "lost dispute"
   | "won dispute";
+
+type Units = { socks: number; hats: number; shipping: number };
 
 export interface Plan {
   coupon: boolean;
@@ -33,30 +40,38 @@ export function draw(bound: number, ...key: (string | number)[]): number {
 }
 
 export class Sale {
-  /** The order in the shop's database. The payment page and the staff write it, so it needs no webhook and knows no dispute. */
-  readonly row = { state: "open", paid: 0, refunded: 0, discount: 0 };
-  readonly lost: { news: News; payload: string }[] = [];
+  readonly events: News[] = [];
+  readonly lost: { news: News; deliver(): Promise<void> }[] = [];
   /** The last event, if it is lost. Any later one makes up for a loss, because the sample reads the whole payment. */
   missed?: News;
   chargedBack = false;
 
   /** The goods in the cart, or those that the customer has kept. */
-  readonly units = { socks: 0, hats: 0 };
-  /** Who pays how much of each unit. */
-  readonly perUnit: { coupon: number; gift: number; bank: number };
+  readonly units = { socks: 0, hats: 0, shipping: 0 };
+  readonly unitPrices: Units;
+  /** What each unit of goods adds to the coupon and to the amount of the gift card. */
+  readonly perUnit: { coupon: number; gift: number };
+  /** The gift card's share of each unit, before rounding. */
+  readonly giftShares = { socks: 0, hats: 0, shipping: 0 };
+  fees = 0;
+  hasCreditWallet = false;
 
-  private readonly refunds: { id: string; amount: number; socks: number }[] = [];
+  private discount = 0;
+  private returns = 0;
   private draws = 0;
 
   constructor(
     readonly purchase: Purchase,
+    private readonly staff: Coffer,
     private readonly plan: Plan,
   ) {
     this.perUnit = {
       coupon: plan.coupon ? this.between(50, 300) : 0,
       gift: plan.giftCard ? this.between(100, 900) : 0,
-      bank: this.between(200, 2000),
     };
+
+    const price = this.perUnit.coupon + this.perUnit.gift + this.between(200, 2000);
+    this.unitPrices = { socks: price, hats: price, shipping: this.between(100, 500) };
   }
 
   get id(): string {
@@ -67,13 +82,37 @@ export class Sale {
     return this.units.socks + this.units.hats;
   }
 
+  /** The order in the shop's database. The payment page and the staff write it, so it needs no webhook and knows no dispute. */
+  get row() {
+    const { paid, refunded } = this.purchase.bank;
+    const amounts = { paid, refunded, discount: this.discount };
+    if (refunded > 0) {
+      return { ...amounts, state: refunded < paid ? "partially_refunded" : "refunded" };
+    }
+    return { ...amounts, state: paid > 0 ? "paid" : "cancelled" };
+  }
+
+  /** Adds up an amount for each unit that is kept. */
+  sum({ socks, hats, shipping }: Units): number {
+    return this.units.socks * socks + this.units.hats * hats + this.units.shipping * shipping;
+  }
+
   between(least: number, most: number): number {
     return least + draw(most - least + 1, this.id, this.draws++);
   }
 
   async fillCart(): Promise<void> {
-    this.units.socks = this.between(2, 5);
-    await this.setCart();
+    const { units, unitPrices, perUnit, giftShares } = this;
+    units.socks = this.between(2, 5);
+    units.shipping = this.between(1, 4) > 1 ? 1 : 0;
+
+    // The gift card pays the same part of all that the coupon leaves.
+    const gift = units.socks * perUnit.gift;
+    const part = gift / (this.sum(unitPrices) - units.socks * perUnit.coupon);
+    giftShares.socks = part * (unitPrices.socks - perUnit.coupon);
+    giftShares.shipping = part * unitPrices.shipping;
+
+    await this.setCart(gift);
   }
 
   async decline(): Promise<void> {
@@ -87,65 +126,91 @@ export class Sale {
   }
 
   async pay(): Promise<void> {
-    this.row.state = "paid";
-    this.row.paid += this.purchase.intent.amount;
-
     this.purchase.payment("succeeded");
     await this.notify(this.units.hats > 0 ? "payment of an exchange" : "payment");
   }
 
   async cancel(): Promise<void> {
     const authorized = this.purchase.intent.status === "requires_capture";
-    this.row.state = "cancelled";
+    this.units.shipping = 0;
     this.units.socks = 0;
 
     this.purchase.payment("canceled");
     await this.notify(authorized ? "cancelled authorization" : "cancellation");
   }
 
-  async returnSome(): Promise<void> {
-    await this.refund(this.between(1, this.units.socks - 1));
+  someSocks(): Partial<Units> {
+    return { socks: this.between(1, this.units.socks - 1) };
   }
 
-  async returnAll(): Promise<void> {
-    await this.refund(this.units.socks);
+  allGoods(): Partial<Units> {
+    return { ...this.units, shipping: 0 };
   }
 
-  async refund(socks: number): Promise<void> {
-    const id = `re_${this.id}_${this.refunds.length}`;
-    const amount = socks * this.perUnit.bank;
-    this.refunds.push({ id, amount, socks });
+  everything(): Units {
+    return { ...this.units };
+  }
 
-    this.units.socks -= socks;
-    this.row.refunded += amount;
-    this.row.state = this.quantity > 0 ? "partially_refunded" : "refunded";
+  async takeBack(units: Partial<Units>, fee = 0): Promise<void> {
+    await this.catchUp();
+    await this.staff.reservations.refundOrder(this.receive(units, fee));
+  }
 
-    this.purchase.refund(id, amount, socks, "succeeded");
+  async payOut(): Promise<void> {
+    const { purchase } = this;
+    const before = purchase.events.length;
+    await purchase.payOut();
+
+    for (const payload of purchase.events.slice(before)) {
+      await this.notify("payout", () => purchase.post(payload));
+    }
+  }
+
+  async refundInDashboard(amount?: number): Promise<void> {
+    this.purchase.refund(amount ?? (await this.purchase.owed()));
     await this.notify(this.quantity > 0 ? "partial refund" : "full refund");
   }
 
-  async failRefund(): Promise<void> {
-    const { id, amount, socks } = this.refunds.at(-1)!;
-    this.units.socks += socks;
-    this.row.refunded -= amount;
-    this.row.state = this.row.refunded > 0 ? "partially_refunded" : "paid";
+  /** Support refunds in the dashboard, and the warehouse reports the return afterwards. */
+  async refundAhead(units: Partial<Units>): Promise<void> {
+    await this.catchUp();
+    const request = this.receive(units, 0);
+    const { result } = await this.staff.reservations.preview({ of: { case: "command", value: { command: { case: "refundOrder", value: request } } } });
+    assert.ok(result?.result.case === "order", `the return of ${this.id} has no preview`);
+    await this.refundInDashboard(Number(result.result.value.owedMinor));
 
-    this.purchase.refund(id, amount, socks, "failed");
+    await this.notify(this.quantity > 0 ? "partial return" : "full return", async () => {
+      await this.staff.reservations.refundOrder(request);
+      await this.purchase.payOut();
+    });
+  }
+
+  async failRefund(): Promise<void> {
+    this.purchase.failRefund();
     await this.notify("failed refund");
+  }
+
+  /** Pays a part of what is owed into a new wallet. */
+  async giveCredit(part = 1): Promise<void> {
+    await this.catchUp();
+    const wallet = { wallet: `credit-${this.id}`, currency: "USD" };
+    const amountMinor = BigInt(Math.ceil(part * (await this.purchase.owed())));
+
+    await this.staff.credits.createWallet(wallet);
+    await this.staff.credits.grant({ ...wallet, amountMinor, orderId: this.id, idempotencyKey: wallet.wallet });
+    this.hasCreditWallet = true;
+
+    await this.purchase.checkout.settle(this.purchase.intent.id); // no webhook brings a new decision
   }
 
   /** Adds hats to a paid order, for a new intent to pay. */
   async addHats(hats: number): Promise<void> {
-    const { purchase } = this;
-
-    // If no webhook has come at all, the customer would be asked to pay for the socks again.
-    if (!purchase.decision) {
-      await purchase.checkout.settle(purchase.intent.id);
-    }
-
+    const [, card] = await this.purchase.balances();
     this.units.hats = hats;
-    purchase.newIntent();
-    await this.setCart();
+    this.giftShares.hats = this.perUnit.gift;
+
+    this.purchase.newIntent();
+    await this.setCart(card.spent + hats * this.perUnit.gift);
   }
 
   async dispute(outcome: "lost" | "won"): Promise<void> {
@@ -161,56 +226,83 @@ export class Sale {
   }
 
   async deliverLost(): Promise<void> {
-    for (const { payload } of this.lost) {
-      await this.purchase.post(payload);
+    for (const { deliver } of this.lost) {
+      await deliver();
     }
     this.missed = undefined;
   }
 
-  private async setCart(): Promise<void> {
-    const { id, purchase, quantity, row } = this;
-    const { coupon, gift, bank } = this.perUnit;
+  /** The staff find that Coffer lacks the payment or the failed refund that they are dealing with. */
+  private async catchUp(): Promise<void> {
+    if (this.missed) {
+      await this.purchase.checkout.settle(this.purchase.intent.id);
+      this.missed = undefined;
+    }
+  }
+
+  /** Records a return in the shop, and returns the request that tells Coffer. */
+  private receive(units: Partial<Units>, fee: number) {
+    const lines = linesOf(units);
+    for (const { lineId, quantity } of lines) {
+      this.units[lineId] -= Number(quantity);
+    }
+    this.fees += fee;
+
+    const everything = this.sum(this.unitPrices) === 0 && this.between(0, 1) === 1;
+    return { orderId: this.id, refundId: `return-${++this.returns}`, feeMinor: BigInt(fee), everything, lines: everything ? [] : lines };
+  }
+
+  private async setCart(gift: number): Promise<void> {
+    const { id, purchase, row, unitPrices } = this;
+    this.discount = this.quantity * this.perUnit.coupon;
+
     const benefits = [
-      { benefitKey: "coupon", budget: id, ...this.priced(coupon) },
-      { benefitKey: "gift", wallet: `card-${id}`, upTo: true, ...this.priced(gift) },
+      { benefitKey: "coupon", budget: id, amountMinor: BigInt(this.discount) },
+      { benefitKey: "gift", wallet: `card-${id}`, upTo: true, amountMinor: BigInt(gift) },
     ];
+    const lines = linesOf(this.units).map(({ lineId, quantity }) => {
+      return { lineId, quantity, priceMinor: quantity * BigInt(unitPrices[lineId]), shipping: lineId === "shipping" };
+    });
 
     const offer = await purchase.checkout.setCart(purchase.intent.id, {
       orderId: id,
       currency: "USD",
-      totalMinor: BigInt(quantity * (coupon + gift + bank)),
+      lines,
       benefits: benefits.filter(({ amountMinor }) => amountMinor > 0n),
       ttl: { seconds: 3600n },
-      net: row.refunded > 0,
+      net: this.returns > 0,
     });
+
+    const covered = this.discount + gift + row.paid - row.refunded;
     assert.deepEqual(offer.dropped, {});
-    assert.equal(Number(offer.dueMinor), quantity * bank - row.paid + row.refunded, `the amount due for ${id}`);
-
-    row.discount = quantity * coupon;
+    assert.equal(Number(offer.dueMinor), this.sum(unitPrices) + this.fees - covered, `the amount due for ${id}`);
   }
 
-  private priced(perUnit: number) {
-    const goods = Object.entries(this.units).filter(([, units]) => units > 0);
-    const lines = goods.map(([lineId, units]) => ({ lineId, quantity: BigInt(units), amountMinor: BigInt(units * perUnit) }));
-    return { amountMinor: BigInt(this.quantity * perUnit), quote: { lines } };
+  private newestWebhook(): () => Promise<void> {
+    const payload = this.purchase.events.at(-1)!;
+    return () => this.purchase.post(payload);
   }
 
-  /** Delivers the newest event, one time in ten twice, unless it is lost. */
-  private async notify(news: News): Promise<void> {
-    const { events } = this.purchase;
-    const payload = events.at(-1)!;
+  /** Delivers an event, one time in ten twice, unless it is lost. */
+  private async notify(news: News, deliver = this.newestWebhook()): Promise<void> {
     const repeats = this.between(1, 10) === 1;
+    this.events.push(news);
 
-    if (this.plan.loses(events.length)) {
-      this.lost.push({ news, payload });
+    if (this.plan.loses(this.events.length)) {
+      this.lost.push({ news, deliver });
       this.missed = news;
       return;
     }
 
     this.missed = undefined;
-    await this.purchase.post(payload);
+    await deliver();
     if (repeats) {
-      await this.purchase.post(payload);
+      await deliver();
     }
   }
+}
+
+function linesOf(units: Partial<Units>) {
+  const present = Object.entries(units).filter(([, quantity]) => quantity > 0);
+  return present.map(([lineId, quantity]) => ({ lineId: lineId as keyof Units, quantity: BigInt(quantity) }));
 }

@@ -22,7 +22,7 @@ export class Shop {
   static async run(dev: Dev, orders: PlannedOrder[]): Promise<Shop> {
     const coffer = new Coffer({ baseUrl: dev.baseUrl, token: dev.token });
     const sales = await mapConcurrently(orders, async (order) => {
-      const sale = new Sale(await Purchase.start(dev, coffer, order.id), order);
+      const sale = new Sale(await Purchase.start(dev, coffer, order.id), dev.coffer, order);
       await sale.fillCart();
       await order.story(sale);
       return sale;
@@ -52,9 +52,10 @@ export class Shop {
   }
 }
 
-async function accountOf(dev: Dev, { id, purchase }: Sale, cases: Case[]) {
+async function accountOf(dev: Dev, { id, purchase, hasCreditWallet }: Sale, cases: Case[]) {
   const { order, status, payments, refunds } = await dev.coffer.reservations.getOrder({ orderId: id });
   const [coupon, gift] = await purchase.balances();
+  const credit = hasCreditWallet ? await dev.coffer.budgets.getBudget({ budget: `credit-${id}` }) : undefined;
 
   return {
     status: OrderStatus[status],
@@ -63,8 +64,10 @@ async function accountOf(dev: Dev, { id, purchase }: Sale, cases: Case[]) {
     total: Number(order!.totalMinor),
     due: Number(order!.dueMinor),
     difference: Number(order!.differenceMinor),
+    owed: Number(order!.owedMinor),
     coupon,
     gift,
+    credit: Number(credit?.budget?.balances?.availableMinor ?? 0),
     bank: payments.reduce((sum, { standingMinor }) => sum + Number(standingMinor), 0),
     waitingRefunds: refunds.filter(({ state }) => state === OrderRefundState.WAITING).length,
     cases: cases.filter(({ orderId }) => orderId === id).map(({ kind, amountMinor }) => `${kind} ${amountMinor}`),

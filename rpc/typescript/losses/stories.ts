@@ -22,34 +22,49 @@ const stories: Record<string, Story> = {
   },
   async "partly-returned"(sale) {
     await sale.pay();
-    await sale.returnSome();
+    await sale.takeBack(sale.someSocks());
+    await sale.refundInDashboard();
   },
   async returned(sale) {
     await sale.pay();
-    await sale.returnAll();
+    await sale.takeBack(sale.everything());
+    await sale.refundInDashboard();
+  },
+  async "refunded-ahead"(sale) {
+    await sale.pay();
+    await sale.refundAhead(sale.everything());
   },
   async "returned-in-parts"(sale) {
     await sale.pay();
-    await sale.returnSome();
-    await sale.returnAll();
+    await sale.takeBack(sale.someSocks(), sale.between(1, 150));
+    await sale.payOut();
+    await sale.takeBack(sale.allGoods());
+    await sale.payOut();
   },
   async exchanged(sale) {
     await sale.pay();
-    await sale.refund(1);
+    await sale.takeBack({ socks: 1 });
+    await sale.payOut();
     await sale.addHats(sale.between(1, 2));
     await sale.pay();
   },
   async "refund-failed"(sale) {
     await sale.pay();
-    await sale.refund(sale.between(1, sale.quantity));
+    await sale.takeBack({ socks: sale.between(1, sale.quantity) });
+    await sale.payOut();
     await sale.failRefund();
   },
   async "refund-resent"(sale) {
-    const socks = sale.between(1, sale.quantity);
     await sale.pay();
-    await sale.refund(socks);
+    await sale.takeBack(sale.allGoods());
+    await sale.payOut();
     await sale.failRefund();
-    await sale.refund(socks);
+    await sale.payOut();
+  },
+  async credited(sale) {
+    await sale.pay();
+    await sale.takeBack(sale.allGoods());
+    await sale.giveCredit();
   },
   async "dispute-lost"(sale) {
     await sale.pay();
@@ -69,8 +84,51 @@ const rareStories: Record<string, Story> = {
   },
   async "rest-disputed"(sale) {
     await sale.pay();
-    await sale.returnSome();
+    await sale.takeBack(sale.someSocks());
+    await sale.payOut();
     await sale.dispute("lost");
+  },
+  async "partly-refunded-ahead"(sale) {
+    await sale.pay();
+    await sale.refundAhead(sale.someSocks());
+  },
+  async "returned-for-a-fee"(sale) {
+    await sale.pay();
+    await sale.takeBack(sale.everything(), sale.between(1, 150));
+    await sale.refundInDashboard();
+  },
+  async "half-credited"(sale) {
+    await sale.pay();
+    await sale.takeBack(sale.allGoods(), sale.between(1, 150));
+    await sale.giveCredit(0.5);
+    await sale.payOut();
+  },
+  async "failed-then-credited"(sale) {
+    await sale.pay();
+    await sale.takeBack(sale.everything());
+    await sale.payOut();
+    await sale.failRefund();
+    await sale.giveCredit();
+  },
+  async "returned-after-dispute"(sale) {
+    await sale.pay();
+    await sale.dispute("won");
+    await sale.takeBack(sale.allGoods());
+    await sale.payOut();
+  },
+  async "exchanged-for-debt"(sale) {
+    await sale.pay();
+    await sale.takeBack({ socks: 1 });
+    await sale.addHats(3);
+    await sale.pay();
+  },
+  async "exchange-returned"(sale) {
+    await sale.pay();
+    await sale.takeBack({ socks: 1 }, 25);
+    await sale.addHats(3);
+    await sale.pay();
+    await sale.takeBack(sale.everything());
+    await sale.payOut();
   },
 };
 

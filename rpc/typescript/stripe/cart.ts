@@ -7,18 +7,18 @@ type Benefit = NonNullable<Hold["benefits"]>[number];
 export interface Cart {
   orderId: string;
   currency: string;
-  /** The price with tax and shipping, before discounts and gift cards. */
-  totalMinor: bigint;
+  /** The goods and shipping. A price is for all units together, with tax and before discounts and gift cards. */
+  lines: { lineId: string; quantity?: bigint; priceMinor: bigint; shipping?: boolean }[];
   /** Give gift cards `upTo`. Without a `codeType`, a code with `upTo` must be a gift card, and any other a coupon. */
   benefits: Benefit[];
   ttl: { seconds: bigint };
   attributes?: Record<string, string>;
-  /** Set this for an exchange, whose total and benefits leave out the goods that were refunded. */
+  /** Set this for an exchange, whose lines and benefits leave out the goods that were returned. */
   net?: boolean;
 }
 
 /** What to show the shopper. It may have less than the cart asked for. */
-export interface Offer extends Pick<Cart, "orderId" | "currency" | "totalMinor"> {
+export interface Offer extends Pick<Cart, "orderId" | "currency"> {
   revision: bigint;
   dueMinor: bigint;
   /** Stripe takes `dueMinor`; or nothing is due; or it is too little for Stripe, and the cart must change. */
@@ -38,11 +38,13 @@ export interface Carts {
    * may take several. Throw if the order is already placed.
    */
   newRevision(cart: Cart): Promise<bigint>;
+  /** Returns the cart as newRevision has stored it. */
+  cartOf(orderId: string, revision: bigint): Promise<Cart>;
 }
 
 /** Holds as much of the cart as Coffer accepts. Each further round has fewer benefits, or leaves more to pay. */
 export async function holdCart(coffer: Coffer, carts: Carts, cart: Cart): Promise<Offer> {
-  const { orderId, currency, totalMinor } = cart;
+  const { orderId, currency } = cart;
   const minimum = minimumOf(carts, cart);
   const dropped: Offer["dropped"] = {};
   let upToTotalMinor: bigint | undefined;
@@ -72,7 +74,7 @@ export async function holdCart(coffer: Coffer, carts: Carts, cart: Cart): Promis
     const lowered = cards.reduce((sum, card) => sum + card.amountMinor, dueMinor - minimum);
     const cardsCanPayLess = upToTotalMinor === undefined && lowered >= 0n;
     if (next !== "below-minimum" || !cardsCanPayLess) {
-      return { orderId, currency, totalMinor, revision, dueMinor, next, benefits, dropped, unsent: false };
+      return { orderId, currency, revision, dueMinor, next, benefits, dropped, unsent: false };
     }
     upToTotalMinor = lowered;
   }
@@ -86,11 +88,12 @@ function withCodeType(benefit: Benefit): Benefit {
 
 /** Offers the cart without Coffer. That takes a new revision, because an unanswered hold may have taken effect. */
 export async function atFullPrice(carts: Carts, cart: Cart): Promise<Offer> {
-  const { orderId, currency, totalMinor } = cart;
+  const { orderId, currency } = cart;
   const revision = await carts.newRevision(cart);
-  const next = nextStep(totalMinor, minimumOf(carts, cart));
+  const dueMinor = cart.lines.reduce((sum, line) => sum + line.priceMinor, 0n);
+  const next = nextStep(dueMinor, minimumOf(carts, cart));
   const dropped = Object.fromEntries(cart.benefits.map((benefit) => [benefit.benefitKey, "UNAVAILABLE"]));
-  return { orderId, currency, totalMinor, revision, dueMinor: totalMinor, next, benefits: [], dropped, unsent: true };
+  return { orderId, currency, revision, dueMinor, next, benefits: [], dropped, unsent: true };
 }
 
 /** Returns the benefit whose text cannot be a code, if that is the error. Coffer reports an empty code as a missing budget. */

@@ -37,6 +37,14 @@ async function acceptShortfall(p: Purchase, amount: bigint): Promise<void> {
   assert.equal(p.decision?.action, "ship");
 }
 
+/** Pays, returns a sock, and has the handler refund it. */
+async function payAndReturnOne(p: Purchase): Promise<void> {
+  p.payment("succeeded");
+  await p.deliver();
+  await p.takeBack(1n);
+  await p.payOut();
+}
+
 const stories: Record<string, (p: Purchase) => Promise<void>> = {
   async "a decline keeps the holds for the retry"(p) {
     p.payment("payment_failed", "requires_payment_method");
@@ -72,46 +80,61 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
     p.payment("canceled");
     await p.expect({ spent: 3 });
   },
-  async "a failed refund returns nothing, and its replacement returns the lines"(p) {
-    p.payment("succeeded");
-    p.refund("re_1", 1400, 2, "succeeded");
-    await p.deliver();
-    p.refund("re_1", 1400, 2, "succeeded", "failed");
-    p.refund("re_2", 1400, 2, "pending", "succeeded");
-    await p.expect({ spent: 1 });
+  async "a failed refund is owed again, and the benefits keep their shares"(p) {
+    await payAndReturnOne(p);
+    p.failRefund();
+    await p.expect({ spent: 2 });
+    assert.equal(await p.owed(), 700);
+
+    await p.payOut();
+    await p.expect({ spent: 2 });
+    assert.equal(await p.owed(), 0);
+    assert.equal(p.bank.refunded, 700);
   },
   async "goodwill returns no benefit, and the order still ships"(p) {
     p.payment("succeeded");
-    p.refund("re_1", 500, "{}", "succeeded");
+    await p.deliver();
+    await coffer.reservations.refundOrder({ orderId: p.id, refundId: "sorry", goodwillMinor: 500n });
+    await p.payOut();
     await p.expect({ spent: 3 });
+    assert.equal(p.bank.refunded, 500);
     assert.equal(p.decision?.action, "ship");
   },
-  async "a partial refund without units leaves the order short"(p) {
+  async "a refund without a return leaves the order short"(p) {
     p.payment("succeeded");
-    p.refund("re_1", 500, 0, "succeeded");
+    p.refund(500);
     await p.expect({ spent: 3 });
     await acceptShortfall(p, 500n);
   },
-  async "a full refund of the bank card returns the discount"(p) {
+  async "a full refund moves no benefit until its return is entered"(p) {
     p.payment("succeeded");
-    p.refund("re_1", 2100, 0, "succeeded", "failed");
-    p.refund("re_2", 2100, 0, "succeeded");
-    await p.expect({ spent: 0, gift: 3 });
-    await acceptShortfall(p, 2400n);
+    p.failRefund(p.refund(2100));
+    p.refund(2100);
+    await p.expect({ spent: 3 });
+    assert.equal(p.decision?.note, "UNDERPAID by 2100");
+
+    await p.takeBack(3n);
+    await p.expect({});
+    assert.equal(p.decision?.note, "REFUNDED");
   },
-  async "an authorization spends, and its partial capture returns the rest"(p) {
+  async "an authorization spends, and its partial capture pays for a return"(p) {
     p.authorize();
     await p.expect({ spent: 3 });
     assert.equal(p.decision?.action, "capture");
-    p.capture(1400, '{"socks":1}');
+
+    await p.takeBack(1n);
+    p.capture(1400);
     await p.expect({ spent: 2 });
+    assert.equal(await p.owed(), 0);
     assert.equal(p.decision?.action, "ship");
   },
-  async "the refund of all that was captured returns the discount"(p) {
-    p.capture(1400, '{"socks":1}');
-    p.refund("re_1", 1400, 0, "succeeded");
-    await p.expect({ spent: 0, gift: 2 });
-    await acceptShortfall(p, 1600n);
+  async "the return of everything refunds only what was captured"(p) {
+    p.capture(1400);
+    await p.deliver();
+    await p.takeBack(3n);
+    await p.payOut();
+    await p.expect({});
+    assert.equal(p.bank.refunded, 1400);
   },
   async "a cancelled authorization returns everything, and the order is paid anew"(p) {
     p.authorize();
@@ -131,15 +154,13 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
     await p.expect({ spent: 3 });
   },
   async "a lost dispute returns the discount, but not the gift card"(p) {
-    p.payment("succeeded");
-    p.refund("re_1", 700, 1, "succeeded");
+    await payAndReturnOne(p);
     p.dispute("lost");
     await p.expect({ spent: 0, gift: 2 });
     await acceptShortfall(p, 1600n);
   },
   async "a dispute is won on appeal, after a refund"(p) {
-    p.payment("succeeded");
-    p.refund("re_1", 700, 1, "succeeded");
+    await payAndReturnOne(p);
     p.dispute("lost");
     await p.deliver();
     p.dispute("won");
@@ -148,7 +169,7 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
   async "payments that are not for Coffer's orders are ignored"(p) {
     p.newIntent();
     p.payment("succeeded");
-    p.refund("re_1", 700, 1, "succeeded");
+    p.refund(700);
     await p.expect({ held: 3 });
   },
 };

@@ -7,11 +7,11 @@
  */
 import { isDeepStrictEqual } from "node:util";
 
-import { type BenefitState, type Coffer, CofferError, OrderVerdict, ReservationState, ReversalWallets } from "@coffer-ledger/client";
+import { type BenefitState, type Coffer, CofferError, type GetOrderResponse, OrderRefundState, OrderVerdict, ReservationState, ReversalWallets } from "@coffer-ledger/client";
 import type Stripe from "stripe";
 
 import { atFullPrice, type Cart, type Carts, holdCart, type Offer } from "./cart.js";
-import { chargeOf, metadataOf, parseLines, type Payment, type Purchase, purchaseOf, readPayment, type Return, unpaid } from "./intent.js";
+import { chargeOf, metadataOf, type Payment, type Purchase, purchaseOf, readPayment, type Repayment, unpaid } from "./intent.js";
 
 /** What to do about an order. */
 export interface Decision {
@@ -121,6 +121,45 @@ export class StripeCheckout {
     await this.settleOrder(orderId);
   }
 
+  /**
+   * Refunds what Coffer says that the order owes for its returns, and tells your staff if it cannot. Calls may repeat
+   * and overlap. No webhook repeats this call, so run it from a job that retries it until it returns.
+   */
+  async payOut(orderId: string): Promise<void> {
+    let lastId = "";
+    for (;;) {
+      const payments = await this.paymentsOf(orderId);
+      const obstacle = await this.book(payments);
+      const known = await this.coffer.reservations.getOrder({ orderId });
+      const { owedMinor, verdict } = known.order!;
+      if (known.changing) {
+        throw new Error(`order ${orderId} is being changed; try again`);
+      }
+
+      // After a refund that fails at once, the next one would fail too.
+      const payouts = payments.flatMap(({ repayments }) => repayments.filter(({ kind }) => kind === "payout"));
+      const hasFailed = payouts.some(({ id, state }) => id === lastId && state === "undone");
+      const isPaidOut = owedMinor === 0n && hasPricedLines(known);
+      if (isPaidOut || hasFailed) {
+        return this.settleOrder(orderId);
+      }
+
+      const balanced = verdict === OrderVerdict.SHIP || verdict === OrderVerdict.REFUNDED;
+      const captured = payments.filter(({ intent }) => intent.status === "succeeded").map(({ intent }) => intent.id);
+      const source = known.payments.find(({ paymentId, standingMinor }) => standingMinor && captured.includes(paymentId));
+      if (obstacle || !balanced || !source || !hasPricedLines(known)) {
+        await this.shop.review(orderId, `cannot pay out: ${obstacle || "that takes a balanced order with priced lines and a captured payment"}`);
+        return this.settleOrder(orderId);
+      }
+
+      // Two calls that have seen the same payouts send the same key, so Stripe makes only one refund.
+      const idempotencyKey = `${orderId}:payout-${payouts.length}`;
+      const amount = Math.min(Number(owedMinor), Number(source.standingMinor));
+      const refund = { payment_intent: source.paymentId, amount, metadata: { coffer_payout: idempotencyKey } };
+      lastId = (await this.stripe.refunds.create(refund, { idempotencyKey })).id;
+    }
+  }
+
   /** Takes the raw body and the Stripe-Signature header. If it throws, respond with an error so that Stripe retries. */
   async webhook(body: string | Buffer, signature: string): Promise<void> {
     const event = this.stripe.webhooks.constructEvent(body, signature, this.shop.webhookSecret);
@@ -135,7 +174,7 @@ export class StripeCheckout {
   }
 
   /** Books an intent as it is now, since an event may be old. Call it for a new decision after you resolve a case. */
-  async settle(intentId: string, returnId?: string): Promise<void> {
+  async settle(intentId: string, repaymentId?: string): Promise<void> {
     const intent = await this.stripe.paymentIntents.retrieve(intentId);
     const orderId = purchaseOf(intent)?.orderId;
     if (!orderId || unpaid.includes(intent.status)) {
@@ -143,16 +182,16 @@ export class StripeCheckout {
     }
 
     // An archived order opens a case for each call, so it gets only the refund or dispute that is new.
-    if (returnId && (await this.getOrder(orderId))?.archived) {
-      const { returns } = await readPayment(this.stripe, intentId);
-      await this.bookReturns(orderId, { intent, returns: returns.filter(({ id }) => id === returnId) });
+    if (repaymentId && (await this.getOrder(orderId))?.archived) {
+      const { repayments } = await readPayment(this.stripe, intentId);
+      await this.bookRepayments(orderId, { intent, repayments: repayments.filter(({ id }) => id === repaymentId) });
     } else {
       await this.settleOrder(orderId, intentId);
     }
   }
 
   private async settleOrder(orderId: string, intentId?: string): Promise<void> {
-    const stateOf = (all: Payment[]) => all.map(({ intent, returns }) => [intent.id, intent.status, returns]);
+    const stateOf = (all: Payment[]) => all.map(({ intent, repayments }) => [intent.id, intent.status, repayments]);
     let payments = await this.paymentsOf(orderId, intentId);
     let booked: Payment[];
 
@@ -198,20 +237,21 @@ export class StripeCheckout {
   /** Sends a revision that was offered during an outage. It has no benefits, so it frees the order's holds. */
   private async sendRevision(purchase: Purchase | undefined): Promise<void> {
     if (purchase?.unsent) {
-      const { orderId, revision, totalMinor, currency } = purchase;
-      await this.coffer.reservations.holdOrder({ orderId, revision, totalMinor, currency }).catch(rejectionNote);
+      const { orderId, revision } = purchase;
+      const cart = await this.shop.cartOf(orderId, revision);
+      await this.coffer.reservations.holdOrder({ ...cart, revision, benefits: [] }).catch(rejectionNote);
     }
   }
 
   /** Tells Coffer what Stripe knows. Returns a reason not to ship that the verdict does not cover, or "". */
   private async book(payments: Payment[]): Promise<string> {
     const obstacles: string[] = [];
-    for (const { intent, returns } of payments) {
+    for (const { intent, repayments } of payments) {
       const purchase = purchaseOf(intent);
       if (purchase) {
         obstacles.push(await this.bookIntent(purchase, intent).then(() => "", rejectionNote));
         obstacles.push(intent.status === "processing" ? `${intent.id} is processing` : ""); // as a capture can be
-        obstacles.push(await this.bookReturns(purchase.orderId, { intent, returns }));
+        obstacles.push(await this.bookRepayments(purchase.orderId, { intent, repayments }));
       }
     }
     return obstacles.find(Boolean) ?? "";
@@ -256,12 +296,12 @@ export class StripeCheckout {
   }
 
   /** Returns a reason not to ship, or "". */
-  private async bookReturns(orderId: string, { intent, returns }: Payment): Promise<string> {
-    const open = returns.find(({ state }) => state === "open");
+  private async bookRepayments(orderId: string, { intent, repayments }: Payment): Promise<string> {
+    const open = repayments.find(({ state }) => state === "open");
     let obstacle = open ? `${open.id} is not decided yet` : "";
 
-    for (const back of returns.filter(({ state }) => state !== "open")) {
-      const problem = await this.bookReturn(orderId, intent.id, back).catch(rejectionNote);
+    for (const back of repayments.filter(({ state }) => state !== "open")) {
+      const problem = await this.bookRepayment(orderId, intent.id, back).catch(rejectionNote);
       if (problem) {
         obstacle = `${back.id}: ${problem}`;
         await this.shop.review(orderId, obstacle);
@@ -270,26 +310,31 @@ export class StripeCheckout {
     return obstacle;
   }
 
-  /** Returns the reason why it cannot be booked as it was meant, or "". */
-  private async bookReturn(orderId: string, paymentId: string, { id, state, amountMinor, units }: Return): Promise<string> {
+  /** Returns the reason why it cannot be booked, or "". */
+  private async bookRepayment(orderId: string, paymentId: string, { id, state, amountMinor, kind }: Repayment): Promise<string> {
     const { reservations } = this.coffer;
-    const lines = parseLines(units ?? "{}");
-    if (!lines) {
-      return 'the units are not of the form {"socks":2}';
+    const known = await this.getOrder(orderId);
+    const booked = known?.refunds.find(({ refundId }) => refundId === id);
+    const priced = known && hasPricedLines(known);
+    const undo = state === "undone";
+
+    if (kind === "itemized" && !priced && !undo) {
+      return booked ? "" : "the order has no priced lines, so call RefundOrder with this ID, the units and the amount";
+    }
+    if (kind !== "dispute" && undo && booked?.state !== OrderRefundState.UNDONE) {
+      await this.shop.review(orderId, `${id} has not reached the customer`);
     }
 
-    // Without units, the shopper may still have the goods, so gift cards stay spent.
-    const call = { orderId, paymentId, undo: state === "undone" };
-    const { order } = units
-      ? await reservations.refundOrder({ ...call, refundId: id, ...(call.undo ? {} : { lines, paymentAmountMinor: amountMinor }) })
-      : await reservations.reversePayment({ ...call, reversalId: id, amountMinor, wallets: ReversalWallets.KEEP });
+    // Without priced lines, a payout would pass for goodwill. The shopper may have the goods, so gift cards stay spent.
+    const isReversal = kind === "dispute" || (booked ? booked.reversal : kind === "refund" && !priced);
+    const { order } = isReversal
+      ? await reservations.reversePayment({ orderId, paymentId, undo, reversalId: id, amountMinor, wallets: ReversalWallets.KEEP })
+      : await reservations.refundOrder({ orderId, paymentId, undo, refundId: id, paymentAmountMinor: amountMinor });
 
-    const { note, unmatchedLineIds } = order!.refund!;
-    if (note) {
-      await this.shop.review(orderId, `${id}: ${note}`);
+    if (order!.refund!.note) {
+      await this.shop.review(orderId, `${id}: ${order!.refund!.note}`);
     }
-    const unmatched = !call.undo && unmatchedLineIds.length > 0 && order!.benefits.length > 0;
-    return unmatched ? `no quote lists ${unmatchedLineIds.join(", ")}` : "";
+    return "";
   }
 
   /** The order may have a newer cart, be paid by another intent, or be archived. */
@@ -319,6 +364,10 @@ export class StripeCheckout {
   private getOrder(orderId: string) {
     return this.coffer.reservations.getOrder({ orderId }).catch(ignore("RESERVATION_NOT_FOUND", "GONE"));
   }
+}
+
+function hasPricedLines({ lines, refunds }: GetOrderResponse): boolean {
+  return lines.length > 0 || refunds.some(({ returned }) => returned); // all lines may have come back
 }
 
 /** Returns the message of a final rejection, such as GONE. Throws an error that may pass, so that the call is repeated. */

@@ -24,13 +24,24 @@ after(async () => {
 const start = (id: string) => Purchase.start(dev, coffer, id);
 const mayFail = (work: Promise<void>) => work.catch((error) => assert.ok(link.down, error));
 
+/** Runs a job again once the outage is over. */
+function retried(job: () => Promise<void>): Promise<void> {
+  return job().catch((error) => {
+    assert.ok(link.down, error);
+    link.restore();
+    return job();
+  });
+}
+
 /** Asserts that nothing is held, and that the benefits and Stripe together pay the price. */
 async function assertPaid(p: Purchase, price: number): Promise<void> {
   const [coupon, card] = await p.balances();
   const bank = p.intent.amount_received - p.intent.latest_charge.amount_refunded;
   assert.equal(coupon.held + card.held, 0);
   assert.equal(coupon.spent + card.spent + bank, price);
-  assert.deepEqual([...p.reviews], []);
+
+  const failed = p.refunds.filter(({ status }) => status === "failed");
+  assert.deepEqual([...p.reviews], failed.map(({ id }) => `${id} has not reached the customer`));
 }
 
 /** Each story starts with two socks in the cart, and returns the price of what the shopper keeps. */
@@ -38,16 +49,17 @@ const stories: Record<string, (p: Purchase) => Promise<number>> = {
   async refund(p) {
     await p.cart(3n);
     p.payment("succeeded");
-    await mayFail(p.deliver());
-    p.refund("re_1", p.intent.amount / 3, 1, "succeeded");
-    await mayFail(p.deliver());
-    p.refund("re_2", p.intent.amount / 3, 1, "succeeded", "failed");
+    await retried(() => p.deliver());
+    await retried(() => p.takeBack(1n));
+    p.failRefund(p.refund(100));
+    await retried(() => p.payOut());
     return 2000;
   },
   async capture(p) {
     p.authorize();
-    await mayFail(p.deliver());
-    p.capture(p.intent.amount / 2, '{"socks":1}');
+    await retried(() => p.deliver());
+    await retried(() => p.takeBack(1n));
+    p.capture(p.intent.amount / 2);
     return 1000;
   },
   async void(p) {
@@ -72,11 +84,7 @@ const stories: Record<string, (p: Purchase) => Promise<number>> = {
       return 1000;
     }
 
-    const place = () => p.checkout.placeWithoutPayment(p.intent.id, offer);
-    await place().catch(() => {
-      link.restore();
-      return place();
-    });
+    await retried(() => p.checkout.placeWithoutPayment(p.intent.id, offer));
     return 1000;
   },
 };
@@ -212,7 +220,7 @@ test("an order that is paid twice ships after one refund", async () => {
   await p.expect({ spent: 3 });
   assert.match(p.decision!.note, /OVERPAID by 2100/);
 
-  p.refund("re_1", 2100, 0, "succeeded");
+  p.refund(2100);
   await p.expect({ spent: 3 });
   assert.equal(p.decision?.action, "ship");
 });
@@ -224,7 +232,6 @@ const stops: [string, RegExp, (p: Purchase) => Promise<void>][] = [
     await p.spendCardElsewhere(10_000n);
   }],
   ["unexplained", /UNDERPAID by 700/, async (p) => p.capture(1400)],
-  ["mistyped", /no quote lists sock/, async (p) => p.capture(1400, '{"sock":1}')],
   ["lowered", /UNDERPAID by 2000/, async (p) => {
     p.intent.amount = 100;
     p.payment("succeeded");
@@ -233,9 +240,9 @@ const stops: [string, RegExp, (p: Purchase) => Promise<void>][] = [
     p.intent.currency = "eur";
     p.payment("succeeded");
   }],
-  ["refunding", /re_1 is not decided/, async (p) => {
+  ["refunding", /UNDERPAID by 2100/, async (p) => {
     p.payment("succeeded");
-    p.refund("re_1", 2100, 0, "pending");
+    p.refund(2100, { status: "pending" });
   }],
   ["archived", /GONE/, async (p) => {
     link.gone = /CommitOrder/;
@@ -258,13 +265,12 @@ test("a refund that Coffer cannot book is acknowledged and reviewed", async () =
   const p = await start("review");
   await p.cart(3n);
   p.payment("succeeded");
-  p.refund("re_1", 700, "one sock", "succeeded");
   await p.deliver();
 
   link.gone = /RefundOrder/;
-  p.refund("re_2", 700, 1, "succeeded");
+  p.refund(700, { id: "re_1" });
   await p.deliver();
-  assert.deepEqual([...p.reviews], ['re_1: the units are not of the form {"socks":2}', "re_2: GONE"]);
+  assert.deepEqual([...p.reviews], ["re_1: GONE"]);
 });
 
 test("a wrong token fails the webhook, so that Stripe repeats it", async () => {
@@ -313,20 +319,18 @@ test("an open page pays while the order is placed without a payment", async () =
   assert.equal(p.decision?.note, "OVERPAID by 700");
 });
 
-for (const socks of [0, 1]) {
-  test(`refunds that add up to the payment and name ${socks} of 3 units leave the order short`, async () => {
-    const p = await start(`parts-${socks}`);
-    await p.cart(3n);
-    p.payment("succeeded");
-    p.refund("re_1", 1400, 0, "succeeded");
-    await p.deliver();
-    assert.equal(p.decision?.note, "UNDERPAID by 1400");
+test("refunds that add up to the payment leave the order short of the goods that are kept", async () => {
+  const p = await start("parts");
+  await p.cart(3n);
+  p.payment("succeeded");
+  p.refund(1400);
+  await p.deliver();
 
-    p.refund("re_2", 700, socks, "succeeded");
-    await p.deliver();
-    assert.match(p.decision.note, socks ? /UNDERPAID/ : /UNDERPAID by 2400/);
-  });
-}
+  await p.takeBack(1n);
+  p.refund(700);
+  await p.expect({ spent: 2 });
+  assert.equal(p.decision?.note, "UNDERPAID by 1400");
+});
 
 const caseType = (case_type: string) => ({ payment_method_details: { card: { case_type } } });
 const disputes: [status: string, fields: object, note: string][] = [
@@ -358,7 +362,7 @@ test("a coupon that is typed as a gift card pays nothing", async () => {
   const p = await start("mixed-up");
   await dev.coffer.coupons.createCode({ budget: p.id, code: "SAVE10" });
   const benefits = [{ benefitKey: "gift", code: "SAVE10", amountMinor: 10_000n, upTo: true }];
-  const offer = await p.checkout.setCart(p.intent.id, { orderId: p.id, totalMinor: 10_000n, currency: "USD", ttl: { seconds: 900n }, benefits });
+  const offer = await p.checkout.setCart(p.intent.id, { orderId: p.id, lines: [{ lineId: "hat", priceMinor: 10_000n }], currency: "USD", ttl: { seconds: 900n }, benefits });
   assert.deepEqual(offer.dropped, { gift: "CODE_REFUSED" });
   assert.equal(offer.dueMinor, 10_000n);
 });
@@ -367,7 +371,7 @@ for (const [i, code] of ["x".repeat(200), "é".repeat(100), "x".repeat(128), "",
   test(`text that cannot be a code is dropped: ${i}`, async () => {
     const p = await start(`typed-${i}`);
     const benefits = [{ benefitKey: "typed", code, amountMinor: 100n }, { benefitKey: "sale", budget: p.id, amountMinor: 200n }];
-    const offer = await p.checkout.setCart(p.intent.id, { orderId: p.id, totalMinor: 1000n, currency: "USD", ttl: { seconds: 900n }, benefits });
+    const offer = await p.checkout.setCart(p.intent.id, { orderId: p.id, lines: [{ lineId: "hat", priceMinor: 1000n }], currency: "USD", ttl: { seconds: 900n }, benefits });
     assert.deepEqual(Object.keys(offer.dropped), ["typed"]);
     assert.equal(offer.dueMinor, 800n);
   });

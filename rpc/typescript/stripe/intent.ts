@@ -3,67 +3,67 @@ import type Stripe from "stripe";
 
 import type { Offer } from "./cart.js";
 
-export type Purchase = Pick<Offer, "orderId" | "revision" | "currency" | "unsent"> & { totalMinor?: bigint };
-export type Payment = { intent: Stripe.PaymentIntent; returns: Return[] };
+export type Purchase = Pick<Offer, "orderId" | "revision" | "currency" | "unsent">;
+export type Payment = { intent: Stripe.PaymentIntent; repayments: Repayment[] };
 
 /** Money that goes back to the shopper: a refund, a dispute, or what a capture has left out. */
-export interface Return {
+export interface Repayment {
   id: string;
   state: "open" | "done" | "undone";
   /** Absent if it is all that remains of the payment. */
   amountMinor?: bigint;
-  /** The goods that go back with it, such as {"socks":2}, or {} for goodwill. Absent if the price stays. */
-  units?: string;
+  /** A "payout" is a refund that payOut has made. An "itemized" one names its goods, for an order without priced lines. */
+  kind: "payout" | "refund" | "itemized" | "dispute";
 }
 
 /** The statuses of an intent that the shopper has yet to pay. */
 export const unpaid = ["requires_payment_method", "requires_confirmation", "requires_action"];
 
 /** The final statuses of refunds and disputes. */
-const outcomes: Record<string, Return["state"]> = { succeeded: "done", lost: "done", prevented: "done", failed: "undone", canceled: "undone", won: "undone" };
+const outcomes: Record<string, Repayment["state"]> = { succeeded: "done", lost: "done", prevented: "done", failed: "undone", canceled: "undone", won: "undone" };
 
 /** Exchange rates move a dispute's amount, so one for this share of a payment is for all of it. */
 const nearlyAll = 0.95;
 
-export function metadataOf({ orderId, revision, totalMinor, unsent }: Offer): Stripe.Metadata {
-  return { coffer_order: orderId, coffer_revision: String(revision), coffer_total: String(totalMinor), coffer_unsent: String(unsent) };
+export function metadataOf({ orderId, revision, unsent }: Offer): Stripe.Metadata {
+  return { coffer_order: orderId, coffer_revision: String(revision), coffer_unsent: String(unsent) };
 }
 
 /** Returns what an intent or session buys, or undefined if it is not for one of Coffer's orders. */
 export function purchaseOf({ metadata, currency }: Stripe.PaymentIntent | Stripe.Checkout.Session): Purchase | undefined {
-  const { coffer_order, coffer_revision, coffer_total, coffer_unsent } = metadata ?? {};
+  const { coffer_order, coffer_revision, coffer_unsent } = metadata ?? {};
   if (!coffer_order || !coffer_revision || !currency) {
     return undefined;
   }
-
-  const totalMinor = coffer_total ? BigInt(coffer_total) : undefined;
-  return { orderId: coffer_order, revision: BigInt(coffer_revision), totalMinor, currency: currency.toUpperCase(), unsent: coffer_unsent === "true" };
+  return { orderId: coffer_order, revision: BigInt(coffer_revision), currency: currency.toUpperCase(), unsent: coffer_unsent === "true" };
 }
 
 export async function readPayment(stripe: Stripe, id: string): Promise<Payment> {
   const intent = await stripe.paymentIntents.retrieve(id, { expand: ["latest_charge"] });
   if (intent.status !== "succeeded") {
-    return { intent, returns: [] };
+    return { intent, repayments: [] };
   }
 
-  const returns: Return[] = [];
+  const repayments: Repayment[] = [];
   const uncaptured = BigInt(intent.amount - intent.amount_received);
   if (uncaptured > 0n) {
-    returns.push({ id: `${id}:uncaptured`, state: "done", amountMinor: uncaptured, units: intent.metadata.coffer_uncaptured });
+    repayments.push({ id: `${id}:uncaptured`, state: "done", amountMinor: uncaptured, kind: intent.metadata.coffer_uncaptured ? "itemized" : "refund" });
   }
 
+  // A pending refund counts as done, so that its money is not paid out a second time.
   const newestFirst = await stripe.refunds.list({ payment_intent: id }).autoPagingToArray({ limit: 1000 });
   for (const { id, status, amount, metadata } of newestFirst.reverse()) {
-    returns.push({ id, state: outcomes[status ?? ""] ?? "open", amountMinor: BigInt(amount), units: metadata?.coffer_lines });
+    const kind = metadata?.coffer_lines ? "itemized" : "refund";
+    repayments.push({ id, state: outcomes[status ?? ""] ?? "done", amountMinor: BigInt(amount), kind: metadata?.coffer_payout ? "payout" : kind });
   }
 
   const remaining = intent.amount_received - chargeOf(intent).amount_refunded;
   const disputes = await stripe.disputes.list({ payment_intent: id, limit: 100 });
   for (const { id, status, amount } of disputes.data.filter(claimsMoney)) {
     const amountMinor = amount < nearlyAll * remaining ? BigInt(amount) : undefined;
-    returns.push({ id, state: outcomes[status] ?? "open", amountMinor });
+    repayments.push({ id, state: outcomes[status] ?? "open", amountMinor, kind: "dispute" });
   }
-  return { intent, returns };
+  return { intent, repayments };
 }
 
 /** A dispute is prevented either by blocking it, which leaves you the money, or by paying the shopper back. */
@@ -79,15 +79,4 @@ function claimsMoney({ status, payment_method_details, balance_transactions }: S
 /** Returns the charge of a confirmed intent that readPayment has read. */
 export function chargeOf(intent: Stripe.PaymentIntent): Stripe.Charge {
   return intent.latest_charge as Stripe.Charge;
-}
-
-/** Parses units by line, such as {"socks":2}. Returns undefined for anything else. */
-export function parseLines(text: string): { lineId: string; quantity: bigint }[] | undefined {
-  try {
-    const units = Object.entries<number>(JSON.parse(text));
-    const lines = units.map(([lineId, quantity]) => ({ lineId, quantity: BigInt(quantity) }));
-    return text.trim().startsWith("{") ? lines : undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -28,7 +28,8 @@ for (const end of ["cancellation", "refund"]) {
       await p.deliver();
       if (end === "refund") {
         p.capture(2100);
-        p.refund("re_1", 2100, 3, "succeeded");
+        await p.takeBack(3n);
+        p.refund(2100);
       } else {
         p.payment("canceled");
       }
@@ -43,7 +44,8 @@ for (const end of ["cancellation", "refund"]) {
       await p.expect({ spent: 3 });
       assert.equal(p.decision?.action, "ship");
 
-      p.refund("re_2", 700, 1, "succeeded");
+      await p.takeBack(1n, "return-2");
+      await p.payOut();
       await p.expect({ spent: 2 });
       assert.equal(p.decision?.action, "ship");
     });

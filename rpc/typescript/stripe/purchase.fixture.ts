@@ -31,6 +31,7 @@ export interface Session {
   fields: URLSearchParams;
 }
 
+type Refund = { object: "refund"; id: string; amount: number; status: string; payment_intent: string; metadata: Record<string, string> };
 type PerUnit = { coupon?: bigint; gift?: bigint };
 
 const secret = "whsec_test";
@@ -42,12 +43,17 @@ export class Purchase {
   readonly checkout: StripeCheckout;
   session?: Session;
   readonly decisions: Decision[] = [];
-  /** The total of each revision. */
-  readonly totals = new Map<bigint, bigint>();
+  readonly carts = new Map<bigint, Cart>();
   readonly reviews = new Set<string>();
   /** Runs once, after Stripe has answered the next request. */
   meanwhile?: () => void | Promise<void>;
+  /** Runs once, before Stripe gets the next request for a refund. */
+  beforeRefund?: () => void | Promise<void>;
+  /** The first status of the refunds that the handler makes. */
+  refundStatus = "succeeded";
 
+  readonly refunds: Refund[] = [];
+  readonly idempotencyKeys = new Map<string, { request: string; response: Response }>();
   readonly intents = new Map<string, Intent>();
   private readonly sessions = new Map<string, Session>();
   /** Every object as its latest event has it. */
@@ -57,11 +63,14 @@ export class Purchase {
 
   constructor(
     private readonly dev: Dev,
-    coffer: Coffer,
+    private readonly coffer: Coffer,
     readonly id: string,
   ) {
     const api: typeof fetch = async (url, request) => {
-      const response = this.answer(new URL(String(url)), new URLSearchParams(String(request?.body ?? "")));
+      const fields = new URLSearchParams(String(request?.body ?? ""));
+      const key = new Headers(request?.headers).get("Idempotency-Key")!;
+      const response = String(url).endsWith("/refunds") ? await this.refundOnce(key, fields) : this.answer(new URL(String(url)), fields);
+
       const { meanwhile } = this;
       this.meanwhile = undefined;
       await meanwhile?.();
@@ -72,11 +81,12 @@ export class Purchase {
     this.checkout = new StripeCheckout(coffer, new Stripe("sk_test_offline", { host: "127.0.0.1", httpClient, telemetry: false }), {
       webhookSecret: secret,
       minimumMinor: { USD: 50n, BRL: 50n },
-      newRevision: async ({ totalMinor }) => {
-        const revision = BigInt(this.totals.size + 1);
-        this.totals.set(revision, totalMinor);
+      newRevision: async (cart) => {
+        const revision = BigInt(this.carts.size + 1);
+        this.carts.set(revision, cart);
         return revision;
       },
+      cartOf: async (_, revision) => this.carts.get(revision)!,
       decide: async (decision) => void this.decisions.push(decision),
       review: async (_, note) => void this.reviews.add(note),
     });
@@ -115,6 +125,26 @@ export class Purchase {
     intent.currency = fields.get("currency") ?? intent.currency;
     Object.assign(intent.metadata, nested(fields, "metadata"));
     return Response.json(url.search.includes("latest_charge") ? intent : { ...intent, latest_charge: "ch_1" });
+  }
+
+  /** Like Stripe, it repeats the first response to a key, even an error, and refuses the key with other fields. */
+  private async refundOnce(key: string, fields: URLSearchParams): Promise<Response> {
+    const { beforeRefund } = this;
+    this.beforeRefund = undefined;
+    await beforeRefund?.();
+
+    const first = this.idempotencyKeys.get(key) ?? { request: String(fields), response: this.createRefund(fields) };
+    this.idempotencyKeys.set(key, first);
+    return first.request === String(fields) ? first.response.clone() : refuse("the key was used with other parameters");
+  }
+
+  private createRefund(fields: URLSearchParams): Response {
+    const intent = this.intents.get(fields.get("payment_intent")!)!;
+    const amount = Number(fields.get("amount"));
+    if (amount < 1 || amount > intent.amount_received - intent.latest_charge.amount_refunded) {
+      return refuse("the amount cannot be refunded");
+    }
+    return Response.json(this.refund(amount, { status: this.refundStatus, payment_intent: intent.id, metadata: nested(fields, "metadata") }));
   }
 
   private createSession(fields: URLSearchParams): Response {
@@ -178,12 +208,12 @@ export class Purchase {
   }
 
   private socks(quantity: bigint, { coupon = 100n, gift = 200n }: PerUnit): Cart {
-    const priced = (amountMinor: bigint) => ({ amountMinor, quote: { lines: [{ lineId: "socks", quantity, amountMinor }] } });
+    const lines = [{ lineId: "socks", quantity, priceMinor: 1000n * quantity }];
     const benefits = [
-      { benefitKey: "coupon", budget: this.id, ...priced(coupon * quantity) },
-      { benefitKey: "gift", wallet: `card-${this.id}`, upTo: true, ...priced(gift * quantity) },
+      { benefitKey: "coupon", budget: this.id, amountMinor: coupon * quantity },
+      { benefitKey: "gift", wallet: `card-${this.id}`, upTo: true, amountMinor: gift * quantity },
     ];
-    return { orderId: this.id, totalMinor: 1000n * quantity, benefits, currency: "USD", ttl: { seconds: 900n } };
+    return { orderId: this.id, lines, benefits, currency: "USD", ttl: { seconds: 900n } };
   }
 
   async spendCardElsewhere(amountMinor: bigint): Promise<void> {
@@ -203,23 +233,48 @@ export class Purchase {
     this.payment("amount_capturable_updated", "requires_capture");
   }
 
-  capture(amount: number, uncaptured?: string): void {
-    if (uncaptured) {
-      this.intent.metadata.coffer_uncaptured = uncaptured;
-    }
+  capture(amount: number): void {
     this.payment("succeeded", "succeeded", amount);
   }
 
-  /** Emits the events of a refund that passes through the statuses. `socks` is a number of units, or raw metadata. */
-  refund(id: string, amount: number, socks: number | string, ...statuses: string[]): void {
-    const metadata = socks ? { coffer_lines: typeof socks === "string" ? socks : JSON.stringify({ socks }) } : {};
-    for (const [i, status] of statuses.entries()) {
-      const type = i === 0 ? "created" : status === "failed" ? "failed" : "updated";
-      this.emit(`refund.${type}`, { object: "refund", id, amount, status, metadata, payment_intent: this.intent.id });
-    }
+  /** Enters a return in Coffer, which must know of the payment by then. */
+  async takeBack(quantity: bigint, refundId = "return-1"): Promise<void> {
+    await this.coffer.reservations.refundOrder({ orderId: this.id, refundId, lines: [{ lineId: "socks", quantity }] });
+  }
 
-    const standing = [...this.objects.values()].filter((o) => o.object === "refund" && o.payment_intent === this.intent.id && o.status !== "failed");
-    this.intent.latest_charge.amount_refunded = standing.reduce((sum, refund) => sum + Number(refund.amount), 0);
+  payOut(): Promise<void> {
+    return this.checkout.payOut(this.id);
+  }
+
+  async owed(): Promise<number> {
+    const { order } = await this.dev.coffer.reservations.getOrder({ orderId: this.id });
+    return Number(order!.owedMinor);
+  }
+
+  /** Makes a refund, as Stripe's dashboard does. */
+  refund(amount: number, fields: Partial<Refund> = {}): Refund {
+    const id = `re_${this.id}_${this.refunds.length}`;
+    const refund: Refund = { object: "refund", id, amount, status: "succeeded", metadata: {}, payment_intent: this.intent.id, ...fields };
+    this.refunds.push(refund);
+
+    this.intents.get(refund.payment_intent)!.latest_charge.amount_refunded += refund.status === "failed" ? 0 : amount;
+    this.emit("refund.created", refund);
+    return refund;
+  }
+
+  failRefund(refund = this.refunds.at(-1)!): void {
+    refund.status = "failed";
+    this.intents.get(refund.payment_intent)!.latest_charge.amount_refunded -= refund.amount;
+    this.emit("refund.failed", refund);
+  }
+
+  /** What Stripe has collected and refunded over all intents, without disputes. */
+  get bank(): { paid: number; refunded: number } {
+    const intents = [...this.intents.values()];
+    return {
+      paid: intents.reduce((sum, intent) => sum + intent.amount_received, 0),
+      refunded: intents.reduce((sum, intent) => sum + intent.latest_charge.amount_refunded, 0),
+    };
   }
 
   /** Disputes what has not been refunded. */

@@ -1,0 +1,180 @@
+/** The handler refunds what an order owes, exactly once. */
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+
+import { Coffer } from "@coffer-ledger/client";
+
+import { Dev } from "../test/dev.js";
+import { Purchase } from "./purchase.fixture.js";
+
+let dev: Dev;
+before(async () => {
+  dev = await Dev.start({ faults: false });
+});
+after(() => dev.stop());
+
+/** Pays for three socks and returns one, so that 7.00 are owed. */
+async function owing(id: string, status = "succeeded"): Promise<Purchase> {
+  const p = await Purchase.start(dev, new Coffer({ baseUrl: dev.baseUrl, token: dev.token }), id);
+  await p.cart(3n);
+  p.payment(status);
+  await p.deliver();
+  await p.takeBack(1n);
+  return p;
+}
+
+async function assertRefunds(p: Purchase, amounts: number[], owed = 0): Promise<void> {
+  assert.deepEqual(p.refunds.map(({ amount }) => amount), amounts);
+  assert.equal(await p.owed(), owed);
+}
+
+/** Repeats a job that has met another one. */
+async function retried(job: () => Promise<void>, attempts = 20): Promise<void> {
+  await job().catch((error) => {
+    assert.match(error.message, /other parameters|being changed/);
+    assert.ok(attempts > 1, error);
+    return retried(job, attempts - 1);
+  });
+}
+
+test("a pending refund is not made again, even once Stripe has forgotten its key", async () => {
+  const p = await owing("pending");
+  p.refundStatus = "pending";
+  await p.payOut();
+
+  p.idempotencyKeys.clear();
+  await p.payOut();
+  await assertRefunds(p, [700]);
+});
+
+test("the process dies once Stripe has made the refund", async () => {
+  const p = await owing("crash");
+  await new Promise<void>((died) => {
+    p.beforeRefund = () => {
+      p.meanwhile = () => new Promise(() => died());
+    };
+    void p.payOut();
+  });
+  await assertRefunds(p, [700], 700);
+
+  p.idempotencyKeys.clear();
+  await p.payOut();
+  await assertRefunds(p, [700]);
+});
+
+const rivals: [string, number[], (p: Purchase) => unknown][] = [
+  ["nothing", [700], () => {}],
+  ["return", [1400], (p) => p.takeBack(1n, "return-2")],
+  ["dashboard", [100, 600], (p) => p.refund(100)],
+];
+
+for (const [name, amounts, change] of rivals) {
+  test(`a second call overtakes the first, after a change: ${name}`, async () => {
+    const p = await owing(`overtaken-${name}`);
+    p.beforeRefund = async () => {
+      await change(p);
+      await p.payOut();
+    };
+    await retried(() => p.payOut());
+    await assertRefunds(p, amounts);
+  });
+}
+
+test("concurrent returns are refunded over two payments", async () => {
+  for (let i = 0; i < 10; i++) {
+    const p = await owing(`concurrent-${i}`);
+    p.newIntent();
+    await p.cart(6n);
+    p.payment("succeeded");
+    await p.deliver();
+
+    const returnOne = async (id: string) => {
+      await p.takeBack(1n, id);
+      await retried(() => p.payOut());
+    };
+    await Promise.all(["a", "b", "c", "d", "a", "b"].map(returnOne));
+    assert.deepEqual(p.bank, { paid: 4200, refunded: 2800 });
+    assert.deepEqual([...p.reviews], []);
+    await p.expect({ spent: 2 });
+    assert.equal(p.decision?.action, "ship");
+  }
+});
+
+test("a refund in the dashboard counts before its webhook arrives", async () => {
+  const p = await owing("dashboard");
+  p.refund(500);
+  await p.payOut();
+  await assertRefunds(p, [500, 200]);
+});
+
+test("a refund in the dashboard at the same moment leaves the order short", async () => {
+  const p = await owing("both");
+  p.beforeRefund = () => void p.refund(700);
+  await p.payOut();
+  assert.equal(p.decision?.note, "UNDERPAID by 700");
+});
+
+test("a refund that fails at once stays owed, and the staff hear of it", async () => {
+  const p = await owing("failing");
+  p.refundStatus = "failed";
+  await p.payOut();
+  await p.deliver();
+  await assertRefunds(p, [700], 700);
+  assert.deepEqual([...p.reviews], ["re_failing_0 has not reached the customer"]);
+});
+
+test("a dispute delays the refund until it is won", async () => {
+  const p = await owing("disputed");
+  p.dispute();
+  await p.payOut();
+  await assertRefunds(p, [], 700);
+  assert.deepEqual([...p.reviews], ["cannot pay out: du_1 is not decided yet"]);
+
+  p.dispute("won");
+  await p.payOut();
+  await assertRefunds(p, [700]);
+});
+
+test("a chargeback pays what is owed", async () => {
+  const p = await owing("charged-back");
+  p.dispute("lost");
+  await p.payOut();
+  await assertRefunds(p, []);
+});
+
+test("an authorization is refunded only after its capture", async () => {
+  const p = await owing("authorized", "requires_capture");
+  await p.payOut();
+  assert.match([...p.reviews].join(), /cannot pay out/);
+
+  p.capture(2100);
+  await p.payOut();
+  await assertRefunds(p, [700]);
+});
+
+test("an overpaid order waits for the refund of its duplicate", async () => {
+  const p = await owing("overpaid");
+  const { amount, metadata } = p.intent;
+  p.newIntent();
+  Object.assign(p.intent, { amount, metadata });
+  p.payment("succeeded");
+  await p.deliver();
+  await p.payOut();
+  assert.match([...p.reviews].join(), /cannot pay out/);
+
+  p.refund(2100);
+  await p.payOut();
+  await assertRefunds(p, [2100, 700]);
+});
+
+test("an exchange for cheaper goods refunds the difference", async () => {
+  const p = await owing("cheaper");
+  const lines = [{ lineId: "socks", quantity: 2n, priceMinor: 2000n }, { lineId: "hat", priceMinor: 400n }];
+  p.newIntent();
+  const offer = await p.checkout.setCart(p.intent.id, { ...p.carts.get(1n)!, lines, benefits: [] });
+  await p.checkout.placeWithoutPayment(p.intent.id, offer);
+
+  await p.payOut();
+  await assertRefunds(p, [300]);
+  assert.equal(p.decision?.action, "ship");
+});
