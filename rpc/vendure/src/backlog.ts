@@ -6,7 +6,7 @@ import {
   type OrderState, type RequestContext,
 } from "@vendure/core";
 
-import { PendingRefund } from "./ledger.js";
+import { PendingRefund } from "./refunds.js";
 
 /** An order to bring up to date. It has no amounts, so tasks may repeat and run in any order. */
 export type Task = {
@@ -44,15 +44,6 @@ export class Backlog {
     const task = { id, code, currencyCode, channelToken: ctx.channel.token, languageCode: ctx.languageCode, ...details };
     await this.queue.add(task, { ctx, retries });
     Logger.warn(`Order ${code} waits for Coffer in the job queue`, "CofferPlugin");
-  }
-
-  /** Awaits work that only returns money. Vendure need not wait for an outage or an approval, so then it becomes a task. */
-  async nowOrLater(ctx: RequestContext, order: Order, work: Promise<void>): Promise<void> {
-    try {
-      await work;
-    } catch (error) {
-      await this.postpone(ctx, order, error);
-    }
   }
 
   /** Adds a task for the work that has failed with the error, or throws the error if it is final. */

@@ -2,6 +2,8 @@
 import { CodeType } from "@coffer-ledger/client";
 import type { Order, Payment } from "@vendure/core";
 
+import { min } from "./amounts.js";
+
 declare module "@vendure/core/dist/entity/custom-entity-fields" {
   interface CustomOrderFields {
     /** The order's coupons, as JSON. */
@@ -59,16 +61,21 @@ export function keptOnRelease(order: Order): Benefit[] {
   return order.orderPlacedAt ? giftCardsOf(order).map((card) => giftCardBenefit(card)) : [];
 }
 
-function couponBenefit(order: Order, { key, code, unit, promotions }: Coupon): Benefit {
-  const discounts = order.discounts.filter((discount) => promotions.includes(discount.adjustmentSource));
-  const amount = discounts.reduce((sum, discount) => sum - discount.amountWithTax, 0);
-  return { benefitKey: key, code, codeType: CodeType.COUPON, amountMinor: toMinor(amount, unit), unit };
+function couponBenefit(order: Order, coupon: Coupon): Benefit {
+  const { key, code, unit } = coupon;
+  return { benefitKey: key, code, codeType: CodeType.COUPON, amountMinor: toMinor(discountOf(order, coupon), unit), unit };
 }
 
-/** Returns what the card pays after its refunds and a further one. Refunds to other destinations do not count. */
-export function giftCardBenefit({ transactionId, amount, refunds, metadata }: Payment, further = 0): Benefit {
+/** Returns what a coupon takes off an order or a line, in Vendure's units. */
+export function discountOf({ discounts }: Pick<Order, "discounts">, { promotions }: Coupon): number {
+  const own = discounts.filter((discount) => promotions.includes(discount.adjustmentSource));
+  return own.reduce((sum, discount) => sum - discount.amountWithTax, 0);
+}
+
+/** Returns what the card pays after its refunds. Refunds to other destinations do not count. */
+function giftCardBenefit({ transactionId, amount, refunds, metadata }: Payment): Benefit {
   const returned = refunds.filter((refund) => refund.state === "Settled" && !refund.destination);
-  const rest = returned.reduce((sum, refund) => sum - refund.total, amount - further);
+  const rest = returned.reduce((sum, refund) => sum - refund.total, amount);
   const { code, unit } = metadata;
   return { benefitKey: transactionId, code, codeType: CodeType.GIFT_CARD, amountMinor: toMinor(rest, unit), unit };
 }
@@ -81,11 +88,21 @@ export function totalOf(order: Order, benefits: Benefit[]): bigint {
 
 /** Returns what all payments but gift cards pay after their refunds. */
 export function bankShareOf(order: Order): bigint {
-  const payments = order.payments.filter(isBankCharge);
+  return toMinor(netOf(order.payments.filter(isBankCharge)), unitOf(order));
+}
+
+/** Returns how much of the bank's share the shop may keep. Vendure's total ignores goodwill, and so can exceed the payments. */
+export function bankPriceOf(order: Order): bigint {
+  const price = toMinor(order.totalWithTax - netOf(giftCardsOf(order)), unitOf(order));
+  return min(price, bankShareOf(order));
+}
+
+/** A refund that is pending or has failed has given nothing back. */
+function netOf(payments: Payment[]): number {
   const refunds = payments.flatMap((payment) => payment.refunds).filter((refund) => refund.state === "Settled");
   const paid = payments.reduce((sum, payment) => sum + payment.amount, 0);
   const refunded = refunds.reduce((sum, refund) => sum + refund.total, 0);
-  return toMinor(paid - refunded, unitOf(order, couponsOf(order)));
+  return paid - refunded;
 }
 
 export function isBankCharge(payment: Payment): boolean {
@@ -93,8 +110,8 @@ export function isBankCharge(payment: Payment): boolean {
 }
 
 /** An order that uses Coffer has a coupon or a gift card's payment, even after their removal. */
-function unitOf(order: Order, known: { unit: number }[]): number {
-  return known[0]?.unit ?? order.payments.find(isGiftCard)?.metadata.unit;
+export function unitOf(order: Order, benefits: Benefit[] = []): number {
+  return benefits[0]?.unit ?? couponsOf(order)[0]?.unit ?? order.payments.find(isGiftCard)?.metadata.unit;
 }
 
 export function toMinor(amount: number, unit: number): bigint {

@@ -9,9 +9,8 @@ import {
 
 import { Backlog, isOutage } from "./backlog.js";
 import { type Benefit, benefitsOf, type Coupon, couponsOf, giftCardsOf, isGiftCard, keptOnRelease } from "./benefits.js";
-import { Ledger, rejectedKeys } from "./ledger.js";
+import { editing, Ledger, rejectedKeys } from "./ledger.js";
 
-const editing: OrderState[] = ["Modifying", "ArrangingAdditionalPayment"];
 const paid: OrderState[] = ["PaymentAuthorized", "PaymentSettled"];
 
 @Injectable()
@@ -63,7 +62,7 @@ export class Checkout {
     }
     try {
       if (releases) {
-        await this.release(ctx, order);
+        await this.release(ctx, order, to);
       } else if (holds) {
         await this.hold(ctx, order);
       } else {
@@ -101,7 +100,10 @@ export class Checkout {
   private async commit(ctx: RequestContext, order: Order, to: OrderState): Promise<void> {
     const benefits = benefitsOf(order);
     try {
-      await this.ledger.commit(order, benefits);
+      await this.ledger.commit(order, benefits, to);
+      if (order.orderPlacedAt) {
+        await this.settle(ctx, order, to);
+      }
     } catch (error) {
       if (isOutage(error) && needConsent(benefits)) {
         await this.backlog.add(ctx, order, { transition: { to, summary: summaryOf(order) } });
@@ -113,8 +115,8 @@ export class Checkout {
     await this.eraseCodes(ctx, giftCardsOf(order));
   }
 
-  private async release(ctx: RequestContext, order: Order): Promise<void> {
-    await this.backlog.nowOrLater(ctx, order, this.ledger.release(order, keptOnRelease(order)));
+  private async release(ctx: RequestContext, order: Order, to: OrderState): Promise<void> {
+    await this.giveBack(ctx, order, this.ledger.release(order, keptOnRelease(order), to), to);
     if (!order.orderPlacedAt) {
       await this.drop(ctx, order, giftCardsOf(order).map((card) => card.transactionId));
     }
@@ -150,7 +152,7 @@ export class Checkout {
     }
   }
 
-  /** Reports a refunded or cancelled payment. The provider has moved the money, so no error of Coffer may roll this back. */
+  /** Reports a refunded or cancelled payment. A refund that is pending or fails leaves its money owed. */
   private async paidBack(event: PaymentStateTransitionEvent | RefundStateTransitionEvent, state: string): Promise<void> {
     if (event.toState !== state) {
       return;
@@ -158,18 +160,37 @@ export class Checkout {
 
     const order = await this.lock(event.ctx, event.order.id);
     const id = "payment" in event ? event.payment.id : event.refund.paymentId;
-    const toGiftCard = order.payments.some((payment) => idsAreEqual(payment.id, id) && isGiftCard(payment));
-    if (usesCoffer(order) && !toGiftCard) {
-      await this.ledger.lowerBankShare(order).catch(() => this.backlog.add(event.ctx, order));
+    const ofGiftCard = order.payments.some((payment) => idsAreEqual(payment.id, id) && isGiftCard(payment));
+    const reportedByHandler = ofGiftCard && ("payment" in event || !event.refund.destination);
+    if (usesCoffer(order) && !reportedByHandler) {
+      await this.settle(event.ctx, order);
     }
   }
 
-  /** Returns the discounts of cancelled lines. Modifications cancel lines too, even in dry runs, and settle later. */
+  /** Awaits work that returns benefits, and then reports what a placed order owes. In an outage, one task does both. */
+  async giveBack(ctx: RequestContext, order: Order, work: Promise<void>, state = order.state): Promise<void> {
+    try {
+      await work;
+    } catch (error) {
+      return this.backlog.postpone(ctx, order, error);
+    }
+
+    if (order.orderPlacedAt) {
+      await this.settle(ctx, order, state);
+    }
+  }
+
+  /** Reports what is owed and paid out. Money has already moved, so no error of Coffer may roll this back. */
+  private async settle(ctx: RequestContext, order: Order, state = order.state): Promise<void> {
+    await this.ledger.settle(order, benefitsOf(order), state).catch(() => this.backlog.add(ctx, order));
+  }
+
+  /** Returns cancelled lines. Modifications cancel lines too, even in dry runs, and settle later. */
   private async cancelled({ ctx, entity, type }: HistoryEntryEvent): Promise<void> {
     if (type === "created" && entity.type === "ORDER_CANCELLATION") {
       const order = await this.lock(ctx, (entity as OrderHistoryEntry).order.id);
       if (usesCoffer(order) && order.state !== "Modifying") {
-        await this.backlog.nowOrLater(ctx, order, this.ledger.refundTo(order, benefitsOf(order)));
+        await this.giveBack(ctx, order, this.ledger.refundTo(order, benefitsOf(order)));
       }
     }
   }

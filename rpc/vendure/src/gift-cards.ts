@@ -4,11 +4,11 @@
  */
 import { CodeKind, CodeType } from "@coffer-ledger/client";
 import {
-  type CreatePaymentResult, idsAreEqual, LanguageCode, type Order, PaymentMethodHandler, type RequestContext,
+  type CreatePaymentResult, idsAreEqual, LanguageCode, type Order, PaymentMethodHandler, Refund, type RequestContext,
   UserInputError,
 } from "@vendure/core";
 
-import { benefitsOf, giftCardBenefit, giftCardPrefix, giftCardsOf, toMinor } from "./benefits.js";
+import { benefitsOf, giftCardPrefix, giftCardsOf, toMinor } from "./benefits.js";
 import { Checkout, reasonOf } from "./checkout.js";
 
 let checkout: Checkout;
@@ -33,10 +33,12 @@ export const giftCardHandler = new PaymentMethodHandler({
 
   async cancelPayment(ctx, { id }, payment) {
     const order = await checkout.lock(ctx, id);
-    order.payments = order.payments.filter((other) => !idsAreEqual(other.id, payment.id));
+    for (const own of order.payments.filter((other) => idsAreEqual(other.id, payment.id))) {
+      own.state = "Cancelled"; // Vendure saves that afterwards
+    }
     if (payment.state === "Settled") {
       const removal = checkout.ledger.remove(order, benefitsOf(order), payment.transactionId);
-      await checkout.backlog.nowOrLater(ctx, order, removal);
+      await checkout.giveBack(ctx, order, removal);
     }
     return { success: true, metadata: { code: undefined } };
   },
@@ -48,9 +50,11 @@ export const giftCardHandler = new PaymentMethodHandler({
     if (!card) {
       return { state: "Failed", metadata: { reason: "NOT_CHARGED" } };
     }
+
+    card.refunds.push(new Refund({ state: "Settled", total: amount })); // Vendure saves its own afterwards
     try {
-      const refund = checkout.ledger.refundTo(order, [giftCardBenefit(card, amount)], card.transactionId);
-      await checkout.backlog.nowOrLater(ctx, order, refund);
+      const refund = checkout.ledger.refundBenefit(order, benefitsOf(order), card.transactionId);
+      await checkout.giveBack(ctx, order, refund);
       return { state: "Settled" };
     } catch (error) {
       return { state: "Failed", metadata: { reason: reasonOf(error) } };

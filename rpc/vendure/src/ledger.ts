@@ -2,12 +2,14 @@
  * The plugin's calls to Coffer. They cannot join Vendure's transaction, so each one reads Coffer's order and sends only
  * the difference. An operation that is repeated after a rollback or a lost response therefore moves its money once.
  */
-import {
-  type BenefitState, type CheckCodeResponse, Coffer, CofferError, type Options, type OrderPayment, OrderVerdict, ReversalWallets,
-} from "@coffer-ledger/client";
-import { type Order, UserInputError } from "@vendure/core";
+import { type CheckCodeResponse, Coffer, CofferError, type Options } from "@coffer-ledger/client";
+import { type Order, type OrderState, UserInputError } from "@vendure/core";
 
-import { type Benefit, bankShareOf, totalOf } from "./benefits.js";
+import { max, min, sum } from "./amounts.js";
+import { type Benefit, bankPriceOf, bankShareOf, totalOf } from "./benefits.js";
+import { hasSameUnits, pricedCartOf } from "./lines.js";
+import { find, paymentId, type Recorded, read, spent, surplus, taken } from "./recorded.js";
+import { Refunds } from "./refunds.js";
 
 /** The client's options, and the plugin's own. */
 export interface CofferPluginOptions extends Options {
@@ -17,23 +19,11 @@ export interface CofferPluginOptions extends Options {
   attributes?: (order: Order) => Record<string, string>;
 }
 
-interface Recorded {
-  benefits: BenefitState[];
-  revision: bigint;
-  refundIds: string[];
-  paid: boolean;
-  /** Absent until the order is paid, and if it was paid without a total. */
-  bank?: OrderPayment;
-  overpaidMinor: bigint;
-}
-
-/** Coffer knows an order's other payments as one, because a commit that it may still reject must cover all that is due. */
-const paymentId = "vendure";
-
-/** A refund that takes effect once it is approved in Coffer. */
-export class PendingRefund extends Error {}
+/** The states of a placed order whose modification is not completed. */
+export const editing: OrderState[] = ["Modifying", "ArrangingAdditionalPayment"];
 
 export class Ledger {
+  private readonly refunds: Refunds;
   private readonly coffer: Coffer;
   private readonly ttl: { seconds: bigint };
   private readonly attributes: (order: Order) => Record<string, string>;
@@ -43,6 +33,7 @@ export class Ledger {
       throw new RangeError(`holdSeconds must be a positive integer, not ${holdSeconds}`);
     }
     this.coffer = new Coffer(client);
+    this.refunds = new Refunds(this.coffer);
     this.ttl = { seconds: BigInt(holdSeconds) };
     this.attributes = attributes;
   }
@@ -60,84 +51,125 @@ export class Ledger {
     return check;
   }
 
-  /** Holds what the benefits have not spent yet, and frees other holds. A modification gets its total with its commit. */
+  /** Holds what the benefits have not spent yet, and frees other holds. A modification gets its final total with its commit. */
   async hold(order: Order, wanted: Benefit[]): Promise<void> {
     const recorded = await this.read(order);
-    const benefits = unspent(recorded, wanted);
-    const totalMinor = benefits.length > 0 && !recorded.paid ? totalOf(order, wanted) : undefined;
-    if (recorded.revision > 0n || benefits.length > 0) {
-      await this.revise(order, recorded.revision + 1n, benefits, totalMinor);
+    if (unspent(recorded, wanted).length > 0) {
+      await this.revise(order, recorded, wanted, totalToHold(order, recorded, wanted));
+    } else if (recorded.purchase) {
+      await this.free(order);
+    } else if (recorded.revision > 0n) {
+      await this.revise(order, recorded, []);
     }
   }
 
   /** Makes the order cost exactly these benefits, and throws unless they and the payments make up its total. */
-  async commit(order: Order, wanted: Benefit[]): Promise<void> {
-    await this.lowerBankShare(order);
-    await this.spend(order, wanted);
-    await this.refundTo(order, wanted);
+  async commit(order: Order, wanted: Benefit[], to: OrderState): Promise<void> {
+    let recorded = await this.returnGoods(order, wanted, to);
+    recorded = await this.refunds.lowerBankShare(order, recorded, bankShareOf(order));
+    await this.spend(order, recorded, wanted);
 
-    const { overpaidMinor } = await this.read(order);
-    if (overpaidMinor > 0n) {
+    recorded = await this.refunds.lowerBenefits(order, await this.read(order), wanted);
+    if (recorded.overpaidMinor > 0n) {
       throw new UserInputError("OVERPAID");
     }
   }
 
   /** Holds the benefits again, in case they have expired or changed, and commits them. Coffer rejects a short payment. */
-  private async spend(order: Order, wanted: Benefit[]): Promise<void> {
-    const recorded = await this.read(order);
+  private async spend(order: Order, recorded: Recorded, wanted: Benefit[]): Promise<void> {
     const { paid, bank } = recorded;
-    const benefits = unspent(recorded, wanted);
-    const added = bankShareOf(order) - (bank?.standingMinor ?? 0n);
     const usesExcess = recorded.overpaidMinor > 0n && totalOf(order, wanted) === acceptedFor(order, wanted); // as after a gift card is taken off
-    const buysMore = benefits.length > 0 || (bank && added > 0n) || usesExcess;
+    const buysMore = unspent(recorded, wanted).length > 0 || (bank && addedPayment(order, recorded) > 0n) || usesExcess;
     if (!buysMore) {
       return this.hold(order, wanted);
     }
 
-    const revision = recorded.revision + 1n;
     const paidWithoutTotal = paid && !bank;
-    const totalMinor = paidWithoutTotal ? undefined : totalToCommit(order, recorded, wanted);
-    const { order: held } = await this.revise(order, revision, benefits, totalMinor);
-
-    const payment = held?.totalMinor === undefined ? {} : { paymentId, amountMinor: (bank?.amountMinor ?? 0n) + added };
-    await this.coffer.reservations.commitOrder({ orderId: order.code, revision, ...payment });
+    await this.buy(order, recorded, wanted, paidWithoutTotal ? undefined : totalToCommit(order, recorded, wanted));
   }
 
-  /** A store takes totals and types from format 6 on. Until then, the checks of Vendure and of `check`'s callers remain. */
-  private async revise(order: Order, revision: bigint, benefits: Benefit[], totalMinor?: bigint) {
+  /** Holds the next revision, and commits it with all that the bank has paid. */
+  private async buy(order: Order, recorded: Recorded, wanted: Benefit[], totalMinor?: bigint): Promise<void> {
+    const { order: held } = await this.revise(order, recorded, wanted, totalMinor);
+
+    const amountMinor = (recorded.bank?.amountMinor ?? 0n) + addedPayment(order, recorded);
+    const payment = held?.totalMinor === undefined ? {} : { paymentId, amountMinor };
+    await this.coffer.reservations.commitOrder({ orderId: order.code, revision: recorded.revision + 1n, ...payment });
+  }
+
+  /** Holds the next revision. A store takes priced lines from format 7 on, and totals and types from format 6 on. */
+  private async revise(order: Order, recorded: Recorded, wanted: Benefit[], totalMinor?: bigint) {
     const { reservations } = this.coffer;
+    const revision = recorded.revision + 1n;
     const cart = { orderId: order.code, revision, currency: order.currencyCode, attributes: this.attributes(order), ttl: this.ttl, net: true };
-    try {
-      return await reservations.holdOrder({ ...cart, benefits, totalMinor });
-    } catch (error) {
-      if (!(error instanceof CofferError && error.reason === "UPGRADE_REQUIRED")) {
-        throw error;
-      }
-      return reservations.holdOrder({ ...cart, benefits: benefits.map((b) => ({ ...b, codeType: undefined })) });
+    const benefits = unspent(recorded, wanted);
+
+    const holdUntyped = () => reservations.holdOrder({ ...cart, benefits: benefits.map((b) => ({ ...b, codeType: undefined })) });
+    const holdUnpriced = () => reservations.holdOrder({ ...cart, benefits, totalMinor }).catch(onOlderStore(holdUntyped));
+    const paidWithoutLines = recorded.paid && !recorded.purchase;
+    if (totalMinor === undefined || paidWithoutLines) {
+      return holdUnpriced();
     }
+
+    const { lines, quotes } = pricedCartOf(order, wanted, totalMinor);
+    const quoted = benefits.map((b) => ({ ...b, quote: quotes.get(b.benefitKey) }));
+    return reservations.holdOrder({ ...cart, benefits: quoted, totalMinor, lines }).catch(onOlderStore(holdUnpriced));
   }
 
-  /** Reports what the other payments have given back: first any excess, and then a part of the price. */
-  async lowerBankShare(order: Order): Promise<void> {
-    const { bank, overpaidMinor } = await this.read(order);
-    if (!bank?.amountMinor || !bank.standingMinor) {
+  /** Reports what the shopper is owed, and what the bank has given back. `state` is the one that the order has or enters. */
+  async settle(order: Order, kept: Benefit[], state = order.state): Promise<void> {
+    // A modification refunds before it saves its lines, so its payouts wait for its completion.
+    if (state === "Modifying") {
       return;
     }
 
-    const returned = bank.standingMinor - bankShareOf(order);
-    const excess = min(returned, overpaidMinor);
-    const call = { orderId: order.code, paymentId };
+    let recorded = await this.returnGoods(order, kept, state);
+    if (hasFinalLines(order, state)) {
+      recorded = await this.refunds.lowerBankShare(order, recorded, bankPriceOf(order));
+      await this.restate(order, recorded, kept);
+    } else {
+      await this.refunds.lowerBankShare(order, recorded, bankShareOf(order));
+    }
+  }
 
-    // The IDs name what had gone back before, so of calls from the same state at most one takes effect.
-    const before = bank.amountMinor - bank.standingMinor;
-    if (excess > 0n) {
-      const reversal = { reversalId: `bank-${before}`, amountMinor: excess, wallets: ReversalWallets.KEEP };
-      await this.coffer.reservations.reversePayment({ ...call, ...reversal });
+  /**
+   * Replaces the paid lines with the order's, where no return could make them equal. The edit spends no benefit, and uses
+   * what is owed: if 54 are owed and the staff refund 20 to a gift card, the bank pays 20 more of the goods, and 34 stay owed.
+   */
+  private async restate(order: Order, recorded: Recorded, kept: Benefit[]): Promise<void> {
+    const { purchase, benefits } = recorded;
+    if (!purchase) {
+      return;
     }
-    if (returned > excess) {
-      const refund = { refundId: `bank-${before + excess}`, paymentAmountMinor: returned - excess };
-      await this.coffer.reservations.refundOrder({ ...call, ...refund });
+
+    // The additional payment of a cancelled modification joins the total first, so that it is then owed and not overpaid.
+    const moneyMinor = addedPayment(order, recorded) > 0n ? bankShareOf(order) : bankPriceOf(order);
+    if (moneyMinor === purchase.moneyMinor && hasSameUnits(order, purchase.lines)) {
+      return;
     }
+
+    const paid = kept.map((b) => ({ ...b, amountMinor: min(b.amountMinor, spent(find(benefits, b))) }));
+    await this.buy(order, recorded, paid, sum(benefits.map(spent)) + moneyMinor);
+    if (moneyMinor > bankPriceOf(order)) {
+      await this.refunds.lowerBankShare(order, await this.read(order), bankPriceOf(order));
+    }
+  }
+
+  /** Returns the cancelled units of a placed order. The result is Coffer's record afterwards. */
+  private async returnGoods(order: Order, kept: Benefit[], state: OrderState): Promise<Recorded> {
+    const recorded = await this.read(order);
+    return hasFinalLines(order, state) ? this.refunds.returnGoods(order, recorded, kept) : recorded;
+  }
+
+  /** Refunds what the order has spent beyond `kept`, as far as possible by returning its cancelled units. */
+  async refundTo(order: Order, kept: Benefit[], state = order.state): Promise<void> {
+    const recorded = await this.returnGoods(order, kept, state);
+    await this.refunds.lowerBenefits(order, recorded, kept);
+  }
+
+  /** Refunds what the benefit with this key has spent beyond `kept`. */
+  async refundBenefit(order: Order, kept: Benefit[], key: string): Promise<void> {
+    await this.refunds.lowerBenefits(order, await this.read(order), kept, key);
   }
 
   /** Frees the order's holds. */
@@ -149,9 +181,9 @@ export class Ledger {
   }
 
   /** Frees the order's holds, and refunds what it has spent beyond `kept`. */
-  async release(order: Order, kept: Benefit[]): Promise<void> {
+  async release(order: Order, kept: Benefit[], state = order.state): Promise<void> {
     await this.free(order);
-    await this.refundTo(order, kept);
+    await this.refundTo(order, kept, state);
   }
 
   /** Returns what the order holds or has spent beyond `kept`. It takes nothing, so no budget or code can refuse it. */
@@ -171,53 +203,15 @@ export class Ledger {
     const { benefits } = await this.read(order);
     const benefit = benefits.find((b) => b.benefitKey === key);
     if (spent(benefit) > 0n) {
-      await this.refundTo(order, others, key);
+      await this.refundBenefit(order, others, key);
     }
     if (benefit?.heldMinor) {
       await this.hold(order, others).catch((error) => rejectedKeys(error).length > 0 || Promise.reject(error));
     }
   }
 
-  /** Refunds what the order has spent beyond `kept`: on all its benefits, or `only` on the one with that key. */
-  async refundTo(order: Order, kept: Benefit[], only?: string): Promise<void> {
-    const { benefits, refundIds } = await this.read(order);
-    const affected = benefits.filter((benefit) => !only || benefit.benefitKey === only);
-    if (only && affected.length === 0) {
-      throw new UserInputError("NOT_CHARGED");
-    }
-    const amountsMinor: Record<string, bigint> = {};
-    for (const benefit of affected) {
-      const excess = surplus(benefit, kept);
-      if (excess > 0n) {
-        amountsMinor[benefit.benefitKey] = excess;
-      }
-    }
-    if (Object.keys(amountsMinor).length > 0) {
-      // Refunds computed from the same state share an ID, so at most one of them takes effect.
-      const earlier = refundIds.filter((id) => !id.startsWith("bank-"));
-      const refundId = `vendure-${earlier.length + 1}`;
-      await this.coffer.reservations.refundOrder({ orderId: order.code, refundId, amountsMinor }).catch(markPending);
-    }
-  }
-
-  /** Returns Coffer's record of the order, which is empty if it has none. */
-  async read({ code }: Pick<Order, "code">): Promise<Recorded> {
-    try {
-      const { order, lastRevision, refunds, payments } = await this.coffer.reservations.getOrder({ orderId: code });
-      return {
-        benefits: order?.benefits ?? [],
-        revision: lastRevision,
-        refundIds: refunds.map(({ refundId }) => refundId),
-        paid: payments.length > 0,
-        bank: payments.find((payment) => payment.paymentId === paymentId),
-        overpaidMinor: order?.verdict === OrderVerdict.OVERPAID ? order.differenceMinor : 0n,
-      };
-    } catch (error) {
-      if (error instanceof CofferError && error.reason === "RESERVATION_NOT_FOUND") {
-        return { benefits: [], revision: 0n, refundIds: [], paid: false, overpaidMinor: 0n };
-      }
-      throw error;
-    }
+  read(order: Pick<Order, "code">): Promise<Recorded> {
+    return read(this.coffer, order);
   }
 }
 
@@ -230,48 +224,43 @@ function unspent({ benefits }: Recorded, wanted: Benefit[]): Benefit[] {
   return wanted.filter((b) => b.code && b.amountMinor > spent(find(benefits, b)));
 }
 
+function hasFinalLines(order: Order, state: OrderState): boolean {
+  return Boolean(order.orderPlacedAt) && !editing.includes(state);
+}
+
+/** Returns what the bank has paid since the last commit. */
+function addedPayment(order: Order, { bank }: Recorded): bigint {
+  return bankShareOf(order) - (bank?.standingMinor ?? 0n);
+}
+
+/** An edit needs a total only for its priced lines, and that total cannot be less than what is paid. */
+function totalToHold(order: Order, { paid, purchase, bank, benefits }: Recorded, wanted: Benefit[]): bigint | undefined {
+  if (!purchase) {
+    return paid ? undefined : totalOf(order, wanted);
+  }
+
+  const benefitsMinor = sum(wanted.map((b) => b.amountMinor)) + sum(benefits.map((b) => surplus(b, wanted)));
+  return max(totalOf(order, wanted), benefitsMinor + (bank?.standingMinor ?? 0n));
+}
+
 /**
  * Once an order is placed, Vendure's total ignores goodwill and anticipates refunds, so the price is what Vendure has
  * accepted in payment. Benefits that are refunded after the commit still count.
  */
 function totalToCommit(order: Order, { benefits }: Recorded, wanted: Benefit[]): bigint {
   const price = order.orderPlacedAt ? acceptedFor(order, wanted) : totalOf(order, wanted);
-  return benefits.reduce((sum, benefit) => sum + surplus(benefit, wanted), price);
+  return price + sum(benefits.map((b) => surplus(b, wanted)));
 }
 
 function acceptedFor(order: Order, wanted: Benefit[]): bigint {
-  return wanted.reduce((sum, benefit) => sum + benefit.amountMinor, bankShareOf(order));
+  return bankShareOf(order) + sum(wanted.map((b) => b.amountMinor));
 }
 
-/** Returns what a benefit has spent beyond `kept`. */
-function surplus(benefit: BenefitState, kept: Benefit[]): bigint {
-  const keptMinor = find(kept, benefit)?.amountMinor ?? 0n;
-  return spent(benefit) - min(spent(benefit), keptMinor);
-}
-
-function markPending(error: unknown): never {
-  if (error instanceof CofferError && error.reason === "APPROVAL_REQUIRED") {
-    throw new PendingRefund(`A refund awaits approval ${error.approvalId} in Coffer. Do not pay it in another way`);
-  }
-  throw error;
+/** Returns a handler of errors that makes another call if the store's format is too old for the first. */
+function onOlderStore<T>(call: () => Promise<T>): (error: unknown) => Promise<T> {
+  return (error) => (error instanceof CofferError && error.reason === "UPGRADE_REQUIRED" ? call() : Promise.reject(error));
 }
 
 function customerOf({ customerId }: Order): Record<string, string> {
   return customerId ? { customer: String(customerId) } : {};
-}
-
-function find<T extends Benefit | BenefitState>(benefits: T[], { benefitKey }: Benefit | BenefitState): T | undefined {
-  return benefits.find((benefit) => benefit.benefitKey === benefitKey);
-}
-
-function min(a: bigint, b: bigint): bigint {
-  return a < b ? a : b;
-}
-
-function taken(benefit?: BenefitState): bigint {
-  return spent(benefit) + (benefit?.heldMinor ?? 0n);
-}
-
-function spent(benefit?: BenefitState): bigint {
-  return benefit ? benefit.committedMinor - benefit.reversedMinor : 0n;
 }

@@ -73,7 +73,7 @@ export class Recovery implements OnModuleInit {
       } else {
         await this.ledger.lowerTo(order, benefitsOf(order));
       }
-      await this.ledger.lowerBankShare(order);
+      await this.ledger.settle(order, benefitsOf(order));
     } catch (error) {
       // Nothing comes back from the archive, or against a reviewer's decision. Any other error may pass.
       if (!(error instanceof CofferError && ["GONE", "APPROVAL_REJECTED"].includes(error.reason))) {

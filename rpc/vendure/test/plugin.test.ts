@@ -17,7 +17,10 @@ before(async () => {
   // A delayed response counts as lost, which keeps the tests short.
   await shop.start(await link.start(shop.dev.baseUrl), { attemptTimeoutMs: 300, maxAttempts: 30, wait: async () => {} });
 });
-afterEach(() => shop.dev.assertSound());
+afterEach(async () => {
+  assert.equal(await shop.jobs.run(), 0, "jobs remain");
+  await shop.dev.assertSound();
+});
 after(async () => {
   await shop.app?.close();
   link.stop();

@@ -25,7 +25,7 @@ export interface OrderView {
     state: string;
     amount: number;
     metadata: { code?: string };
-    refunds: { state: string; total: number }[];
+    refunds: { id: string; state: string; total: number }[];
   }[];
 }
 
@@ -35,7 +35,7 @@ const bank = new PaymentMethodHandler({
   args: {},
   createPayment: (_ctx, _order, due, _args, { state, amount }) => ({ amount: amount ?? due, state, errorMessage: state }),
   settlePayment: () => ({ success: true }),
-  createRefund: () => ({ state: "Settled" }),
+  createRefund: (_ctx, { reason }) => ({ state: reason === "Failed" ? reason : "Settled" }),
 });
 
 /** Hashing would take most of a login's time. */
@@ -199,16 +199,17 @@ export class Shopper {
     return this.shop.mutate(`modifyOrder(input: { orderId: "${this.id}", dryRun: ${dryRun}, ${input} }) ${outcome}`);
   }
 
-  payManually() {
+  /** Refunds of an unknown method stay pending until the staff settle them. */
+  payManually(method = "bank") {
     return this.shop.mutate(`addManualPaymentToOrder(input: {
-      orderId: "${this.id}", method: "bank", metadata: {} }) ${outcome}`);
+      orderId: "${this.id}", method: "${method}", metadata: {} }) ${outcome}`);
   }
 
   cancel(input = "cancelShipping: true") {
     return this.shop.mutate(`cancelOrder(input: { orderId: "${this.id}", ${input} }) ${outcome}`);
   }
 
-  /** Refunds the first payment with the method, and returns the refund's state. */
+  /** Refunds the first payment with the method, and returns the refund's state. The bank fails a refund whose reason is `Failed`. */
   async refund(method: string, input: string): Promise<string> {
     const id = await this.payment(method);
     const { state } = await this.shop.mutate(`refundOrder(input: { paymentId: "${id}", ${input} }) {
@@ -235,7 +236,7 @@ export class Shopper {
     const { order } = await this.shop.admin.query(
       parse(`{ order(id: "${this.id}") {
       state code totalWithTax lines { id } discounts { description amountWithTax }
-      payments { id method state amount metadata refunds { state total } } } }`),
+      payments { id method state amount metadata refunds { id state total } } } }`),
     );
     return order;
   }
@@ -273,7 +274,19 @@ export class Shopper {
       const known = await this.shop.dev.coffer.reservations.getOrder({ orderId: order.code });
       assert.equal(known.order?.verdict, OrderVerdict.SHIP);
       assert.deepEqual(known.payments.map((payment) => payment.standingMinor), [BigInt(bank)]);
+      assert.equal(known.order?.owedMinor, 0n);
     }
+  }
+
+  async recorded() {
+    const { code } = await this.view();
+    return this.shop.dev.coffer.reservations.getOrder({ orderId: code });
+  }
+
+  /** Asserts what Coffer says the shopper is owed, and its verdict. */
+  async expectOwed(owed: number, verdict = OrderVerdict.SHIP): Promise<void> {
+    const { order } = await this.recorded();
+    assert.deepEqual({ owed: Number(order!.owedMinor), verdict: OrderVerdict[order!.verdict] }, { owed, verdict: OrderVerdict[verdict] });
   }
 
   /** Returns what Coffer holds for the order, and what budgets and gift cards have spent on it. */
