@@ -79,6 +79,7 @@ var solos = map[string]func(*solo){
 	"withdrawn keys":         checkOutWithKey,
 	"replaced cards":         failRefundOfReplacedCard,
 	"undone saga payments":   compensateCommit,
+	"returns and payouts":    payOutReturn,
 	"webhooks lost":          loseWebhooks,
 	"won disputes":           winDisputes,
 }

@@ -137,10 +137,13 @@ func customerIsWhole(at *position) *fault {
 	_, fees := at.till.returned()
 	kept := fees + at.till.unlisted + v.table[post].price()
 
+	// An undo can spend a coupon whose loss a person has accepted. The order must then be overpaid by that much.
+	strayCoupon := v.spent[coupon] - v.table[post].shares[coupon]
+
 	switch {
 	case v.table.hasGoods(), v.owed != 0, v.verdict == ship:
 		return at.fault("the end of the order", "goods or debts are left")
-	case v.spent[coupon] > v.table[post].shares[coupon]:
+	case strayCoupon > max(0, v.excess()):
 		return at.fault("the campaign's cost", "it pays for goods that are back")
 	case v.verdict == unpaid: // a chargeback has taken the fees too, and an unpaid order has no case
 	case at.given() != kept+v.excess():
