@@ -123,6 +123,9 @@ func (g *requestGuard) checkRestriction(ctx context.Context, k *apikeys.Key, req
 		return keyDenied(k, fmt.Sprintf("is restricted to the budgets %q and the funders %q", k.Budgets, k.Funders))
 	}
 	for f := range setFields(request) {
+		if f.FullName() == "coffer.v1.GrantRequest.order_id" {
+			return keyDenied(k, "may not settle what an order owes")
+		}
 		if f.Name() == "limits" || isUncheckedRequest(f.Message()) {
 			return keyDenied(k, fmt.Sprintf("may not set the field %s, which can affect other budgets", f.Name()))
 		}

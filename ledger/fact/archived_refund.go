@@ -39,6 +39,11 @@ func (p *planner) planArchivedRefund(f *Row) Verdict {
 	benefits := p.withArchived()
 	unread := slices.ContainsFunc(benefits, func(res *ledger.Reservation) bool { return res.Archive != 0 })
 	stake, moves := archivedRefundStake(f, benefits)
+	if !moves && !unread && p.mayUndoPayout(f, benefits) {
+		v.State, v.Code = Exception, ledger.Gone
+		v.Reason = "refund " + excerpt(f.Ref) + " of an archived order has failed; if it was a payout, pay the customer again, and resolve this fact"
+		return v
+	}
 	if !moves && !unread {
 		return v
 	}
@@ -53,6 +58,18 @@ func (p *planner) planArchivedRefund(f *Row) Verdict {
 	v.State, v.Code, v.Stake = Exception, ledger.Gone, stake
 	v.Reason = fmt.Sprintf(format, excerpt(f.Ref), verb)
 	return v
+}
+
+// mayUndoPayout reports whether f undoes a refund of which nothing is known. A payout moves no benefit, so the archive has
+// no trace of it.
+func (p *planner) mayUndoPayout(f *Row, benefits revision.Benefits) bool {
+	refundID := OfArchivedRefund(f.Tenant, f.Order, f.Ref, false).ID
+	cameLate := slices.ContainsFunc(p.view.Facts, func(other Row) bool { return other.ID == refundID })
+
+	hasReceipt := func(a ledger.Attempt) bool { return revision.Receipt(&a, ledger.OpReverse, f.Ref) != nil }
+	movedBenefit := slices.ContainsFunc(benefits, func(res *ledger.Reservation) bool { return slices.ContainsFunc(res.Attempts, hasReceipt) })
+
+	return f.Kind == RefundCancelled && !cameLate && !movedBenefit
 }
 
 // archivedRefundStake returns the most that a refund or its undo could move: all that is spent, or what the refund had

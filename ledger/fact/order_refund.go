@@ -63,6 +63,8 @@ func (p *planner) planUndo(f *Row, r *revision.Refund) Verdict {
 	switch rej := p.view.refusal(undo); {
 	case r.Cancelled():
 		st = step{reason: "the order has undone refund " + excerpt(r.ID)}
+	case r.Goods != nil && r.Request.PaymentAmount == nil:
+		st = step{reason: "only money has failed, so return " + excerpt(r.ID) + " stands"}
 	case rej != nil:
 		st = refusedStep(rej.Code, rejectionText(rej))
 	default:

@@ -162,3 +162,20 @@ func (c cart) divide(benefits []basket.Benefit) (_ *basket.Table, unfit []string
 	}
 	return basket.Divide(c.Command.Cart.Lines, benefits, before)
 }
+
+// omittedLineNote warns the sender of an edit that lacks units which are paid and have not come back. Unlike an omitted
+// benefit, they do not stay.
+func omittedLineNote(c call) string {
+	paid, lines := c.paidLines(), c.command.Cart.Lines
+	if paid == nil || len(lines) == 0 || !c.History.HasUnpaidEdit() {
+		return ""
+	}
+
+	for _, l := range paid.Table().Lines {
+		keeps := func(listed ledger.PricedLine) bool { return listed.ID == l.ID && listed.Quantity >= l.Quantity }
+		if !slices.ContainsFunc(lines, keeps) {
+			return "the revision leaves out paid units of line " + ledger.Excerpt(l.ID) + ", so their price pays for its other lines"
+		}
+	}
+	return ""
+}

@@ -27,7 +27,7 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 		return err
 	}
 
-	if err := f.tx.Admit(f.command(r, by), amountsOf(d.shares)); err != nil {
+	if err := f.tx.Admit(f.command(r, by), d.amountsToApprove()); err != nil {
 		return err
 	}
 	if f.History.Format6 {

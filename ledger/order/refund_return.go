@@ -65,6 +65,18 @@ func (d *division) planReturn() error {
 	return d.finish(free)
 }
 
+// amountsToApprove returns what the refund moves. For a return, that includes its money, which shops pay out unseen.
+func (d *division) amountsToApprove() []ledger.BenefitAmount {
+	amounts := amountsOf(d.shares)
+	if d.goods == nil {
+		return amounts
+	}
+
+	planned := revision.Refund{Request: d.refund.Request, Goods: d.goods, Shares: d.shares}
+	currency := d.History.Accounted().Price.Currency
+	return append(amounts, ledger.BenefitAmount{Currency: currency, Amount: planned.InMoney(currency)})
+}
+
 func (d *division) isOnOffer(edit *revision.Revision) bool {
 	return !d.History.Format7 || d.History.IsOnOffer(edit, d.Now, d.Benefits)
 }

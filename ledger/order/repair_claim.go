@@ -11,10 +11,18 @@ import (
 
 // standingRepair returns the repair that the undo of the given ID takes along, or nil.
 func (f refunder) standingRepair(id string) *revision.Refund {
-	if r := f.History.RepairFor(id); r != nil && !r.Cancelled() {
-		return r
+	r := f.History.RepairFor(id)
+	if r == nil || r.Cancelled() {
+		return nil
 	}
-	return nil
+
+	// The goods stay returned if only their payout fails.
+	claimant := f.History.ClaimantOf(r)
+	claimedAsWhole := claimant != nil && claimant.Request.Everything
+	if f.History.HasLines() && r.Reversal == nil && !claimedAsWhole {
+		return nil
+	}
+	return r
 }
 
 // withdrawRepair takes back the reversal that has stood in for the new call r, if it has returned what r leaves spent.

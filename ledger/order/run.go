@@ -192,6 +192,6 @@ func (withHistory) resendAs(number uint64) uint64 { return number }
 
 func (c call) result(replayed bool) ledger.Result {
 	view := c.View()
-	view.Note = cmp.Or(grossNote(c), oldQuoteNote(c), commitNote(c))
+	view.Note = cmp.Or(grossNote(c), oldQuoteNote(c), omittedLineNote(c), commitNote(c))
 	return ledger.Result{Key: c.key(), Order: view, Replayed: replayed}
 }

@@ -33,17 +33,19 @@ func checkCredit(c *ledger.Command, o *rows.Order) *ledger.Rejection {
 			Message: "is store credit for order " + ledger.Excerpt(o.ID) + ", whose void is final",
 			Instead: "grant it again under a new key (coffer wallet grant --order)",
 		}
+	case !o.History.HasLines():
+		return &ledger.Rejection{
+			Code: ledger.Gone, Field: "grant", Value: ledger.Excerpt(c.NamedGrant()),
+			Message: "is store credit for order " + ledger.Excerpt(o.ID) + ", which is archived and cannot owe it again",
+			Instead: "take the amount out of the wallet (coffer budget defund), and settle with the customer yourself",
+		}
 	}
 	return nil
 }
 
-// recordCredit tells an order of the accepted grant or void c. An archived order has nothing left to record it in.
+// recordCredit tells an order of the accepted grant or void c.
 func (b *batch) recordCredit(c *ledger.Command, d *ledger.BudgetDecision, o *rows.Order) {
 	h := o.History
-	if !h.HasLines() {
-		return
-	}
-
 	if c.Op == ledger.OpFund {
 		h.Debt.Credits = append(h.Debt.Credits, revision.Credit{Wallet: c.Budget.String(), Grant: c.ID, Amount: c.Amount})
 	} else {

@@ -118,7 +118,14 @@ func (t orderTransaction) AddBenefits(c *ledger.Command) { t.rows.AddBenefits(c)
 
 // Admit returns a rejection if the refund or undo c, which moves the given shares, lacks an approval.
 func (t orderTransaction) Admit(c *ledger.Command, shares []ledger.BenefitAmount) error {
-	return t.review.AdmitRefund(c, t.rows.Order(c.Key).Benefits, shares)
+	o := t.rows.Order(c.Key)
+
+	var returned ledger.BenefitAmount
+	if c.Op == ledger.OpRefundOrder && o.History.HasLines() {
+		a := o.History.Account(o.Benefits)
+		returned = ledger.BenefitAmount{Currency: a.Price.Currency, Amount: a.Returns.InMoney}
+	}
+	return t.review.AdmitRefund(c, o.Benefits, shares, returned)
 }
 
 // EndRequest ends the request for the approval of c, if there is one.

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -121,6 +122,9 @@ func TestOnlyRolesThatGrantGiveStoreCredit(t *testing.T) {
 			granting = append(granting, role)
 		}
 	}
+
+	o.key(o.at, &cofferv1.CreateKeyRequest{Name: "restricted", Roles: []string{"support"}, Budgets: []string{"w"}})
+	o.refused(ledger.PermissionDenied, "restricted", `CreditService/Grant {"wallet":"w","amount_minor":1,"currency":"BRL","order_id":"o","idempotency_key":"k"}`)
 
 	if want := []string{"operator", "service", "support"}; !slices.Equal(granting, want) {
 		t.Errorf("the roles %v give store credit, want %v", granting, want)

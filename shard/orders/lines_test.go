@@ -193,3 +193,29 @@ func TestDebtIsCreditedOnce(t *testing.T) {
 		wantValue(t, "credit", s.Totals(storetest.Budget("ann")).Available+s.Totals(storetest.Budget("ben")).Available, 2+9*orders)
 	})
 }
+
+func TestArchiveLosesNoDebt(t *testing.T) {
+	t.Parallel()
+	plain := storetest.New(t)
+	s := openShop(t, plain.OpenPeer(plain.Engine, store.Options{Archive: &storetest.Files{}}))
+	s.budget("sale", 1, 1000)
+	s.wallet("ann", 1)
+
+	for _, id := range []string{"owing", "settled"} {
+		s.must(withPrices(hold(id, 1, from("sale", 1)), ledger.PricedLine{ID: "a", Quantity: 1, Price: 10}))
+		s.must(payFor(id))
+		s.must(returnOf(id, "r", "a"))
+	}
+	credit := storeCredit("settled", "ann", 4)
+	s.must(credit)
+	s.must(refundOf("settled", "payout", ledger.RefundRequest{Payment: "pay", PaymentAmount: new(int64(5))}))
+
+	s.Clock.Advance(48 * time.Hour)
+	s.ArchiveBudget("sale", 24*time.Hour)
+	s.must(storeCredit("owing", "ann", 9))
+
+	s.refused(ledger.Gone, ledger.Command{Op: ledger.OpVoidGrant, Budget: credit.Budget, ID: "void", Terms: &ledger.Terms{Name: credit.ID}})
+	s.refused(ledger.Gone, undoOf("settled", "payout"))
+	s.wantCases("settled", "WARNING FACT_EXCEPTION 0")
+	s.Audit()
+}

@@ -37,6 +37,10 @@ func (a Account) surplus() int64 { return a.given() - a.Total }
 // claim returns the money of the returns that has not been paid out. It is negative if a payout has come first.
 func (a Account) claim() int64 {
 	r := &a.Returns
+	if r.HasLines && a.RefundedAsWhole { // the customer is to get everything back
+		return a.surplus()
+	}
+
 	settled := a.Money.paidOut(a.Price.Currency) - r.Unrelated + r.Exchanged + r.Credited
 	return r.InMoney + r.PricedIn - max(0, settled)
 }

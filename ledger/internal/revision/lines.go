@@ -201,7 +201,7 @@ func (l Lines) figures() account.Returns {
 
 		if r.isStandingReturn() {
 			f.Value += r.value()
-			f.InMoney += r.inMoney(l.revision.Price.Currency)
+			f.InMoney += r.InMoney(l.revision.Price.Currency)
 		}
 	}
 

@@ -43,8 +43,8 @@ func (r *Refund) isStandingReturn() bool { return r.Goods != nil && r.inEffect()
 // value returns by how much a return lowers the total.
 func (r *Refund) value() int64 { return r.Goods.Price() + r.Request.Goodwill - r.Request.Fee }
 
-// inMoney returns the part of a return's value that no benefit has got.
-func (r *Refund) inMoney(currency string) int64 {
+// InMoney returns the part of a return's value that no benefit has got.
+func (r *Refund) InMoney(currency string) int64 {
 	rest := r.value()
 	for _, s := range r.Shares {
 		if s.Currency == currency {
@@ -145,5 +145,5 @@ func (l Lines) RecordReturn(r *Refund, g *Goods, shares []Share) {
 
 	r.Goods, r.Shares = g, shares
 	g.Unrelated = before.UnrelatedPayouts()
-	g.Owed = before.OwedFor(r.inMoney(before.Price.Currency))
+	g.Owed = before.OwedFor(r.InMoney(before.Price.Currency))
 }

@@ -56,6 +56,7 @@ func (h *History) MoneyOf(p *Payment) account.Payment {
 		r := &h.Refunds[i]
 		if item, ok := r.item(p, h.HasLines()); ok {
 			item.ID, item.Undone = r.providerID(), r.Cancelled()
+			item.Undone = item.Undone || item.Extent == account.Rest && h.hasFailedPayoutAfter(i, p)
 			item.OnlyByID = m.Rows != nil && !h.mayMatchByAmount(r, p)
 			m.Items = append(m.Items, item)
 		}
@@ -71,6 +72,17 @@ func (h *History) MoneyOf(p *Payment) account.Payment {
 		m.Items = asPayouts(m.Items)
 	}
 	return m
+}
+
+// hasFailedPayoutAfter reports whether a payout of p has failed that followed the refund with the given index. A refund of
+// everything has said that all 40 are back, and the provider then reports that very money, and its failure. From then on
+// only payouts count, so the 40 are owed.
+func (h *History) hasFailedPayoutAfter(index int, p *Payment) bool {
+	hasFailed := func(r Refund) bool {
+		isPayout := r.Request.Payment == p.ID && r.Request.PaymentAmount != nil && !r.Request.Reversal
+		return r.Undone && (isPayout || r.ID == h.Refunds[index].providerID())
+	}
+	return h.HasLines() && slices.ContainsFunc(h.Refunds[index+1:], hasFailed)
 }
 
 // asPayouts returns the items of a payment for priced lines. A return moves no money unless it says so, and the money takes

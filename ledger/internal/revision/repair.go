@@ -108,6 +108,11 @@ func (h *History) ClaimRepair(r *Refund) {
 		return
 	}
 
+	onlyGoods := h.HasLines() && r.Request.ReturnsLines() && r.Request.PaymentAmount == nil
+	if onlyGoods {
+		return
+	}
+
 	claimed := h.findRefund(func(old *Refund) bool {
 		unclaimed := old.Repair != nil && !old.Cancelled() && h.Refund(old.Repair.For) == nil
 		return unclaimed && old.isSameMoney(&r.Request)

@@ -57,6 +57,11 @@ test("the README's program sells without a gift card, and after a mistyped one",
     assert.deepEqual(await program.call("paid", id, revision, "pay-1", 8750), { result: revision });
   }
 
+  // A double click repeats the first revision.
+  await dev.budget("twice", 1250n, "BRL");
+  await program.call("checkout", "twice", 1, lines, "GIFT-MIST-YPED");
+  assert.deepEqual(await program.call("checkout", "twice", 1, lines, "GIFT-MIST-YPED"), { result: [4, 8750] });
+
   // The shopper reloads the page, and then corrects the code.
   await dev.budget("corrected", 1250n, "BRL");
   await dev.wallet("card", 5000n, "BRL");

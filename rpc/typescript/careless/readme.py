@@ -12,7 +12,7 @@ source = re.findall(r"```python\n(.*?)```", Path(path).read_text(encoding="utf-8
 source = source.replace('"http://127.0.0.1:7420", deadline=5', f"{url!r}, token={token!r}, deadline=60")
 source = source.replace('"SPRING"', "order_id")  # each shopper has a campaign of its own
 program = {}
-exec(source[:source.index("\nprint(")], program)
+exec(source[:source.index("\ncart = ")], program)
 
 for line in sys.stdin:
     name, *arguments = json.loads(line)

@@ -54,9 +54,9 @@ func returnNotes(c *cli.Context, currency string, refunds ...*cofferv1.OrderRefu
 
 		c.Printf("\n%s returns %s for %s", r.GetRefundId(), text(returned.GetPriceMinor()), cmp.Or(strings.Join(units, ", "), "no goods"))
 		if fee := returned.GetFeeMinor(); fee > 0 {
-			c.Printf(", less a fee of %s", text(fee))
+			c.Printf("; the shop keeps %s", text(fee))
 		}
-		c.Printf(", of which %s in money\n", text(returned.GetOwedMinor()))
+		c.Printf("; the customer gets %s in money\n", text(returned.GetOwedMinor()))
 	}
 }
 

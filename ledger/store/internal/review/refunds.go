@@ -10,7 +10,8 @@ import (
 
 // AdmitRefund is like AdmitBenefit for a RefundOrder or its undo, which moves the given shares of an order's benefits.
 // One request covers all of them. Rules apply to the order's total in each currency, including its earlier refunds.
-func (s *Desk) AdmitRefund(c *ledger.Command, benefits []*ledger.Reservation, shares []ledger.BenefitAmount) error {
+// returned is the money of its earlier returns, which no benefit has a receipt for.
+func (s *Desk) AdmitRefund(c *ledger.Command, benefits []*ledger.Reservation, shares []ledger.BenefitAmount, returned ledger.BenefitAmount) error {
 	policy, err := s.loadPolicy(c.Key.Tenant)
 	if err != nil {
 		return err
@@ -24,6 +25,9 @@ func (s *Desk) AdmitRefund(c *ledger.Command, benefits []*ledger.Reservation, sh
 			}
 		}
 		r.Total = addCapped(r.Amount, movedBefore(c, benefits, r.Currency))
+		if returned.Currency == r.Currency {
+			r.Total = addCapped(r.Total, returned.Amount)
+		}
 		if i == 0 || policy.Approvals(&r) > policy.Approvals(&strictest) {
 			strictest = r
 		}
