@@ -86,8 +86,8 @@ type CartBenefit struct {
 	Code, CodeID           string
 	BudgetGuessed          bool
 	CodeType               CodeType
-	// LineIDs names the priced lines that the benefit pays for. It is empty for all.
-	LineIDs []string
+	// Scope names the priced lines that the benefit pays for. It is nil for all.
+	Scope *LineScope
 }
 
 // Reserve returns the Reserve command for this benefit. c is the HoldOrder command that contains the benefit.

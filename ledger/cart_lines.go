@@ -14,6 +14,25 @@ type PricedLine struct {
 	Shipping        bool
 }
 
+// LineScope lists priced lines by ID. CartBenefit holds it by pointer, and so stays comparable.
+type LineScope []string
+
+// ScopeOf returns the scope with these lines, or nil if there are none.
+func ScopeOf(ids []string) *LineScope {
+	if len(ids) == 0 {
+		return nil
+	}
+	return new(LineScope(ids))
+}
+
+// IDs returns the lines of a scope, which may be nil.
+func (s *LineScope) IDs() []string {
+	if s == nil {
+		return nil
+	}
+	return *s
+}
+
 // OrderReturn is what a return or goodwill is worth on an order with priced lines.
 type OrderReturn struct {
 	Lines      []RefundLine
@@ -64,7 +83,7 @@ func (c *Cart) CheckSize(benefits int) *Rejection {
 	}
 	for _, b := range c.Benefits {
 		size += b.Quote.size()
-		for _, id := range b.LineIDs {
+		for _, id := range b.Scope.IDs() {
 			size += len(id)
 		}
 	}
@@ -83,12 +102,12 @@ func (c *Cart) checkNamedLines(b *CartBenefit) *Rejection {
 	if b.Quote != nil && len(c.Lines) > 0 {
 		quoted = b.Quote.Lines
 	}
-	if len(quoted) > 0 && len(b.LineIDs) > 0 {
+	if len(quoted) > 0 && len(b.Scope.IDs()) > 0 {
 		return Invalid("line_ids", "given", "none", "cannot be combined with quote.lines")
 	}
 
 	seen := map[string]bool{}
-	for _, id := range b.LineIDs {
+	for _, id := range b.Scope.IDs() {
 		if c.unitsOf(id) == 0 {
 			return Invalid("line_ids", Excerpt(id), "the ID of one of the cart's lines", "is not a priced line")
 		}
@@ -120,7 +139,7 @@ func (c *Cart) appendLines(b []byte) []byte {
 	}
 
 	for _, benefit := range c.Benefits {
-		for _, id := range benefit.LineIDs {
+		for _, id := range benefit.Scope.IDs() {
 			b = appendField(appendField(b, benefit.Key), id)
 		}
 	}

@@ -223,6 +223,8 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 	switch m.Name() {
 	case "CreateCode":
 		delete(out, "idempotency_key") // it would generate the code
+	case "Grant":
+		delete(out, "order_id") // it would make the grant store credit
 	case "ExecuteBulk":
 		out["template"], out["order_ids"] = map[string]any{"commit": map[string]any{"benefit_key": "c"}}, []any{"o-1"}
 	case "Locate":

@@ -150,7 +150,7 @@ func (c cart) payers(cost func(*ledger.Reservation) (int64, basket.Kind)) (benef
 		}
 	}
 	for i, b := range c.benefits() {
-		add(basket.Benefit{Stated: c.Quoted[i], Named: b.LineIDs}, c.order.benefit(b.Key))
+		add(basket.Benefit{Stated: c.Quoted[i], Named: b.Scope.IDs()}, c.order.benefit(b.Key))
 	}
 	return benefits
 }

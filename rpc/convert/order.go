@@ -38,7 +38,7 @@ func HoldOrderOf(tenant string, m *cofferv1.HoldOrderRequest) (ledger.Command, *
 		benefit := ledger.CartBenefit{
 			Key: b.GetBenefitKey(), Budget: optionalBudget(tenant, b.GetBudget()), Amount: b.GetAmountMinor(),
 			Currency: cmp.Or(b.GetCurrency(), m.GetCurrency()), UpTo: b.GetUpTo(), ZeroCost: b.GetZeroCost(), Quote: quoteOf(b.GetQuote()), Code: b.GetCode(),
-			CodeType: CodeTypes.From(b.GetCodeType()), LineIDs: b.GetLineIds(),
+			CodeType: CodeTypes.From(b.GetCodeType()), Scope: ledger.ScopeOf(b.GetLineIds()),
 		}
 		if b.GetWallet() != "" {
 			if b.GetBudget() != "" {
@@ -85,7 +85,7 @@ func wholeOrderMessage(c *ledger.Command) *cofferv1.Command {
 			b := &c.Cart.Benefits[i]
 			benefit := &cofferv1.CartBenefit{
 				BenefitKey: b.Key, Budget: b.Budget.String(), AmountMinor: b.Amount, Currency: b.Currency, UpTo: b.UpTo, ZeroCost: b.ZeroCost, Quote: quoteMessage(b.Quote), Code: b.Code,
-				CodeType: CodeTypes.To(b.CodeType), LineIds: b.LineIDs,
+				CodeType: CodeTypes.To(b.CodeType), LineIds: b.Scope.IDs(),
 			}
 			if b.Wallet {
 				benefit.Budget, benefit.Wallet = "", benefit.GetBudget()

@@ -186,7 +186,7 @@ func (e *enc) changeLines(p *order.Change) {
 		}
 
 		for i := range cart.Benefits {
-			e.strs(cart.Benefits[i].LineIDs)
+			e.strs(cart.Benefits[i].Scope.IDs())
 			e.quoteLines(p.Quoted[i])
 		}
 	})
@@ -204,7 +204,7 @@ func (d *dec) changeLines(p *order.Change) {
 		}
 
 		for i := range cart.Benefits {
-			cart.Benefits[i].LineIDs = d.strs(ledger.MaxQuoteLines)
+			cart.Benefits[i].Scope = ledger.ScopeOf(d.strs(ledger.MaxQuoteLines))
 			p.Quoted = append(p.Quoted, d.quoteLines())
 		}
 	})

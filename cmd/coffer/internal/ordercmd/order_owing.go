@@ -23,7 +23,7 @@ Example:
 // Run executes "coffer order owing".
 func (o *orderOwing) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListOwingOrdersResponse, error) {
-		return s.ListOwingOrders(ctx, &cofferv1.ListOwingOrdersRequest{PageSize: uint32(o.Rows), PageToken: o.Page})
+		return s.ListOwingOrders(ctx, &cofferv1.ListOwingOrdersRequest{PageSize: o.Rows, PageToken: o.Page})
 	})
 	if err != nil {
 		return err
