@@ -74,7 +74,13 @@ func (d *division) amountsToApprove() []ledger.BenefitAmount {
 
 	planned := revision.Refund{Request: d.refund.Request, Goods: d.goods, Shares: d.shares}
 	currency := d.History.Accounted().Price.Currency
-	return append(amounts, ledger.BenefitAmount{Currency: currency, Amount: planned.InMoney(currency)})
+	inMoney := planned.InMoney(currency)
+
+	// Goodwill of 5 comes with its payout of 5. That money has moved, so a denial would only keep it out of the books.
+	if paidOut := planned.Request.PaymentAmount; paidOut != nil && *paidOut >= inMoney {
+		return amounts
+	}
+	return append(amounts, ledger.BenefitAmount{Currency: currency, Amount: inMoney})
 }
 
 func (d *division) isOnOffer(edit *revision.Revision) bool {

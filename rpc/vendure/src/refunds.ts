@@ -71,22 +71,27 @@ export class Refunds {
 
     const { reservations } = this.coffer;
     const orderId = order.code;
+    const returned = bank.standingMinor - bankShareOf(order);
+    const excess = min(returned, overpaidMinor);
+    const payoutMinor = returned - excess;
+
+    // Goodwill that the bank has paid already goes with its payout, and so needs no approval.
     const goodwillMinor = purchase ? purchase.moneyMinor - priceMinor : 0n;
-    if (goodwillMinor > 0n) {
+    const isPaidOut = goodwillMinor > 0n && goodwillMinor <= payoutMinor;
+    if (goodwillMinor > 0n && !isPaidOut) {
       await reservations.refundOrder({ orderId, refundId: nextId(recorded, "goodwill"), goodwillMinor }).catch(markPending);
     }
 
     // Any excess goes back first. The IDs name what had gone back before.
-    const returned = bank.standingMinor - bankShareOf(order);
-    const excess = min(returned, overpaidMinor);
     const before = bank.amountMinor - bank.standingMinor;
     if (excess > 0n) {
       await reservations.reversePayment({ orderId, paymentId, reversalId: `bank-${before}`, amountMinor: excess, wallets: ReversalWallets.KEEP });
     }
 
     // The rest is a payout. Without priced lines, the same call also lowers the total.
-    if (returned > excess) {
-      await reservations.refundOrder({ orderId, paymentId, refundId: `bank-${before + excess}`, paymentAmountMinor: returned - excess });
+    if (payoutMinor > 0n) {
+      const payout = { orderId, paymentId, refundId: `bank-${before + excess}`, paymentAmountMinor: payoutMinor };
+      await reservations.refundOrder(isPaidOut ? { ...payout, goodwillMinor } : payout);
     }
     return goodwillMinor > 0n || returned > 0n ? read(this.coffer, order) : recorded;
   }
