@@ -25,7 +25,7 @@ func TestManualRecipesInEachLanguage(t *testing.T) {
 	for path, payers := range map[string][]string{
 		"docs/recipes/checkout.md":     {"SUMMER"},
 		"docs/recipes/outages.md":      {"card-1"},
-		"docs/recipes/refunds.md":      {"SUMMER", "c-17"},
+		"docs/recipes/refunds.md":      {"SUMMER", "card-1"},
 		"docs/recipes/store-credit.md": {"card-1", "c-17"},
 	} {
 		t.Run(path, func(t *testing.T) {
