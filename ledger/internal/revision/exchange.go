@@ -26,7 +26,10 @@ func (h *History) IsOnOffer(r *Revision, now time.Time, benefits Benefits) bool 
 	if slices.ContainsFunc(r.Lines, needsHold) {
 		return !h.holdsEnded(r, now, benefits)
 	}
-	return now.Before(r.Expires)
+
+	// An edit from before format 7 has no recorded end, so it stays on offer until it is released.
+	neverEnds := r.Expires.IsZero() && !r.hasLines()
+	return neverEnds || now.Before(r.Expires)
 }
 
 // unpaidEdits returns the revisions that a payment could still buy after the paid one.
