@@ -52,11 +52,14 @@ func cardsAndCredits(t *testing.T, ctx context.Context) { //nolint:revive // t c
 	u.login("operator")
 	shownCode := func() string { return u.eval(`document.querySelector('h1 span').firstChild.data`) }
 
+	// The console omits the current year.
+	lastYear, extendedYear := fmt.Sprint(time.Now().Year()+2), fmt.Sprint(time.Now().Year()+4)
+
 	u.click("Wallets")
-	u.submit("Sell a gift card…", []string{"Amount", "50", "Currency", "brl", "Last valid day", "2027-12-31"}, "Preview")
+	u.submit("Sell a gift card…", []string{"Amount", "50", "Currency", "brl", "Last valid day", lastYear + "-12-31"}, "Preview")
 	u.looksRight("card-sale")
 	u.click("Create card")
-	u.sees("The gift card was created", "50.00 BRL", "2027")
+	u.sees("The gift card was created", "50.00 BRL", lastYear)
 	lost := shownCode()
 	u.submit("Replace…", nil, "Replace card")
 	u.looksRight("card")
@@ -65,8 +68,8 @@ func cardsAndCredits(t *testing.T, ctx context.Context) { //nolint:revive // t c
 			t.Errorf("%s pays %d, want %d: %v", code, check.Available, want, err)
 		}
 	}
-	u.submit("Extend…", []string{"Last valid day", "2029-12-31"}, "Preview", "Extend")
-	u.sees("2029")
+	u.submit("Extend…", []string{"Last valid day", extendedYear + "-12-31"}, "Preview", "Extend")
+	u.sees(extendedYear)
 	card := u.eval(`location.href`)
 
 	u.leave(navigate(u.at + "/customer?id=c-17"))
