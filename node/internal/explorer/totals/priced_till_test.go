@@ -142,6 +142,9 @@ func (t *till) complete(e event, v view) (_ event, possible bool) {
 	case undoes:
 		m := t.messages[e.refund]
 		e.undone, e.via = m.kind, m.via
+		if m.kind == returns && m.amount == 0 { // a fact reports only that money has failed
+			e.via = byCall
+		}
 		return e, m.kind != 0
 	case accepts:
 		return e, v.differences != "" && v.spent.sum()+t.money() >= 0 // no total can be negative
