@@ -116,6 +116,7 @@ func TestLargestPagesAtADistance(t *testing.T) {
 		{"ListChannels", ``, few},
 		{"ListStatements", `"channel":"c-0"`, few},
 		{"ListFacts", `"state":"FACT_STATE_PENDING"`, n},
+		{"ListOwingOrders", ``, 0},
 		{"ListSagas", ``, min(n, 128)},
 		{"ListQueues", ``, few + 2},
 		{"ListJobs", `"queue":"steps"`, n},

@@ -53,7 +53,12 @@ func (a *agent) checkExportsAt(cutoff time.Time) {
 		return read(a, exportRecords, &cofferv1.ExportRequest{Dataset: dataset, Scope: &cofferv1.ReportScope{PeriodEnd: cutoff.Format(time.RFC3339Nano)}})
 	}
 	entries, spent, closing := map[string]sums{}, map[string]int64{}, map[string]int64{}
+	storeCredit := map[string]int64{}
 	for _, r := range export(cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES) {
+		if r["correlation_id"] == "$return" {
+			storeCredit[r["budget"]] += r.amount("funded")
+		}
+
 		delta := sums{r.amount("funded"), r.amount("available"), r.amount("reserved"), r.amount("committed"), r.amount("reversed")}
 		entries[r["budget"]] = entries[r["budget"]].plus(delta)
 		if slices.Contains([]string{"CREATE", "RESERVE", "CHARGE"}, r["type"]) && r["actor"] == "" && r["correlation_id"] == "" {
@@ -83,8 +88,13 @@ func (a *agent) checkExportsAt(cutoff time.Time) {
 		}
 		a.counts["exported budgets"]++
 	}
+
+	// Store credit is a grant, which reports count as refunded.
+	for wallet, amount := range storeCredit {
+		entries[wallet] = entries[wallet].plus(sums{Funded: -amount, Reversed: amount})
+	}
 	a.checkReport(cutoff, entries)
-	a.checkFinance(cutoff, export)
+	a.checkFinance(cutoff, export, storeCredit)
 }
 
 // checkReport requires that each part of the report adds up to the entries of its budgets. A seed lasts less than a

@@ -13,8 +13,17 @@ import (
 
 // checkFinance requires that funders' shares, spending by grant, the journal and the origins of credits all agree with
 // the roll-forward.
-func (a *agent) checkFinance(cutoff time.Time, export func(cofferv1.ExportDataset) []record) {
+func (a *agent) checkFinance(cutoff time.Time, export func(cofferv1.ExportDataset) []record, storeCredit map[string]int64) {
 	got, want := map[string]int64{}, map[string]int64{}
+
+	// The exports of shares and of spending list what orders have spent, of which store credit refunds nothing.
+	for wallet, amount := range storeCredit {
+		got["shares of "+wallet] -= amount
+		got["grants of "+wallet] -= amount
+		want["total of all origins"] -= amount
+		want["refunds of BOUGHT"] += amount
+	}
+
 	for _, r := range export(cofferv1.ExportDataset_EXPORT_DATASET_REPORT) {
 		name, net := r["budget"], r.amount("spent")-r.amount("refunded")
 		want["shares of "+name] += net // a wallet that has become a gift card has two rows
