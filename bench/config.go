@@ -52,6 +52,9 @@ type Config struct {
 	Reconcile time.Duration `json:"reconcile_ns,omitempty"`
 	// Webhook makes the nodes deliver every event to a receiver in this process.
 	Webhook bool `json:"webhook,omitempty"`
+	// Archive, if set, makes Run follow the tasks until they are archived, "during" the load or "after" it. It requires
+	// an Interval.
+	Archive string `json:"archive,omitempty"`
 
 	// Batch is the number of commands per call for the batch workload and the raw target.
 	Batch int `json:"batch"`
@@ -102,6 +105,8 @@ type Config struct {
 	Pipeline bool `json:"pipeline,omitempty"`
 	// RunID makes the run's names unique. If empty, it is random.
 	RunID string `json:"run_id"`
+
+	archiveFiles string // the directory of the nodes' archive, or empty for none
 }
 
 // Limits for a Config.
@@ -158,7 +163,7 @@ func (c Config) Validate() error {
 		bounds.Must(c.Duration > 0 && c.Duration <= maxDuration, "duration", c.Duration, "more than 0, up to "+maxDuration.String()),
 		bounds.Must((c.Workload == "file") == (c.File != ""), "file", strconv.Quote(c.File), "a CSV file for the file workload, and empty for other workloads"),
 		bounds.Must(c.Target != "server" || c.URL != "", "url", `""`, "the server's base URL"),
-	}, append(c.combinationErrors(), c.monitorErrors()...)...)...)
+	}, slices.Concat(c.combinationErrors(), c.monitorErrors(), c.archiveErrors())...)...)
 }
 
 // storeTargets lists the targets that use the storage engine supplied by Deps.
@@ -168,7 +173,7 @@ var storeTargets = []string{"node", "http", "executor", "raw", "rmw"}
 var targetWorkloads = map[string][]string{
 	"noop":        {"hot", "spread", "batch", "zipf"},
 	"tigerbeetle": {"hot", "spread", "batch", "zipf", "meter"},
-	"http":        {"hot", "spread", "zipf", "checkout", "stacked", "meter", "flash-sale"},
+	"http":        {"hot", "spread", "zipf", "checkout", "stacked", "meter", "shopping", "member", "flash-sale"},
 	"redis":       {"hot", "zipf"},
 	"rmw":         {"hot", "zipf"},
 }
@@ -198,7 +203,7 @@ func (c Config) combinationErrors() (errs []error) {
 	if allowed := targetWorkloads[c.Target]; allowed != nil && !slices.Contains(allowed, c.Workload) {
 		errs = append(errs, fmt.Errorf("workload %s does not run on the target %s (allowed: %s)", c.Workload, c.Target, strings.Join(allowed, ", ")))
 	}
-	if c.Target == "postgres" && (c.Workload == "expiry-storm" || c.Workload == "flash-sale") {
+	if c.Target == "postgres" && (c.Workload == "expiry-storm" || c.Workload == "flash-sale" || c.Workload == "shopping") {
 		errs = append(errs, fmt.Errorf("workload %s does not run on postgres: its schema has no scanner", c.Workload))
 	}
 	if strings.HasPrefix(c.Workload, "cart") && (c.Target == "postgres" || c.Target == "raw") {
@@ -237,12 +242,28 @@ func (c Config) monitorErrors() []error {
 	return append(errs, bounds.Must(c.Duration >= minSamples*c.Interval, "duration", c.Duration, "three intervals or more in a ramp"))
 }
 
+// archiveErrors validates the settings of a whole life. Some of the errors may be nil.
+func (c Config) archiveErrors() []error {
+	if c.Archive == "" {
+		return nil
+	}
+
+	return []error{
+		bounds.Must(c.Archive == archiveDuring || c.Archive == archiveAfter, "archive", strconv.Quote(c.Archive), "during, after"),
+		bounds.Must(c.Workload == "shopping" || c.Workload == "member", "workload", c.Workload, "shopping or member with --archive"),
+		bounds.Must(c.Target == "http", "target", c.Target, "http with --archive"),
+		bounds.Must(c.Interval > 0, "interval", c.Interval, "more than 0 with --archive"),
+		bounds.Must(c.Tasks == 0, "tasks", c.Tasks, "0 with --archive"),
+		bounds.Must(c.Ramp == 0, "ramp", c.Ramp, "0 with --archive"),
+	}
+}
+
 // startsNodes reports whether the target consists of nodes that the run configures.
 func (c Config) startsNodes() bool { return c.Target == "node" || c.Target == "http" }
 
 // hasShoppers reports whether each task is a customer's checkout or metered call.
 func (c Config) hasShoppers() bool {
-	return slices.Contains([]string{"checkout", "stacked", "meter", "flash-sale"}, c.Workload)
+	return slices.Contains([]string{"checkout", "stacked", "meter", "shopping", "member", "flash-sale"}, c.Workload)
 }
 
 // rateName formats the rate for display.

@@ -50,6 +50,11 @@ func (t trend) verdict() string {
 	return "steady"
 }
 
+// String formats the verdict and its figures.
+func (t trend) String() string {
+	return fmt.Sprintf("%s: %.1f, then %.1f %s", t.verdict(), t.From, t.To, t.Unit)
+}
+
 // newCourse judges a run's samples, of which the first is from the start of the measured window.
 func newCourse(cfg Config, samples []sample) *course {
 	c := &course{Work: map[string][]float64{}}
@@ -84,13 +89,8 @@ func (c *course) judge(cfg Config) {
 	}
 
 	for _, f := range followers {
-		period := f.period
-		if f.name == "reconcile" {
-			period = cmp.Or(cfg.Reconcile, period)
-		}
-
 		first, _, last := c.thirds(func(s *sample) float64 { return s.Lag[f.name] })
-		grows := last > first+period.Seconds()+lagSlack
+		grows := last > first+f.slack(cfg)
 		work, _ := sharesOf(c.Work[f.name])
 		c.Backlogs = append(c.Backlogs, trend{Name: f.name + " lag", Unit: "s", From: first, To: last, Grows: grows, NoWork: work == 0})
 	}
@@ -101,6 +101,15 @@ func (c *course) judge(cfg Config) {
 		grows := last > memoryFactor*middle+memorySlack
 		c.Memory = append(c.Memory, trend{Name: fmt.Sprint("memory of node ", i+1), Unit: "MiB", From: middle, To: last, Grows: grows})
 	}
+}
+
+// slack returns the seconds by which the lag of a follower that keeps up may rise.
+func (f follower) slack(cfg Config) float64 {
+	period := f.period
+	if f.name == "reconcile" {
+		period = cmp.Or(cfg.Reconcile, period)
+	}
+	return period.Seconds() + lagSlack
 }
 
 // thirds returns the median of a value in each third of the run.
@@ -134,7 +143,7 @@ func (c *course) rows() (rows []tableRow) {
 
 	trends := slices.Concat(c.Latency, c.Backlogs, c.Memory)
 	for _, t := range trends {
-		rows = append(rows, tableRow{t.Name, fmt.Sprintf("%s: %.1f, then %.1f %s", t.verdict(), t.From, t.To, t.Unit)})
+		rows = append(rows, tableRow{t.Name, t.String()})
 	}
 
 	rows = append(rows, tableRow{"what grows", c.verdict(trends)})

@@ -17,6 +17,8 @@ var (
 	_ preloader       = (*flashSale)(nil)
 	_ monitoredTarget = (*remote)(nil)
 	_ monitoredTarget = (*nodeGroup)(nil)
+	_ startedNodes    = (*httpTarget)(nil)
+	_ preloader       = shopping{}
 	_ sinkTarget      = (*remote)(nil)
 	_ phasedWorkload  = (*storm)(nil)
 	_ preloader       = (*checkout)(nil)

@@ -73,6 +73,8 @@ type sample struct {
 	Lag map[string]float64 `json:"lag_seconds"`
 	// Memory is the resident memory of each node.
 	Memory []float64 `json:"resident_mib"`
+	// Archive is nil without Config.Archive.
+	Archive *archiveSample `json:"archive,omitempty"`
 
 	work map[string][]float64 // by follower and node, since the node started
 }
@@ -156,6 +158,10 @@ func (r *runner) sampleNodes(ctx context.Context, s *sample) error {
 		return fmt.Errorf("monitor the nodes: %w", err)
 	}
 
+	if r.acks != nil {
+		s.Archive = sampleArchive(nodes, r.acks.reservations.Load())
+	}
+
 	s.Lag, s.work = map[string]float64{}, map[string][]float64{}
 	for _, m := range nodes {
 		s.Memory = append(s.Memory, m.sum("process_resident_memory_bytes")/(1<<20))
@@ -179,6 +185,13 @@ func (s *sample) String() string {
 	b.WriteString("; lag in s:")
 	for _, f := range followers {
 		fmt.Fprintf(&b, " %s %.1f", f.name, s.Lag[f.name])
+	}
+
+	if a := s.Archive; a != nil {
+		if a.Lag != nil {
+			fmt.Fprintf(&b, " archive %.1f", *a.Lag)
+		}
+		fmt.Fprintf(&b, "; %.0f unarchived", a.Unarchived)
 	}
 
 	b.WriteString("; MiB:")

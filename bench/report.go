@@ -37,7 +37,8 @@ type page struct {
 	Workload, Target, Help, Rate  string
 	Conditions, Contention, Store []tableRow
 	RampPlot                      *figure
-	Demand, Course, Ramp          []tableRow
+	LifePlots                     []*figure
+	Demand, Course, Ramp, Life    []tableRow
 	Latencies                     []latencyRow
 	Throughput, Latency, Batches  *figure
 }
@@ -61,6 +62,7 @@ func WriteReport(w io.Writer, r *Result) error {
 		R: r, Workload: r.Config.Workload, Target: r.Config.Target, Help: WorkloadHelp(r.Config.Workload) + "; " + TargetHelp(r.Config.Target),
 		Rate: r.Config.rateName(), Conditions: r.conditionRows(), Contention: r.contentionRows(), Store: r.Store.rows(),
 		Demand: append(r.demandRows(), r.Sale.rows()...), Course: r.Course.rows(), Ramp: r.Ramp.rows(r.Config.Ramp), RampPlot: rampPlot(r),
+		Life: r.Life.rows(), LifePlots: r.Life.plots(),
 		Latencies:  []latencyRow{{"whole tasks", r.Latency}},
 		Throughput: throughputPlot(r), Latency: latencyPlot(r), Batches: batchPlot(r),
 	}
@@ -140,7 +142,7 @@ func (r *Result) Summary() [][2]string {
 	if r.StormRatio > 0 {
 		rows = append(rows, [2]string{"storm p99 ÷ quiet p99", strconv.FormatFloat(r.StormRatio, 'f', 2, 64)})
 	}
-	for _, n := range slices.Concat(r.demandRows(), r.Sale.rows(), r.Course.rows(), r.contentionRows(), r.Store.rows()) {
+	for _, n := range slices.Concat(r.demandRows(), r.Sale.rows(), r.Course.rows(), r.Life.rows(), r.contentionRows(), r.Store.rows()) {
 		rows = append(rows, [2]string{n.Name, n.Value})
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Outcomes)) {

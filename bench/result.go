@@ -33,6 +33,8 @@ type Result struct {
 	Sale *saleResult `json:"sale,omitempty"`
 	// Course holds the samples and trends that Config.Interval asks for.
 	Course *course `json:"course,omitempty"`
+	// Life holds the backlogs and sizes that Config.Archive asks for.
+	Life *life `json:"life,omitempty"`
 	// Ramp is the search that Config.Ramp asks for. The other fields then describe its best step.
 	Ramp *ramp `json:"ramp,omitempty"`
 	// Outcomes counts commands by outcome: "accepted", "replayed" or a rejection code.

@@ -29,7 +29,11 @@ type Bench struct {
 }
 
 // Run runs one round and audits it, or a ramp of such rounds. It returns a *VoidError if a check or an audit fails.
+// With Config.Archive, it then returns the result too.
 func Run(ctx context.Context, cfg Config, deps Deps) (res *Result, err error) {
+	if cfg.Archive != "" {
+		return runLife(ctx, cfg, deps)
+	}
 	if cfg.Ramp > 0 {
 		return runRamp(cfg, deps, func(step Config) (*Result, error) { return runAlone(ctx, step, deps) })
 	}

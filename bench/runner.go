@@ -23,6 +23,7 @@ type runner struct {
 	nodes  monitoredTarget   // nil if the target has none
 	note   func(line string) // receives each sample; may be nil
 	course *course           // set by run, with Config.Interval
+	acks   *acknowledgements // nil without Config.Archive
 
 	start      time.Time     // start of the load, including the warm-up
 	begin, end time.Time     // the measured window, which excludes the warm-up

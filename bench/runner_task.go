@@ -26,6 +26,9 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	at := due // the first call is timed from its due time, later calls from the previous response
 	for i := 0; i < len(t) && ended == taskServed; i++ {
 		ended, at = r.doStep(ctx, &t[i], due, at, rec)
+		if r.acks != nil {
+			r.acks.add(&t[i], ended == taskServed)
+		}
 	}
 
 	if ended == taskUnfinished {

@@ -98,6 +98,8 @@ type Deps struct {
 	Executable string
 	// OpenEngine opens the storage engine in dir.
 	OpenEngine func(ctx context.Context, dir string) (kv.Store, error)
+	// ReadEngine is like OpenEngine, but read-only, so that dir may be a snapshot.
+	ReadEngine func(ctx context.Context, dir string) (kv.Store, error)
 	// StartNode runs a node on a free loopback port with its store in dir,
 	// and returns its base URL and a function that drains the node. It must apply Config.Reconcile and Config.Webhook.
 	StartNode func(ctx context.Context, dir string) (url string, stop func() error, err error)

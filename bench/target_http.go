@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 // startedNodes is one or more nodes that the run has started, behind the Go client.
@@ -21,6 +22,8 @@ type startedNodes interface {
 
 	// urls returns the base URL of each node.
 	urls() []string
+	// api returns the client of the first node.
+	api() *client.Client
 }
 
 // httpTarget sends each command to the next node as its own HTTP/1.1 request with a JSON body, as a service without a

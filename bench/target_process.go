@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -49,14 +50,14 @@ func startProcess(ctx context.Context, binary, store, id string, env ...string) 
 	}
 	serving, lastLine := make(chan string, 1), make(chan string, 1)
 	go func() { lastLine <- followLog(log, serving) }()
-	stop := func() error {
+	stop := sync.OnceValue(func() error {
 		terminate()
 		last := <-lastLine
 		if err := cmd.Wait(); !cmd.ProcessState.Success() {
 			return fmt.Errorf("%s: %w: %s", binary, err, last)
 		}
 		return nil
-	}
+	})
 	select {
 	case url, ok := <-serving:
 		if ok {
@@ -95,6 +96,9 @@ func (c Config) nodeEnv() (env []string) {
 	}
 	if c.Webhook {
 		env = append(env, "COFFER_RELAY_PRIVATE_WEBHOOKS=true")
+	}
+	if c.archiveFiles != "" {
+		env = append(env, c.archiveEnv()...)
 	}
 	if c.Cores > 0 { // what Go chooses in a container with that limit
 		env = append(env, fmt.Sprint("GOMAXPROCS=", min(max(2, int(math.Ceil(c.Cores))), runtime.NumCPU())))

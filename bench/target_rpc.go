@@ -59,6 +59,8 @@ func (r *remote) withoutRetries() Target { return &remote{client: r.once} }
 
 func (r *remote) urls() []string { return []string{r.url} }
 
+func (r *remote) api() *client.Client { return r.client }
+
 func openServer(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	token := ""
 	if deps.Token != nil {

@@ -90,6 +90,8 @@ var workloadTable = []struct {
 	{"checkout", "check a shared code, hold it with a wallet, revise, commit; 10 % are released, 5 % refunded", newCheckout},
 	{"stacked", "like checkout, with free shipping from a second campaign in each cart", newStacked},
 	{"meter", "metered calls on --budgets wallets: hold an estimate, then settle the cost", newMeter},
+	{"shopping", "like checkout, with a total, quotes and UUIDs; half of the carts expire", newShopping},
+	{"member", "like meter, with three attributes and UUIDs; half of the calls are for one wallet", newMember},
 	{"flash-sale", "checkouts until a budget for --orders orders is spent; 10 % of the carts expire and are resold", newFlashSale},
 	{"hot", "one budget, one bucket: reserves", newHot},
 	{"cart", "like hot, with HoldOrder of one benefit", newCart(1)},

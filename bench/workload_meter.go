@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
@@ -21,13 +22,16 @@ func newMeter(cfg Config, round int) (workload, error) {
 }
 
 func (w *meter) task(i uint64) task {
-	key := ledger.JobKey(tenant, w.names.order(i))
 	wallet := w.specs[i%uint64(len(w.specs))].id
-	cost := amount(w.rand(i))
+
+	return meteredCall(w.names.order(i), wallet, amount(w.rand(i)), holdTTL, []ledger.Attribute{{Name: "model", Value: "small"}})
+}
+
+func meteredCall(id string, wallet ledger.BudgetID, cost int64, ttl time.Duration, attributes []ledger.Attribute) task {
+	key := ledger.JobKey(tenant, id)
 
 	hold := ledger.Command{
-		Op: ledger.OpHold, Key: key, Budget: wallet, Amount: meterEstimate, Currency: currency, TTL: holdTTL,
-		Attributes: []ledger.Attribute{{Name: "model", Value: "small"}},
+		Op: ledger.OpHold, Key: key, Budget: wallet, Amount: meterEstimate, Currency: currency, TTL: ttl, Attributes: attributes,
 	}
 	settle := ledger.Command{Op: ledger.OpSettle, Key: key, Budget: wallet, Amount: cost}
 

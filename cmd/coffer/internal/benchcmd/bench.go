@@ -40,7 +40,7 @@ type benchLoad struct {
 	Seed       uint64        `help:"Random seed. The same seed generates the same orders." default:"1"`
 	Batch      int           `help:"Commands per call in the batch workload." default:"100"`
 	Buckets    int           `help:"Buckets per budget (default: set by the workload)." placeholder:"N"`
-	Budgets    int           `help:"Number of budgets in the zipf workload, or of wallets in checkout, stacked, meter and flash-sale." default:"1000"`
+	Budgets    int           `help:"Number of budgets in the zipf workload, or of wallets in checkout, stacked, meter, shopping, member and flash-sale." default:"1000"`
 	Exponent   float64       `help:"Exponent of the zipf workload; must be above 1." default:"1.1"`
 	Preload    int           `help:"Reservations to preload (grown), coupon codes (claims, unique-codes), or holds to expire (expiry-storm)." default:"100000"`
 	Orders     int           `help:"Number of orders in the exhaust workload, or that the budget of flash-sale pays for." default:"5000"`
@@ -103,6 +103,7 @@ type benchRun struct {
 	Report    string        `help:"Write a self-contained HTML report with charts to this file." placeholder:"FILE.html"`
 	Profile   string        `name:"cpu-profile" help:"Write a CPU profile of the run here, for go tool pprof." placeholder:"FILE"`
 	Ramp      time.Duration `help:"Find the highest rate at which the p99 stays within this time and no backlog grows. Implies --scanners." placeholder:"P99"`
+	Archive   string        `help:"Archive the tasks during the load or after it, with a retention of 1m, and measure the store. Implies --scanners." placeholder:"WHEN"`
 	benchLoad `embed:""`
 }
 
@@ -118,6 +119,9 @@ check or hold is refused leaves; a refused commit, release or refund is counted 
 --ramp runs and audits one step after another, each for --duration. It starts at --rate, or at
 70% of the max rate, and ends when it knows the capacity to within a tenth.
 
+--archive requires the target http, and the workload shopping or member. The run takes over a
+minute longer, and prints its results even if a check fails.
+
 --store fdb and --distance start a private FoundationDB cluster from the installed fdbserver,
 behind a delaying proxy. The results then include FoundationDB's reads, writes and bytes per
 order, and with --nodes the nodes' CPU time. To include background work in them, the run takes
@@ -130,6 +134,7 @@ Examples:
   coffer bench --workload flash-sale --rate 300%
   coffer bench --workload checkout --ramp 250ms --duration 30s --report ramp.html
   coffer bench --workload checkout --scanners --webhook --rate 200 --duration 20m
+  coffer bench --workload member --target http --archive during --rate 40% --duration 20m
   coffer bench --workload hot
   coffer bench --workload spread --rate 2000 --duration 30s --report spread.html
   coffer bench --workload spread --rate 50%
@@ -140,12 +145,12 @@ Examples:
 
 // Run executes "coffer bench run".
 func (b *benchRun) Run(c *cli.Context) (err error) {
-	b.Scanners = b.Scanners || b.Ramp > 0
+	b.Scanners = b.Scanners || b.Ramp > 0 || b.Archive != ""
 	cfg, err := b.config(b.Target)
 	if err != nil {
 		return err
 	}
-	cfg.Ramp = b.Ramp
+	cfg.Ramp, cfg.Archive = b.Ramp, b.Archive
 	if err := cfg.Validate(); err != nil {
 		return cli.Usagef("bench: %w", err)
 	}
@@ -160,9 +165,23 @@ func (b *benchRun) Run(c *cli.Context) (err error) {
 	}
 	res, err := bench.Run(c.Ctx, cfg, deps)
 	clearProgress(c)
-	if err := errors.Join(err, stopProfile()); err != nil {
+	err = errors.Join(err, stopProfile())
+	if err == nil {
+		return b.show(c, res)
+	}
+	if res == nil || res.Life == nil {
 		return BenchFailed(c, err)
 	}
+
+	if void, ok := errors.AsType[*bench.VoidError](err); ok {
+		c.Notef("%s\n", strings.Join(void.Faults, "\n"))
+		err = cli.ErrFailed
+	}
+	return cmp.Or(b.show(c, res), err)
+}
+
+// show prints a result and writes its report.
+func (b *benchRun) show(c *cli.Context, res *bench.Result) error {
 	if b.Report != "" {
 		if err := writeBenchReport(b.Report, func(w io.Writer) error { return bench.WriteReport(w, res) }); err != nil {
 			return err

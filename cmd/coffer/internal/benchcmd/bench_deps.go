@@ -40,6 +40,7 @@ func benchDeps(c *cli.Context, l *benchLoad, addsLatency bool) (deps bench.Deps,
 		Store:      func(dir string) string { return stores.location(dir).String() },
 		Executable: executable,
 		OpenEngine: func(ctx context.Context, dir string) (kv.Store, error) { return stores.location(dir).Open(ctx, false) },
+		ReadEngine: func(ctx context.Context, dir string) (kv.Store, error) { return stores.location(dir).Open(ctx, true) },
 		StartNode: func(ctx context.Context, dir string) (string, func() error, error) {
 			return benchNode(ctx, l, stores.location(dir), c.Version, log)
 		},
