@@ -53,11 +53,13 @@ func (e *Expiry) inspect(ctx context.Context, blocks []schema.DueBlock) (holdSta
 	return states, nil
 }
 
-// due returns the items of rows that are not known to be outdated.
+// due returns the items of rows that are not known to be outdated, each once.
 func (states holdStates) due(blocks []schema.DueBlock) (holds []schema.DueKey) {
+	listed := map[schema.DueKey]bool{}
 	for _, b := range blocks {
 		for _, hold := range b.Keys {
-			if !states[hold].outdates(b.Due) {
+			if !listed[hold] && !states[hold].outdates(b.Due) {
+				listed[hold] = true
 				holds = append(holds, hold)
 			}
 		}

@@ -1,7 +1,6 @@
 package scan
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -26,12 +25,12 @@ const batchesPerSecond = 100
 // weight lets the scanner renew 1.2 million wallets within ledger.RenewalSpread.
 const walletCost = 3
 
-// baseBucketLimit is the limit on the number of buckets in a batch when executor calls are fast. nextBatch raises the
-// limit when they are slow.
-const baseBucketLimit = 2
+// baseTransactions is the limit on the transactions of a batch when executor calls are fast. nextBatch raises the limit
+// when they are slow.
+const baseTransactions = 2
 
-// maxBucketLimit is the most buckets in a batch. It leaves half of the FoundationDB client's transactions to others.
-const maxBucketLimit = 64
+// maxTransactions is the highest limit. It leaves half of the FoundationDB client's transactions to others.
+const maxTransactions = 64
 
 // expire expires the reservations in blocks and deletes the rows that are fully settled.
 func (e *Expiry) expire(ctx context.Context, blocks []schema.DueBlock) error {
@@ -74,41 +73,13 @@ func (e *Expiry) expire(ctx context.Context, blocks []schema.DueBlock) error {
 	return nil
 }
 
-// pendingExpiry is a queued EXPIRE or BREAKAGE command and the destination of its reply.
-type pendingExpiry struct {
-	cmd    ledger.Command
-	bucket ledger.BucketID
-	reply  *ledger.Reply
-}
-
 // send sends one command per hold in rate-limited batches and returns the replies in order. If a bucket accepts
 // nothing from a batch, its remaining holds are deferred: each batch can take a full commit timeout, and a stuck
 // bucket must not delay the others.
 func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock, states holdStates) ([]ledger.Reply, error) {
-	n := 0
-	for _, b := range blocks {
-		n += len(b.Keys)
-	}
-	replies, queue := make([]ledger.Reply, n), make([]pendingExpiry, 0, n)
-	unassigned := replies
-	for _, b := range blocks {
-		for _, hold := range b.Keys {
-			reply := &unassigned[0]
-			unassigned = unassigned[1:]
-			state := states[hold]
-			if state.outdates(b.Due) {
-				reply.Result.Replayed = true
-				continue
-			}
+	all := newExpiryQueue(blocks, states)
+	queue := all.commands
 
-			bucket := cmp.Or(state.bucket, b.Bucket)
-			cmd := ledger.Command{Op: ledger.OpExpire, Key: hold.OrderKey, Attempt: hold.Attempt, Budget: bucket.Budget}
-			if hold.Grants() {
-				cmd = ledger.Command{Op: ledger.OpBreakage, Budget: b.Bucket.Budget}
-			}
-			queue = append(queue, pendingExpiry{cmd: cmd, bucket: bucket, reply: reply})
-		}
-	}
 	for nextBatchAt := time.Now(); len(queue) > 0; {
 		start, rate := time.Now(), e.rate()
 		batch := e.nextBatch(queue, rate)
@@ -137,20 +108,20 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock, states hold
 			return nil, ctx.Err()
 		}
 	}
-	return replies, nil
+	return all.allReplies(), nil
 }
 
-// nextBatch returns the commands of the next executor call. It limits the number of buckets in the batch, because each
-// bucket needs its own transaction, and many concurrent transactions delay client requests. The batch and that limit
+// nextBatch returns the commands of the next executor call. It limits the transactions that the batch needs, because
+// many concurrent transactions delay client requests. The batch and that limit
 // grow with the duration of the last call, so that the scanner keeps up when the store has a high latency.
 func (e *Expiry) nextBatch(queue []pendingExpiry, rate int) []pendingExpiry {
 	perCall := int(e.lastCall.Seconds() * float64(rate))
 	size := max(1, rate/batchesPerSecond, perCall)
 	batch := queue[:min(size, maxCommands, len(queue))]
-	bucketsLeft := min(baseBucketLimit+perCall/walletCost, maxBucketLimit)
+	left := min(baseTransactions+perCall/walletCost, maxTransactions)
 	for i := 1; i < len(batch); i++ {
-		if batch[i].bucket != batch[i-1].bucket {
-			if bucketsLeft--; bucketsLeft == 0 {
+		if !sharesTransaction(&batch[i-1], &batch[i]) {
+			if left--; left == 0 {
 				return batch[:i]
 			}
 		}

@@ -206,6 +206,31 @@ func TestBatchesHaveMoreBucketsAtADistance(t *testing.T) {
 	}
 }
 
+func TestHoldsOfCartsShareABatch(t *testing.T) {
+	t.Parallel()
+	campaign := ledger.BucketID{Budget: ledger.BudgetID{Key: "sale"}}
+	row, states := schema.DueBlock{Bucket: campaign}, holdStates{}
+	for _, order := range []string{"a", "b", "c"} {
+		credit := schema.DueKey{OrderKey: ledger.OrderKey{Order: order, Benefit: "credit"}}
+		states[credit] = holdState{bucket: ledger.BucketID{Budget: ledger.BudgetID{Key: order}}}
+		row.Keys = append(row.Keys, schema.DueKey{OrderKey: ledger.OrderKey{Order: order, Benefit: "coupon"}}, credit)
+	}
+
+	q := newExpiryQueue([]schema.DueBlock{row, row}, states)
+	batch, budgets := new(Expiry).nextBatch(q.commands, DefaultConfig().Rate), ""
+	for i := range batch {
+		budgets += " " + batch[i].bucket.Budget.Key
+	}
+	if want := " sale sale sale a b c"; budgets != want {
+		t.Fatalf("the batch is for%s, want%s", budgets, want)
+	}
+
+	batch[0].reply.Err = context.DeadlineExceeded
+	if repeated := q.allReplies()[len(row.Keys)]; repeated.Err == nil {
+		t.Error("the second row of a hold that has failed counts as settled")
+	}
+}
+
 // tornIndex cannot read the order "torn", and has one attempt of every other.
 type tornIndex struct{ *fakeLedger }
 
