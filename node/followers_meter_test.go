@@ -36,6 +36,9 @@ func (m *costMeter) reset() {
 func (m *costMeter) count(kind, scanner string, key []byte) {
 	parts := schema.KeyReader{B: key[len(m.prefix):]}
 	table := parts.Str()
+	if table == schema.TableIndex {
+		table += fmt.Sprint(parts.Uint())
+	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -108,6 +111,11 @@ func (t *costTx) Set(k, v []byte)       { t.write(k); t.Tx.Set(k, v) }
 func (t *costTx) Add(k, v []byte)       { t.write(k); t.Tx.Add(k, v) }
 func (t *costTx) Clear(k []byte)        { t.write(k); t.Tx.Clear(k) }
 func (t *costTx) ClearRange(r kv.Range) { t.write(r.Begin); t.Tx.ClearRange(r) }
+
+func (t *costTx) SetStampedKey(k []byte, offset int, v []byte) {
+	t.write(k)
+	t.Tx.SetStampedKey(k, offset, v)
+}
 
 func (t *costTx) Range(r kv.Range, o kv.RangeOptions) kv.Rows {
 	return costReader{t.Tx, t}.Range(r, o)

@@ -3,6 +3,7 @@ package lists
 import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 )
 
 // reservationReads lets the index and the sums share their reads of reservations within one transaction. Its point reads
@@ -25,40 +26,24 @@ func (r *reservationReads) Get(key []byte) kv.Value {
 	return read
 }
 
-// found is a point read that a range read has answered.
-type found []byte
-
-func (v found) Wait() ([]byte, bool, error) { return v, true, nil }
-
-// readReservations issues the reads that groups need. The benefits of one order share a read, unless the order has many
-// others.
+// readReservations issues the reads that groups need.
 func (x *Lists) readReservations(r *reservationReads, groups []entryGroup) error {
-	wanted := map[ledger.OrderKey]int{}
+	var wanted []ledger.OrderKey
 	for i := range groups {
 		if g := &groups[i]; g.describedBlock == nil {
-			wanted[ledger.OrderKey{Tenant: g.key.Tenant, Order: g.key.Order}]++
+			wanted = append(wanted, g.key)
 		}
 	}
 
-	var orders []kv.Rows
-	for k, benefits := range wanted {
-		if benefits > 1 {
-			orders = append(orders, r.Range(x.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: 2 * benefits}))
-		}
-	}
-	for _, order := range orders {
-		rows, _, err := order.Wait()
-		if err != nil {
-			return err
-		}
-		for _, row := range rows {
-			r.issued[string(row.Key)] = found(row.Value)
-		}
+	reads, err := history.ReadBenefits(x.keys, r.Reader, wanted)
+	if err != nil {
+		return err
 	}
 
 	for i := range groups {
 		if g := &groups[i]; g.describedBlock == nil {
-			g.stored = r.Get(x.keys.Reservation(g.key))
+			g.stored, reads = reads[0], reads[1:]
+			r.issued[string(x.keys.Reservation(g.key))] = g.stored
 		}
 	}
 	return nil

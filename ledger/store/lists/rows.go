@@ -119,7 +119,11 @@ func (x indexer) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry)
 		}
 		if a != last || en.Type.Opens() { // a refund into another partition may come first
 			x.guardAcrossPartitions(tx, res.Key, a)
-			x.putState(tx, res.Key, a, en.Type.Opens())
+			if en.Type.Opens() {
+				x.putNew(tx, res.Key, a)
+			} else {
+				x.putChanged(tx, res.Key, a, entries)
+			}
 			last = a
 		}
 		x.putIDs(tx, res.Key, a, en)
@@ -129,21 +133,27 @@ func (x indexer) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry)
 	}
 }
 
-// putState indexes an attempt under its current state. For a new attempt, it also indexes the attributes. For any
-// other attempt, it deletes the rows of earlier states.
-func (x indexer) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew bool) {
-	budget := a.Leg.Bucket.Budget
-	tx.Set(x.keys.InState(budget, a.State).Attempt(key, a), nil)
-	if isNew {
-		x.hintAttempt(tx, key, a)
-		for _, at := range a.Attributes {
-			tx.Set(x.keys.With(key.Tenant, at).Attempt(key, a), nil)
-		}
-		return
+// putNew indexes a new attempt under its current state and its attributes.
+func (x indexer) putNew(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt) {
+	tx.Set(x.keys.InState(a.Leg.Bucket.Budget, a.State).Attempt(key, a), nil)
+	x.hintAttempt(tx, key, a)
+	for _, at := range a.Attributes {
+		tx.Set(x.keys.With(key.Tenant, at).Attempt(key, a), nil)
 	}
+}
+
+// putChanged indexes an attempt under its current state, and deletes the rows of earlier states.
+func (x indexer) putChanged(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, entries []*ledger.Entry) {
 	for _, at := range a.FormerAttributes() { // the index may have read them from an outbox pointer after they changed
 		tx.Clear(x.keys.With(key.Tenant, at).Attempt(key, a))
 	}
+	if onlyRaise(entries, a) {
+		return
+	}
+
+	budget := a.Leg.Bucket.Budget
+	tx.Set(x.keys.InState(budget, a.State).Attempt(key, a), nil)
+
 	seen := map[ledger.State]bool{a.State: true}
 	clearState := func(s ledger.State) {
 		if !seen[s] {
@@ -151,15 +161,35 @@ func (x indexer) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNe
 			tx.Clear(x.keys.InState(budget, s).Attempt(key, a))
 		}
 	}
+
+	adjusted := slices.ContainsFunc(entries, func(en *ledger.Entry) bool { return en.Type == ledger.EntryAdjust })
 	for i := range a.Receipts {
 		rc := &a.Receipts[i]
 		clearState(rc.Outcome.State)
 
-		// Consecutive adjustments share a receipt, so an earlier one may have released the attempt without a trace.
-		if rc.Adjustment != nil && rc.Adjustment.Entries > 1 {
+		// Consecutive adjustments share a receipt, so an earlier one may have released the attempt without a trace. The
+		// adjustment that brings the attempt back deletes that row, and later entries need not.
+		if adjusted && rc.Adjustment != nil && rc.Adjustment.Entries > 1 {
 			clearState(ledger.StateReleased)
 		}
 	}
+}
+
+// onlyRaise reports whether entries are the adjustments that follow the opening of a hold, and cannot have ended it. The
+// row of the opening entry then stays, until a later entry changes the state.
+func onlyRaise(entries []*ledger.Entry, a *ledger.Attempt) bool {
+	if len(a.Receipts) < 2 || a.Receipts[0].Outcome.State != ledger.StateReserved {
+		return false
+	}
+
+	next, last := &a.Receipts[1], entries[len(entries)-1]
+	complete := next.Adjustment != nil && int(next.Adjustment.Entries) == len(entries) && next.Outcome.Seq == last.Seq
+	mayEnd := func(en *ledger.Entry) bool {
+		return en.Type != ledger.EntryAdjust || en.Attempt != a.Number || en.Delta.Reserved < 0
+	}
+
+	// A zero-cost hold ends without moving money, so the first entry must add some.
+	return complete && entries[0].Delta.Reserved > 0 && !slices.ContainsFunc(entries, mayEnd)
 }
 
 // putIDs indexes a reservation by the payment, refund or operation ID of an entry's command, and by the entry's

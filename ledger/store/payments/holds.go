@@ -34,8 +34,7 @@ func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey)
 	holds = slices.DeleteFunc(slices.Clone(holds), func(h schema.DueKey) bool { return h.IsJob() })
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		pending = nil
-		histories := s.readHistories(r, holds)
-		holds, err := s.mayWait(r, holds, histories)
+		holds, histories, err := s.mayWait(r, holds)
 		if err != nil {
 			return err
 		}
@@ -69,33 +68,38 @@ func orderOf(h schema.DueKey) ledger.OrderKey {
 	return ledger.OrderKey{Tenant: h.Tenant, Order: h.Order}
 }
 
-func (s *Store) readHistories(r kv.Reader, holds []schema.DueKey) historyReads {
-	histories := historyReads{}
-	for _, h := range holds {
-		if histories[orderOf(h)] == nil {
-			histories[orderOf(h)] = history.Read(s.keys, r, h.Tenant, h.Order)
-		}
-	}
-	return histories
-}
-
 // mayWait returns the holds that may be waiting for a payment. While no payment is scheduled for a check and no fact is
 // pending, only the paid part of a split payment can keep a hold, and then its order has bindings.
-func (s *Store) mayWait(r kv.Reader, holds []schema.DueKey, histories historyReads) (candidates []schema.DueKey, err error) {
-	occupied, err := db.OccupiedLanes(s.keys, r, []uint64{schema.LanePayment, schema.LaneFact})
-	if err != nil || len(occupied) > 0 {
-		return holds, err
+func (s *Store) mayWait(r kv.Reader, holds []schema.DueKey) (candidates []schema.DueKey, histories historyReads, err error) {
+	reservations := map[ledger.OrderKey]kv.Rows{}
+	for _, h := range holds {
+		if reservations[orderOf(h)] == nil {
+			reservations[orderOf(h)] = history.ReadReservations(s.keys, r, h.Tenant, h.Order)
+		}
 	}
+	occupied, err := db.OccupiedLanes(s.keys, r, []uint64{schema.LanePayment, schema.LaneFact})
+	if err != nil {
+		return nil, nil, err
+	}
+
+	histories = historyReads{}
+	for k, rows := range reservations {
+		histories[k] = history.ReadAfter(s.keys, r, k.Tenant, k.Order, rows)
+	}
+	if len(occupied) > 0 {
+		return holds, histories, nil
+	}
+
 	for _, h := range holds {
 		revisions, err := histories[orderOf(h)]()
 		if err != nil && !schema.IsCorrupt(err) {
-			return nil, err
+			return nil, nil, err
 		}
 		if err != nil || len(revisions.Payments) > 0 {
 			candidates = append(candidates, h)
 		}
 	}
-	return candidates, nil
+	return candidates, histories, nil
 }
 
 // holdReads are the reads that decide whether a hold awaits a payment.

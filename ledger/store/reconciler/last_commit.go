@@ -9,7 +9,7 @@ import (
 )
 
 // A checkout commits in several buckets, whose partitions different nodes may follow. Only its last commit causes a
-// comparison. That comes a grace period later, and so sees the others too.
+// comparison. That comes a grace period later, and so sees the others too. The same goes for the expiries of a cart.
 
 // entryID identifies a ledger entry.
 type entryID struct {
@@ -59,6 +59,7 @@ func (r *Reconciler) dueOrders(tx kv.Reader, opts Look, orders []Key) (due []Key
 	}
 
 	opts.reservations = make(map[Key]kv.Rows, len(orders))
+	opts.inline = make(map[Key]bool, len(orders))
 	for _, k := range orders {
 		opts.reservations[k] = r.readReservations(tx, opts, k)
 	}
@@ -69,7 +70,10 @@ func (r *Reconciler) dueOrders(tx kv.Reader, opts Look, orders []Key) (due []Key
 			return nil, opts, err
 		}
 
-		earlier := r.earlierCommits(rows)
+		benefits := r.decodeBenefits(rows)
+		opts.inline[k] = slices.ContainsFunc(benefits, func(res *ledger.Reservation) bool { return res.InlineOrder != "" })
+
+		earlier := earlierCommits(benefits)
 		isDue := func(cause entryID) bool { return !slices.Contains(earlier, cause) }
 		if slices.ContainsFunc(opts.causes[k], isDue) {
 			due = append(due, k)
@@ -78,14 +82,23 @@ func (r *Reconciler) dueOrders(tx kv.Reader, opts Look, orders []Key) (due []Key
 	return due, opts, nil
 }
 
-// earlierCommits returns the entries of all of an order's commits but the last. The order of the rows breaks ties.
-func (r *Reconciler) earlierCommits(rows []kv.KeyValue) (earlier []entryID) {
-	var commits []*ledger.Outcome
+// decodeBenefits omits charges, and unreadable rows, which the comparison reports.
+func (r *Reconciler) decodeBenefits(rows []kv.KeyValue) (benefits []*ledger.Reservation) {
 	for _, row := range rows {
 		res, err := r.keys.DecodeReservationRow(row)
-		if err == nil && !res.Key.IsJob() { // the comparison reports an unreadable row
-			commits = appendCommits(commits, res)
+		if err == nil && !res.Key.IsJob() {
+			benefits = append(benefits, res)
 		}
+	}
+	return benefits
+}
+
+// earlierCommits returns the entries of all of an order's commits and expiries but the last. The order of the benefits
+// breaks ties.
+func earlierCommits(benefits []*ledger.Reservation) (earlier []entryID) {
+	var commits []*ledger.Outcome
+	for _, res := range benefits {
+		commits = appendCommits(commits, res)
 	}
 
 	slices.SortStableFunc(commits, func(a, b *ledger.Outcome) int { return a.At.Compare(b.At) })
@@ -95,13 +108,14 @@ func (r *Reconciler) earlierCommits(rows []kv.KeyValue) (earlier []entryID) {
 	return earlier
 }
 
-// appendCommits appends the outcomes of a reservation's commits that have written an entry.
+// appendCommits appends the outcomes of a reservation's commits and expiries that have written an entry.
 func appendCommits(commits []*ledger.Outcome, res *ledger.Reservation) []*ledger.Outcome {
 	for i := range res.Attempts {
 		for j := range res.Attempts[i].Receipts {
 			receipt := &res.Attempts[i].Receipts[j]
 			accepted := !receipt.Void && receipt.Rejection == ""
-			if receipt.Op == ledger.OpCommit && accepted && receipt.Outcome.Seq != 0 {
+			settles := receipt.Op == ledger.OpCommit || receipt.Op == ledger.OpExpire
+			if settles && accepted && receipt.Outcome.Seq != 0 {
 				commits = append(commits, &receipt.Outcome)
 			}
 		}

@@ -58,9 +58,10 @@ type Look struct {
 	Files map[Key]*difference.Line
 	// archived holds the archived rows when a single order is compared.
 	archived *archivedRows
-	// causes is set by [Part.Look], and reservations by dueOrders.
+	// causes is set by [Part.Look], and the others by dueOrders.
 	causes       map[Key][]entryID
 	reservations map[Key]kv.Rows
+	inline       map[Key]bool // a reservation carries the order's row
 }
 
 // Result is the outcome of comparing one order.

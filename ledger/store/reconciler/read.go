@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -82,7 +83,10 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 			hasPayments[k.Tenant] = r.checkHasPayments(tx, k.Tenant)
 		}
 		rows := schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], Carts: carts[i], History: histories[i]}
-		rows.Row = tx.Get(r.keys.Order(k.Tenant, k.Order))
+		rows.Row = history.NoRow()
+		if !opts.inline[k] {
+			rows.Row = tx.Get(r.keys.Order(k.Tenant, k.Order))
+		}
 		pending[i] = pendingOrder{rows, caseRows[i], format6, format7, hasPayments[k.Tenant]}
 	}
 	return pending, nil

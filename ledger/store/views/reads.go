@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -126,11 +127,12 @@ func (s *Views) Locate(ctx context.Context, keys []ledger.OrderKey) (out []*ledg
 
 // ReservationsIn returns the reservation for each key, nil if absent, within a transaction.
 func (s *Views) ReservationsIn(r kv.Reader, keys []ledger.OrderKey) ([]*ledger.Reservation, error) {
-	out := make([]*ledger.Reservation, len(keys))
-	values := make([]kv.Value, len(keys))
-	for i, k := range keys {
-		values[i] = r.Get(s.keys.Reservation(k))
+	values, err := history.ReadBenefits(s.keys, r, keys)
+	if err != nil {
+		return nil, err
 	}
+
+	out := make([]*ledger.Reservation, len(keys))
 	for i, v := range values {
 		raw, ok, err := v.Wait()
 		if err != nil {
