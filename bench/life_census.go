@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"strconv"
 	"time"
@@ -42,6 +43,23 @@ func (c *census) perTask(earlier *census, table string) *float64 {
 		return nil
 	}
 	return new((c.Bytes[table] - earlier.Bytes[table]) / (c.Tasks - earlier.Tasks))
+}
+
+// atLeast returns c with no table smaller than in an earlier census. The archive also removes the entries that created the
+// wallets, which must not offset what the tasks leave in other tables.
+func (c *census) atLeast(earlier *census) *census {
+	if c == nil {
+		return nil
+	}
+
+	raised := &census{At: c.At, Tasks: c.Tasks, Bytes: maps.Clone(c.Bytes)}
+	for table, size := range earlier.Bytes {
+		if lost := size - c.Bytes[table]; lost > 0 && table != allTables {
+			raised.Bytes[table] += lost
+			raised.Bytes[allTables] += lost
+		}
+	}
+	return raised
 }
 
 // watchSize takes the censuses of a load that starts now.

@@ -117,9 +117,10 @@ func (l *life) tableCosts(seconds float64) (costs []tableCost) {
 	}
 	delete(tables, allTables)
 
+	drained := l.drained.atLeast(l.empty)
 	matters := func(bytes *float64) bool { return bytes != nil && *bytes >= 0.5 }
 	for _, t := range append(slices.Sorted(maps.Keys(tables)), allTables) {
-		c := tableCost{t, l.young.perTask(l.empty, t), last.perTask(middle, t), l.drained.perTask(l.empty, t)}
+		c := tableCost{t, l.young.perTask(l.empty, t), last.perTask(middle, t), drained.perTask(l.empty, t)}
 		if matters(c.Unarchived) || matters(c.SecondHalf) || matters(c.Archived) {
 			costs = append(costs, c)
 		}

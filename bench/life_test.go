@@ -99,7 +99,7 @@ func TestLifeJudgesTheSecondHalf(t *testing.T) {
 	}
 
 	size := func(at, bytes float64) *census {
-		return &census{At: at, Tasks: 10 * at, Bytes: map[string]float64{"R": 100 + bytes, "B": 50}}
+		return &census{At: at, Tasks: 10 * at, Bytes: map[string]float64{"R": 100 + bytes, "L": 400 - at, allTables: 500 + bytes - at}}
 	}
 	l := &life{empty: size(0, 0), young: size(50, 400_000), drained: size(400, 320_000)}
 	l.Sizes = []*census{l.young, size(200, 600_000), size(400, 780_000)}
@@ -108,6 +108,7 @@ func TestLifeJudgesTheSecondHalf(t *testing.T) {
 	want := []tableRow{
 		{"what grows in the second half", "unarchived orders, relay lag"},
 		{"bytes per task: R", "800.0 unarchived, 90.0 in the second half, 80.0 archived"},
+		{"bytes per task: all", "799.9 unarchived, 89.9 in the second half, 80.0 archived"},
 	}
 	if got := l.rows()[len(l.SecondHalf):]; !slices.Equal(got, want) {
 		t.Errorf("rows are %q, want %q", got, want)
