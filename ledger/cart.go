@@ -118,6 +118,8 @@ type Order struct {
 	Bill Bill
 	// Refund is set by RefundOrder and its undo.
 	Refund *OrderRefund
+	// Repair is set by a repair. It has the key, the attempt and the outcome of one benefit, if the repair concerns any.
+	Repair *Result
 	// Pending is set if the command is not complete. Only executors see it.
 	Pending *PendingSteps
 }

@@ -225,6 +225,7 @@ func (s *approvalService) applyApproved(ctx context.Context, r *approval.Request
 		res.Budget = convert.BudgetOf(result.Definition, result.Totals)
 	} else if result.Order != nil {
 		res.Order = convert.OrderOf(&result)
+		res.Outcome = convert.ReplyOf(r.Command.Op, &ledger.Reply{Result: result}).GetOutcome() // only a repair has one
 	} else {
 		res.Outcome = convert.ResultOf(&result)
 	}

@@ -66,7 +66,7 @@ ledger/kv/memkv: ledger/kv
 ledger/kv/pgkv: ledger/kv ledger/kv/internal/limits
 ledger/kv/testengine: ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/fdbkv ledger/kv/pgkv
 ledger/money: ledger
-ledger/order: ledger ledger/event ledger/internal/revision ledger/money ledger/internal/account ledger/internal/basket
+ledger/order: ledger ledger/casefile ledger/event ledger/internal/revision ledger/money ledger/internal/account ledger/internal/basket
 ledger/paste:
 ledger/pause:
 ledger/payment: ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/internal/account

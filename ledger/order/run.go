@@ -193,5 +193,8 @@ func (withHistory) resendAs(number uint64) uint64 { return number }
 func (c call) result(replayed bool) ledger.Result {
 	view := c.View()
 	view.Note = cmp.Or(grossNote(c), oldQuoteNote(c), omittedLineNote(c), commitNote(c))
+	if c.command.RepairsOrder() {
+		view.Repair = repairOutcome(c)
+	}
 	return ledger.Result{Key: c.key(), Order: view, Replayed: replayed}
 }

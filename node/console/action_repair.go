@@ -74,7 +74,7 @@ func (v *visit) executeRepair(res *cofferv1.GetCaseResponse) error {
 	}
 
 	// A paid commit is never rejected. Its note says what it could not spend.
-	if o := got.GetResults()[0].GetOrder(); o.GetNote() != "" && o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID {
+	if o := got.GetResults()[0].GetRepairedOrder(); o.GetNote() != "" && o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID {
 		return partialError("The order is still underpaid: " + o.GetNote() + ".")
 	}
 	return nil

@@ -95,7 +95,8 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 		form.Text = strings.TrimSpace(form.Text + " This will wait for " + count(int64(n), "approval", "approvals") + ".")
 	}
 	var before, after []labeledText
-	if o := result.GetOutcome(); o != nil {
+	order := cmp.Or(result.GetOrder(), result.GetRepairedOrder())
+	if o := result.GetOutcome(); o != nil && order == nil {
 		before, after = benefitAmounts(r, r.GetCurrency()), benefitAmounts(o, r.GetCurrency())
 	}
 	if res.GetBefore() != nil {
@@ -107,10 +108,10 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 		}
 	}
 	form.Changes = append(form.Changes, walletChanges(res)...)
-	if err := previewRefund(form, result.GetOrder()); err != nil {
+	if err := previewRefund(form, order); err != nil {
 		return err
 	}
-	form.Changes = append(form.Changes, orderChanges(form.order, result.GetOrder())...)
+	form.Changes = append(form.Changes, orderChanges(form.order, order)...)
 	for _, l := range res.GetLimits() {
 		form.Changes = append(form.Changes, limitChange(l.GetBefore(), l.GetAfter()))
 	}

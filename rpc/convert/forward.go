@@ -191,6 +191,8 @@ func ReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 	switch {
 	case r.Err != nil:
 		return &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Error{Error: CommandError(RejectionOf(r.Err))}}
+	case r.Result.Order != nil && r.Result.Order.Repair != nil:
+		return repairResultOf(&r.Result)
 	case r.Result.Order != nil:
 		return &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Order{Order: OrderOf(&r.Result)}}
 	case op == ledger.OpResolve:
@@ -229,6 +231,13 @@ func ReadReply(c *ledger.Command, m *cofferv1.CommandResult) (r ledger.Reply, er
 	case *cofferv1.CommandResult_Outcome:
 		r.Result = readResult(tenant, m.Outcome)
 	}
+
+	if order := m.GetRepairedOrder(); order != nil {
+		ofBenefit := r.Result
+		r.Result = readOrder(tenant, order)
+		r.Result.Order.Repair = &ofBenefit
+	}
+
 	if !proto.Equal(ForwardedReplyOf(c.Op, &r), m) && !proto.Equal(ReplyOf(c.Op, &r), m) {
 		return r, errUnsupportedContent
 	}

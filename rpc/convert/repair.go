@@ -31,3 +31,11 @@ func withRepair(m *cofferv1.Command, c *ledger.Command) *cofferv1.Command {
 	}
 	return m
 }
+
+// repairResultOf converts the result of the repair of a whole order. Like that of any repair, it is an outcome.
+func repairResultOf(r *ledger.Result) *cofferv1.CommandResult {
+	outcome := ResultOf(r.Order.Repair)
+	outcome.Replayed = r.Replayed
+
+	return &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Outcome{Outcome: outcome}, RepairedOrder: OrderOf(r)}
+}

@@ -1736,9 +1736,13 @@ components:
         order:
           allOf:
             - $ref: '#/components/schemas/Order'
-          description: The result of a command on a whole order.
+          description: The result of a command on a whole order, other than a repair.
         outcome:
           $ref: '#/components/schemas/Outcome'
+        repaired_order:
+          allOf:
+            - $ref: '#/components/schemas/Order'
+          description: The order after a command with repair_version. Its result is the outcome for the benefit of its case, or else for the first benefit that it has moved. Without such a benefit, the outcome has only order_id and replayed.
         resolution:
           $ref: '#/components/schemas/ResolveResponse'
       type: object
@@ -5850,6 +5854,9 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        payout_pending:
+          description: True if the goods of a fully refunded order are back, but refunded_minor is still to be paid out. It applies to orders with priced lines.
+          type: boolean
         refunded_minor:
           example: "1250"
           pattern: ^-?[0-9]+$

@@ -49,7 +49,7 @@ func Preview(ctx context.Context, c *cli.Context, s *cli.Server, command proto.M
 		wait = "wait for " + terminal.Count(int64(n), "approval") + ", and then "
 	}
 	c.Printf("dry run: nothing was done; the command would %sdo this\n\n", wait)
-	if order := res.GetResult().GetOrder(); order != nil {
+	if order := cmp.Or(res.GetResult().GetOrder(), res.GetResult().GetRepairedOrder()); order != nil {
 		err = Order(c, order)
 		previewWallets(c, res.GetWallets())
 		previewLimits(c, res.GetLimits())

@@ -100,11 +100,13 @@ func runRepair(ctx context.Context, c *cli.Context, s *cli.Server, res *cofferv1
 		c.Printf("%s\n\n", res.GetRepairText())
 	}
 
-	order := results[0].GetOrder()
-	if order == nil {
-		return display.Outcome(ctx, c, s, results[0].GetOutcome())
+	order := results[0].GetRepairedOrder()
+	if order == nil || c.JSON { // programs read the same fields for every repair
+		err = display.Outcome(ctx, c, s, results[0].GetOutcome())
+	} else {
+		err = display.Order(c, order)
 	}
-	if err := display.Order(c, order); err != nil {
+	if err != nil {
 		return err
 	}
 

@@ -71,8 +71,8 @@ func describe(response proto.Message) []string {
 		return marked(describeFact(r.GetFact()), r)
 
 	case *cofferv1.ExecuteResponse:
-		if result := r.GetResults()[0]; result.GetOrder() != nil {
-			return describe(result)
+		if order := r.GetResults()[0].GetRepairedOrder(); order != nil {
+			return describe(&cofferv1.CommitOrderResponse{Order: order})
 		}
 		return nil
 

@@ -1163,6 +1163,9 @@ type OrderLine struct {
 	IncludesWallets bool `protobuf:"varint,7,opt,name=includes_wallets,json=includesWallets,proto3" json:"includes_wallets,omitempty"`
 	// True if the order's state says that all of it was refunded.
 	FullyRefunded bool `protobuf:"varint,8,opt,name=fully_refunded,json=fullyRefunded,proto3" json:"fully_refunded,omitempty"`
+	// True if the goods of a fully refunded order are back, but refunded_minor is still to be paid out. It applies to
+	// orders with priced lines.
+	PayoutPending bool `protobuf:"varint,9,opt,name=payout_pending,json=payoutPending,proto3" json:"payout_pending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1249,6 +1252,13 @@ func (x *OrderLine) GetIncludesWallets() bool {
 func (x *OrderLine) GetFullyRefunded() bool {
 	if x != nil {
 		return x.FullyRefunded
+	}
+	return false
+}
+
+func (x *OrderLine) GetPayoutPending() bool {
+	if x != nil {
+		return x.PayoutPending
 	}
 	return false
 }
@@ -1828,7 +1838,7 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\x05grace\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05grace\x126\n" +
 	"\x06orders\x18\x03 \x03(\v2\x14.coffer.v1.OrderLineB\b\xbaH\x05\x92\x01\x02\x10@R\x06orders\x12'\n" +
 	"\n" +
-	"page_token\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\xa4\x03\n" +
+	"page_token\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\xcb\x03\n" +
 	"\tOrderLine\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x125\n" +
@@ -1839,7 +1849,8 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\x0erefunded_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x01R\rrefundedMinor\x88\x01\x01\x12>\n" +
 	"\bbenefits\x18\x06 \x03(\v2\x17.coffer.v1.OrderBenefitB\t\xbaH\x06\x92\x01\x03\x10\x80\x01R\bbenefits\x12)\n" +
 	"\x10includes_wallets\x18\a \x01(\bR\x0fincludesWallets\x12%\n" +
-	"\x0efully_refunded\x18\b \x01(\bR\rfullyRefundedB\r\n" +
+	"\x0efully_refunded\x18\b \x01(\bR\rfullyRefunded\x12%\n" +
+	"\x0epayout_pending\x18\t \x01(\bR\rpayoutPendingB\r\n" +
 	"\v_paid_minorB\x11\n" +
 	"\x0f_refunded_minor\"e\n" +
 	"\fOrderBenefit\x12)\n" +

@@ -4861,7 +4861,10 @@ type CommandResult struct {
 	//	*CommandResult_Resolution
 	//	*CommandResult_Error
 	//	*CommandResult_Order
-	Result        isCommandResult_Result `protobuf_oneof:"result"`
+	Result isCommandResult_Result `protobuf_oneof:"result"`
+	// The order after a command with repair_version. Its result is the outcome for the benefit of its case, or else for
+	// the first benefit that it has moved. Without such a benefit, the outcome has only order_id and replayed.
+	RepairedOrder *Order `protobuf:"bytes,5,opt,name=repaired_order,json=repairedOrder,proto3" json:"repaired_order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4939,6 +4942,13 @@ func (x *CommandResult) GetOrder() *Order {
 	return nil
 }
 
+func (x *CommandResult) GetRepairedOrder() *Order {
+	if x != nil {
+		return x.RepairedOrder
+	}
+	return nil
+}
+
 type isCommandResult_Result interface {
 	isCommandResult_Result()
 }
@@ -4956,7 +4966,7 @@ type CommandResult_Error struct {
 }
 
 type CommandResult_Order struct {
-	// The result of a command on a whole order.
+	// The result of a command on a whole order, other than a repair.
 	Order *Order `protobuf:"bytes,4,opt,name=order,proto3,oneof"`
 }
 
@@ -6338,14 +6348,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\acommand\"R\n" +
 	"\x0eExecuteRequest\x12@\n" +
 	"\bcommands\x18\x01 \x03(\v2\x12.coffer.v1.CommandB\x10\xbaH\r\x92\x01\n" +
-	"\b\x01\x10\xe8\a\"\x03\xd8\x01\x03R\bcommands\"\xe2\x01\n" +
+	"\b\x01\x10\xe8\a\"\x03\xd8\x01\x03R\bcommands\"\x9b\x02\n" +
 	"\rCommandResult\x12.\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeH\x00R\aoutcome\x12<\n" +
 	"\n" +
 	"resolution\x18\x02 \x01(\v2\x1a.coffer.v1.ResolveResponseH\x00R\n" +
 	"resolution\x12/\n" +
 	"\x05error\x18\x03 \x01(\v2\x17.coffer.v1.CommandErrorH\x00R\x05error\x12(\n" +
-	"\x05order\x18\x04 \x01(\v2\x10.coffer.v1.OrderH\x00R\x05orderB\b\n" +
+	"\x05order\x18\x04 \x01(\v2\x10.coffer.v1.OrderH\x00R\x05order\x127\n" +
+	"\x0erepaired_order\x18\x05 \x01(\v2\x10.coffer.v1.OrderR\rrepairedOrderB\b\n" +
 	"\x06result\"R\n" +
 	"\fCommandError\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12.\n" +
@@ -6687,92 +6698,93 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	49,  // 84: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
 	59,  // 85: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
 	28,  // 86: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	84,  // 87: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	58,  // 88: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	56,  // 89: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	75,  // 90: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
-	59,  // 91: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
-	4,   // 92: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
-	63,  // 93: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
-	56,  // 94: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	93,  // 95: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	94,  // 96: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	95,  // 97: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	96,  // 98: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	97,  // 99: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	98,  // 100: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	99,  // 101: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	100, // 102: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	101, // 103: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	102, // 104: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	103, // 105: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	104, // 106: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	105, // 107: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	106, // 108: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
-	107, // 109: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	108, // 110: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
-	109, // 111: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
-	58,  // 112: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	110, // 113: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	110, // 114: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	68,  // 115: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	111, // 116: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	67,  // 117: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
-	112, // 118: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
-	112, // 119: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
-	113, // 120: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	113, // 121: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	31,  // 122: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	62,  // 123: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	5,   // 124: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	9,   // 125: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	11,  // 126: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	13,  // 127: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	15,  // 128: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	20,  // 129: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	24,  // 130: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
-	30,  // 131: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	35,  // 132: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	37,  // 133: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	39,  // 134: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	41,  // 135: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	43,  // 136: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	43,  // 137: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	46,  // 138: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	48,  // 139: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	50,  // 140: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	52,  // 141: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	54,  // 142: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	65,  // 143: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	57,  // 144: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	61,  // 145: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	8,   // 146: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	10,  // 147: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	12,  // 148: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	14,  // 149: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	16,  // 150: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	21,  // 151: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	25,  // 152: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
-	34,  // 153: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	36,  // 154: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	38,  // 155: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	40,  // 156: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	42,  // 157: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	45,  // 158: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	45,  // 159: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	47,  // 160: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	49,  // 161: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	51,  // 162: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	53,  // 163: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	55,  // 164: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	66,  // 165: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	60,  // 166: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	64,  // 167: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	146, // [146:168] is the sub-list for method output_type
-	124, // [124:146] is the sub-list for method input_type
-	124, // [124:124] is the sub-list for extension type_name
-	124, // [124:124] is the sub-list for extension extendee
-	0,   // [0:124] is the sub-list for field type_name
+	28,  // 87: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
+	84,  // 88: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	58,  // 89: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	56,  // 90: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	75,  // 91: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	59,  // 92: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	4,   // 93: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	63,  // 94: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	56,  // 95: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	93,  // 96: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	94,  // 97: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	95,  // 98: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	96,  // 99: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	97,  // 100: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	98,  // 101: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	99,  // 102: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	100, // 103: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	101, // 104: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	102, // 105: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	103, // 106: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	104, // 107: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	105, // 108: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	106, // 109: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
+	107, // 110: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
+	108, // 111: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	109, // 112: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
+	58,  // 113: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	110, // 114: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	110, // 115: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	68,  // 116: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	111, // 117: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	67,  // 118: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
+	112, // 119: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
+	112, // 120: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
+	113, // 121: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	113, // 122: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	31,  // 123: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	62,  // 124: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	5,   // 125: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	9,   // 126: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	11,  // 127: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	13,  // 128: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	15,  // 129: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	20,  // 130: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	24,  // 131: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
+	30,  // 132: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	35,  // 133: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	37,  // 134: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	39,  // 135: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	41,  // 136: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	43,  // 137: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	43,  // 138: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	46,  // 139: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	48,  // 140: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	50,  // 141: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	52,  // 142: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	54,  // 143: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	65,  // 144: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	57,  // 145: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	61,  // 146: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	8,   // 147: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	10,  // 148: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	12,  // 149: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	14,  // 150: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	16,  // 151: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	21,  // 152: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	25,  // 153: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	34,  // 154: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	36,  // 155: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	38,  // 156: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	40,  // 157: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	42,  // 158: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	45,  // 159: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	45,  // 160: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	47,  // 161: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	49,  // 162: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	51,  // 163: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	53,  // 164: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	55,  // 165: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	66,  // 166: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	60,  // 167: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	64,  // 168: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	147, // [147:169] is the sub-list for method output_type
+	125, // [125:147] is the sub-list for method input_type
+	125, // [125:125] is the sub-list for extension type_name
+	125, // [125:125] is the sub-list for extension extendee
+	0,   // [0:125] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }

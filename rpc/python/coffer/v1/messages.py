@@ -2776,8 +2776,11 @@ class CommandResult(TypedDict):
     outcome: NotRequired[Outcome]
     resolution: NotRequired[ResolveResponse]
     error: NotRequired[CommandError]
-    #: The result of a command on a whole order.
+    #: The result of a command on a whole order, other than a repair.
     order: NotRequired[Order]
+    #: The order after a command with repair_version. Its result is the outcome for the benefit of its case, or else
+    #: for the first benefit that it has moved. Without such a benefit, the outcome has only order_id and replayed.
+    repaired_order: NotRequired[Order]
 
 
 class LimitChange(TypedDict):
@@ -4104,6 +4107,9 @@ class OrderLine(TypedDict, total=False):
     includes_wallets: bool
     #: True if the order's state says that all of it was refunded.
     fully_refunded: bool
+    #: True if the goods of a fully refunded order are back, but refunded_minor is still to be paid out. It applies
+    #: to orders with priced lines.
+    payout_pending: bool
 
 
 class Difference(TypedDict):
