@@ -35,13 +35,14 @@ func (f refunder) withdrawRepair(r *revision.Refund) error {
 		return nil
 	}
 
+	// The repair stays only so that no share moves twice. Without shares, it would just keep r from returning its own.
 	covered, err := f.returnsAll(&r.Request, repair.Shares)
-	if covered || err != nil {
+	onlyBlocks := len(repair.Shares) == 0 && !r.Request.Everything
+	if covered && !onlyBlocks || err != nil {
 		return err
 	}
 
-	repair.Repair.For, repair.Reversal.Cancelled = "", true
-	f.History.Uncover()
+	f.History.Withdraw(repair)
 	return nil
 }
 

@@ -42,4 +42,5 @@
 //   - benefit-cases: An order with a total keeps the cases and repairs of single benefits (package difference).
 //   - repair: A repair is the call that was missed, and is refused once the order has changed (package order).
 //   - claimed-repair: The real message claims its repair, so nothing moves twice (package revision).
+//   - withdrawn-repair: A repair that has mistaken a refund for a reversal gives way to it (package revision).
 package account

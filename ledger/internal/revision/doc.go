@@ -43,6 +43,7 @@
 //   - blocked-reversal: A person can count a reversal whose benefits may not return (KeepBenefits).
 //   - refunded-goods: A refund of goods lowers both sides (sumBenefits).
 //   - registered-refund: Money goes back once, whether the order or its payment is told (Return.item, statesMoney).
+//   - refunded-first: From format 7, a payment buys even if its money is back already (BuysAlthoughRefunded).
 //   - reversal: A payment that goes back takes its purchase along, unless the others cover it (PlanReversal).
 //   - paid-again: Those benefits are spent again if the paid revision lacks them (needsShares).
 //

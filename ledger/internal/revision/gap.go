@@ -155,6 +155,11 @@ func (h *History) DescribeGap(gap account.Gap, benefits Benefits) (evidence, cur
 		parts = []string{fmt.Sprintf("revision %d states no total, so its payments cannot be checked", r.Number)}
 	}
 
+	if twice := h.findRefund(h.reversesPayout); twice != nil {
+		const format = "payment %s was paid out in full and also reversed (%s), so the customer has got money back twice"
+		parts = append(parts, fmt.Sprintf(format, ledger.Excerpt(twice.Request.Payment), ledger.Excerpt(twice.ID)))
+	}
+
 	for _, problem := range h.problems(benefits) {
 		if problem.explains(gap, r) {
 			parts = append(parts, problem.Reason)

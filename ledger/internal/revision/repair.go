@@ -136,6 +136,27 @@ func (h *History) NameRepairs() {
 	}
 }
 
+// Withdraw takes back a repair that has mistaken a refund for a reversal, so that its shares are spent again.
+func (h *History) Withdraw(repair *Refund) {
+	repair.Repair.For, repair.Reversal.Cancelled = "", true
+	h.Uncover()
+}
+
+// withdrawForRegistered withdraws the reversals that have stood in for a registered refund of money alone. A statement has
+// deducted the last 5 of a payment, and the repair has returned the coupon. The shop then registers the 5 as goodwill.
+func (h *History) withdrawForRegistered() {
+	for i := range h.Refunds {
+		r := &h.Refunds[i]
+		if r.Repair == nil || !r.reversesNow() || h.ClaimantOf(r) != nil {
+			continue
+		}
+
+		if registered := h.registeredReturn(r.Repair.For); registered != nil && registered.Kind == OfMoney {
+			h.Withdraw(r)
+		}
+	}
+}
+
 // isSameMoney reports whether a request gives back the money of the repair r.
 func (r *Refund) isSameMoney(request *ledger.RefundRequest) bool {
 	otherPayment := r.Request.Payment != "" && request.Payment != "" && r.Request.Payment != request.Payment

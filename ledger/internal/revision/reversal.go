@@ -33,6 +33,18 @@ func (r *Refund) Cancelled() bool {
 // reversesNow reports whether r is a reversal that counts against its payment.
 func (r *Refund) reversesNow() bool { return r.Reversal != nil && r.Priced && !r.Reversal.Cancelled }
 
+// reversesPayout reports whether r is the reversal of a payment that was paid out in full. The shop has paid back all 40,
+// and the bank takes them again. The equation cannot show that, because a payment never counts for less than 0.
+func (h *History) reversesPayout(r *Refund) bool {
+	p := h.Payment(r.Request.Payment)
+	if p == nil || !r.reversesNow() || !r.Request.Reversal || r.Repair != nil {
+		return false
+	}
+
+	m := h.MoneyOf(p)
+	return m.Amount > 0 && m.Balance().PaidOut >= m.Amount
+}
+
 // ends reports whether r, which may be nil, is a reversal that has ended the given revision.
 func (r *Refund) ends(number uint64) bool {
 	return r != nil && r.Reversal != nil && slices.Contains(r.Reversal.Ends, number)
@@ -142,7 +154,13 @@ func (h *History) needsShares(r *Refund, benefits Benefits) bool {
 		return false
 	}
 
-	captured := h.isCaptured(p)
+	// Refunds of 16 and 24 empty a registered payment of 40. That does not uphold a repair which one of them has withdrawn.
+	money := h.MoneyOf(p)
+	if r.Repair != nil && r.Cancelled() {
+		money.Emptied = false
+	}
+
+	captured := money.Balance().Captured
 	if len(r.Shares) == 0 {
 		return captured
 	}
@@ -168,7 +186,7 @@ func (h *History) needsShares(r *Refund, benefits Benefits) bool {
 			return false
 		}
 	}
-	return h.accountOf(paid, benefits).SpendsAgain(h.MoneyOf(p), value)
+	return h.accountOf(paid, benefits).SpendsAgain(money, value)
 }
 
 // wantsRest reports whether the shares of a reversal that could not be spent again are still of use to the order.

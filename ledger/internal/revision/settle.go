@@ -15,6 +15,7 @@ type Work struct {
 func (h *History) Next(benefits Benefits) Work {
 	h.ClaimCommits()
 	h.NameRepairs()
+	h.withdrawForRegistered()
 
 	buyer := h.nextBuyer(benefits)
 
@@ -52,8 +53,11 @@ func (h *History) nextBuyer(benefits Benefits) *Payment {
 			continue
 		}
 
+		// A refunded part of a split payment does not wait for the other parts.
+		mayBuy := !p.Refunded || h.BuysAlthoughRefunded(p.ID) && h.partsPaid(p)
+
 		switch {
-		case p.Outcome == Failed, p.Refunded:
+		case p.Outcome == Failed, !mayBuy:
 			h.fail(p)
 		case p.Outcome == Succeeded:
 			h.succeed(p, benefits)
@@ -66,6 +70,21 @@ func (h *History) nextBuyer(benefits Benefits) *Payment {
 }
 
 func (p *Payment) awaitsSpending() bool { return p.Bought && !p.Settled }
+
+// BuysAlthoughRefunded reports whether a payment buys its revision even if all its money is back before its success is
+// known. h may be nil.
+//
+// The customer has paid 40 beside a gift card's 50, has the goods, and disputes the 40. The 50 are spent whichever message
+// comes first, and the order's account shows what is missing. A cart that was cancelled has no goods to pay for.
+func (h *History) BuysAlthoughRefunded(payment string) bool {
+	p := h.Payment(payment)
+	if p == nil || !h.Format7 {
+		return false
+	}
+
+	r := h.Find(p.Revision)
+	return r.priced() && r.End == Live
+}
 
 // fail ends the revision of a failed payment, unless another payment may still buy it.
 func (h *History) fail(p *Payment) {

@@ -104,7 +104,9 @@ func (h *History) compare(benefits Benefits) (gap account.Gap) {
 			gap.Doubts++
 		}
 	}
-	if len(h.Rows) > 0 && slices.ContainsFunc(h.Money(), account.Payment.IsOverdrawn) {
+
+	overdrawn := len(h.Rows) > 0 && slices.ContainsFunc(h.Money(), account.Payment.IsOverdrawn)
+	if overdrawn || h.findRefund(h.reversesPayout) != nil {
 		gap.Doubts++
 	}
 	if gap.Doubts > 0 && !gap.NeedsPerson() {

@@ -4,11 +4,12 @@ import (
 	"slices"
 )
 
-// This file names the histories in which Coffer is known to fail the check of losses. In most, a lost message crosses a
-// later one that takes back the rest of its payment, and Coffer applies the two in the order of their arrival.
+// This file names the histories that may end differently once their lost message arrives. In each, a later message has
+// taken back the rest of the payment, and an order applies its messages as they arrive. It cannot tell a late refund from
+// one that was made after the chargeback.
 
-// isKnownLimit reports whether the order may end differently after a loss and its repairs.
-func isKnownLimit(end, lost *position, repairs []string) bool {
+// crossingOf names the kind of such a history, and returns "" for any other.
+func crossingOf(end, lost *position) string {
 	e := lost.last
 	emptiedBy := func(k kind) bool {
 		return slices.ContainsFunc(end.since(lost), func(at *position) bool {
@@ -16,48 +17,47 @@ func isKnownLimit(end, lost *position, repairs []string) bool {
 		})
 	}
 
-	switch e.kind {
-	case refunds: // a chargeback or a repair has decided on the coupon without this refund
-		ofEditOrRegistered := lost.previous.seen.paid > 1 || lost.books.payments[e.payment].registered
-		return emptiedBy(reverses) || ofEditOrRegistered && slices.Contains(repairs, "reverse_payment")
-	case undoes: // the chargeback has found nothing to return, and the undo spends the coupon again
-		return lost.books.refunds[e.refund].kind == refundsAll && emptiedBy(reverses)
-	case pays:
-		// A registered payment buys nothing if its money is back before its success is known.
-		if e.via == byRegistration {
-			return emptiedBy(reverses) || emptiedBy(refunds) || emptiedBy(refundsAll)
-		}
-
-		// The late payment of an edit buys it, although the order is refunded, and takes another repair.
-		return lost.previous.seen.paid != 0 && emptiedBy(refundsAll)
+	switch {
+	case e.kind == refunds && emptiedBy(reverses):
+		// The chargeback has decided on the coupon without this refund.
+		return "refund after chargeback"
+	case holdsUpRefund(end, lost):
+		return "waiting refund after chargeback"
+	case e.kind == undoes && lost.books.refunds[e.refund].kind == refundsAll && emptiedBy(reverses):
+		// The chargeback has found nothing to return, and the undo spends the coupon again.
+		return "undo after chargeback"
+	case e.kind == pays && lost.previous.seen.paid != 0 && emptiedBy(refundsAll):
+		// The payment buys its edit although the order is refunded, and takes another repair.
+		return "edit after full refund"
 	default:
-		return false
+		return ""
 	}
 }
 
-// checkKnownLimit checks that such a loss ends with a case, or with the right balances.
-func (s *lossSearch) checkKnownLimit(at, end, lost *position, truth files) *fault {
-	s.limited++
+// holdsUpRefund reports whether both a registered refund of the coupon and a chargeback wait for a lost payment. The order
+// has the chargeback, and applies it before the payment passes the refund on.
+func holdsUpRefund(end, lost *position) bool {
+	e := lost.last
+	follows := func(match func(event) bool) bool {
+		return slices.ContainsFunc(end.since(lost), func(at *position) bool { return at.last.payment == e.payment && match(at.last) })
+	}
 
-	at, _, f := s.reconcile(s.resend(at, lost.last, lost.books), truth, lost.last)
+	refunded := follows(func(r event) bool { return r.kind == refunds && r.via == byRegistration && r.benefits[coupon] > 0 })
+	disputed := follows(func(r event) bool { return r.kind == reverses })
+	return e.kind == pays && refunded && disputed
+}
+
+// checkCrossed checks that such an order has a case from the arrival of its lost message until it is right.
+func (s *lossSearch) checkCrossed(arrived, end, lost *position, truth files) *fault {
+	repaired, _, f := s.reconcile(arrived, truth, lost.last)
 	if f != nil {
 		return f
 	}
 
-	// An edit that was never bought leaves the benefits as they were before it.
-	got, want := at.seen, end.seen
-	if before := lost.previous.seen; lost.last.kind == pays && got.verdict == ship && got.paid == before.paid {
-		want.spent = before.spent
+	for _, at := range []*position{arrived, repaired} {
+		if at.seen.essence() != end.seen.essence() && !at.seen.hasCase() {
+			return at.fault("the silence about a crossed "+messageNames[lost.last.kind], "\nwant:     %+v", end.seen)
+		}
 	}
-
-	// If goodwill has taken the last of the money, a registered payment buys nothing, and no case says so.
-	if lost.last.kind == pays && want.verdict == ship && end.books.bank() == 0 {
-		want.spent = got.spent
-	}
-
-	sameBalances := got.spent == want.spent && got.held == want.held && got.standing == want.standing
-	if !sameBalances && !got.hasCase() {
-		return at.fault("the silence about a crossed "+messageNames[lost.last.kind], "\nwant:     %+v", want)
-	}
-	return s.audit(at)
+	return s.audit(repaired)
 }

@@ -13,7 +13,7 @@ import (
 //   - Any other loss that leaves money wrong has a case.
 //   - Once the lost message arrives, the two orders are equal.
 //
-// The exceptions are in limits_test.go.
+// The exceptions are in limits_test.go, and each has a case.
 func TestLosses(t *testing.T) {
 	exploreLosses(t, byCall, 0)
 }
@@ -34,7 +34,10 @@ func exploreLosses(t *testing.T, via route, deeper int) {
 	for _, sc := range shops {
 		t.Run(sc.name, func(t *testing.T) {
 			t.Parallel()
-			s := &lossSearch{search: search{product: newProduct(t, sc.world), reported: map[string]bool{}}, repairs: map[string]int{}}
+			s := &lossSearch{
+				search:  search{product: newProduct(t, sc.world), reported: map[string]bool{}},
+				repairs: map[string]int{}, crossed: map[string]int{},
+			}
 
 			start, f := s.follow(routed(sc.start, via))
 			if f != nil {
@@ -43,7 +46,7 @@ func exploreLosses(t *testing.T, via route, deeper int) {
 			}
 			s.enumerateLosses(start, routed(sc.alphabet, via), sc.depth+deeper)
 
-			t.Logf("%d losses, %d of them known limits; %d more change the history; repairs: %v", s.losses, s.limited, s.diverged, s.repairs)
+			t.Logf("%d losses; %d more change the history; repairs: %v; known limits: %v", s.losses, s.diverged, s.repairs, s.crossed)
 			for _, command := range sc.repairs {
 				// A statement settles a registered payment without a repair.
 				if s.repairs[command] == 0 && via != byRegistration {
@@ -56,8 +59,8 @@ func exploreLosses(t *testing.T, via route, deeper int) {
 
 type lossSearch struct {
 	search
-	losses, limited, diverged int
-	repairs                   map[string]int
+	losses, diverged int
+	repairs, crossed map[string]int
 }
 
 // enumerateLosses searches breadth first. Histories that end in the same state stay apart, because their losses differ.
@@ -131,31 +134,35 @@ func (s *lossSearch) checkLoss(end, lost *position, truth files) *fault {
 		s.repairs[command]++
 	}
 
-	f = s.checkRepaired(at, end, lost, truth)
-	if f != nil && isKnownLimit(end, lost, repairs) {
-		return s.checkKnownLimit(at, end, lost, truth)
+	loss := fmt.Sprintf("a lost %s of a %s order", messageNames[e.kind], truth.state)
+	if f := checkRepaired(at, end, lost, truth, loss); f != nil {
+		return f
+	}
+
+	at = s.resend(at, e, lost.books)
+	f = s.checkAgreement(at, end, truth, "the arrival of "+loss)
+	if crossing := crossingOf(end, lost); f != nil && crossing != "" {
+		s.crossed[crossing]++
+		return s.checkCrossed(at, end, lost, truth)
 	}
 	return f
 }
 
-// checkRepaired checks the order after its repairs, and again once the lost message has arrived.
-func (s *lossSearch) checkRepaired(at, end, lost *position, truth files) *fault {
+// checkRepaired checks the order after its repairs.
+func checkRepaired(at, end, lost *position, truth files, loss string) *fault {
 	e := lost.last
-	loss := fmt.Sprintf("a lost %s of a %s order", messageNames[e.kind], truth.state)
 	got, want := at.seen.essence(), end.seen.essence()
 	if e.kind == releases && lost.previous.seen.held.sum() == 0 { // a cancelled cart that holds nothing needs no repair
 		want.holdsEnded = got.holdsEnded
 	}
 
 	switch {
-	case isRepairable(end, e, truth) && got.withoutIDs() != want.withoutIDs():
+	case isRepairable(end, e, truth) && !holdsUpRefund(end, lost) && got.withoutIDs() != want.withoutIDs():
 		return at.fault("the repair of "+loss, "\nwant:     %+v", want)
 	case got.money() != want.money() && !got.hasCase():
 		return at.fault("the silence about "+loss, "\nwant:     %+v", want)
 	}
-
-	at = s.resend(at, e, lost.books)
-	return s.checkAgreement(at, end, truth, "the arrival of "+loss)
+	return nil
 }
 
 var messageNames = map[kind]string{
