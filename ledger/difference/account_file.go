@@ -46,6 +46,12 @@ func (w *whole) saysRefunded() bool {
 	return l.FullyRefunded || allMoneyBack && nothingElseGiven
 }
 
+// saysNothingPaidOut reports whether the file says that none of the customer's money has gone back yet.
+func (w *whole) saysNothingPaidOut() bool {
+	l := w.File
+	return l.PayoutPending || l.Money && l.Paid > 0 && l.Refunded == 0
+}
+
 // hasRefundWithoutPayment reports whether a refund waits for a commit, which is then the call that was missed.
 func (w *whole) hasRefundWithoutPayment() bool {
 	return slices.ContainsFunc(w.history.Refunds, func(r revision.Refund) bool { return r.Waits() && w.history.Awaits(&r.Request) })
@@ -66,7 +72,15 @@ func (w *whole) compareRefunded() finding {
 	}
 
 	evidence := "the order file says that the order was refunded in full, but " + w.describeGiven()
-	return finding{w.casesOf(casefile.RefundNotReversed, w.spent(), w.account.Total, evidence), w.proposeRefund()}
+	repair := w.proposeRefund()
+
+	// The goods are back, and the bank has yet to pay the 40. The repair would record them as paid, and nobody would owe them.
+	wouldOwe := w.account.Returns.HasLines && w.account.Settled.Amount > 0
+	if wouldOwe && w.saysNothingPaidOut() {
+		evidence += "; the file has no payout, so enter the return (coffer order refund --all), and pay out what the order then owes"
+		repair = nil
+	}
+	return finding{w.casesOf(casefile.RefundNotReversed, w.spent(), w.account.Total, evidence), repair}
 }
 
 func (w *whole) compareCancelled() finding {
@@ -99,7 +113,7 @@ func (w *whole) compareCancelled() finding {
 // compareReturned compares an order of which the file and its priced lines agree that the goods are back. Only the payouts
 // can differ, and many files leave them out for such an order.
 func (w *whole) compareReturned() finding {
-	if w.File.Refunded == 0 || w.moneyAgrees() {
+	if w.File.Refunded == 0 || w.File.PayoutPending || w.moneyAgrees() {
 		return w.compareEnded("refunded")
 	}
 	return w.amountsDiffer()

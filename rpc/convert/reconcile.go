@@ -17,7 +17,7 @@ func OrderLineOf(m *cofferv1.OrderLine) *difference.Line {
 	l := &difference.Line{
 		State: orderStates.From(m.GetState()), Currency: m.GetCurrency(),
 		Money: m.PaidMinor != nil && m.RefundedMinor != nil, Paid: m.GetPaidMinor(), Refunded: m.GetRefundedMinor(),
-		IncludesWallets: m.GetIncludesWallets(), FullyRefunded: m.GetFullyRefunded(),
+		IncludesWallets: m.GetIncludesWallets(), FullyRefunded: m.GetFullyRefunded(), PayoutPending: m.GetPayoutPending(),
 	}
 	for _, b := range m.GetBenefits() {
 		l.Benefits = append(l.Benefits, fact.Line{Benefit: b.GetBenefitKey(), Amount: b.GetAmountMinor()})

@@ -117,8 +117,11 @@ func (s *Keys) OpenCaseFile(k []byte) (Key, error) {
 	return s.Table(TableCase).Str(tenant).Uint(opened).Str("").Str(id), r.End()
 }
 
-// orderFileAccount is the tag of a line that was compared with an order's account (format 7).
-const orderFileAccount tag = 1
+// Tags of a line that was compared with an order's account (format 7).
+const (
+	orderFileAccount tag = 1
+	orderFilePayout  tag = 2
+)
 
 // EncodeOrderFile encodes an order's line from an imported order file.
 func EncodeOrderFile(l *difference.Line) []byte {
@@ -139,6 +142,7 @@ func EncodeOrderFile(l *difference.Line) []byte {
 		e.flag(l.IncludesWallets)
 		e.flag(l.FullyRefunded)
 	})
+	e.tagged(orderFilePayout, l.Version != 0 && l.PayoutPending, func() { e.flag(l.PayoutPending) })
 	return e
 }
 
@@ -150,6 +154,7 @@ func DecodeOrderFile(v []byte) (*difference.Line, error) {
 		l.Benefits = append(l.Benefits, fact.Line{Benefit: d.str(), Amount: d.svarint()})
 	}
 	d.tagged(orderFileAccount, func() { l.Version, l.IncludesWallets, l.FullyRefunded = d.uvarint(), d.flag(), d.flag() })
+	d.tagged(orderFilePayout, func() { l.PayoutPending = d.flag() })
 	if !l.State.Valid() {
 		d.fail(ErrValue)
 	}
