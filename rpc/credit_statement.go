@@ -29,6 +29,11 @@ type statementQueries interface {
 	StatementByDay(ctx context.Context, q views.StatementQuery, zone *time.Location, p db.Page) (v *views.Statement, next string, err error)
 }
 
+// storedTotals is implemented by a [Reader] that keeps the totals of large wallets.
+type storedTotals interface {
+	StatementTotals(ctx context.Context, q views.StatementQuery, attribute string, zone *time.Location, p db.Page) (v *views.Statement, next string, err error)
+}
+
 // statementRequest is a valid request for a statement.
 type statementRequest struct {
 	views.StatementQuery
@@ -118,6 +123,41 @@ func (s *creditService) statementTotals(ctx context.Context, req statementReques
 	req.ByJob, req.zone = true, nil
 	req.page.Size = cmp.Or(req.page.Size, db.MaxPageSize)
 
+	page, err = s.addStoredTotals(ctx, req, totals)
+	if err == nil && page == nil {
+		page, err = s.addRows(ctx, req, totals)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	page.Rows, page.Totals = nil, totals.sorted(req.NewestFirst)
+	return page, nil
+}
+
+// addStoredTotals adds a page of a large wallet's totals. It returns nil if the rows must be summed instead.
+func (s *creditService) addStoredTotals(ctx context.Context, req statementRequest, totals statementTotals) (*cofferv1.StatementResponse, error) {
+	stored, ok := s.reads.(storedTotals)
+	if !ok {
+		return nil, nil
+	}
+
+	v, next, err := stored.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
+	if awaitCutoff(ctx, err) {
+		v, next, err = stored.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
+	}
+	if err != nil || v == nil {
+		return nil, err
+	}
+
+	for _, t := range v.Totals {
+		totals.groups[totalKey{t.Date, t.Value}] = &cofferv1.StatementTotal{Date: t.Date, Value: t.Value, Count: t.Count, SpentMinor: t.Spent}
+	}
+	return convert.StatementOf(v, next), nil
+}
+
+// addRows adds some pages of rows, and returns the last.
+func (s *creditService) addRows(ctx context.Context, req statementRequest, totals statementTotals) (page *cofferv1.StatementResponse, err error) {
 	began := time.Now()
 	deadline, hasDeadline := ctx.Deadline()
 	for range maxTotalledPages {
@@ -132,8 +172,6 @@ func (s *creditService) statementTotals(ctx context.Context, req statementReques
 			break
 		}
 	}
-
-	page.Rows, page.Totals = nil, totals.sorted(req.NewestFirst)
 	return page, nil
 }
 

@@ -20,6 +20,7 @@ var (
 	_ subsetReader     = (*audit.Auditor)(nil)
 	_ orderReader      = (*audit.Auditor)(nil)
 	_ jobStatements    = (*audit.Auditor)(nil)
+	_ storedTotals     = (*audit.Auditor)(nil)
 	_ statementQueries = (*audit.Auditor)(nil)
 	_ codeSharing      = (*scan.Shares)(nil)
 )

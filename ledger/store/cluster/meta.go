@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -163,6 +164,11 @@ func (s *Cluster) writeIncarnation(tx kv.Tx, choose func(prev uint64) uint64) (p
 	}
 	tx.Set(s.keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(cur, info.Format))
 	tx.Add(s.keys.SinkChanges(), schema.One) // makes relays recheck whether they may deliver
+
+	// Restored totals may have names that were erased from the archive since, where a new erasure would not find them.
+	if cur > prev {
+		charges.ForgetAll(tx, s.keys)
+	}
 	return prev, cur, nil
 }
 

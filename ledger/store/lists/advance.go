@@ -9,6 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -136,6 +137,8 @@ func (x *Lists) advance(ctx context.Context, pages []*blockPage) error {
 			blocks = append(blocks, p.Blocks...)
 			pointers = append(pointers, p.Pointers...)
 		}
+
+		charges.Follow(tx, x.db, blocks)
 
 		// Snapshot reads suffice, because a concurrent change produces a later event.
 		reads := newReservationReads(tx.Snapshot())

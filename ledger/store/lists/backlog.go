@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/catalog"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -23,6 +24,8 @@ type backlog struct {
 	// budgets is the same for the indexes of budgets.
 	budgets bool
 	sums    sums.Backlog
+	// charges is set if entries of large wallets wait to be totalled.
+	charges bool
 	// cursors holds the index's position in each partition that has unread events.
 	cursors []event.Position
 }
@@ -50,6 +53,7 @@ func (x *Lists) readBuilds(r kv.Reader) func() (backlog, error) {
 	gate, awaitSums := x.db.AtLeast(r, schema.Format5), x.sums.ReadBacklog(r)
 	blocksRow, codesRow := r.Get(x.keys.IndexBackfill()), r.Get(x.keys.CodeBackfill())
 	catalogRow, hintsRow := r.Get(x.keys.CatalogBackfill()), r.Get(x.keys.HintBackfill())
+	awaitCharges := charges.ReadBacklog(r, x.keys)
 
 	return func() (backlog, error) {
 		raised, gateErr := gate.Wait()
@@ -58,13 +62,14 @@ func (x *Lists) readBuilds(r kv.Reader) func() (backlog, error) {
 		cataloged, catalogErr := catalog.AwaitComplete(x.db, catalogRow)
 		lacksHints, hintsErr := x.lacksHints(hintsRow)
 		ofSums, sumsErr := awaitSums()
+		lacksTotals, chargesErr := awaitCharges()
 
 		lacksCodes := !codesStarted || len(nextCode) > 0
 		return backlog{
-			backfill: lacksBlocks, hints: lacksHints, sums: ofSums,
+			backfill: lacksBlocks, hints: lacksHints, sums: ofSums, charges: lacksTotals,
 			codes:   lacksCodes && x.db.KnownFormat() >= schema.Format4,
 			budgets: raised && !cataloged,
-		}, cmp.Or(gateErr, blocksErr, codesErr, catalogErr, hintsErr, sumsErr)
+		}, cmp.Or(gateErr, blocksErr, codesErr, catalogErr, hintsErr, sumsErr, chargesErr)
 	}
 }
 

@@ -8,6 +8,7 @@
 // the blocks, and results are incomplete until then.
 //
 // Follow also passes each block to the sums of reports, and runs the backfills of those and of the indexes of budgets.
+// It keeps the totals of large wallets with package internal/charges.
 //
 // Each attempt has one row, under its current state. When the state changes, Follow writes a new row and deletes the
 // rows of earlier states. An attempt that is created and settled between two Follow calls is written only once.

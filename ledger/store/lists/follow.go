@@ -9,6 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -69,6 +70,12 @@ func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) 
 		return entries, false, err
 	}
 
+	if b.charges {
+		if err := charges.Work(ctx, x.db, entries); err != nil {
+			return entries, false, err
+		}
+	}
+
 	if !db.OwnsRest(ctx) {
 		return entries, more, nil
 	}
@@ -94,7 +101,8 @@ func (x *Lists) Drop(ctx context.Context) error {
 	})
 }
 
-// DropTotals deletes the sums of reports, and starts the indexes of budgets over. Follow rebuilds both.
+// DropTotals deletes the sums of reports and the totals of large wallets, and starts the indexes of budgets over. Follow
+// rebuilds them.
 func (x *Lists) DropTotals(ctx context.Context) error {
 	return x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.ClearRange(x.keys.Sums().All())

@@ -9,6 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -53,11 +55,14 @@ func (r *run) editFile(ctx context.Context, f hints.File, among filter) error {
 		return err
 	}
 
-	// gone collects the hints of the orders that change.
+	// gone collects the hints of the orders that change. The dry run of forgetTotals fills it.
 	gone := hints.Set{}
 	anonymize := func(res *ledger.Reservation) bool { return among(res) && r.anonymizeArchived(f, res, gone) }
+	if err := r.forgetTotals(ctx, location, f, anonymize); err != nil {
+		return err
+	}
 	if r.erases() {
-		if err := r.prepareEdit(ctx, location, f, anonymize, gone); err != nil {
+		if err := r.prepareEdit(ctx, f, anonymize, gone); err != nil {
 			return err
 		}
 	}
@@ -93,17 +98,33 @@ func (r *run) anonymizeArchived(f hints.File, res *ledger.Reservation, gone hint
 	return changed
 }
 
-// prepareEdit does what a crash after the edit would make impossible: it stores the values that the file has taught the
-// task, and deletes their hints. It leaves the subject's hints, and adds them to gone.
-func (r *run) prepareEdit(ctx context.Context, location attributeFiles, f hints.File, anonymize filter, gone hints.Set) error {
+// forgetTotals makes a dry run of an edit, and deletes the totals of wallets that the edit will outdate.
+func (r *run) forgetTotals(ctx context.Context, location attributeFiles, f hints.File, anonymize filter) error {
+	outdated := map[charges.Leaf]bool{}
 	_, err := location.EditAttributes(ctx, f.Name(), func(res *ledger.Reservation) bool {
-		anonymize(res)
-		return false // a dry run, which fills gone
+		if anonymize(res) {
+			for _, leaf := range charges.LeavesOf(res) {
+				outdated[leaf] = true
+			}
+		}
+		return false
 	})
 	if err != nil {
 		return err
 	}
 
+	for leaves := range slices.Chunk(slices.Collect(maps.Keys(outdated)), db.BatchSize(ctx, changesPerTx)) {
+		err := r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error { return charges.Forget(tx, tx, r.db, leaves) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// prepareEdit does what a crash after the edit would make impossible: it stores the values that the file has taught the
+// task, and deletes their hints. It leaves the subject's hints, and adds them to gone.
+func (r *run) prepareEdit(ctx context.Context, f hints.File, anonymize filter, gone hints.Set) error {
 	own, err := hints.InFile(ctx, r.db, schema.AttributeTerm(r.task.Tenant, r.subject()), f.Number)
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -28,7 +29,7 @@ func (r *run) anonymizeOrder(row kv.KeyValue) (*change, error) {
 	if !changed {
 		return nil, nil
 	}
-	c := &change{Record: Record{Kind: KindOrder, ID: res.Key.Order}, order: res.Key.Order}
+	c := &change{Record: Record{Kind: KindOrder, ID: res.Key.Order}, order: res.Key.Order, totals: charges.LeavesOf(res)}
 	if busy {
 		return c, nil
 	}

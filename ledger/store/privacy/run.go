@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -76,6 +77,8 @@ type change struct {
 	write func(kv.Tx)
 	// order, if set, is an order whose stored rejections are to be anonymized too.
 	order string
+	// totals lists the totals of wallets that the change outdates.
+	totals []charges.Leaf
 }
 
 // errStepEnded interrupts a stage, which the next step resumes at the task's cursor.
@@ -197,6 +200,9 @@ func (r *run) applyAtOnce(ctx context.Context, s stage, keys [][]byte) error {
 			}
 			c.write(tx)
 			changed++
+			if err := charges.Forget(tx, rd, r.db, c.totals); err != nil {
+				return err
+			}
 			if c.order == "" || r.sweeps() {
 				return nil
 			}

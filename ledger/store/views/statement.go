@@ -65,7 +65,8 @@ func (s *Views) QueryStatement(ctx context.Context, q StatementQuery, p db.Page)
 		return nil, "", err
 	}
 
-	st := &statementReader{s: s, q: q, bucket: ledger.BucketID{Budget: q.Wallet}, view: view, archive: s.ReadArchive()}
+	st := s.newStatementReader(q, q.listName())
+	st.view = view
 	defer st.archive.Close()
 
 	if err := st.openPage(p); err != nil {
@@ -147,6 +148,8 @@ type statementReader struct {
 	bucket  ledger.BucketID
 	archive *Reading
 	view    *Statement
+	// list is the name to which page tokens are bound.
+	list string
 
 	statementPage
 	// resumed is set after the first page. The token then gives next, last and net.
@@ -157,8 +160,13 @@ type statementReader struct {
 	net int64
 }
 
+// newStatementReader returns a reader without a view. The caller closes its archive.
+func (s *Views) newStatementReader(q StatementQuery, list string) *statementReader {
+	return &statementReader{s: s, q: q, bucket: ledger.BucketID{Budget: q.Wallet}, list: list, archive: s.ReadArchive()}
+}
+
 func (st *statementReader) openPage(p db.Page) error {
-	key, size, err := st.s.db.ParsePage(p, st.q.listName(), st.s.keys.Table(schema.TableBlock).Bucket(st.bucket).All())
+	key, size, err := st.s.db.ParsePage(p, st.list, st.s.keys.Table(schema.TableBlock).Bucket(st.bucket).All())
 	st.size, st.resumed = size, key != nil
 	if !st.resumed {
 		return err
@@ -186,7 +194,7 @@ func (st *statementReader) token() string {
 	if st.q.ByJob {
 		k = k.Uint(uint64(st.net))
 	}
-	return st.s.db.PageToken(st.q.listName(), k)
+	return st.s.db.PageToken(st.list, k)
 }
 
 // Job returns the reservation of a wallet charge. The argument job is the charge's ID; it is unrelated to queue tasks.

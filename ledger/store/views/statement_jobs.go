@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 )
 
 // StatementByJob is like [Views.Statement], but has one row for each charge or order, with its net cost in the
@@ -24,7 +25,7 @@ func (q *StatementQuery) startsRow(en *ledger.Entry) bool {
 	case en.Order == "":
 		return en.Delta.Available != 0 && en.Type != ledger.EntryRollover
 	}
-	return en.Delta.Committed != 0 || en.Delta.Reversed != 0 || en.Type == ledger.EntrySettle
+	return charges.IsCost(en)
 }
 
 // groupByJob reduces the page to one row per charge and sets the running balances. A charge's row is at its first entry
@@ -38,11 +39,8 @@ func (st *statementReader) groupByJob(attempts map[uint64]*ledger.Attempt) {
 	for _, en := range v.Rows {
 		amount := en.Delta.Available
 		if en.Order != "" {
-			first, cost := netCost(attempts[en.Seq], st.first, st.last)
-			if first == 0 { // the charge is archived and has no receipts here, so use this entry alone
-				first, cost = en.Seq, en.Delta.Committed-en.Delta.Reversed
-			}
-			if first != en.Seq {
+			cost, counts := charges.NetCost(&en.Entry, attempts[en.Seq], st.first, st.last)
+			if !counts {
 				continue
 			}
 			if amount, en.Type = -cost, ledger.EntryCharge; cost < 0 {
@@ -68,33 +66,7 @@ func withoutHolds(b ledger.Balances) ledger.Balances {
 	return b
 }
 
-// netCost returns the amount that an attempt spent, less refunds, in the entries with sequence numbers fromSeq through
-// toSeq. The result first is the earliest of those entries that can start a row (see startsRow), or 0 if there is none.
-// A nil attempt yields zeros.
-func netCost(a *ledger.Attempt, fromSeq, toSeq uint64) (first uint64, cost int64) {
-	if a == nil {
-		return 0, 0
-	}
-	spentSoFar := int64(0)
-	for i := range a.Receipts {
-		rc := &a.Receipts[i]
-		o := &rc.Outcome
-		if o.Seq == 0 {
-			continue
-		}
-		change := o.Committed - o.Reversed - spentSoFar
-		spentSoFar += change
-		if o.Seq < fromSeq || o.Seq > toSeq {
-			continue
-		}
-		if cost += change; first == 0 && (change != 0 || rc.Op == ledger.OpSettle && !o.Late) {
-			first = o.Seq
-		}
-	}
-	return first, cost
-}
-
-// netPayers returns each grant's part of netCost.
+// netPayers returns each grant's part of [charges.NetCost].
 func netPayers(a *ledger.Attempt, fromSeq, toSeq uint64) (payers []ledger.Grant) {
 	for _, step := range report.Steps(a) {
 		if step.Outcome.Seq < fromSeq || step.Outcome.Seq > toSeq {

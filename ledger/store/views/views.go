@@ -101,6 +101,8 @@ type Statement struct {
 	Days []StatementDay
 	// ArchiveOmitted reports that the statement starts at From because earlier entries are archived.
 	ArchiveOmitted bool
+	// Totals replaces Rows in the result of [Views.StatementTotals]. It is not sorted.
+	Totals []StatementTotal
 }
 
 // Allocation holds the amounts paid and refunded per funder for one quoted attempt.

@@ -82,6 +82,7 @@ var solos = map[string]func(*solo){
 	"returns and payouts":    payOutReturn,
 	"webhooks lost":          loseWebhooks,
 	"won disputes":           winDisputes,
+	"yearly usage":           totalUsage,
 }
 
 // startSolos deals the stories out to the seeds in turn, so that any defaultSeeds consecutive seeds play them all. The

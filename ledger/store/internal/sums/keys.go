@@ -23,6 +23,8 @@ import (
 //	7, tenant, 0, start, serial, group       a run: the figures of several milliseconds
 //	8, tenant, until, from                   times at which sums and a replay may differ
 //	9, tenant                                moves between wallets and gift cards: steps taken, and unfinished moves
+//
+// Package charges has the sub-tables 16 and 17.
 const (
 	queueCoded = iota
 	queueBehind

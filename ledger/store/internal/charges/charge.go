@@ -1,0 +1,89 @@
+package charges
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// IsCost reports whether an entry of a charge or order spends or refunds. A settlement counts even if it is free.
+func IsCost(en *ledger.Entry) bool {
+	return en.Order != "" && (en.Delta.Committed != 0 || en.Delta.Reversed != 0 || en.Type == ledger.EntrySettle)
+}
+
+// costs iterates over the entries of an attempt for which IsCost holds, with what each has spent. The attempt may be nil.
+func costs(a *ledger.Attempt) iter.Seq2[uint64, int64] {
+	return func(yield func(seq uint64, spent int64) bool) {
+		if a == nil {
+			return
+		}
+
+		spentSoFar := int64(0)
+		for i := range a.Receipts {
+			rc := &a.Receipts[i]
+			o := &rc.Outcome
+			if o.Seq == 0 {
+				continue
+			}
+
+			change := o.Committed - o.Reversed - spentSoFar
+			spentSoFar += change
+
+			counts := change != 0 || rc.Op == ledger.OpSettle && !o.Late
+			if counts && !yield(o.Seq, change) {
+				return
+			}
+		}
+	}
+}
+
+// NetCost returns what an entry's attempt has spent, less refunds, in the entries first through last. A charge counts at
+// its earliest entry among them, so counts is false for the others. The attempt is nil if it is archived.
+func NetCost(en *ledger.Entry, a *ledger.Attempt, first, last uint64) (cost int64, counts bool) {
+	var earliest uint64
+	for seq, spent := range costs(a) {
+		if seq < first || seq > last {
+			continue
+		}
+		if earliest == 0 {
+			earliest = seq
+		}
+		cost += spent
+	}
+
+	if earliest == 0 { // there are no receipts, so the entry stands alone
+		return en.Delta.Committed - en.Delta.Reversed, true
+	}
+	return cost, earliest == en.Seq
+}
+
+// Line is what the charges with one value of an attribute have spent in a range of entries.
+type Line struct {
+	Value        string
+	Count, Spent int64
+	// Earlier is set if the line is about a single charge that has entries before the range. It lists those, ascending.
+	Earlier []uint64
+}
+
+// LineOf is like [NetCost], but returns a line without a value.
+func LineOf(en *ledger.Entry, a *ledger.Attempt, first, last uint64) (l Line, counts bool) {
+	l.Count = 1
+	l.Spent, counts = NetCost(en, a, first, last)
+	for seq := range costs(a) {
+		if seq < first {
+			l.Earlier = append(l.Earlier, seq)
+		}
+	}
+	return l, counts
+}
+
+// Since returns the line as part of a longer range, which begins at the entry first. If that range counts the charge at
+// an earlier entry, countedAt is that entry, and the line only corrects the amount.
+func (l Line) Since(first uint64) (_ Line, countedAt uint64) {
+	outside, _ := slices.BinarySearch(l.Earlier, first)
+	if outside == len(l.Earlier) {
+		return l, 0
+	}
+	return Line{Value: l.Value, Spent: l.Spent, Earlier: l.Earlier[:outside]}, l.Earlier[outside]
+}

@@ -1,0 +1,64 @@
+package charges
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// rebuildDelay keeps a leaf from being totalled again after each of its charges that one erasure or sweep changes.
+const rebuildDelay = time.Minute
+
+// Leaf identifies one of the shortest spans. It is comparable.
+type Leaf struct{ span }
+
+// LeavesOf returns the leaves whose totals may have the attributes of a reservation.
+func LeavesOf(res *ledger.Reservation) (leaves []Leaf) {
+	if !res.Key.IsJob() {
+		return nil
+	}
+
+	for i := range res.Attempts {
+		a := &res.Attempts[i]
+		for seq := range costs(a) {
+			leaves = append(leaves, Leaf{spanAt(a.Leg.Bucket.Budget, 0, seq)})
+		}
+	}
+	return slices.Compact(leaves)
+}
+
+// Forget deletes the totals of leaves and of the spans above them, and queues those leaves. r makes the serializable
+// reads of tx. Call it in the transaction that changes a stored charge's attributes, or before an archived charge changes.
+func Forget(tx kv.Tx, r kv.Reader, d *db.DB, leaves []Leaf) error {
+	k := &d.Keys
+	rows := make([]kv.Value, len(leaves))
+	for i, leaf := range leaves {
+		rows[i] = r.Get(leaf.key(k))
+
+		// A transaction that is totalling the leaf has read the old attributes, and must not commit.
+		tx.AddWriteConflict(kv.KeyRange(leaf.key(k)))
+	}
+
+	for i, leaf := range leaves {
+		_, exists, err := rows[i].Wait()
+		if err != nil {
+			return err
+		}
+		if !exists {
+			continue
+		}
+
+		for s := leaf.span; s.level < levels; s = s.parent() {
+			tx.Clear(s.key(k))
+		}
+		enqueue(tx, k, leaf.span, d.Now().Add(rebuildDelay))
+	}
+	return nil
+}
+
+// ForgetAll deletes the totals of all wallets. Each wallet is totalled again once it has filled another leaf.
+func ForgetAll(tx kv.Tx, k *schema.Keys) { tx.ClearRange(k.Sums().Uint(subSpans).All()) }
