@@ -6,6 +6,7 @@ import (
 	"io/fs"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -95,6 +96,10 @@ func (r *run) surveyArchive(ctx context.Context) error {
 // anonymizeArchive runs after the orders in the store are anonymized, so only a file that is being written can still
 // gain their attributes.
 func (r *run) anonymizeArchive(ctx context.Context) error {
+	if err := r.noteNextFile(ctx); err != nil {
+		return err
+	}
+
 	files, err := r.findFiles(ctx)
 	if err != nil {
 		return err
@@ -102,8 +107,32 @@ func (r *run) anonymizeArchive(ctx context.Context) error {
 	return r.eachFile(ctx, files, func(f hints.File) error { return r.anonymizeFile(ctx, f) })
 }
 
+// noteNextFile records from which file on the run need not wait. In a busy cluster, some file is always being written.
+func (r *run) noteNextFile(ctx context.Context) error {
+	if r.task.CleanFrom != 0 || r.db.KnownFormat() < schema.Format7 {
+		return nil
+	}
+
+	return r.db.Read(ctx, func(rd kv.Reader) error {
+		rows, _, err := rd.Range(r.keys.ArchiveFiles().All(), kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
+		if err != nil || len(rows) == 0 {
+			return err
+		}
+
+		newest, err := r.keys.ReadArchiveFile(rows[0].Key, rows[0].Value)
+		if err == nil {
+			r.task.CleanFrom = newest.Number + 1
+		}
+		return err
+	})
+}
+
 func (r *run) anonymizeFile(ctx context.Context, f hints.File) error {
 	if f.Step == schema.ArchivePlanned {
+		if isClean := r.task.CleanFrom != 0 && f.Number >= r.task.CleanFrom; isClean {
+			return nil
+		}
+
 		r.wait("archive file %d is being written", f.Number)
 		r.sweepAgainFrom(r.swept)
 		return nil

@@ -34,6 +34,7 @@ func (r *run) anonymizeOrder(row kv.KeyValue) (*change, error) {
 		return c, nil
 	}
 	c.write = func(tx kv.Tx) {
+		r.task.CleanFrom = 0
 		tx.Set(row.Key, schema.AppendReservation(nil, res))
 		r.keys.Rehint(tx, row.Key, without(terms, schema.ReservationTerms(res)), nil)
 		for i := range before {

@@ -45,6 +45,9 @@ type Erasure struct {
 	Waiting, Remaining []string
 	// Due is zero once the erasure has ended.
 	Created, Due, Ended time.Time
+	// CleanFrom is the number of the first archive file that was planned after the stored orders were anonymized, or 0 if
+	// that is not known.
+	CleanFrom uint64
 }
 
 // PersonalValue is an attribute of a subject's orders. Shared is set if other orders have it too.
@@ -81,6 +84,9 @@ func erasureDue(x *Erasure) *time.Time { return &x.Due }
 func erasureCheck(x *Erasure) uint64   { return uint64(x.Check) }
 func erasureIsOpen(x *Erasure) bool    { return x.Ended.IsZero() }
 
+// erasureCleanFrom requires store format 7.
+const erasureCleanFrom tag = 1
+
 // EncodeErasure encodes an erasure.
 func EncodeErasure(x *Erasure) []byte {
 	var e enc
@@ -102,6 +108,7 @@ func EncodeErasure(x *Erasure) []byte {
 	e.time(x.Created)
 	e.time(x.Due)
 	e.time(x.Ended)
+	e.tagged(erasureCleanFrom, x.CleanFrom != 0, func() { e.uvarint(x.CleanFrom) })
 	return e
 }
 
@@ -115,6 +122,7 @@ func decodeErasure(tenant, id string, v []byte) (*Erasure, error) {
 	x.Stage, x.Cursor, x.Changed = d.str(), d.raw(), d.uvarint()
 	x.Waiting, x.Remaining = d.strs(MaxErasureItems), d.strs(MaxErasureItems)
 	x.Created, x.Due, x.Ended = d.time(), d.time(), d.time()
+	d.tagged(erasureCleanFrom, func() { x.CleanFrom = d.uvarint() })
 	return x, d.end()
 }
 
