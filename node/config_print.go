@@ -120,7 +120,7 @@ var settingDocs = map[string]string{
 	"archive.small_wallets":      "Also archive wallets with few entries, in a store that was created before 0.5.0. Later stores do by default.",
 	"archive.keep_small_wallets": "Leave wallets with few entries in the store, so that what they have paid can still be refunded.",
 	"archive.interval":           "Time between scans for old entries (duration).",
-	"archive.rate":               "Maximum rate of order reads while a file is written (orders per second).",
+	"archive.rate":               "Maximum rate of order reads while a file is written. Setting one keeps archiving on the leader. 0: no limit (orders per second).",
 
 	"spending.enabled":    "Track the spend rates of budgets and raise their alerts.",
 	"spending.interval":   "Time between passes over the budgets (duration).",

@@ -3,12 +3,14 @@ package node_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/files"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -141,4 +143,64 @@ func TestErasureKeepsArchivedAttributes(t *testing.T) {
 	w.runErasure()
 	w.expectAttributes("old", "device:d-1 erased:e-1 store:rio")
 	w.audit()
+}
+
+// In a busy cluster, some file is always being written.
+func TestErasureWaitsOnlyForEarlierFiles(t *testing.T) {
+	t.Parallel()
+	w, ctx := newShopOfAna(t), t.Context()
+	a, unthrottled := w.store.Archiver(), func(context.Context, int) error { return nil }
+	startFile := func(budget string) *schema.ArchiveFile {
+		w.store.Must(storetest.Create(budget, 1, ledger.Policy{}))
+		w.store.Clock.Advance(time.Minute)
+		p, err := a.Plan(ctx, storetest.Budget(budget), w.store.Now(), false)
+		w.must(nil, err)
+
+		f, err := a.Start(ctx, p)
+		w.must(nil, err)
+		w.must(nil, lastError(a.Park(ctx, f.Number)))
+		return f
+	}
+
+	earlier := startFile("EARLIER")
+	w.eraseAna(false)
+	if e, _ := w.runErasure(); !strings.Contains(fmt.Sprint(e), "is being written") {
+		t.Fatalf("the erasure does not wait for an earlier file: %v", e)
+	}
+
+	startFile("LATER")
+	w.must(nil, a.Write(ctx, earlier, unthrottled))
+	if e, _ := w.runErasure(); e.GetEndTime() == nil {
+		t.Errorf("the erasure waits for a later file: %v", e)
+	}
+}
+
+// A customer with orders all over a file has one hint for it.
+func TestErasureDeletesTheHintOfAWholeFile(t *testing.T) {
+	t.Parallel()
+	w := newShopOfAna(t)
+	customer := ledger.Attribute{Name: "customer", Value: ana}
+	w.store.Must(storetest.Create("OFTEN", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "OFTEN", "often", 100))
+	for i := range 50 {
+		hold := storetest.Reserve("OFTEN", fmt.Sprint("often-", i), 1)
+		hold.Attributes = []ledger.Attribute{customer}
+		w.store.Must(hold, storetest.On(ledger.OpRelease, hold.Key.Order, "", 0))
+	}
+	w.indexAll()
+	hints := w.store.Keys.FileHints(schema.AttributeTerm("t1", customer)).All()
+	before := len(w.store.Rows(hints))
+
+	w.store.Clock.Advance(2 * time.Hour)
+	w.store.ArchiveBudget("OFTEN", time.Hour)
+	w.indexAll()
+	if added := len(w.store.Rows(hints)) - before; added != 1 {
+		t.Errorf("the file has %d hints of the customer, want 1", added)
+	}
+
+	w.eraseAna(false)
+	w.runErasure()
+	w.expectNoHashOf(map[string]string{"customer": ana})
+	if places := w.placesWith(marker); len(places) > 0 {
+		t.Errorf("the marker is still in %q", places)
+	}
 }

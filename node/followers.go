@@ -9,6 +9,7 @@ import (
 
 // The names of the followers of the outbox, in metrics and in the store.
 const (
+	archiveFollower   = "archive"
 	indexFollower     = "index"
 	integrityFollower = "integrity"
 	reconcileFollower = "reconcile"
@@ -39,11 +40,12 @@ func (n *Node) wireFollowers(p *components) {
 	}
 
 	// A rate limits the whole cluster, which only a single node can ensure.
-	integrity, reconcile := n.cfg.Integrity, n.cfg.Reconcile
+	integrity, reconcile, archive := n.cfg.Integrity, n.cfg.Reconcile, n.cfg.Archive
 	followers := []assign.Follower{
 		{Name: indexFollower, Run: p.lists.Run, LeaderOnly: !n.cfg.Lists.Enabled},
 		{Name: integrityFollower, Run: p.integrityScanner.Run, LeaderOnly: !integrity.Enabled || integrity.Rate != 0},
 		{Name: reconcileFollower, Run: p.reconciler.Run, LeaderOnly: !reconcile.Enabled || reconcile.Rate != 0},
+		{Name: archiveFollower, Run: p.archive.Run, LeaderOnly: archive.Files == "" || archive.Rate != 0, DividedFrom: schema.Format7},
 	}
 	p.followers = assign.New(assign.Config{
 		Node: n.cfg.NodeID, Interval: n.cfg.Cluster.Heartbeat, Followers: followers,
@@ -53,7 +55,7 @@ func (n *Node) wireFollowers(p *components) {
 
 // isAssigned reports whether p.followers runs a scanner, rather than the leader.
 func (p *components) isAssigned(s scan.Scanner) bool {
-	return p.followers != nil && (s == p.lists || s == p.integrityScanner || s == p.reconciler)
+	return p.followers != nil && (s == p.lists || s == p.integrityScanner || s == p.reconciler || s == p.archive)
 }
 
 // leaderTerm returns the term in which this node leads, or 0.

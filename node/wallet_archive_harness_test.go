@@ -73,7 +73,7 @@ func newMall(t *testing.T, base *storetest.Store, minEntries int) *mall {
 
 func (m *mall) configure(minEntries int, smallWallets bool, changes ...func(*scan.ArchiveConfig)) {
 	cfg := scan.DefaultArchiveConfig()
-	cfg.MinEntries, cfg.SmallWallets, cfg.Rate = minEntries, smallWallets, 1<<20
+	cfg.MinEntries, cfg.SmallWallets = minEntries, smallWallets
 	for _, change := range changes {
 		change(&cfg)
 	}

@@ -80,6 +80,14 @@ groups:
           summary: Archiving is failing on {{ $labels.instance }}.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferarchivefails
 
+      - alert: CofferArchiveBehind
+        expr: max by (job) (coffer_archive_lag_seconds) > 21600
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: Old data has waited {{ $value | humanizeDuration }} for the archive, so the store keeps growing.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferarchivebehind
+
       - alert: CofferOrdersGone
         expr: increase(coffer_archive_gone_total[1h]) > 0
         labels: {severity: ticket}

@@ -32,14 +32,14 @@ type ArchiveConfig struct {
 	SmallWallets bool `yaml:"small_wallets"`
 	// KeepSmallWallets leaves such wallets in any store, so that what they have paid can still be refunded.
 	KeepSmallWallets bool `yaml:"keep_small_wallets"`
-	// Interval is the time between passes. Rate is the maximum number of orders scanned per second.
+	// Interval is the time between passes. Rate is the maximum number of orders scanned per second, or 0 for no limit.
 	Interval time.Duration `yaml:"interval"`
 	Rate     int           `yaml:"rate"`
 }
 
 // DefaultArchiveConfig returns the defaults: archiving is off, and retention is 400 days once Files is set.
 func DefaultArchiveConfig() ArchiveConfig {
-	return ArchiveConfig{Retention: 400 * 24 * time.Hour, MinEntries: 1000, Interval: time.Minute, Rate: 2000}
+	return ArchiveConfig{Retention: 400 * 24 * time.Hour, MinEntries: 1000, Interval: time.Minute}
 }
 
 // Validate reports every field that is out of range.
@@ -54,7 +54,7 @@ func (c ArchiveConfig) Validate() error {
 		bounds.Check("retention", c.Retention, ledger.MinRetention, ledger.MaxRetention),
 		bounds.Check("min_entries", c.MinEntries, 2, archiver.MaxEntries/2),
 		bounds.Check("interval", c.Interval, 10*time.Millisecond, 24*time.Hour),
-		bounds.Check("rate", c.Rate, 1, 1<<20),
+		bounds.Check("rate", c.Rate, 0, 1<<20),
 	)
 }
 
@@ -71,10 +71,15 @@ type ArchiveStatus struct {
 	OldestRepeat time.Duration
 	// Gone counts commands that arrived after their order was archived.
 	Gone uint64
+	// Orders counts the archived reservations.
+	Orders uint64
+	// Lag is how long data that is due may have waited for this node. It is zero unless the scanner runs.
+	Lag time.Duration
 }
 
 // Archive is the scanner that archives data older than its retention period, one file at a time. Call Run on the
-// leader; the other methods are safe for concurrent use. Every step is idempotent, so two scanners may overlap.
+// leader, or from store format 7 on each node with its partitions. The other methods are safe for concurrent use.
+// Every step is idempotent, so two scanners may overlap.
 type Archive struct {
 	cfg ArchiveConfig
 	// eventRetention is how long events stay available for replay.
@@ -91,9 +96,12 @@ type Archive struct {
 	sweepCursor  []byte
 	// pausedUntil is when archiving resumes after a clock jump.
 	pausedUntil time.Time
+	// left describes what the current pass could not archive.
+	left leftover
 
 	mu        sync.Mutex
 	status    ArchiveStatus
+	caughtUp  time.Time                      // what was due by then is archived
 	repeats   [len(duplicateAges) + 1]uint64 // numbers of duplicates, by range of duplicateAges
 	warnedAge time.Duration                  // greatest age of a duplicate that warnLateRetries has logged
 }
@@ -119,6 +127,8 @@ func (a *Archive) Run(ctx context.Context) error {
 	if a.archiver.Archive() == nil {
 		return nil
 	}
+
+	a.setCaughtUp(time.Now())
 	return a.loop.run(ctx)
 }
 
@@ -153,6 +163,10 @@ func (a *Archive) Status() ArchiveStatus {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	out := a.status
+	out.Orders = a.archiver.Cleared()
+	if l.running {
+		out.Lag = time.Since(a.caughtUp)
+	}
 	out.Failed, out.Repeats = l.failed, make(map[time.Duration]uint64, len(duplicateAges))
 	sum := uint64(0)
 	for i, age := range duplicateAges {
@@ -185,20 +199,20 @@ func (a *Archive) hasOldData(b *ledger.Budget) bool {
 	return a.archiver.Now().Sub(b.Created) > a.retention(b)
 }
 
-// pass finishes the file in progress, retries files that were parked (set aside) after a failure, and starts new ones.
+// archiveDue finishes the file in progress and this node's parked files, and starts new ones.
 // It does nothing while the store is a restored copy in standby.
-func (a *Archive) pass(ctx context.Context) (more bool, err error) {
+func (a *Archive) archiveDue(ctx context.Context) error {
 	if standby, err := a.archiver.Quiet(ctx); err != nil || standby {
-		return false, err
+		return err
 	}
 	if err := a.finishNewest(ctx); err != nil {
-		return false, ignoreTransient(err)
+		return ignoreTransient(err)
 	}
 	stuck, retryErr := a.retryParked(ctx)
-	if ctx.Err() != nil || isFenced(retryErr) {
-		return false, retryErr
+	if ctx.Err() != nil || isFenced(retryErr) || a.left.paused {
+		return retryErr
 	}
-	return false, errors.Join(retryErr, a.startFiles(ctx, stuck), a.archiver.IndexFiles(ctx))
+	return errors.Join(retryErr, a.startFiles(ctx, stuck), a.archiver.IndexFiles(ctx))
 }
 
 // finishNewest finishes the file in progress. If the file fails and is parked, finishNewest returns nil;
@@ -211,13 +225,17 @@ func (a *Archive) finishNewest(ctx context.Context) error {
 	if parked, err := a.archiver.Parked(ctx); err != nil || slices.Contains(parked, f.Number) {
 		return err
 	}
+	if !archiver.Assigned(ctx, f.Budget) { // the leader started it before the nodes divided the work
+		_, err := a.archiver.Park(ctx, f.Number)
+		return err
+	}
 	if parked, err := a.finishOrPark(ctx, f.Number); !parked {
 		return err
 	}
 	return nil
 }
 
-// retryParked tries to finish all parked files, and returns the budgets of those that fail again.
+// retryParked tries to finish this node's parked files, and returns the budgets of those that fail again.
 func (a *Archive) retryParked(ctx context.Context) (stuck map[ledger.BudgetID]bool, err error) {
 	parked, err := a.archiver.Parked(ctx)
 	stuck, errs := map[ledger.BudgetID]bool{}, []error{err}
@@ -269,7 +287,7 @@ func (a *Archive) startFiles(ctx context.Context, stuckBudgets map[ledger.Budget
 	})
 	filter := func(b *ledger.Budget) bool {
 		a.minRetention = min(a.minRetention, a.retention(b))
-		return a.hasOldData(b) && !stuckBudgets[b.ID]
+		return a.hasOldData(b) && !stuckBudgets[b.ID] && archiver.Assigned(ctx, b.ID)
 	}
 	err = a.walker.pass(ctx, filter, func(ctx context.Context, v *views.Budget) (int, error) {
 		if err := prepare(); err != nil {
@@ -283,7 +301,7 @@ func (a *Archive) startFiles(ctx context.Context, stuckBudgets map[ledger.Budget
 	}
 
 	return errors.Join(err, sweep(), db.Overlap(ctx, len(due), 1, func(i int) error {
-		if err := prepare(); err != nil || stuckBudgets[ledger.BudgetID{Tenant: due[i].ID.Tenant}] {
+		if err := prepare(); err != nil {
 			return err
 		}
 		return a.archiveWallets(ctx, due[i])
@@ -299,6 +317,8 @@ func (a *Archive) clockStable(ctx context.Context) (bool, error) {
 			a.log.Warn().Time("from", resumeAt).Msg("the clock jumped or no node ran for a long time; archiving is paused until the clock has been stable for a day")
 		}
 	}
+
+	a.left.paused = a.left.paused || !resumeAt.IsZero()
 	return err == nil && resumeAt.IsZero(), err
 }
 
@@ -308,17 +328,20 @@ const sweepsPerPass = 64
 // sweep continues the search for expired records of rejected orders. For the rate limit, 16 scanned rows count as one
 // order.
 func (a *Archive) sweep(ctx context.Context) error {
-	start, scanned := time.Now(), 0
+	if !db.OwnsRest(ctx) {
+		return nil
+	}
+
+	pace := a.pace()
 	for range sweepsPerPass {
 		next, n, err := a.archiver.SweepBefore(ctx, a.sweepCursor, a.cutoffFor(a.minRetention), a.cutoff)
 		if err != nil {
 			return err
 		}
-		scanned += n
 		if a.sweepCursor = next; next == nil {
 			return nil
 		}
-		if err := throttle(ctx, start, scanned/16, a.cfg.Rate); err != nil {
+		if err := pace(ctx, n/16); err != nil {
 			return err
 		}
 	}
@@ -335,12 +358,14 @@ func ignoreTransient(err error) error {
 
 // archiveBudget writes files for b while it has at least MinEntries to archive.
 func (a *Archive) archiveBudget(ctx context.Context, b *ledger.Budget) (files int, err error) {
-	for {
-		p, err := a.archiver.Plan(ctx, b.ID, a.cutoff(b), true)
+	// The cutoff stands still, so that a busy budget cannot keep the others waiting.
+	for cutoff := a.cutoff(b); ; {
+		p, err := a.archiver.Plan(ctx, b.ID, cutoff, true)
 		if err != nil {
 			return files, err
 		}
 		if written, err := a.writeFile(ctx, p, a.retention(b)); !written {
+			a.left.note(p, cutoff)
 			return files, err
 		}
 		files++

@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -11,7 +12,11 @@ import (
 
 // writeFile carries out a plan if it is large enough.
 func (a *Archive) writeFile(ctx context.Context, p *archiver.Plan, retention time.Duration) (written bool, err error) {
-	if p.Size() < a.cfg.MinEntries {
+	minSize := a.cfg.MinEntries
+	if p.Shared != nil {
+		minSize = a.minShared(ctx)
+	}
+	if p.Size() < minSize || a.left.paused {
 		return false, nil
 	}
 	if stable, err := a.clockStable(ctx); err != nil || !stable { // the clock may have jumped during planning
@@ -46,17 +51,21 @@ func (a *Archive) warnLateRetries(id ledger.BudgetID, retention time.Duration) {
 func (a *Archive) pace() archiver.Throttle {
 	start, scanned := time.Now(), 0
 	return func(ctx context.Context, rows int) error {
+		if a.cfg.Rate == 0 {
+			return ctx.Err()
+		}
+
 		scanned += rows
 		return throttle(ctx, start, scanned, a.cfg.Rate)
 	}
 }
 
-// finish runs the remaining steps of a file and returns the file's row as last read.
+// finish runs the remaining steps of a file, unless it is another node's, and returns the file's row as last read.
 func (a *Archive) finish(ctx context.Context, number uint64) (*schema.ArchiveFile, error) {
 	pace := a.pace()
 	for {
 		f, err := a.archiver.Progress(ctx, number)
-		if err != nil || f.Step == schema.ArchiveDone {
+		if err != nil || f.Step == schema.ArchiveDone || !archiver.Assigned(ctx, f.Budget) {
 			return f, err
 		}
 		switch f.Step {
@@ -72,6 +81,7 @@ func (a *Archive) finish(ctx context.Context, number uint64) (*schema.ArchiveFil
 			}
 		}
 		if err != nil {
+			a.left.paused = a.left.paused || errors.Is(err, archiver.ErrDeletionPaused)
 			return f, err
 		}
 	}

@@ -57,7 +57,7 @@ func (a *Archive) dueWallets(ctx context.Context) ([]schema.QueuedWallet, error)
 func (a *Archive) archiveWallets(ctx context.Context, head schema.QueuedWallet) error {
 	var failures error
 	for cutoff := a.cutoffFor(head.Retention); ; {
-		p, alone, err := a.archiver.PlanWallets(ctx, head, cutoff, a.cfg.MinEntries, a.pace())
+		p, alone, err := a.archiver.PlanWallets(ctx, head, cutoff, a.minShared(ctx), a.pace())
 		if err != nil {
 			return errors.Join(failures, err)
 		}
@@ -67,10 +67,19 @@ func (a *Archive) archiveWallets(ctx context.Context, head schema.QueuedWallet) 
 			return ignoreTransient(err)
 		}))
 
-		// Only entries are certain to leave the store, so a plan without any ends the loop.
 		written, err := a.writeFile(ctx, p, cmp.Or(head.Retention, a.cfg.Retention))
-		if !written || p.Entries() == 0 {
+
+		// Only entries are certain to leave the store, and wallets with files of their own to leave the head of the queue.
+		progressed := written && p.Entries() > 0 || len(alone) > 0
+		if err != nil || !progressed || a.left.paused {
+			a.left.note(p, cutoff)
 			return errors.Join(failures, ignoreTransient(err))
 		}
 	}
+}
+
+// minShared returns this node's part of MinEntries, so that wallets leave as soon with many nodes as with one. It is more than
+// the entry that a file itself adds.
+func (a *Archive) minShared(ctx context.Context) int {
+	return max(2, a.cfg.MinEntries*len(db.Owned(ctx))/schema.Partitions)
 }

@@ -12,7 +12,7 @@
 //	Archive    old entries ──▶ file ──▶ CHECKPOINT ──▶ delete blocks and settled orders (ledger/store/archiver)
 //	Reconcile  changed orders ──▶ compare with payments and facts ──▶ cases
 //
-// Lists, Integrity and Reconcile grow with traffic. Every node of a cluster runs them, on the partitions that the leader
+// Lists, Integrity, Reconcile and Archive grow with traffic. Every node of a cluster runs them, on the partitions that the leader
 // has assigned to it (node/internal/assign, db.WithPartitions). A node's partitions share their transactions. If one
 // of those fails, each partition continues alone, so that damage stops only its own (db.Together).
 //
@@ -29,7 +29,7 @@
 // a failover.
 //
 // A distant store makes every transaction slow, so a pass overlaps those of its slots, lanes, owners, partitions and
-// budgets (db.Overlap). Two scanners visit their budgets in turn: Archive, which writes one chain of files, and Shares,
+// budgets (db.Overlap). Two scanners visit their budgets in turn: Archive, which writes one file at a time, and Shares,
 // whose budgets may share a limit. A scanner stalls only if it finishes neither an item nor a pass.
 //
 // If a pass times out or its transaction is too large, the scanner halves its batch size (db.BatchSize). The size grows

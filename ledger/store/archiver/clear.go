@@ -1,30 +1,35 @@
 package archiver
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"iter"
+	"maps"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
+// Limits on one transaction of Clear: its orders, and the size of their rows.
+const (
+	ordersPerClear = 256
+	bytesPerClear  = 256 << 10
+)
+
 // Clear replaces the file's orders with stubs, in batches.
 func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, throttle Throttle) error {
-	file, err := a.Archive().Open(ctx, f.Name())
+	throttle = throttle.serialized()
+
+	contents, err := a.readContents(ctx, f)
 	if err != nil {
 		return fmt.Errorf("read file %d of the archive (%s): %w", f.Number, f.Name(), err)
 	}
-	defer file.Close() //nolint:errcheck // read-only
 
 	var scope *fileScope
 	if f.Shared != nil {
-		scope, err = a.cutWallets(ctx, f, file, throttle)
+		scope, err = a.cutWallets(ctx, f, contents, throttle)
 	} else {
 		scope, err = a.loadScope(ctx, f)
 	}
@@ -32,128 +37,169 @@ func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, throttle Th
 		return err
 	}
 
-	orders, err := a.collectOrders(ctx, scope, blocksOf(ctx, file))
+	contents.orders.addLate(scope.late)
+	if err := a.findUnfinished(ctx, scope, contents.orders); err != nil {
+		return err
+	}
+
+	lanes := contents.orders.lanes(db.BatchSize(ctx, ordersPerClear))
+	err = overlap(ctx, len(lanes), func(i int) error { return a.clearLane(ctx, scope, lanes[i], throttle) })
 	if err != nil {
 		return err
 	}
-	nextOrder, stop := iter.Pull2(file.Orders(ctx, nil))
-	defer stop()
-	fileOrder, err, more := nextOrder()
-	for batch := range slices.Chunk(orders.keys, orderBatchSize) {
-		fileCopies := make([]*archive.Order, len(batch))
-		for i, k := range batch {
-			key := a.keys.Relative(a.keys.Reservation(k))
-			for more && err == nil && bytes.Compare(fileOrder.Key, key) < 0 {
-				fileOrder, err, more = nextOrder()
-			}
-			if err != nil {
-				return fmt.Errorf("read file %d of the archive (%s): %w", f.Number, f.Name(), err)
-			}
-			if more && bytes.Equal(fileOrder.Key, key) {
-				fileCopies[i] = fileOrder.Clone()
-			}
-		}
-		if err := a.clearBatch(ctx, scope, orders, batch, fileCopies); err != nil {
-			return err
-		}
-		if err := throttle(ctx, len(batch)); err != nil {
-			return err
-		}
-	}
+
 	done := *f
 	done.Step = schema.ArchiveDone
 	return a.advance(ctx, f, &done, nil)
 }
 
-// blocksOf iterates over all blocks of a file.
-func blocksOf(ctx context.Context, file archive.File) iter.Seq2[*archive.Block, error] {
-	if file.Header().Shared != nil {
-		return archive.BlocksUnder(ctx, file, nil)
-	}
-	return func(yield func(*archive.Block, error) bool) {
-		for _, c := range file.Header().Cuts {
-			for b, err := range file.Blocks(ctx, c.Bucket, c.From) {
-				if !yield(b, err) || err != nil {
-					return
-				}
-			}
-		}
-	}
+// Cleared returns the number of reservations that a has replaced with stubs.
+func (a *Archiver) Cleared() uint64 { return a.cleared.Load() }
+
+// fileContents is what Clear needs to know about a file.
+type fileContents struct {
+	chains []chain
+	orders orderSet
+	// late holds the orders that have no entries in the file.
+	late []*ledger.Reservation
 }
 
-// clearBatch replaces each eligible order with a stub if the order still equals its copy in the file. fileCopies[i]
-// is the copy of keys[i], or nil if the file has none. Orders that have changed or have pending activity are recorded
-// as deferred.
-func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSet, keys []ledger.OrderKey, fileCopies []*archive.Order) error {
-	return a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if err := a.checkNotPaused(tx); err != nil {
-			return err
+func (a *Archiver) readContents(ctx context.Context, f *schema.ArchiveFile) (*fileContents, error) {
+	file, err := a.Archive().Open(ctx, f.Name())
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close() //nolint:errcheck // read-only
+
+	c := &fileContents{orders: orderSet{}}
+	c.chains, err = readChains(ctx, file, c.orders.addBlock)
+	if err != nil {
+		return nil, err
+	}
+
+	c.late, err = c.orders.addCopies(ctx, file)
+	return c, err
+}
+
+func (a *Archiver) clearLane(ctx context.Context, f *fileScope, lane []*fileOrder, throttle Throttle) error {
+	for len(lane) > 0 {
+		limit := min(len(lane), db.BatchSize(ctx, ordersPerClear))
+		n := 0
+		for size := 0; n < limit && size < bytesPerClear; n++ {
+			size += lane[n].size
 		}
-		candidates, err := a.readCandidates(tx, f, keys)
+
+		var cleared int
+		err := a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
+			cleared, err = a.clearBatch(tx, f, lane[:n])
+			return err
+		})
 		if err != nil {
 			return err
 		}
-		archived := map[ledger.BucketID]ledger.Balances{}
-		for i := range candidates {
-			cand := &candidates[i]
-			deferredKey := a.keys.LateOrder(f.budgetOf(cand.Reservation), keys[i])
-			if orders.deferred[keys[i]] {
-				// The marker is set again below if the order stays deferred. An ineligible order needs no marker,
-				// because it is reconsidered when its next entry is archived.
-				tx.Clear(deferredKey)
-			}
-			switch {
-			case cand.eligibility == eligible && fileCopies[i] != nil && cand.Order.Equal(fileCopies[i]):
-				for j := range cand.Reservation.Attempts {
-					leg := &cand.Reservation.Attempts[j].Leg
-					sum := archived[leg.Bucket]
-					sum.Committed, sum.Reversed = sum.Committed+leg.Committed, sum.Reversed+leg.Reversed
-					archived[leg.Bucket] = sum
-				}
-				a.keys.MoveOrderOut(tx, cand.Reservation) // it is deleted with the last benefit
-				tx.Set(a.keys.Reservation(keys[i]), schema.EncodeArchived(f.Number))
-				for _, row := range cand.More { // clear each key, because ClearRange would slow down readers for a while
-					if k := a.keys.Absolute(row.Key); a.keys.IsAllocation(k) {
-						tx.Clear(k)
-					}
-				}
-				a.lists.Remove(tx, cand.Reservation, orders.correlations[keys[i]])
-			case cand.eligibility == ineligible:
-			default:
-				tx.Set(deferredKey, nil)
-			}
-		}
-		for id, sum := range archived {
-			if sum == (ledger.Balances{}) {
-				delete(archived, id)
-			} else {
-				db.Prefetch(tx, a.keys.Begin(id))
-			}
-		}
-		if err := a.deleteFacts(tx, candidates); err != nil {
+		a.cleared.Add(uint64(cleared))
+
+		if err := throttle(ctx, n); err != nil {
 			return err
 		}
-		for id, sum := range archived {
-			begin, err := a.Begin(tx, id)
-			if err != nil {
-				return err
-			}
-			begin.Gone.Committed, begin.Gone.Reversed = begin.Gone.Committed+sum.Committed, begin.Gone.Reversed+sum.Reversed
-			tx.Set(a.keys.Begin(id), schema.EncodeBegin(&begin))
+		lane = lane[n:]
+	}
+	return nil
+}
+
+// clearBatch replaces each eligible order with a stub if the order still equals its copy in the file, and returns their
+// number. Orders that have changed or have pending activity are recorded as deferred.
+func (a *Archiver) clearBatch(tx kv.Tx, f *fileScope, orders []*fileOrder) (int, error) {
+	if err := a.checkNotPaused(tx); err != nil {
+		return 0, err
+	}
+	candidates, err := a.readCandidates(tx, f, keysOf(orders))
+	if err != nil {
+		return 0, err
+	}
+
+	var gone []*ledger.Reservation
+	marks, hints := rareRows{}, rareRows{}
+	for i, o := range orders {
+		cand := &candidates[i]
+		budget := f.budgetOf(cand.Reservation)
+		mark := a.keys.LateOrder(budget, o.key)
+
+		leaves := cand.eligibility == eligible && o.matches(&cand.Order)
+		if !leaves && cand.eligibility != ineligible {
+			tx.Set(mark, nil)
+			continue
 		}
-		return nil
-	})
+
+		// An ineligible order needs no mark either, because it is reconsidered when its next entry is archived.
+		marks.add(a.keys.LateOrders(budget), mark)
+		if leaves {
+			a.replaceWithStub(tx, f, cand, o, hints)
+			gone = append(gone, cand.Reservation)
+		}
+	}
+
+	return len(gone), db.Steps(tx,
+		func(r kv.Reader) error { return marks.delete(tx, r) },
+		func(r kv.Reader) error { return hints.delete(tx, r) },
+		func(r kv.Reader) error { return a.deleteFacts(tx, r, candidates) },
+		func(r kv.Reader) error { return a.addToTotals(tx, r, gone) },
+		func(kv.Reader) error { return a.deleteEmptyCounters(tx, gone) })
+}
+
+// replaceWithStub deletes the rows of one reservation, and adds those that it may have to hints.
+func (a *Archiver) replaceWithStub(tx kv.Tx, f *fileScope, cand *candidate, o *fileOrder, hints rareRows) {
+	a.keys.MoveOrderOut(tx, cand.Reservation) // it is deleted with the last benefit
+	tx.Set(a.keys.Absolute(o.row), schema.EncodeArchived(f.Number))
+
+	for _, row := range cand.More { // clear each key, because ClearRange would slow down readers for a while
+		if k := a.keys.Absolute(row.Key); a.keys.IsAllocation(k) {
+			tx.Clear(k)
+		}
+	}
+
+	a.lists.Unlist(tx, cand.Reservation, o.correlations)
+	for _, term := range schema.ReservationTerms(cand.Reservation) {
+		prefix := a.keys.Hints(term)
+		hints.add(prefix, append(prefix, o.row...))
+	}
+}
+
+// addToTotals adds what archived orders have committed and reversed to the starts of their buckets' ledgers.
+func (a *Archiver) addToTotals(tx kv.Tx, r kv.Reader, gone []*ledger.Reservation) error {
+	sums := map[ledger.BucketID]ledger.Balances{}
+	for _, res := range gone {
+		for i := range res.Attempts {
+			leg := &res.Attempts[i].Leg
+			sum := sums[leg.Bucket]
+			sum.Committed += leg.Committed
+			sum.Reversed += leg.Reversed
+			if sum != (ledger.Balances{}) {
+				sums[leg.Bucket] = sum
+			}
+		}
+	}
+
+	buckets := slices.Collect(maps.Keys(sums))
+	begins, err := db.Gather(r, buckets, a.Begin)
+	for i := range begins {
+		begin, id := &begins[i], buckets[i]
+		begin.Gone.Committed += sums[id].Committed
+		begin.Gone.Reversed += sums[id].Reversed
+		tx.Set(a.keys.Begin(id), schema.EncodeBegin(begin))
+	}
+	return err
 }
 
 // deleteFacts deletes the facts and the order rows of fully archived orders.
-func (a *Archiver) deleteFacts(tx kv.Tx, candidates []candidate) error {
+func (a *Archiver) deleteFacts(tx kv.Tx, r kv.Reader, candidates []candidate) error {
 	benefitReads := make([]kv.Rows, len(candidates))
 	for i := range candidates {
 		cand := &candidates[i]
 		if !cand.sharesRows() || i > 0 && candidates[i-1].sharesRows() && candidates[i-1].Reservation.Key.Order == cand.Reservation.Key.Order {
 			continue // no shared rows, or the previous candidate is a benefit of the same order
 		}
-		benefitReads[i] = tx.Range(a.keys.OrderPrefix(cand.Reservation.Key.Tenant, cand.Reservation.Key.Order).All(), kv.RangeOptions{})
+		benefitReads[i] = r.Range(a.keys.OrderPrefix(cand.Reservation.Key.Tenant, cand.Reservation.Key.Order).All(), kv.RangeOptions{})
 	}
 	for i := range candidates {
 		cand := &candidates[i]

@@ -5,8 +5,8 @@
 //	Plan ──▶ Start ──▶ PLANNED ──▶ Write ──▶ WRITTEN ──▶ CHECKPOINT ──▶ Cut ──▶ CUT ──▶ Clear ──▶ DONE
 //
 // Write creates the file, and a CHECKPOINT entry records the file in the budget's ledger. Cut then deletes the
-// archived blocks from the store, and Clear deletes the archived orders in small transactions. A store works on one
-// file at a time and records the current step in the file's row. Every step is idempotent, so any leader can resume:
+// archived blocks from the store, and Clear deletes the archived orders in small transactions. A node works on one
+// file at a time and records the current step in the file's row. Every step is idempotent, so any node can resume:
 // Write reuses an existing file, and the CHECKPOINT has a fixed key. A file that fails is set aside (parked) and
 // retried in every pass, while other budgets proceed.
 //
@@ -16,6 +16,13 @@
 // A shared file takes the same steps. Its plan stores only the cutoff: Write chooses and verifies the wallets, and the
 // later steps read them from the file. One wallet gets the CHECKPOINT, since an entry in each would be as large as what
 // leaves. A wallet that is large, or needs another cutoff, is planned like a campaign.
+//
+// # Several nodes
+//
+// From store format 7, each node archives the budgets of its partitions (db.WithPartitions), and a shared file records from
+// which partitions it takes wallets. Such a file is parked from the start. The row that parks it is also a lock: no other
+// file can take the same budget, even after the partitions have moved. The node that has the budget with the file's
+// CHECKPOINT finishes the file.
 //
 // # Eligibility
 //

@@ -3,6 +3,7 @@ package archiver
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +21,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// orderBatchSize is the number of reservations examined or deleted per transaction.
+// orderBatchSize is the number of reservations examined per transaction.
 const orderBatchSize = 128
 
 // eligibility is whether a reservation can be archived with a file.
@@ -60,6 +61,7 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 	for i, k := range keys {
 		reservationReads[i] = r.Get(a.keys.Reservation(k))
 	}
+	anySaga := r.Range(a.keys.SagasOf(f.Budget.Tenant).All(), kv.RangeOptions{Limit: 1})
 	tables, err := db.MultiTableRanges(r, keys,
 		db.Lookup[ledger.OrderKey]{Range: func(k ledger.OrderKey) kv.Range { return a.keys.Allocations(k).All() }},
 		db.Lookup[ledger.OrderKey]{Limit: payment.MaxPerOrder, Range: func(k ledger.OrderKey) kv.Range { return a.keys.PaymentsOf(k.Tenant, k.Order).All() }},
@@ -74,41 +76,61 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 	if err != nil {
 		return nil, err
 	}
+	sagas, _, err := anySaga.Wait()
+	if err != nil {
+		return nil, err
+	}
+
 	out := make([]candidate, len(keys))
-	return out, db.Interleave(r, len(keys), func(r kv.Reader, i int) error {
-		cand, k := &out[i], keys[i]
-		raw, ok, err := reservationReads[i].Wait()
-		if err != nil {
-			return err
+	var involved []int // the eligible candidates that may have pending activity
+	for i, k := range keys {
+		if err := a.decodeCandidate(&out[i], f, k, reservationReads[i], allocations[i]); err != nil {
+			return nil, err
 		}
-		if !ok {
-			return nil
+		if out[i].eligibility == eligible && (len(sagas) > 0 || !orders[i].isEmpty()) {
+			involved = append(involved, i)
 		}
-		res, err := schema.DecodeReservation(k, raw)
-		if err != nil {
-			return nil //nolint:nilerr // the audit reports an unreadable row, which stays in the store for inspection
+	}
+
+	return out, db.Interleave(r, len(involved), func(r kv.Reader, n int) error {
+		cand := &out[involved[n]]
+		pending, err := a.hasPendingActivity(r, f, cand, orders[involved[n]])
+		if err == nil && !pending && len(sagas) > 0 {
+			pending, err = a.inSaga(r, cand.Reservation)
 		}
-		cand.Reservation, cand.Order.Reservation = res, res
-		cand.Row = archive.Row{Key: a.keys.Relative(a.keys.Reservation(k)), Value: archivedValue(res, raw)}
-		if cand.eligibility = ledgerEligibility(f, res); cand.eligibility != eligible {
-			return nil
-		}
-		rows, _, err := allocations[i].Wait()
-		if err != nil {
-			return err
-		}
-		for _, row := range rows {
-			cand.More = append(cand.More, archive.Row{Key: slices.Clone(a.keys.Relative(row.Key)), Value: slices.Clone(row.Value)})
-		}
-		pending, err := a.hasPendingActivity(r, f, cand, orders[i])
-		if err != nil {
-			return err
-		}
-		if pending || f.queued[k] || f.waiting[k] {
+
+		if pending {
 			cand.eligibility = deferred
 		}
-		return nil
+		return err
 	})
+}
+
+// decodeCandidate fills in cand as far as a reservation's own rows tell.
+func (a *Archiver) decodeCandidate(cand *candidate, f *fileScope, k ledger.OrderKey, row kv.Value, allocations kv.Rows) error {
+	raw, ok, err := row.Wait()
+	if err != nil || !ok {
+		return err
+	}
+	res, err := schema.DecodeReservation(k, raw)
+	if err != nil {
+		return nil //nolint:nilerr // the audit reports an unreadable row, which stays in the store for inspection
+	}
+
+	cand.Reservation, cand.Order.Reservation = res, res
+	cand.Row = archive.Row{Key: unprefixed.Reservation(k), Value: archivedValue(res, raw)}
+	if cand.eligibility = ledgerEligibility(f, res); cand.eligibility != eligible {
+		return nil
+	}
+	if f.queued[k] || f.waiting[k] {
+		cand.eligibility = deferred
+	}
+
+	rows, _, err := allocations.Wait()
+	for _, row := range rows {
+		cand.More = append(cand.More, archive.Row{Key: a.keys.Relative(row.Key), Value: row.Value}.Clone())
+	}
+	return err
 }
 
 // archivedValue returns the value that a file keeps of a stored reservation. An order's row is not archived.
@@ -129,9 +151,9 @@ type fileScope struct {
 	ends map[ledger.BucketID]uint64
 	// late holds the orders to consider besides those that the file's entries refer to.
 	late []ledger.OrderKey
-	// queued marks the charges whose task is still open or is a dead letter. collectOrders sets it.
+	// queued marks the charges whose task is still open or is a dead letter. findUnfinished sets it.
 	queued map[ledger.OrderKey]bool
-	// waiting marks the redemptions whose grant waits for approval. collectOrders sets it too.
+	// waiting marks the redemptions whose grant waits for approval. findUnfinished sets it too.
 	waiting map[ledger.OrderKey]bool
 }
 
@@ -150,6 +172,17 @@ func (f *fileScope) budgetOf(res *ledger.Reservation) ledger.BudgetID {
 	}
 	id, _ := rejectedBy(res)
 	return id
+}
+
+// findUnfinished marks the orders that have to stay for a task or an approval.
+func (a *Archiver) findUnfinished(ctx context.Context, f *fileScope, orders orderSet) (err error) {
+	f.queued, err = a.queuedCharges(ctx, f.Budget.Tenant, slices.Collect(maps.Keys(orders)))
+	if err != nil {
+		return err
+	}
+
+	f.waiting, err = a.waitingRedemptions(ctx, f.Budget.Tenant)
+	return err
 }
 
 // awaitLate waits for rows of [schema.Keys.LateOrders].
@@ -220,7 +253,7 @@ func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 	return result
 }
 
-// hasPendingActivity reports whether any payment, fact, case or saga of an order is open or was settled after the
+// hasPendingActivity reports whether any payment, fact or case of an order is open or was settled after the
 // file's cutoff. It also adds to cand the facts that would be archived with the order.
 func (a *Archiver) hasPendingActivity(r kv.Reader, f *fileScope, cand *candidate, reads orderReads) (bool, error) {
 	order := &difference.Order{Tenant: cand.Reservation.Key.Tenant, ID: cand.Reservation.Key.Order}
@@ -260,7 +293,7 @@ func (a *Archiver) hasPendingActivity(r kv.Reader, f *fileScope, cand *candidate
 			cand.More = append(cand.More, archive.Row{Key: slices.Clone(a.keys.Relative(rows[i].Key)), Value: value})
 		}
 	}
-	return a.inSaga(r, cand.Reservation)
+	return false, nil
 }
 
 // settledBefore reports whether p and all its refunds were settled before t.

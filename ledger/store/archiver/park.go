@@ -1,6 +1,7 @@
 package archiver
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -21,7 +22,7 @@ func (a *Archiver) Park(ctx context.Context, number uint64) (parked bool, err er
 			return err
 		}
 		if parked, err = isFormat3.Wait(); parked && f.Step != schema.ArchiveDone {
-			tx.Set(a.keys.ParkedFile(f.Owner()), schema.EncodeSeen(number))
+			tx.Set(a.parkedKey(f), schema.EncodeSeen(number))
 		}
 		return err
 	})
@@ -61,32 +62,44 @@ func (a *Archiver) file(r kv.Reader, number uint64) (*schema.ArchiveFile, error)
 	return a.keys.ReadArchiveFile(k, raw)
 }
 
-// nextNumber returns the number of a budget's next file. It returns ErrBusy if the budget may be in a parked file or
-// any file is in progress.
-func (a *Archiver) nextNumber(r kv.Reader, b *ledger.Budget) (uint64, error) {
-	parkedRow, sharedRow := r.Get(a.keys.ParkedFile(b.ID)), r.Get(a.keys.ParkedFile(ledger.BudgetID{Tenant: b.ID.Tenant}))
+// nextNumber returns the number of the next file. It returns ErrBusy if the newest file is unfinished and not parked.
+func (a *Archiver) nextNumber(r kv.Reader) (uint64, error) {
 	newest, err := a.newestFile(r)
-	if err != nil {
-		return 0, err
+	if err != nil || newest == nil {
+		return 1, err
 	}
-	_, busy, err := parkedRow.Wait()
-	if err == nil && !busy && b.Kind == ledger.KindWallet {
-		_, busy, err = sharedRow.Wait()
+	if newest.Step == schema.ArchiveDone {
+		return newest.Number + 1, nil
 	}
-	if err == nil && !busy && newest != nil && newest.Step != schema.ArchiveDone {
-		var parked bool
-		_, parked, err = r.Get(a.keys.ParkedFile(newest.Owner())).Wait()
-		busy = !parked
-	}
-	switch {
-	case err != nil:
-		return 0, err
-	case busy:
-		return 0, ErrBusy
-	case newest == nil:
-		return 1, nil
+
+	_, parked, err := r.Get(a.parkedKey(newest)).Wait()
+	if !parked {
+		return 0, cmp.Or(err, ErrBusy)
 	}
 	return newest.Number + 1, nil
+}
+
+// checkUnclaimed returns ErrBusy if a parked file may hold a budget that f needs. b gets the CHECKPOINT of f.
+func (a *Archiver) checkUnclaimed(r kv.Reader, f *schema.ArchiveFile, b *ledger.Budget) error {
+	ownFile := r.Get(a.keys.ParkedFile(b.ID))
+	busy, err := a.busyPartitions(r, b.ID.Tenant)
+	if err != nil {
+		return err
+	}
+
+	var needed partitionSet
+	switch {
+	case f.Shared != nil:
+		needed = partitionsOfFile(f)
+	case b.Kind == ledger.KindWallet:
+		needed = partitionOf(b.ID)
+	}
+
+	_, hasOwnFile, err := ownFile.Wait()
+	if hasOwnFile || busy&needed != 0 {
+		return ErrBusy
+	}
+	return err
 }
 
 // lastDone returns the highest file number below limit whose file is finished, or 0 if there is none.

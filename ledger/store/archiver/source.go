@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"maps"
 	"slices"
 	"strings"
 
@@ -21,9 +20,12 @@ const maxDeferred = 1 << 15
 
 // source reads the contents of a file from the store.
 type source struct {
-	a       *Archiver
-	f       *fileScope
-	members []member
+	a *Archiver
+	f *fileScope
+	// selection holds the blocks of a shared file, and is nil for any other.
+	selection *selection
+	// orders is set once Blocks has reached the end.
+	orders orderSet
 	// throttle limits the rate at which orders are read, which is most of the work.
 	throttle Throttle
 }
@@ -35,11 +37,7 @@ func (a *Archiver) sourceOf(ctx context.Context, f *schema.ArchiveFile, throttle
 	}
 
 	scope, err := a.loadScope(ctx, f)
-	s := &source{a: a, f: scope, throttle: throttle}
-	for _, c := range f.Cuts {
-		s.members = append(s.members, member{id: ledger.BucketID{Budget: f.Budget, Index: c.Bucket}, from: c.From, to: c.To})
-	}
-	return s, err
+	return &source{a: a, f: scope, throttle: throttle}, err
 }
 
 // blocksBetween returns the range of a bucket's blocks that start with one of the given entries.
@@ -54,60 +52,70 @@ var errStopIteration = errors.New("iteration stopped")
 // Blocks iterates over the blocks that the file covers.
 func (s *source) Blocks(ctx context.Context) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
-		ranges := make([]kv.Range, len(s.members))
-		for i, m := range s.members {
-			ranges[i] = s.a.blocksBetween(m.id, m.from, m.to)
-		}
-
-		err := s.a.db.ScanEach(ctx, ranges, func(i int, scan db.Scanner) error {
-			return scan(func(rows []kv.KeyValue) error {
-				for _, row := range rows {
-					b, err := s.a.keys.DecodeBlock(row.Key, row.Value)
-					if err != nil {
-						return schema.Corrupt("ledger block", err)
-					}
-					stored := archive.Row{Key: s.a.keys.Relative(row.Key), Value: row.Value}
-					if !yield(&archive.Block{Row: stored, Block: b, Currency: s.members[i].currency}, nil) {
-						return errStopIteration
-					}
+		orders := orderSet{}
+		err := s.eachPage(ctx, func(rows []kv.KeyValue, currency string) error {
+			for _, row := range rows {
+				b, err := s.a.keys.DecodeBlock(row.Key, row.Value)
+				if err != nil {
+					return schema.Corrupt("ledger block", err)
 				}
-				return nil
-			})
+				orders.addBlock(b)
+
+				stored := archive.Row{Key: s.a.keys.Relative(row.Key), Value: row.Value}
+				if !yield(&archive.Block{Row: stored, Block: b, Currency: currency}, nil) {
+					return errStopIteration
+				}
+			}
+			return nil
 		})
-		if err != nil && !errors.Is(err, errStopIteration) {
+
+		if err == nil {
+			s.orders = orders
+		} else if !errors.Is(err, errStopIteration) {
 			yield(nil, err)
 		}
 	}
 }
 
+// eachPage passes the stored blocks to visit. The currency is empty unless the file is shared.
+func (s *source) eachPage(ctx context.Context, visit func(rows []kv.KeyValue, currency string) error) error {
+	if s.selection != nil {
+		for _, m := range s.selection.members {
+			if err := visit(m.blocks, m.currency); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+
+	ranges := make([]kv.Range, len(s.f.Cuts))
+	for i, c := range s.f.Cuts {
+		ranges[i] = s.a.blocksBetween(ledger.BucketID{Budget: s.f.Budget, Index: c.Bucket}, c.From, c.To)
+	}
+	return s.a.db.ScanEach(ctx, ranges, func(_ int, scan db.Scanner) error {
+		return scan(func(rows []kv.KeyValue) error { return visit(rows, "") })
+	})
+}
+
 // Orders iterates over the orders that are eligible for the file.
 func (s *source) Orders(ctx context.Context) iter.Seq2[*archive.Order, error] {
 	return func(yield func(*archive.Order, error) bool) {
-		orders, err := s.a.collectOrders(ctx, s.f, s.Blocks(ctx))
+		keys, err := s.orderKeys(ctx)
 		if err != nil {
 			yield(nil, err)
 			return
 		}
-		apart, keep := s.a.db.KnownFormat() >= schema.Format4, strings.Fields(s.a.keep)
-		for batch := range slices.Chunk(orders.keys, orderBatchSize) {
-			candidates, err := s.a.loadCandidates(ctx, s.f, batch)
+
+		batches := slices.Collect(slices.Chunk(keys, db.BatchSize(ctx, orderBatchSize)))
+		for group := range slices.Chunk(batches, width(ctx)) {
+			orders, err := s.loadEligible(ctx, group)
 			if err != nil {
 				yield(nil, err)
 				return
 			}
-			if err := s.throttle(ctx, len(batch)); err != nil {
-				yield(nil, err)
-				return
-			}
-			for i := range candidates {
-				if candidates[i].eligibility != eligible {
-					continue
-				}
-				o := &candidates[i].Order
-				if apart {
-					o.Anonymized, err = schema.Anonymized(o, keep)
-				}
-				if !yield(o, err) || err != nil {
+
+			for _, o := range orders {
+				if !yield(o, nil) {
 					return
 				}
 			}
@@ -115,71 +123,43 @@ func (s *source) Orders(ctx context.Context) iter.Seq2[*archive.Order, error] {
 	}
 }
 
-// orderSet holds, in key order, the orders that a file's entries refer to and the orders deferred from earlier files.
-type orderSet struct {
-	keys []ledger.OrderKey
-	// correlations holds the correlation IDs found in each order's entries. The order's row may not have all of them.
-	correlations map[ledger.OrderKey][]string
-	// deferred marks the orders deferred from earlier files.
-	deferred map[ledger.OrderKey]bool
-}
-
-func (a *Archiver) collectOrders(ctx context.Context, f *fileScope, blocks iter.Seq2[*archive.Block, error]) (*orderSet, error) {
-	correlations := map[ledger.OrderKey][]string{}
-	var unprefixed schema.Keys
-	for row, err := range blocks {
-		if err != nil {
-			return nil, err
-		}
-		b := row.Block
-		if b == nil {
-			if b, err = unprefixed.ReadBlock(row.Key, row.Value); err != nil {
-				return nil, schema.Corrupt("ledger block", err)
+// orderKeys returns the reservations to consider, in the order of their rows.
+func (s *source) orderKeys(ctx context.Context) ([]ledger.OrderKey, error) {
+	if s.orders == nil {
+		for _, err := range s.Blocks(ctx) {
+			if err != nil {
+				return nil, err
 			}
 		}
-		for i := range b.Entries {
-			en := &b.Entries[i]
-			if en.Order == "" {
+	}
+
+	s.orders.addLate(s.f.late)
+	return keysOf(s.orders.sorted()), s.a.findUnfinished(ctx, s.f, s.orders)
+}
+
+// loadEligible reads several batches at once, and returns their eligible orders.
+func (s *source) loadEligible(ctx context.Context, batches [][]ledger.OrderKey) ([]*archive.Order, error) {
+	apart, keep := s.a.db.KnownFormat() >= schema.Format4, strings.Fields(s.a.keep)
+	found, throttle := make([][]*archive.Order, len(batches)), s.throttle.serialized()
+
+	err := overlap(ctx, len(batches), func(n int) error {
+		candidates, err := s.a.loadCandidates(ctx, s.f, batches[n])
+		for i := 0; err == nil && i < len(candidates); i++ {
+			if candidates[i].eligibility != eligible {
 				continue
 			}
-			k := ledger.OrderKey{Tenant: f.Budget.Tenant, Order: en.Order, Benefit: en.Benefit}
-			if prev := correlations[k]; en.Correlation != "" && !slices.Contains(prev, en.Correlation) {
-				correlations[k] = append(prev, en.Correlation)
-			} else if prev == nil {
-				correlations[k] = nil
+
+			o := &candidates[i].Order
+			if apart {
+				o.Anonymized, err = schema.Anonymized(o, keep)
 			}
+			found[n] = append(found[n], o)
 		}
-	}
 
-	set := &orderSet{correlations: correlations, deferred: map[ledger.OrderKey]bool{}}
-	for _, k := range f.late {
-		set.deferred[k] = true
-		if _, ok := correlations[k]; !ok {
-			correlations[k] = nil
+		if err != nil {
+			return err
 		}
-	}
-	set.keys = sortedOrders(maps.Keys(correlations))
-
-	var err error
-	f.queued, err = a.queuedCharges(ctx, f.Budget.Tenant, set.keys)
-	if err != nil {
-		return set, err
-	}
-
-	f.waiting, err = a.waitingRedemptions(ctx, f.Budget.Tenant)
-	return set, err
-}
-
-// sortedOrders returns reservations in the order of their rows.
-func sortedOrders(keys iter.Seq[ledger.OrderKey]) []ledger.OrderKey {
-	byRow := map[string]ledger.OrderKey{}
-	for k := range keys {
-		byRow[string(new(schema.Keys).Reservation(k))] = k
-	}
-
-	sorted := make([]ledger.OrderKey, 0, len(byRow))
-	for _, row := range slices.Sorted(maps.Keys(byRow)) {
-		sorted = append(sorted, byRow[row])
-	}
-	return sorted
+		return throttle(ctx, len(candidates))
+	})
+	return slices.Concat(found...), err
 }

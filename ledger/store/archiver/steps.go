@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -13,10 +12,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
-
-// Throttle limits the rate of archiving. It is called with the number of rows read since the previous call, and may
-// block.
-type Throttle func(ctx context.Context, rows int) error
 
 // Write writes a planned file, or reuses an existing one, and verifies its blocks. It fails if the previous file is
 // missing from the archive location, as happens when a volume is not mounted. If the store's incarnation has changed
@@ -50,7 +45,8 @@ func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, throttle Th
 		return err
 	}
 	sealed, err := a.Archive().Write(ctx, f.Name(), content)
-	if errors.Is(err, fs.ErrExist) { // reuse a file written before a crash; Clear skips orders that have changed since
+	reused := errors.Is(err, fs.ErrExist)
+	if reused { // it was written before a crash; Clear skips orders that have changed since
 		sealed, err = a.Archive().Sum(ctx, f.Name())
 	}
 	if err != nil {
@@ -60,7 +56,10 @@ func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, throttle Th
 		return fmt.Errorf("file %d of the archive (%s): %w", f.Number, f.Name(), err)
 	}
 	next.Step, next.Sealed = schema.ArchiveWritten, sealed
-	return a.advance(ctx, f, &next, nil)
+	if err := a.advance(ctx, f, &next, nil); err != nil || reused || f.Shared == nil {
+		return err
+	}
+	return content.selection.requeueActive(ctx)
 }
 
 // verifyFile checks the hash chain of each bucket's block range in the file against the plan. The plan of a shared
@@ -109,7 +108,7 @@ func (a *Archiver) advance(ctx context.Context, f, next *schema.ArchiveFile, cha
 			return err
 		}
 		if next.Step == schema.ArchiveDone {
-			tx.Clear(a.keys.ParkedFile(f.Owner()))
+			tx.Clear(a.parkedKey(f))
 		}
 		if change != nil {
 			if err := change(tx); err != nil {
@@ -220,7 +219,7 @@ func (a *Archiver) rewindsUpTo(id ledger.BucketID, seq uint64) kv.Range {
 
 // IndexFiles adds the next finished files to the order index.
 func (a *Archiver) IndexFiles(ctx context.Context) error {
-	const filesPerCall = 256
+	const filesPerCall = 4096
 	return hints.IndexFiles(ctx, a.db, a.Archive(), filesPerCall)
 }
 
@@ -231,32 +230,4 @@ func (a *Archiver) Quiet(ctx context.Context) (quiet bool, err error) {
 		return err
 	})
 	return quiet, err
-}
-
-// Followers selects the internal event consumers (the order index and the reconciler) whose unread events must not be
-// trimmed.
-type Followers struct{ Lists, Reconciler bool }
-
-// Trim deletes the events that are older than the given time and that all consumers have read, so that their blocks
-// can be archived.
-func (a *Archiver) Trim(ctx context.Context, before time.Time, followers Followers) error {
-	for p := range uint64(schema.Partitions) {
-		var cursors []schema.Key
-		if followers.Lists {
-			cursors = append(cursors, a.keys.IndexCursor(p))
-		}
-		if followers.Reconciler {
-			cursors = append(cursors, a.keys.ReconcileCursor(p))
-		}
-		for {
-			n, err := a.outbox.TrimConsumed(ctx, p, before, cursors...)
-			if err != nil {
-				return fmt.Errorf("trim partition %d of the outbox: %w", p, err)
-			}
-			if n == 0 {
-				break
-			}
-		}
-	}
-	return nil
 }

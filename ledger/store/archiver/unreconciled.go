@@ -19,6 +19,16 @@ type orderReads struct {
 	cases kv.Rows
 }
 
+// isEmpty reports whether the order is known to have no payment, fact or case.
+func (o *orderReads) isEmpty() bool {
+	for _, read := range []kv.Rows{o.Payments, o.Facts, o.cases} {
+		if rows, _, err := read.Wait(); err != nil || len(rows) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // readOrderRows groups the given reads by order. For each order that has payments, it also starts reading the order's
 // reservations and carts.
 func (a *Archiver) readOrderRows(r kv.Reader, keys []ledger.OrderKey, payments, facts, cases []kv.Rows) ([]orderReads, error) {

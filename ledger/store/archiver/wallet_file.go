@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -20,19 +21,19 @@ const blocksPerCut = 1024
 
 // sharedSource chooses the contents of a planned shared file. They are not stored: once the file exists, it is the record.
 func (a *Archiver) sharedSource(ctx context.Context, f *schema.ArchiveFile, throttle Throttle) (*source, error) {
-	s := a.newSelection(f.Header, writing)
+	s := a.newSelection(f.Header, partitionsOfFile(f), writing)
 	if err := s.fill(ctx, MaxEntries, throttle); err != nil {
 		return nil, err
 	}
 
 	slices.SortFunc(s.members, func(x, y member) int {
-		return cmp.Or(strings.Compare(x.id.Budget.Funder, y.id.Budget.Funder), strings.Compare(x.id.Budget.Key, y.id.Budget.Key))
+		return cmp.Or(strings.Compare(x.ID.Funder, y.ID.Funder), strings.Compare(x.ID.Key, y.ID.Key))
 	})
 	s.scope.late = s.late
-	return &source{a: a, f: s.scope, members: s.members, throttle: throttle}, nil
+	return &source{a: a, f: s.scope, selection: s, throttle: throttle}, nil
 }
 
-// chain is one wallet's blocks in a shared file.
+// chain is one bucket's blocks in a file.
 type chain struct {
 	id ledger.BucketID
 	archive.Cut
@@ -40,39 +41,58 @@ type chain struct {
 	firsts []uint64
 }
 
-// eachChain passes the wallets of a shared file to visit, a transaction's worth at a time. It checks that each block
-// continues the one before.
-func eachChain(ctx context.Context, file archive.File, visit func([]chain) error) error {
-	var batch []chain
-	blocks := 0
-	for row, err := range archive.BlocksUnder(ctx, file, nil) {
-		if err != nil {
-			return err
-		}
-		b, err := new(schema.Keys).DecodeBlock(row.Key, row.Value)
-		if err != nil || len(b.Entries) == 0 {
-			return schema.Corrupt("archived block", err)
-		}
-
-		startsChain := len(batch) == 0 || batch[len(batch)-1].id != b.Bucket
-		full := len(batch) >= db.BatchSize(ctx, walletsPerTx) || blocks >= blocksPerCut
-		if startsChain && full {
-			if err := visit(batch); err != nil {
-				return err
+// blocksOf iterates over all blocks of a file.
+func blocksOf(ctx context.Context, file archive.File) iter.Seq2[*archive.Block, error] {
+	if file.Header().Shared != nil {
+		return archive.BlocksUnder(ctx, file, nil)
+	}
+	return func(yield func(*archive.Block, error) bool) {
+		for _, c := range file.Header().Cuts {
+			for b, err := range file.Blocks(ctx, c.Bucket, c.From) {
+				if !yield(b, err) || err != nil {
+					return
+				}
 			}
-			batch, blocks = batch[:0], 0
-		}
-		if startsChain {
-			start := schema.StartOf(b)
-			batch = append(batch, chain{id: b.Bucket, Cut: archive.Cut{From: b.First, To: b.First - 1, Before: start, After: start}})
-		}
-
-		blocks++
-		if err := batch[len(batch)-1].extend(b); err != nil {
-			return err
 		}
 	}
-	return visit(batch)
+}
+
+// readChains returns the chains of a file, and passes each block to visit. It checks that each block continues the one before.
+func readChains(ctx context.Context, file archive.File, visit func(*ledger.Block)) (chains []chain, err error) {
+	for row, err := range blocksOf(ctx, file) {
+		if err != nil {
+			return nil, err
+		}
+		b, err := unprefixed.DecodeBlock(row.Key, row.Value)
+		if err != nil || len(b.Entries) == 0 {
+			return nil, schema.Corrupt("archived block", err)
+		}
+
+		if len(chains) == 0 || chains[len(chains)-1].id != b.Bucket {
+			start := schema.StartOf(b)
+			chains = append(chains, chain{id: b.Bucket, Cut: archive.Cut{From: b.First, To: b.First - 1, Before: start, After: start}})
+		}
+		if err := chains[len(chains)-1].extend(b); err != nil {
+			return nil, err
+		}
+		visit(b)
+	}
+	return chains, nil
+}
+
+// eachBatch passes chains to visit, a transaction's worth at a time. The calls overlap.
+func eachBatch(ctx context.Context, chains []chain, visit func([]chain) error) error {
+	var batches [][]chain
+	for len(chains) > 0 {
+		limit := min(len(chains), db.BatchSize(ctx, walletsPerTx))
+		n := 0
+		for blocks := 0; n < limit && blocks < blocksPerCut; n++ {
+			blocks += len(chains[n].firsts)
+		}
+		batches, chains = append(batches, chains[:n]), chains[n:]
+	}
+
+	return overlap(ctx, len(batches), func(i int) error { return visit(batches[i]) })
 }
 
 func (c *chain) extend(b *ledger.Block) error {
@@ -87,7 +107,7 @@ func (c *chain) extend(b *ledger.Block) error {
 }
 
 func (c *chain) differs() error {
-	return fmt.Errorf("the file's blocks of wallet %s differ from those in the store", c.id.Budget)
+	return fmt.Errorf("the file's blocks of %s differ from those in the store", c.id.Budget)
 }
 
 // compareChains checks that each chain begins where its wallet's stored ledger does, and ends with a stored block. The
@@ -112,7 +132,12 @@ func (a *Archiver) compareChains(r kv.Reader, chains []chain) ([]schema.Begin, e
 
 // verifyShared compares a shared file's blocks with the store.
 func (a *Archiver) verifyShared(ctx context.Context, file archive.File) error {
-	return eachChain(ctx, file, func(chains []chain) error {
+	all, err := readChains(ctx, file, func(*ledger.Block) {})
+	if err != nil {
+		return err
+	}
+
+	return eachBatch(ctx, all, func(chains []chain) error {
 		return a.db.Read(ctx, func(r kv.Reader) error {
 			_, err := a.compareChains(r, chains)
 			return err
@@ -121,13 +146,8 @@ func (a *Archiver) verifyShared(ctx context.Context, file archive.File) error {
 }
 
 // cutWallets deletes a shared file's blocks from the store, atomically for each wallet, and returns the file's scope.
-func (a *Archiver) cutWallets(ctx context.Context, f *schema.ArchiveFile, file archive.File, throttle Throttle) (*fileScope, error) {
-	scope := &fileScope{ArchiveFile: f, ends: map[ledger.BucketID]uint64{}}
-	err := eachChain(ctx, file, func(chains []chain) error {
-		for i := range chains {
-			scope.ends[chains[i].id] = chains[i].To
-		}
-
+func (a *Archiver) cutWallets(ctx context.Context, f *schema.ArchiveFile, contents *fileContents, throttle Throttle) (*fileScope, error) {
+	err := eachBatch(ctx, contents.chains, func(chains []chain) error {
 		err := a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error { return a.cutChains(tx, f, chains) })
 		if err != nil {
 			return err
@@ -137,7 +157,7 @@ func (a *Archiver) cutWallets(ctx context.Context, f *schema.ArchiveFile, file a
 	if err != nil {
 		return nil, err
 	}
-	return scope, a.addFileOrders(ctx, scope, file)
+	return a.sharedScope(ctx, f, contents)
 }
 
 func (a *Archiver) cutChains(tx kv.Tx, f *schema.ArchiveFile, chains []chain) error {
@@ -175,19 +195,15 @@ func (a *Archiver) cutChains(tx kv.Tx, f *schema.ArchiveFile, chains []chain) er
 	return nil
 }
 
-// addFileOrders adds a shared file's orders to its scope. The file does not say which are late, so all count as such.
-func (a *Archiver) addFileOrders(ctx context.Context, scope *fileScope, file archive.File) error {
-	withoutEntries := map[ledger.BucketID]bool{}
-	for o, err := range file.Orders(ctx, nil) {
-		if err != nil {
-			return err
-		}
-		res, err := new(schema.Keys).DecodeReservationRow(kv.KeyValue(o.Row))
-		if err != nil {
-			return err
-		}
+// sharedScope returns the scope of a shared file.
+func (a *Archiver) sharedScope(ctx context.Context, f *schema.ArchiveFile, contents *fileContents) (*fileScope, error) {
+	scope := &fileScope{ArchiveFile: f, ends: map[ledger.BucketID]uint64{}}
+	for _, c := range contents.chains {
+		scope.ends[c.id] = c.To
+	}
 
-		scope.late = append(scope.late, res.Key)
+	withoutEntries := map[ledger.BucketID]bool{}
+	for _, res := range contents.late {
 		if id := (ledger.BucketID{Budget: scope.budgetOf(res)}); scope.ends[id] == 0 {
 			withoutEntries[id] = true
 		}
@@ -198,5 +214,5 @@ func (a *Archiver) addFileOrders(ctx context.Context, scope *fileScope, file arc
 	for i := range begins {
 		scope.ends[ids[i]] = begins[i].Seq
 	}
-	return err
+	return scope, err
 }

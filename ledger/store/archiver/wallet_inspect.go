@@ -2,7 +2,6 @@ package archiver
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -25,6 +24,8 @@ type wallet struct {
 	bucket
 	// trimmed is the first entry of the last block whose events have left the outbox.
 	trimmed uint64
+	// blocks holds the blocks before the cutoff, and the next one, if any, which proves the last of them.
+	blocks []kv.KeyValue
 	// kept is the time of the first block that stays in the store, or zero.
 	kept time.Time
 	// late holds the orders without entries in the store, and in the end only the eligible ones.
@@ -39,16 +40,8 @@ type wallet struct {
 	irregular bool
 }
 
-// inspect finds out what the wallets in some rows of the queue have to archive.
-func (s *selection) inspect(ctx context.Context, rows []kv.KeyValue) ([]*wallet, error) {
-	queued := make([]schema.QueuedWallet, len(rows))
-	for i, row := range rows {
-		var err error
-		if queued[i], err = s.keys.ReadQueuedWallet(row.Key); err != nil {
-			return nil, err
-		}
-	}
-
+// inspect finds out what some queued wallets have to archive.
+func (s *selection) inspect(ctx context.Context, queued []schema.QueuedWallet) ([]*wallet, error) {
 	var wallets []*wallet
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 		wallets, err = s.readWallets(r, queued)
@@ -171,11 +164,7 @@ func (w *wallet) loadLedger(reads *walletReads) error {
 
 // findOldBlocks sets the last entry to archive of each wallet, and verifies its ledger up to there.
 func (s *selection) findOldBlocks(ctx context.Context, wallets []*wallet) error {
-	wallets = slices.DeleteFunc(slices.Clone(wallets), func(w *wallet) bool { return w.irregular || w.Seq <= w.begin.Seq })
-	ranges := make([]kv.Range, len(wallets))
-	for i, w := range wallets {
-		ranges[i] = s.blocksBetween(w.bucket.ID, w.begin.Seq+1, w.Seq)
-	}
+	wallets = slices.DeleteFunc(slices.Clone(wallets), (*wallet).isRead)
 
 	// An event is parked before it is trimmed, so parked events must be read after the trim marks.
 	parked, err := s.outbox.ParkedBlocks(ctx, s.scope.Budget.Tenant)
@@ -183,45 +172,60 @@ func (s *selection) findOldBlocks(ctx context.Context, wallets []*wallet) error 
 		return err
 	}
 
-	return s.db.ScanEach(ctx, ranges, func(i int, scan db.Scanner) error {
-		w := wallets[i]
-		blocks, err := s.readOldBlocks(w, scan)
-		if err != nil || w.irregular {
+	for unread := slices.Clone(wallets); len(unread) > 0; unread = slices.DeleteFunc(unread, (*wallet).isRead) {
+		if err := s.readNextBlocks(ctx, unread); err != nil {
 			return err
 		}
+	}
 
+	for _, w := range wallets {
 		firstParked, hasParked := parked[w.bucket.ID]
 		delivered := !hasParked || firstParked > w.to
-		complete := w.to == w.Seq || !w.kept.IsZero()
-		w.irregular = !delivered || !complete || !s.audit.ValidChain(&w.Bucket, &w.begin, w.budget.Policy.Floor(), blocks)
-		return nil
-	})
+		w.irregular = w.irregular || !delivered || !s.audit.ValidChain(&w.Bucket, &w.begin, w.budget.Policy.Floor(), w.blocks)
+	}
+	return nil
 }
 
-// readOldBlocks returns the blocks before the cutoff, and the next one, which proves the last of them.
-func (s *selection) readOldBlocks(w *wallet, scan db.Scanner) (blocks []kv.KeyValue, err error) {
-	err = scan(func(rows []kv.KeyValue) error {
-		for _, row := range rows {
-			blocks = append(blocks, kv.KeyValue(archive.Row(row).Clone()))
-			h, err := schema.ReadHeader(row.Value)
-			if err == nil && !h.At().Before(s.scope.Until) {
-				w.kept = h.At()
-				return errStopIteration
-			}
+// isRead reports whether no further block of the wallet is needed.
+func (w *wallet) isRead() bool { return w.irregular || w.to >= w.Seq || !w.kept.IsZero() }
 
-			w.to += h.Count
-			inOutbox := h.First > w.trimmed && s.purpose != forecasting
-			w.irregular = err != nil || inOutbox || w.to-w.begin.Seq >= maxSharedEntries
-			if w.irregular {
-				return errStopIteration
-			}
+// readNextBlocks reads on in the ledgers of several wallets, in one transaction.
+func (s *selection) readNextBlocks(ctx context.Context, wallets []*wallet) error {
+	const entriesPerTx = 16 * walletsPerTx
+	share := uint64(min(maxSharedEntries, max(1, db.BatchSize(ctx, entriesPerTx)/len(wallets))))
+
+	pages, err := db.ReadEach(ctx, s.db, wallets, len(wallets), func(r kv.Reader, w *wallet) ([]kv.KeyValue, error) {
+		rows, _, err := r.Range(s.blocksBetween(w.bucket.ID, w.to+1, min(w.to+share, w.Seq)), kv.RangeOptions{}).Wait()
+		page := make([]kv.KeyValue, len(rows))
+		for i, row := range rows {
+			page[i] = kv.KeyValue(archive.Row(row).Clone())
 		}
-		return nil
+		return page, err
 	})
-	if errors.Is(err, errStopIteration) {
-		return blocks, nil
+
+	for i, page := range pages {
+		s.addBlocks(wallets[i], page)
 	}
-	return blocks, err
+	return err
+}
+
+// addBlocks gives a wallet its next blocks, as far as they are needed.
+func (s *selection) addBlocks(w *wallet, rows []kv.KeyValue) {
+	w.irregular = len(rows) == 0 // its ledger has a gap
+
+	for i := 0; i < len(rows) && !w.isRead(); i++ {
+		w.blocks = append(w.blocks, rows[i])
+		h, err := schema.ReadHeader(rows[i].Value)
+		if err == nil && !h.At().Before(s.scope.Until) {
+			w.kept = h.At()
+			return
+		}
+
+		w.to += h.Count
+		damaged := err != nil || h.Count == 0 || w.to > w.Seq
+		inOutbox := h.First > w.trimmed && s.purpose != forecasting
+		w.irregular = damaged || inOutbox || w.to-w.begin.Seq >= maxSharedEntries
+	}
 }
 
 // filterLate keeps those of the wallets' late orders that are eligible now.
@@ -236,7 +240,7 @@ func (s *selection) filterLate(ctx context.Context, wallets []*wallet) (err erro
 		w.late = nil
 	}
 
-	keys := sortedOrders(maps.Keys(owners))
+	keys := slices.Collect(maps.Keys(owners))
 	scope.queued, err = s.queuedCharges(ctx, scope.Budget.Tenant, keys)
 	if err != nil {
 		return err
@@ -256,4 +260,12 @@ func (s *selection) filterLate(ctx context.Context, wallets []*wallet) (err erro
 		}
 	}
 	return nil
+}
+
+// oldBlocks returns the blocks before the cutoff.
+func (w *wallet) oldBlocks() []kv.KeyValue {
+	if w.kept.IsZero() {
+		return w.blocks
+	}
+	return slices.Clone(w.blocks[:len(w.blocks)-1])
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/catalog"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
 const (
@@ -24,6 +23,8 @@ const (
 	maxAlone = 1024
 	// forecastEntries is the size at which a forecast stops counting.
 	forecastEntries = 10_000
+	// maxSelectedBytes is the size of the blocks, which are held in memory, at which a file takes no further wallets.
+	maxSelectedBytes = 32 << 20
 )
 
 // SharesFiles reports whether wallets go into shared files, which requires store format 5 and a complete queue.
@@ -69,7 +70,16 @@ func (a *Archiver) PlanWallets(
 		return nil, nil, err
 	}
 
-	s := a.newSelection(a.sharedHeader(head, before), planning)
+	var busy partitionSet
+	err = a.db.Read(ctx, func(r kv.Reader) (err error) {
+		busy, err = a.busyPartitions(r, head.ID.Tenant)
+		return err
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+
+	s := a.newSelection(a.sharedHeader(head, before), assignedPartitions(ctx)&^busy, planning)
 	err = s.fill(ctx, minSize, throttle)
 	return s.plan(), s.alone, err
 }
@@ -78,7 +88,7 @@ func (a *Archiver) PlanWallets(
 func (a *Archiver) ForecastWallets(
 	ctx context.Context, head schema.QueuedWallet, before time.Time, minSize int,
 ) (p *Plan, alone []*ledger.Budget, err error) {
-	s := a.newSelection(a.sharedHeader(head, before), forecasting)
+	s := a.newSelection(a.sharedHeader(head, before), allPartitions, forecasting)
 	err = s.fill(ctx, max(minSize, forecastEntries), func(context.Context, int) error { return nil })
 	return s.plan(), s.alone, err
 }
@@ -103,33 +113,37 @@ const (
 type selection struct {
 	*Archiver
 	purpose purpose
+	// partitions holds those whose wallets it may take.
+	partitions partitionSet
 	// scope has the file's header, and where the archived entries of each member end.
 	scope *fileScope
 
 	members []member
+	bytes   int               // the size of their blocks
 	late    []ledger.OrderKey // the eligible orders whose entries, if any, are in earlier files
 	alone   []*ledger.Budget
 	// taken keeps a wallet with two rows in the queue from being chosen twice.
 	taken map[ledger.BudgetID]bool
 }
 
-// member is a bucket's part of a file. It has no entries if from is greater than to.
+// member is a wallet's part of a shared file.
 type member struct {
-	id       ledger.BucketID
+	schema.QueuedWallet
 	currency string
-	from, to uint64
+	blocks   []kv.KeyValue
+	kept     time.Time // see wallet
 }
 
-func (a *Archiver) newSelection(h archive.Header, p purpose) *selection {
+func (a *Archiver) newSelection(h archive.Header, partitions partitionSet, p purpose) *selection {
 	h.Shared = &archive.Shared{Retention: h.Shared.Retention}
 	scope := &fileScope{ArchiveFile: &schema.ArchiveFile{Header: h}, ends: map[ledger.BucketID]uint64{}}
-	return &selection{Archiver: a, purpose: p, scope: scope, taken: map[ledger.BudgetID]bool{}}
+	return &selection{Archiver: a, purpose: p, partitions: partitions, scope: scope, taken: map[ledger.BudgetID]bool{}}
 }
 
 func (s *selection) plan() *Plan {
-	p := &Plan{Header: s.scope.Header, Refused: len(s.late)}
+	p := &Plan{Header: s.scope.Header, Refused: len(s.late), partitions: s.partitions.stored()}
 	if len(s.members) > 0 { // unlike the head of the queue, a member is known to be sound
-		p.Budget = s.members[0].id.Budget
+		p.Budget = s.members[0].ID
 	}
 	return p
 }
@@ -141,7 +155,12 @@ func (s *selection) fill(ctx context.Context, size int, throttle Throttle) error
 
 	seen := 0
 	err := s.db.Scan(ctx, due, func(rows []kv.KeyValue) error {
-		for page := range slices.Chunk(rows, db.BatchSize(ctx, walletsPerTx)) {
+		queued, err := s.decodeOwn(rows)
+		if err != nil {
+			return err
+		}
+
+		for page := range slices.Chunk(queued, db.BatchSize(ctx, walletsPerTx)) {
 			if err := s.addPage(ctx, page); err != nil {
 				return err
 			}
@@ -152,7 +171,8 @@ func (s *selection) fill(ctx context.Context, size int, throttle Throttle) error
 			// A forecast cannot move the wallets that it passes over, so it gives up on a long run of them.
 			seen += len(page)
 			givesUp := s.purpose == forecasting && seen >= MaxEntries
-			if s.plan().Size() >= size || len(s.alone) >= maxAlone || givesUp {
+			full := s.plan().Size() >= size || s.bytes >= maxSelectedBytes
+			if full || len(s.alone) >= maxAlone || givesUp {
 				return errStopIteration
 			}
 		}
@@ -164,10 +184,24 @@ func (s *selection) fill(ctx context.Context, size int, throttle Throttle) error
 	return err
 }
 
+// decodeOwn returns the wallets in some rows of the queue that belong to the selection's partitions.
+func (s *selection) decodeOwn(rows []kv.KeyValue) (own []schema.QueuedWallet, err error) {
+	for _, row := range rows {
+		w, err := s.keys.ReadQueuedWallet(row.Key)
+		if err != nil {
+			return nil, err
+		}
+		if s.partitions.has(w.ID) {
+			own = append(own, w)
+		}
+	}
+	return own, nil
+}
+
 // addPage decides on some rows of the queue. A member keeps its row, so a crash loses nothing; the next selection finds
 // that it has no old entries, and moves it.
-func (s *selection) addPage(ctx context.Context, rows []kv.KeyValue) error {
-	wallets, err := s.inspect(ctx, rows)
+func (s *selection) addPage(ctx context.Context, queued []schema.QueuedWallet) error {
+	wallets, err := s.inspect(ctx, queued)
 	if err != nil {
 		return err
 	}
@@ -192,7 +226,16 @@ func (s *selection) addPage(ctx context.Context, rows []kv.KeyValue) error {
 
 func (s *selection) take(w *wallet) {
 	s.taken[w.ID] = true
-	s.members = append(s.members, member{id: w.bucket.ID, currency: w.budget.Currency, from: w.begin.Seq + 1, to: w.to})
+
+	m := member{QueuedWallet: w.QueuedWallet, currency: w.budget.Currency, kept: w.kept}
+	if s.purpose == writing {
+		m.blocks = w.oldBlocks()
+	}
+	for _, b := range m.blocks {
+		s.bytes += len(b.Key) + len(b.Value)
+	}
+
+	s.members = append(s.members, m)
 	s.late = append(s.late, w.late...)
 	s.scope.ends[w.bucket.ID] = w.to
 
@@ -200,69 +243,4 @@ func (s *selection) take(w *wallet) {
 		s.scope.Shared.Wallets++
 		s.scope.Shared.Entries += entries
 	}
-}
-
-// requeue moves wallets to where they may next have something to archive.
-func (s *selection) requeue(ctx context.Context, wallets []*wallet) error {
-	if len(wallets) == 0 || s.purpose == forecasting {
-		return nil
-	}
-
-	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		return db.Interleave(tx, len(wallets), func(r kv.Reader, i int) error {
-			w := wallets[i]
-			if w.stale {
-				return s.dropStale(tx, r, w.QueuedWallet)
-			}
-
-			if empty := w.kept.IsZero() && !w.waits && !w.irregular; empty {
-				return s.retire(tx, r, w)
-			}
-
-			next := w.QueuedWallet
-			next.Since = s.nextSince(w)
-			tx.Clear(s.keys.QueuedWallet(w.QueuedWallet))
-			tx.Set(s.keys.QueuedWallet(next), nil)
-			return nil
-		})
-	})
-}
-
-// dropStale deletes the row of a former retention, unless the wallet has just returned to it.
-func (s *selection) dropStale(tx kv.Tx, r kv.Reader, w schema.QueuedWallet) error {
-	b, err := views.AwaitBudget(r.Get(s.keys.Budget(w.ID)), w.ID)
-	if err == nil && b.Policy.Retention != w.Retention {
-		tx.Clear(s.keys.QueuedWallet(w))
-	}
-	return err
-}
-
-// nextSince returns the new place in the queue of a wallet that was passed over.
-func (s *selection) nextSince(w *wallet) time.Time {
-	if !w.waits && !w.irregular {
-		return w.kept
-	}
-
-	const retriesPerRetention = 16
-	delay := s.scope.Planned.Sub(s.scope.Until) / retriesPerRetention
-	return s.scope.Until.Add(min(delay, time.Hour))
-}
-
-// retire takes a wallet without stored entries off the queue, unless it has just got one. It makes the wallet's last
-// block final, so that the next one queues it again; see [schema.Keys.WakeForArchive].
-func (s *selection) retire(tx kv.Tx, r kv.Reader, w *wallet) error {
-	key := s.keys.Budget(w.ID)
-	budgetRead, nextBlock := r.Get(key), r.Get(s.keys.Block(w.bucket.ID, w.Seq+1))
-	b, err := views.AwaitBudget(budgetRead, w.ID)
-	if err != nil {
-		return err
-	}
-	if _, changed, err := nextBlock.Wait(); err != nil || changed {
-		return err
-	}
-
-	b.Final = ledger.Later(b.Final, w.Time)
-	tx.Set(key, schema.EncodeBudget(b))
-	tx.Clear(s.keys.QueuedWallet(w.QueuedWallet))
-	return nil
 }

@@ -56,7 +56,7 @@ func (r *run) rehintCounters(ctx context.Context, counters hints.Set) error {
 
 	for page := range slices.Chunk(counters.Sorted(), countersPerTx) {
 		err := r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-			// Only this package deletes counters, and a conflict with a busy one would starve.
+			// A conflict with a busy counter would starve.
 			return db.Interleave(tx.Snapshot(), len(page), func(rd kv.Reader, i int) error {
 				return r.rehintCounter(tx, rd, r.keys.Absolute([]byte(page[i])))
 			})
@@ -76,7 +76,7 @@ func (r *run) rehintCounter(tx kv.Tx, rd kv.Reader, key []byte) error {
 	}
 
 	hint := rd.Get(append(r.keys.Hints(terms[0]), r.keys.Relative(key)...))
-	_, exists, err := rd.Get(key).Wait()
+	count, exists, err := rd.Get(key).Wait()
 	if err != nil {
 		return err
 	}
@@ -84,6 +84,9 @@ func (r *run) rehintCounter(tx kv.Tx, rd kv.Reader, key []byte) error {
 
 	switch {
 	case exists && !hinted:
+		if schema.DecodeCount(count) == 0 { // the archiver may be deleting it
+			tx.AddReadConflict(kv.KeyRange(key))
+		}
 		r.keys.Rehint(tx, key, nil, terms)
 	case hinted && !exists:
 		tx.AddReadConflict(kv.KeyRange(key))

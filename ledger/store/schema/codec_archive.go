@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"math"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -28,6 +29,8 @@ type ArchiveFile struct {
 	Step ArchiveStep
 	// Sealed is set once the file is written.
 	archive.Sealed
+	// Partitions has a bit for each partition from which a shared file may take wallets. Zero stands for all.
+	Partitions uint16
 }
 
 // Owner returns the ID under which the file is parked: its budget's, or only the tenant if the file is shared.
@@ -84,6 +87,9 @@ func DecodeBegin(v []byte) (b Begin, err error) {
 // fileShared is the tag of [archive.Shared]. It requires store format 5.
 const fileShared tag = 1
 
+// filePartitions requires store format 7.
+const filePartitions tag = 2
+
 // EncodeArchiveFile encodes an ArchiveFile.
 func EncodeArchiveFile(f *ArchiveFile) []byte {
 	var e enc
@@ -112,6 +118,7 @@ func EncodeArchiveFile(f *ArchiveFile) []byte {
 		e.uvarint(f.Shared.Wallets)
 		e.uvarint(f.Shared.Entries)
 	})
+	e.tagged(filePartitions, f.Partitions != 0, func() { e.uvarint(uint64(f.Partitions)) })
 	return e
 }
 
@@ -130,6 +137,7 @@ func DecodeArchiveFile(number uint64, v []byte) (*ArchiveFile, error) {
 	d.tagged(fileShared, func() {
 		f.Shared = &archive.Shared{Retention: d.duration(), Wallets: d.uvarint(), Entries: d.uvarint()}
 	})
+	d.tagged(filePartitions, func() { f.Partitions = uint16(d.bounded(math.MaxUint16)) })
 	return f, d.end()
 }
 

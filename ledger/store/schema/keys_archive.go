@@ -14,6 +14,7 @@ import (
 //	f, 4, token                                       deadline of a deletion pause, requested for a full scan
 //	f, 5                                              clock jump detection (Steady)
 //	f, 6, tenant, funder, key                         number of the budget's parked file (format 3)
+//	f, 6, tenant, "", "", partitions                  the same for the wallets of some partitions (format 7)
 //	f, 7, tenant, retention, since, funder, key       wallet that waits for the archive (format 5)
 const TableArchive = "f"
 
@@ -117,8 +118,8 @@ func (s *Keys) ArchivePause(token uint64) Key { return s.ArchivePauses().Uint(to
 // ArchiveSteady returns the key of the [Steady] row.
 func (s *Keys) ArchiveSteady() Key { return s.Table(TableArchive).Uint(archiveSteady) }
 
-// ParkedFiles returns the key prefix of all ParkedFile rows. A parked file is an unfinished archive file that was set
-// aside after a failure, to be retried later.
+// ParkedFiles returns the key prefix of all ParkedFile rows. A parked file is an unfinished archive file that does
+// not hold up other budgets, because it has failed or because the nodes divide the archive.
 func (s *Keys) ParkedFiles() Key { return s.Table(TableArchive).Uint(archiveParked) }
 
 // ParkedFile returns the key that holds the number of a budget's parked file.

@@ -17,6 +17,7 @@ import (
 //	G, 9, term, file, slot    the same for the orders in a slot of an archive file
 //	G, 10, 0                  the next row to be backfilled; empty once all are
 //	G, 10, 1                  the number up to which archive files have their hints
+//	G, 10, 1, file            a later file: empty while it gets its hints, and not empty afterwards
 //	G, 10, 2, tenant, kept    the time before which orders have only the kept attributes
 //	G, 10, 3                  present once a sweep needs orders to be filed by day
 //	G, 10, 4                  the count of changes to attribute files

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,6 +25,8 @@ type Follower struct {
 	Run func(ctx context.Context) error
 	// LeaderOnly keeps the follower undivided while this node leads.
 	LeaderOnly bool
+	// DividedFrom is the store format below which it stays undivided.
+	DividedFrom uint64
 }
 
 // Config describes a node and its cluster.
@@ -204,7 +207,10 @@ func (r *Runner) writePlan(ctx context.Context, term uint64, current duty) (duty
 		}
 	}
 
-	row, err := json.Marshal(divide(term, nodes, &relays, r.cfg.Followers))
+	format := r.store.DB().KnownFormat()
+	divisible := slices.DeleteFunc(slices.Clone(r.cfg.Followers), func(f Follower) bool { return format < f.DividedFrom })
+
+	row, err := json.Marshal(divide(term, nodes, &relays, divisible))
 	next := duty{term: term, leading: true, row: string(row)}
 	if err != nil || next == current {
 		return next, err

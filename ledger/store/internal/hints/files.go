@@ -2,10 +2,8 @@ package hints
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
-	"io/fs"
 	"maps"
 	"slices"
 
@@ -157,80 +155,6 @@ func readCount(ctx context.Context, d *db.DB, key []byte) (n uint64, err error) 
 	return n, err
 }
 
-// errStop ends IndexFiles without a failure.
-var errStop = errors.New("no further file can be indexed now")
-
-// IndexFiles writes the hints of up to limit archive files. It stops at a file that is unfinished or missing.
-func IndexFiles(ctx context.Context, d *db.DB, location archive.Files, limit uint64) error {
-	if d.KnownFormat() < schema.Format5 {
-		return nil
-	}
-	indexed, err := indexedFiles(ctx, d)
-	if err != nil {
-		return err
-	}
-
-	err = (&Files{db: d, Indexed: indexed}).Each(ctx, nil, func(f File) error {
-		if f.Step != schema.ArchiveDone || f.Number > indexed+limit {
-			return errStop
-		}
-
-		edits, err := readCount(ctx, d, d.Keys.FileEdits())
-		if err != nil {
-			return err
-		}
-
-		places := Set{}
-		err = EachOrder(ctx, location, f, func(res *ledger.Reservation) error {
-			places.addOrder(f.ArchiveFile, res)
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-		return writePlaces(ctx, d, f.Number, edits, places)
-	})
-	if errors.Is(err, errStop) || errors.Is(err, fs.ErrNotExist) { // the audit reports a missing file
-		return nil
-	}
-	return err
-}
-
-// writePlaces stores a file's hints, and then counts the file, unless the index was dropped meanwhile or the
-// count of edits has changed.
-func writePlaces(ctx context.Context, d *db.DB, number, edits uint64, places Set) error {
-	counter := d.Keys.HintedFiles()
-	pages := slices.Collect(slices.Chunk(places.Sorted(), db.BatchSize(ctx, writesPerTx)))
-	for i, page := range append(pages, nil) {
-		err := d.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-			editsRead := tx.Get(d.Keys.FileEdits())
-			raw, exists, err := tx.Get(counter).Wait()
-			indexed := schema.DecodeCount(raw)
-			if err != nil || uint64(indexed)+1 != number || i > 0 && !exists {
-				return cmp.Or(err, errStop)
-			}
-
-			raw, _, err = editsRead.Wait()
-			if err != nil || uint64(schema.DecodeCount(raw)) != edits {
-				return cmp.Or(err, errStop)
-			}
-
-			for _, key := range page {
-				tx.Set(d.Keys.Absolute([]byte(key)), nil)
-			}
-			if i == len(pages) {
-				indexed++
-			}
-			tx.Set(counter, schema.Plus(indexed))
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func (s Set) addPlace(t schema.Term, number, slot uint64) {
 	s[string(unprefixed.FileHints(t).Uint(number).Uint(slot))] = true
 }
@@ -240,38 +164,24 @@ func slotOf(res *ledger.Reservation) uint64 {
 	return r.Uint()
 }
 
-// addOrder adds the hints of an archived order.
-func (s Set) addOrder(f *schema.ArchiveFile, res *ledger.Reservation) {
-	personal := s.AddAttributes(f.Number, res)
-	for i := range res.Attempts {
-		a := &res.Attempts[i]
-		id, slot := a.Leg.Bucket.Budget, slotOf(res)
-		if id == f.Owner() {
-			slot = wholeFile
-		}
-		s.addPlace(schema.BudgetTerm(id), f.Number, slot)
-
-		if personal {
-			s.addPlace(schema.DayTerm(res.Key.Tenant, a.Created), f.Number, wholeFile)
-		}
-		if last := len(a.Receipts) - 1; personal && last > 0 { // an edit may have brought attributes back
-			s.addPlace(schema.DayTerm(res.Key.Tenant, a.Receipts[last].Outcome.At), f.Number, wholeFile)
-		}
+// AddAttributes adds the hints that an archived order's personal attributes may have.
+func (s Set) AddAttributes(number uint64, res *ledger.Reservation) {
+	for _, t := range personalTerms(res) {
+		s.addPlace(t, number, slotOf(res))
+		s.addPlace(t, number, wholeFile)
 	}
 }
 
-// AddAttributes adds the hints of an archived order's personal attributes, and reports whether it has any.
-func (s Set) AddAttributes(number uint64, res *ledger.Reservation) (found bool) {
+func personalTerms(res *ledger.Reservation) (terms []schema.Term) {
 	for i := range res.Attempts {
 		a := &res.Attempts[i]
 		for _, at := range slices.Concat(a.Attributes, a.FormerAttributes()) {
 			if at.Personal(nil) {
-				s.addPlace(schema.AttributeTerm(res.Key.Tenant, at), number, slotOf(res))
-				found = true
+				terms = append(terms, schema.AttributeTerm(res.Key.Tenant, at))
 			}
 		}
 	}
-	return found
+	return terms
 }
 
 // InFile returns the hints that lead from a term to a file.
