@@ -4,17 +4,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
 // meter holds and settles calls with three attributes. Every second one is for the team of wallet 0.
@@ -135,4 +140,44 @@ func TestArchiveLagRisesWhileDeletionIsPaused(t *testing.T) {
 		m.check(<-ended)
 		m.expect("the lag of a node that does not archive", m.scanner.Status().Lag, "0s")
 	})
+}
+
+// searchedFiles counts the searches for orders in its files.
+type searchedFiles struct {
+	archive.Files
+	searches *int
+}
+
+type searchedFile struct {
+	archive.File
+	archive.SharedFile
+	searches *int
+}
+
+func (f searchedFiles) Open(ctx context.Context, name string) (archive.File, error) {
+	file, err := f.Files.Open(ctx, name)
+	shared, _ := file.(archive.SharedFile)
+	return searchedFile{file, shared, f.searches}, err
+}
+
+func (f searchedFile) Orders(ctx context.Context, prefix []byte) iter.Seq2[*archive.Order, error] {
+	*f.searches++
+	return f.File.Orders(ctx, prefix)
+}
+
+func TestStatementReadsASmallFileOnce(t *testing.T) {
+	t.Parallel()
+	m := newMall(t, storetest.New(t), 2)
+	m.openWallets(0, 11)
+	m.meter(200, 11)
+	m.archiveAfter(pastRetention)
+
+	searches := 0
+	reader := m.OpenPeer(m.Engine, store.Options{Archive: searchedFiles{m.files, &searches}})
+	query := views.StatementQuery{Wallet: storetest.Budget(walletNumber(1)), ByJob: true, WithArchive: true}
+	statement, _, err := reader.QueryStatement(t.Context(), query, db.Page{})
+	m.check(err)
+
+	m.expect("the rows of a grant and ten calls", len(statement.Rows), 11)
+	m.expect("the searches", searches, 1)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxOrderLookups is the most orders that are looked up in an archive file one by one. For more, a scan is cheaper.
-const maxOrderLookups = 128
+// entriesPerLookup is the size of an archive file whose scan costs about as much as looking up one order.
+const entriesPerLookup = 1024
 
 // describeRows adds what only the reservations know: their attributes, and the grants that paid.
 func (st *statementReader) describeRows(ctx context.Context) error {
@@ -79,7 +79,12 @@ func (a *Reading) fillStubs(ctx context.Context, reservations []*ledger.Reservat
 	}
 
 	for number, wanted := range byFile {
-		for _, prefix := range wanted.prefixes() {
+		file, err := a.record(ctx, number)
+		if err != nil {
+			return err
+		}
+
+		for _, prefix := range wanted.prefixes(file.Entries()) {
 			if err := a.fillFrom(ctx, number, prefix, wanted); err != nil {
 				return err
 			}
@@ -91,9 +96,9 @@ func (a *Reading) fillStubs(ctx context.Context, reservations []*ledger.Reservat
 // stubs holds the stubs that refer to one archive file, by their key in it.
 type stubs map[string][]*ledger.Reservation
 
-// prefixes returns what to read of the file.
-func (s stubs) prefixes() (prefixes [][]byte) {
-	if len(s) > maxOrderLookups {
+// prefixes returns what to read of a file with the given number of entries.
+func (s stubs) prefixes(entries uint64) (prefixes [][]byte) {
+	if len(s) > 1 && uint64(len(s))*entriesPerLookup > entries {
 		return [][]byte{new(schema.Keys).Table(schema.TableReservation)}
 	}
 
