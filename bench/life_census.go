@@ -82,8 +82,8 @@ func (l *lifeRun) watchSize(ctx context.Context) {
 	}
 
 	l.life.young = takeAt(min(youngAge-l.cfg.Warmup, l.cfg.Duration))
-	for i := range time.Duration(censusesPerRun) {
-		if at := l.cfg.Duration * (i + 1) / censusesPerRun; at > time.Since(begin) {
+	for i := range censusesPerRun {
+		if at := l.cfg.Duration * time.Duration(i+1) / censusesPerRun; at > time.Since(begin) {
 			takeAt(at)
 		}
 	}

@@ -82,13 +82,13 @@ func (m *mall) divide(term uint64, nodes int) []context.Context {
 	grant := kv.KeyValue{Key: m.Keys.Meta("followers"), Value: fmt.Append(nil, nodes)}
 	m.Set(grant.Key, grant.Value)
 
-	contexts := make([]context.Context, nodes)
-	for node := range contexts {
+	var contexts []context.Context
+	for node := range nodes {
 		var own []uint64
 		for p := node; p < schema.Partitions; p += nodes {
 			own = append(own, uint64(p))
 		}
-		contexts[node] = db.WithPartitions(db.WithTerm(m.t.Context(), term), own, grant)
+		contexts = append(contexts, db.WithPartitions(db.WithTerm(m.t.Context(), term), own, grant))
 	}
 	return contexts
 }

@@ -33,7 +33,7 @@ func costOfMonth(t *testing.T, charges int) (reads, bytes int64) {
 	before := w.counter.BytesRead()
 	for i := range time.Duration(periods) {
 		q := w.byMember()
-		q.From = began.Add(i * blockInterval)
+		q.From = began.Add(time.Duration(i) * blockInterval)
 		q.Cutoff = q.From.Add(month - time.Second)
 
 		var got usageAnswer
