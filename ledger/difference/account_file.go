@@ -77,7 +77,7 @@ func (w *whole) compareRefunded() finding {
 	// The goods are back, and the bank has yet to pay the 40. The repair would record them as paid, and nobody would owe them.
 	wouldOwe := w.account.Returns.HasLines && w.account.Settled.Amount > 0
 	if wouldOwe && w.saysNothingPaidOut() {
-		evidence += "; the file has no payout, so enter the return (coffer order refund --all), and pay out what the order then owes"
+		evidence += "; the file has no payout, so enter the return (coffer order refund ORDER --refund ID --all), and pay out what the order then owes"
 		repair = nil
 	}
 	return finding{w.casesOf(casefile.RefundNotReversed, w.spent(), w.account.Total, evidence), repair}

@@ -9057,7 +9057,7 @@ components:
           maxLength: 64
           type: string
         total_by:
-          description: The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are those of by_job. One response covers up to 10 times page_size entries, by default 10,000. If it has a next_page_token, add the totals of the following pages.
+          description: The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are those of by_job. One response visits up to 10 times page_size entries, by default 10,000. If it has a next_page_token, add the totals of the following pages.
           maxLength: 128
           type: string
         wallet:

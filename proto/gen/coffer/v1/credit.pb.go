@@ -3409,7 +3409,7 @@ type StatementRequest struct {
 	// in the period, or of type REFUND if more was refunded. Holds are left out, so the balances include held credits.
 	ByJob bool `protobuf:"varint,6,opt,name=by_job,json=byJob,proto3" json:"by_job,omitempty"`
 	// The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are
-	// those of by_job. One response covers up to 10 times page_size entries, by default 10,000. If it has a
+	// those of by_job. One response visits up to 10 times page_size entries, by default 10,000. If it has a
 	// next_page_token, add the totals of the following pages.
 	TotalBy string `protobuf:"bytes,7,opt,name=total_by,json=totalBy,proto3" json:"total_by,omitempty"`
 	// If true, the rows or days run from the newest backwards. A page costs the same however long the history is.

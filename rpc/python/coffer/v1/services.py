@@ -1200,7 +1200,7 @@ class CreditService(Service):
         include held credits.
 
         total_by: The name of an attribute, such as "model". If set, the response has totals instead of rows, and
-        its balances are those of by_job. One response covers up to 10 times page_size entries, by default 10,000.
+        its balances are those of by_job. One response visits up to 10 times page_size entries, by default 10,000.
         If it has a next_page_token, add the totals of the following pages.
 
         newest_first: If true, the rows or days run from the newest backwards. A page costs the same however long
