@@ -31,7 +31,7 @@ func costOfMonth(t *testing.T, charges int) (reads, bytes int64) {
 	w.total()
 
 	before := w.counter.BytesRead()
-	for i := range time.Duration(periods) {
+	for i := range periods {
 		q := w.byMember()
 		q.From = began.Add(time.Duration(i) * blockInterval)
 		q.Cutoff = q.From.Add(month - time.Second)
