@@ -51,8 +51,12 @@ func TestErasureReachesTheGuestOfACart(t *testing.T) {
 
 			w.followIndex()
 			w.store.Clock.Advance(72 * time.Hour)
+			counters := w.store.Rows(w.store.Keys.Table(schema.TableCount).All())
 			for _, budget := range archived {
 				w.store.ArchiveBudget(budget, time.Hour)
+			}
+			for _, row := range counters { // the archive of release 0.6.0 has left the guest's empty counter
+				w.store.Set(row.Key, row.Value)
 			}
 			w.indexAll()
 			records, _ := w.exportOfAna()
