@@ -132,6 +132,14 @@ func TestArchiveLagRisesWhileDeletionIsPaused(t *testing.T) {
 		time.Sleep(330 * time.Second)
 		m.expect("the lag during an audit", m.scanner.Status().Lag, "5m30s")
 
+		stop()
+		m.check(<-ended)
+		ctx, stop = context.WithCancel(t.Context())
+		go func() { ended <- m.scanner.Run(ctx) }()
+
+		time.Sleep(30 * time.Second)
+		m.expect("the lag after partitions have moved", m.scanner.Status().Lag, "6m0s")
+
 		m.Drop(m.Keys.ArchivePause(1))
 		time.Sleep(time.Minute)
 		m.expect("the lag after it", m.scanner.Status().Lag.Round(10*time.Second), "30s")

@@ -98,6 +98,8 @@ type Archive struct {
 	pausedUntil time.Time
 	// left describes what the current pass could not archive.
 	left leftover
+	// lagAtStop is the lag when Run last returned.
+	lagAtStop time.Duration
 
 	mu        sync.Mutex
 	status    ArchiveStatus
@@ -128,7 +130,11 @@ func (a *Archive) Run(ctx context.Context) error {
 		return nil
 	}
 
-	a.setCaughtUp(time.Now())
+
+	// The scanner restarts whenever partitions move, which must not hide a backlog.
+	a.setCaughtUp(time.Now().Add(-a.lagAtStop))
+	defer func() { a.lagAtStop = time.Since(a.caughtUp) }()
+
 	return a.loop.run(ctx)
 }
 
@@ -365,7 +371,7 @@ func (a *Archive) archiveBudget(ctx context.Context, b *ledger.Budget) (files in
 			return files, err
 		}
 		if written, err := a.writeFile(ctx, p, a.retention(b)); !written {
-			a.left.note(p, cutoff)
+			a.left.note(p, a.cutoff(b))
 			return files, err
 		}
 		files++

@@ -11,23 +11,26 @@ import (
 type leftover struct {
 	// paused is set if an audit or a jump of the clock has stopped the pass.
 	paused bool
-	// heldBack is how far the oldest entry that has to stay, as for a slow sink, is past its retention.
-	heldBack time.Duration
+	// dueSince is when the oldest entry that may be left became due: the start of the pass, or earlier if an entry has to
+	// stay, as for a slow sink.
+	dueSince time.Time
 }
 
-// note records a plan that was not carried out, and the cutoff that it was to reach.
+// note records a plan that was not carried out. cutoff is that of its retention at this moment.
 func (l *leftover) note(p *archiver.Plan, cutoff time.Time) {
-	l.heldBack = max(l.heldBack, cutoff.Sub(p.Until))
+	overdue := cutoff.Sub(p.Until)
+	if since := time.Now().Add(-overdue); since.Before(l.dueSince) {
+		l.dueSince = since
+	}
 }
 
 // pass archives what is due, and records how far it got.
 func (a *Archive) pass(ctx context.Context) (more bool, err error) {
-	start := time.Now()
-	a.left = leftover{}
+	a.left = leftover{dueSince: time.Now()}
 
 	err = a.archiveDue(ctx)
 	if err == nil && !a.left.paused {
-		a.setCaughtUp(start.Add(-a.left.heldBack))
+		a.setCaughtUp(a.left.dueSince)
 	}
 	return false, err
 }

@@ -72,7 +72,7 @@ func (a *Archive) archiveWallets(ctx context.Context, head schema.QueuedWallet) 
 		// Only entries are certain to leave the store, and wallets with files of their own to leave the head of the queue.
 		progressed := written && p.Entries() > 0 || len(alone) > 0
 		if err != nil || !progressed || a.left.paused {
-			a.left.note(p, cutoff)
+			a.left.note(p, a.cutoffFor(head.Retention))
 			return errors.Join(failures, ignoreTransient(err))
 		}
 	}
