@@ -122,6 +122,7 @@ func TestArchiveLagRisesWhileDeletionIsPaused(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		m := newMall(t, storetest.New(t), 2)
+		m.files.Files = &storetest.Files{} // Parquet's pooled compressors must not pass between fake and real time
 		m.age(pastRetention)
 		m.Set(m.Keys.ArchivePause(1), schema.EncodePause(m.Now().Add(time.Hour)))
 

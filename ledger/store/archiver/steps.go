@@ -52,7 +52,12 @@ func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, throttle Th
 	if err != nil {
 		return fmt.Errorf("write file %d of the archive (%s): %w", f.Number, f.Name(), err)
 	}
-	if err := a.verifyFile(ctx, &next); err != nil {
+
+	var written []member
+	if f.Shared != nil && !reused {
+		written = content.selection.members
+	}
+	if err := a.verifyFile(ctx, &next, written); err != nil {
 		return fmt.Errorf("file %d of the archive (%s): %w", f.Number, f.Name(), err)
 	}
 	next.Step, next.Sealed = schema.ArchiveWritten, sealed
@@ -64,7 +69,7 @@ func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, throttle Th
 
 // verifyFile checks the hash chain of each bucket's block range in the file against the plan. The plan of a shared
 // file has only estimates of its size, which verifyFile replaces.
-func (a *Archiver) verifyFile(ctx context.Context, f *schema.ArchiveFile) error {
+func (a *Archiver) verifyFile(ctx context.Context, f *schema.ArchiveFile, written []member) error {
 	file, err := a.Archive().Open(ctx, f.Name())
 	if err != nil {
 		return err
@@ -77,7 +82,7 @@ func (a *Archiver) verifyFile(ctx context.Context, f *schema.ArchiveFile) error 
 		return errors.New("the file already exists and belongs to another store; give each store its own archive.files, and give a restored store a new incarnation (coffer store incarnation --next)")
 	}
 	if f.Shared != nil {
-		return a.verifyShared(ctx, file)
+		return a.verifyShared(ctx, file, written)
 	}
 
 	for i := range f.Cuts {

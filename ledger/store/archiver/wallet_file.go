@@ -3,6 +3,7 @@ package archiver
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"iter"
 	"maps"
@@ -130,14 +131,22 @@ func (a *Archiver) compareChains(r kv.Reader, chains []chain) ([]schema.Begin, e
 	})
 }
 
-// verifyShared compares a shared file's blocks with the store.
-func (a *Archiver) verifyShared(ctx context.Context, file archive.File) error {
+// verifyShared compares a shared file's blocks with the store. Those of the written members were read from it just now.
+func (a *Archiver) verifyShared(ctx context.Context, file archive.File, written []member) error {
 	all, err := readChains(ctx, file, func(*ledger.Block) {})
 	if err != nil {
 		return err
 	}
 
-	return eachBatch(ctx, all, func(chains []chain) error {
+	blocks := map[[sha256.Size]byte]int{} // by the hash of the last
+	for _, m := range written {
+		if n := len(m.blocks); n > 0 {
+			blocks[schema.BlockHash(a.keys.Relative(m.blocks[n-1].Key), m.blocks[n-1].Value)] = n
+		}
+	}
+
+	unproven := slices.DeleteFunc(all, func(c chain) bool { return blocks[c.After.Hash] == len(c.firsts) })
+	return eachBatch(ctx, unproven, func(chains []chain) error {
 		return a.db.Read(ctx, func(r kv.Reader) error {
 			_, err := a.compareChains(r, chains)
 			return err

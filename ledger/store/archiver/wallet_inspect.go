@@ -1,7 +1,9 @@
 package archiver
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -58,8 +60,8 @@ func (s *selection) inspect(ctx context.Context, queued []schema.QueuedWallet) (
 
 // walletReads holds the reads of a wallet's rows.
 type walletReads struct {
-	budget, bucket, unallocated, begin, trimmed kv.Value
-	parkedFile, late, rewinds                   kv.Rows
+	budget, begin                      kv.Value
+	buckets, parkedFile, late, rewinds kv.Rows
 }
 
 func (s *selection) readWallets(r kv.Reader, queued []schema.QueuedWallet) ([]*wallet, error) {
@@ -75,11 +77,9 @@ func (s *selection) readWallets(r kv.Reader, queued []schema.QueuedWallet) ([]*w
 
 	reads := make([]walletReads, len(queued))
 	for i, w := range queued {
-		id := ledger.BucketID{Budget: w.ID}
 		reads[i] = walletReads{
-			budget: r.Get(s.keys.Budget(w.ID)), bucket: r.Get(s.keys.Bucket(id)),
-			unallocated: r.Get(s.keys.Bucket(ledger.BucketID{Budget: w.ID, Index: ledger.Unallocated})),
-			begin:       r.Get(s.keys.Begin(id)), trimmed: r.Get(s.keys.TrimmedBlock(id)),
+			budget: r.Get(s.keys.Budget(w.ID)), begin: r.Get(s.keys.Begin(ledger.BucketID{Budget: w.ID})),
+			buckets:    r.Range(s.keys.BucketsOf(w.ID), kv.RangeOptions{}),
 			parkedFile: sparse[0][i], late: sparse[1][i], rewinds: sparse[2][i],
 		}
 	}
@@ -112,14 +112,10 @@ func (s *selection) loadWallet(r kv.Reader, w *wallet, reads *walletReads) error
 		return err
 	}
 
-	if err := w.loadLedger(reads); err != nil {
+	if err := s.loadLedger(r, w, reads); err != nil {
 		return err
 	}
 	w.late, err = s.awaitLate(reads.late)
-	if err != nil {
-		return err
-	}
-	_, hasSecondBucket, err := reads.unallocated.Wait()
 	if err != nil {
 		return err
 	}
@@ -129,22 +125,28 @@ func (s *selection) loadWallet(r kv.Reader, w *wallet, reads *walletReads) error
 	}
 
 	withinClockStep := cutoffBeforeClockSteps([]bucket{w.bucket}, s.scope.Until).Before(s.scope.Until)
-	w.irregular = hasSecondBucket || withinClockStep
+	w.irregular = w.irregular || withinClockStep
 	return err
 }
 
 // loadLedger decodes where the wallet's ledger begins and ends in the store.
-func (w *wallet) loadLedger(reads *walletReads) error {
-	raw, err := db.RequireRow(reads.bucket, "bucket")
+func (s *selection) loadLedger(r kv.Reader, w *wallet, reads *walletReads) error {
+	id := ledger.BucketID{Budget: w.ID}
+	buckets, _, err := reads.buckets.Wait()
 	if err != nil {
 		return err
 	}
-	w.Bucket, err = schema.DecodeBucket(ledger.BucketID{Budget: w.ID}, raw)
+	if len(buckets) == 0 || !bytes.Equal(buckets[0].Key, s.keys.Bucket(id)) {
+		return schema.Corrupt("bucket", errors.New("row is missing"))
+	}
+
+	w.irregular = len(buckets) > 1
+	w.Bucket, err = schema.DecodeBucket(id, buckets[0].Value)
 	if err != nil {
 		return schema.Corrupt("bucket", err)
 	}
 
-	raw, _, err = reads.begin.Wait()
+	raw, _, err := reads.begin.Wait()
 	if err != nil {
 		return err
 	}
@@ -152,9 +154,13 @@ func (w *wallet) loadLedger(reads *walletReads) error {
 	if err != nil {
 		return schema.Corrupt("ledger start", err)
 	}
-	w.to = w.begin.Seq
 
-	raw, ok, err := reads.trimmed.Wait()
+	w.to = w.begin.Seq
+	if w.isRead() {
+		return nil
+	}
+
+	raw, ok, err := r.Get(s.keys.TrimmedBlock(id)).Wait()
 	if err != nil || !ok {
 		return err
 	}
