@@ -90,6 +90,8 @@ func (c *Command) Values() []Value {
 func (c *Command) readable(field, canonical string) string {
 	var items []string
 	switch {
+	case field == "price":
+		return c.Price.readable()
 	case field == "lines" && c.Op == OpReverse:
 		for _, l := range c.Lines {
 			items = append(items, fmt.Sprintf("%s: %d", l.ID, l.Quantity))

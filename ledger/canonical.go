@@ -119,6 +119,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "notice_ms", def: "0", omitTrailing: true},
 		{name: "paid_by_order", omitTrailing: true},
 		{name: "order_id", omitTrailing: true},
+		{name: "price", omitTrailing: true},
 	},
 	OpRefundOrder: {
 		{name: "payment_id"},
@@ -128,7 +129,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "goodwill_minor", def: "0", omitTrailing: true},
 	},
 	OpCommitOrder: {{name: "revision"}, {name: "payment_amount_minor"}},
-	OpSetPlan:     {{name: "free"}},
+	OpSetPlan:     {{name: "free"}, {name: "price", omitTrailing: true}},
 	OpClose:       {{name: "merge_into"}},
 	OpUndoVoid:    {{name: "up_to"}},
 	OpVoidGrant: {
@@ -181,13 +182,13 @@ func (c *Command) addedValues(buf *[8]string) []string {
 		values = c.updateValues()[updateFieldsV1:]
 	case OpFund:
 		values = []string{itoa(c.TTL.Milliseconds()), itoa(int64(c.Priority)), strings.Join(c.Kinds, ","), formatTime(c.terms().Starts), formatTime(c.terms().Ends)}
-		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice), c.terms().PaidBy, c.terms().Order)
+		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice), c.terms().PaidBy, c.terms().Order, c.Price.canonical())
 	case OpRefundOrder:
 		values = c.refundRequest().addedValues()
 	case OpCommitOrder:
 		values = c.repairValues()
 	case OpSetPlan:
-		values = []string{flagValue(c.terms().Free)}
+		values = []string{flagValue(c.terms().Free), c.Price.canonical()}
 	case OpVoidGrant:
 		values = []string{itoa(c.Amount), flagValue(c.terms().Replaced), flagValue(c.terms().IntoDebt), flagValue(c.terms().UpTo)}
 	case OpUndoVoid:

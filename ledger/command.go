@@ -126,6 +126,8 @@ type Command struct {
 	Kinds    []string
 	// Terms is set for commands on grants and plans, and for a Fund with absolute times.
 	Terms *Terms
+	// Price is what the credits of a Fund, or of each period of a plan, have sold for. It is no term of theirs.
+	Price Price
 	// Partial keeps the remainder reserved after a Commit or Settle.
 	Partial bool
 	// UpTo makes Amount a maximum: Reserve holds as much as the budget and its limits allow.
@@ -189,6 +191,8 @@ type Result struct {
 	// Replayed is set if the command had already taken effect. The result is then the original response, and nothing
 	// was written.
 	Replayed bool
+	// PriceIgnored is set if the command states a price, and is the replay of one that had none.
+	PriceIgnored bool
 	// Void is set by Resolve if the target command did not take effect and never will.
 	Void bool
 	// Skipped is set by Reserve under the SKIP_BENEFIT policy if the store was unavailable. Nothing was reserved, and

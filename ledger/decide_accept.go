@@ -102,7 +102,8 @@ func (c *Command) PassesLimit(a *Attempt, u *Use) bool {
 // pay gives the entry of d its Seq and balances. For a wallet, it also decides which credits pay or return.
 func (v *View) pay(c *Command, d *Decision, rc *Receipt) (r *Rejection) {
 	en := d.Entry
-	if v.Wallets != nil && en.Delta.Available != 0 {
+	changesLots := en.Delta.Available != 0 || en.Delta.Reserved != 0 && v.hasBooks()
+	if v.Wallets != nil && changesLots {
 		return v.payWithLots(c, d, rc)
 	}
 

@@ -75,7 +75,8 @@ func (b *Budget) checkCurrency(c *Command) *Rejection {
 }
 
 func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
-	if fields := diffFields(c.Op, rc.Request, c.Canonical()); fields != nil {
+	priceIgnored := c.onlyAddsPrice(rc)
+	if fields := diffFields(c.Op, rc.Request, c.Canonical()); fields != nil && !priceIgnored {
 		return BudgetDecision{Rejection: &Rejection{
 			Code: IdempotencyConflict, Field: "idempotency_key", Value: Excerpt(c.ID), Fields: fields,
 			Message: fmt.Sprintf("was first used for %s of budget %s with different values for %s%s", rc.Op, rc.Budget,
@@ -97,6 +98,7 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 	}
 
 	res := Result{Budget: rc.Budget, Definition: &original, Totals: rc.Totals, Grants: rc.Grants, Outcome: rc.outcome(), Replayed: true}
+	res.PriceIgnored = priceIgnored
 	if len(rc.Plans) > 0 {
 		res.Wallet = &WalletState{Plans: rc.Plans}
 	}

@@ -25,7 +25,7 @@ func (c *Command) checkTerms() *Rejection {
 	if r := checkGrantKinds(c.Kinds); r != nil {
 		return r
 	}
-	return cmp.Or(c.checkGrantTimes(), c.checkStoreCredit())
+	return cmp.Or(c.checkGrantTimes(), c.checkStoreCredit(), c.checkPrice())
 }
 
 // checkGrantKinds requires sorted kinds without commas, because a receipt stores them as one comma-separated value.
@@ -100,7 +100,7 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 	}
 
 	expires := grantExpiry(c.terms(), c.TTL, v.Now)
-	if r := cmp.Or(checkFuture("expire_time", expires, v.Now), checkPaid(v, c)); r != nil {
+	if r := cmp.Or(checkFuture("expire_time", expires, v.Now), checkPaid(v, c), v.Buckets[0].admitPrice(c.Price)); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 	if c.terms().Starts.After(v.Now) {

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
 // EntryType identifies the transition that an entry records.
@@ -146,4 +148,6 @@ type Block struct {
 	Entries []Entry
 	// Wallet holds the totals after the last entry.
 	Wallet WalletTotals
+	// Flows is how the transaction has changed the wallet's books. Only its last block has them.
+	Flows lots.Flows
 }

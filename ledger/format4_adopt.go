@@ -72,8 +72,7 @@ func (w *walletTx) adoptPayers(a *Attempt, amount int64) {
 	for _, g := range append(trace.grants, Grant{Amount: trace.general + trace.unpaid - owed}) {
 		if g.Amount > 0 {
 			l := w.inheritedLot(w.home, g)
-			l.Amount += g.Amount
-			l.Allocated += g.Amount
+			w.lots.DeclareAllocated(l, g.Amount)
 			adopted = append(adopted, lots.Allocation{Source: l.ID, Amount: g.Amount})
 		}
 	}

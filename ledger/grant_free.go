@@ -123,8 +123,8 @@ func (a *Attempt) payers() (paid []Grant) {
 func sumGrants(grants []Grant) (sums []Grant) {
 	for _, g := range grants {
 		i := slices.IndexFunc(sums, func(s Grant) bool {
-			sameOrigin := s.Free == g.Free && s.IsOverdraft() == g.IsOverdraft()
-			return s.Seq == g.Seq && sameOrigin && (s.Amount > 0) == (g.Amount > 0)
+			sameGrant := s.Seq == g.Seq && (s.Seq != 0 || s.Key == g.Key)
+			return sameGrant && s.Free == g.Free && (s.Amount > 0) == (g.Amount > 0)
 		})
 		if i < 0 {
 			sums = append(sums, g)

@@ -35,6 +35,8 @@ type Plan struct {
 	Free bool
 	// Notice is the Terms.Notice of a single grant. Receipts do not store it.
 	Notice time.Duration
+	// Price is that of each grant.
+	Price Price
 }
 
 // Recurring reports whether the plan repeats.
@@ -42,7 +44,7 @@ func (p *Plan) Recurring() bool { return p.Cycle.Per != PerLifetime }
 
 // SameTerms reports whether two plans are equal apart from Key, Next, NextEnd and Current.
 func (p *Plan) SameTerms(o *Plan) bool {
-	return p.Free == o.Free &&
+	return p.Free == o.Free && p.Price == o.Price &&
 		p.Name == o.Name && p.Cycle.Per == o.Cycle.Per && p.Cycle.Zone == o.Cycle.Zone && p.Cycle.Anchor.Equal(o.Cycle.Anchor) &&
 		p.Amount == o.Amount && p.Rollover == o.Rollover && p.Priority == o.Priority && slices.Equal(p.Kinds, o.Kinds) && p.Ends.Equal(o.Ends)
 }
@@ -69,7 +71,7 @@ func decideOnGrants(v *BudgetView, c *Command) BudgetDecision {
 		return endPlan(v, c)
 	}
 
-	if r := cmp.Or(v.Budget.checkCurrency(c), checkFuture("end_time", c.Terms.Ends, v.Now)); r != nil {
+	if r := cmp.Or(v.Budget.checkCurrency(c), checkFuture("end_time", c.Terms.Ends, v.Now), v.Buckets[0].admitPrice(c.Price)); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 	return v.credits().setPlan(v, c)
@@ -113,7 +115,7 @@ func (b *Bucket) addPlan(p Plan) *Rejection {
 func scheduleGrant(v *BudgetView, c *Command, expires time.Time) BudgetDecision {
 	d, b := editWallet(v)
 	p := Plan{
-		Name: c.ID, Key: c.ID, Amount: c.Amount, Priority: c.Priority, Kinds: c.Kinds, Free: c.Terms.Free,
+		Name: c.ID, Key: c.ID, Amount: c.Amount, Priority: c.Priority, Kinds: c.Kinds, Free: c.Terms.Free, Price: c.Price,
 		Next: c.Terms.Starts, Ends: expires, Notice: c.Terms.Notice, Current: Grant{Seq: b.Seq + 1, Key: c.ID},
 	}
 	_, overflow := apply(b, Balances{Funded: c.Amount, Available: c.Amount}, d.floor)
@@ -141,7 +143,7 @@ func (b *Bucket) planNamed(name string, now time.Time) (*Plan, *Rejection) {
 func (p *Plan) setTerms(c *Command, now time.Time, format uint64) *Rejection {
 	t, before := c.Terms, *p
 	p.Key, p.Amount, p.Rollover, p.Priority, p.Kinds, p.Ends = c.ID, c.Amount, t.Rollover, c.Priority, c.Kinds, t.Ends
-	p.Free = t.Free
+	p.Free, p.Price = t.Free, c.Price
 	p.Cycle = Cycle{Per: t.Per, Anchor: cmp.Or(t.Starts, p.Cycle.Anchor), Zone: t.Zone}
 
 	switch {

@@ -75,7 +75,7 @@ func (w *walletTx) takeBack(a *Attempt, cause lots.Cause, amount int64, kind str
 	return w.lots.TakeBack(w.home.name, a.Charge, cause, amount, kind)
 }
 
-// payWithLots is [View.pay] for an entry that changes the available balance of a wallet with lots.
+// payWithLots is [View.pay] for an entry that changes the available balance of a wallet with lots, or its books.
 func (v *View) payWithLots(c *Command, d *Decision, rc *Receipt) (r *Rejection) {
 	a, en := d.Attempt, d.Entry
 	w, change := v.beginWallet(), en.Delta.Available
@@ -83,6 +83,7 @@ func (v *View) payWithLots(c *Command, d *Decision, rc *Receipt) (r *Rejection) 
 	a.Charge = a.Charge.Clone()
 
 	switch {
+	case change == 0: // held credits are spent
 	case change > 0:
 		rc.Outcome.Expired = w.giveBack(c, a, en)
 	case v.retaken != nil:
@@ -94,6 +95,8 @@ func (v *View) payWithLots(c *Command, d *Decision, rc *Receipt) (r *Rejection) 
 	if change < 0 && (len(a.Charge.Allocations) > MaxGrantsPerCharge || v.retaken == nil && a.Charge.Size() > maxChargeBytes) {
 		return tooManyGrants(-change)
 	}
+
+	w.lots.Reclassify(w.home.name, v.Row.Attempt(a.Number).usage(v.Row.Key), a.usage(v.Row.Key))
 
 	b := w.beginBooking("")
 	rc.Grants = b.paid()

@@ -47,6 +47,7 @@ func (s *grantShare) seq() uint64 {
 // booking turns the moves of lots into entries.
 type booking struct {
 	*walletTx
+	moves  []lots.Move
 	shares []*grantShare
 	byKey  map[shareKey]*grantShare // once there are many
 	// moveCause is the cause of the entries that move credits between wallets.
@@ -56,8 +57,8 @@ type booking struct {
 // beginBooking writes the entries that bring credits to the home wallet: those that cross between wallets, that are
 // restored, or that the command takes from another wallet.
 func (w *walletTx) beginBooking(moveCause string) *booking {
-	b := &booking{walletTx: w, moveCause: moveCause}
 	moves := w.lots.Moves()
+	b := &booking{walletTx: w, moves: moves, moveCause: moveCause}
 	for i := range moves {
 		if m := &moves[i]; m.Kind != lots.Crossing {
 			b.shareOf(m.Kind, m, m.Listing).amount += m.Amount
@@ -228,7 +229,7 @@ func (b *booking) paid() (grants []Grant) {
 			grants = append(grants, g)
 		}
 	}
-	return abridge(grants)
+	return abridge(append(grants, packsOf(b.moves)...))
 }
 
 // abridge keeps a receipt small: beyond MaxGrants, it lists only a sum for each origin, with Seq 0.

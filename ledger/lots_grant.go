@@ -33,7 +33,7 @@ func (w *walletTx) decision(v *BudgetView, c *Command) BudgetDecision {
 func (lotRules) fund(v *BudgetView, c *Command, g Grant) BudgetDecision {
 	w, arrival := v.beginWallet(c), arrivalOf(g)
 	arrival.Plain, arrival.Notice = !c.hasGrantTerms(), c.terms().Notice
-	w.lots.Add(w.home.name, arrival)
+	w.sell(w.lots.Add(w.home.name, arrival), arrival.Amount, c.Price, flowOf(c.ID, c.terms().Order))
 	w.book(EntryFund, c.ID)
 	w.markStoreCredit(v, c)
 
@@ -158,6 +158,7 @@ func (lotRules) merge(v *BudgetView, c *Command, d BudgetDecision) BudgetDecisio
 	into := w.include(v.Into, v.IntoBucket)
 	w.appendEntry(w.home, &d.Entries[0].Entry)
 
+	w.openBooks(into, w.home.books.Currency)
 	w.lots.Merge(w.home.name, into.name)
 	w.home.state().MergedInto = into.name
 	w.beginBooking("").end()

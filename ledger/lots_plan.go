@@ -51,7 +51,7 @@ func (w *walletTx) renew() {
 		case !p.Recurring():
 			arrival := w.arrivalOf(p, p.Name, p.Ends)
 			arrival.Notice, arrival.Listing = p.Notice, lots.Listing{Wallet: w.home.name, Entry: p.Current.Seq}
-			w.bookIssue(w.lots.Add(w.home.name, arrival))
+			w.bookIssue(p, w.lots.Add(w.home.name, arrival))
 		case p.Renews():
 			w.nextPeriod(p, renewals)
 			continue
@@ -81,7 +81,7 @@ func (w *walletTx) nextPeriod(p *Plan, renewals int) {
 
 	name := p.ownName(p.advance(w.now, renewals), append(w.lots.Names(w.home.name), p.Current.Key))
 	current := w.lots.BeginPeriod(w.home.name, w.arrivalOf(p, name, p.Next), previous)
-	w.bookIssue(current)
+	w.bookIssue(p, current)
 
 	p.Current = Grant{Seq: current.Listing.Entry, Key: name, Amount: current.Amount}
 	for _, l := range staying {
@@ -105,7 +105,8 @@ func (w *walletTx) lastPeriod(p *Plan) {
 }
 
 // bookIssue writes the entries of a lot that a plan has granted. It is listed even if all of it has repaid debt.
-func (w *walletTx) bookIssue(l *lots.Lot) {
+func (w *walletTx) bookIssue(p *Plan, l *lots.Lot) {
+	w.sell(l, l.Amount, p.Price, flowOf(p.Name, ""))
 	w.book(EntryIssue, l.Grant)
 	if l.Unspent > 0 {
 		return

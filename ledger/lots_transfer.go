@@ -31,6 +31,7 @@ func transferCredits(v *BudgetView, c *Command) BudgetDecision {
 
 	w, grant := v.beginWallet(c), c.Terms.Name
 	into := w.include(v.Into, v.IntoBucket)
+	w.openBooks(into, w.home.books.Currency)
 	if grant != "" && len(w.lots.ListedAs(w.home.name, grant)) == 0 {
 		return BudgetDecision{Rejection: grantMissing(v.Budget, grant)}
 	}

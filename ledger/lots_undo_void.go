@@ -113,6 +113,10 @@ func (w *walletTx) scheduleAgain(g *namedGrant, p Plan) *Rejection {
 		return grantStateRejection(g.name, "was voided before its start, and would have expired by now", grantAgainAdvice)
 	}
 
+	if r := w.home.admitPrice(p.Price); r != nil {
+		return r
+	}
+
 	g.seq = p.Current.Seq
 	w.home.state()
 	return w.home.addPlan(p)

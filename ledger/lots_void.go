@@ -13,6 +13,9 @@ func (lotRules) void(v *BudgetView, c *Command) BudgetDecision {
 
 	// An import keeps its own record of the balances that it has voided, which an undo would contradict.
 	target.undoable = v.atLeast(6) && !c.Terms.Replaced && !IsOpeningKey(c.ID)
+	if IsOpeningKey(c.ID) {
+		w.lots.CorrectImport()
+	}
 
 	take := w.voidWhole
 	switch {

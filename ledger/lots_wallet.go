@@ -192,6 +192,8 @@ type openWallet struct {
 	budget *Budget
 	// ownsState is set once Wallet is a copy.
 	ownsState bool
+	// books are the wallet's at the start of the decision.
+	books lots.Books
 }
 
 func beginWallet(source Wallets, budget *Budget, b *Bucket, now time.Time) *walletTx {
@@ -206,6 +208,7 @@ func (w *walletTx) include(budget *Budget, b *Bucket) *openWallet {
 	if b.Lots == nil {
 		o.convert(w.now)
 	}
+	o.books = w.booksAtStart(o)
 	w.open = append(w.open, o)
 	return o
 }
@@ -230,7 +233,9 @@ func (w *walletTx) wallet(name string) *openWallet {
 // Account implements lots.Source.
 func (w *walletTx) Account(name string) (lots.Account, bool) {
 	o := w.wallet(name)
-	return lots.Account{Wallet: *o.Lots, Successor: o.Wallet.MergedInto, Grace: o.budget.Policy.RefundGrace}, o.budget != unread
+	account := lots.Account{Wallet: *o.Lots, Successor: o.Wallet.MergedInto, Grace: o.budget.Policy.RefundGrace}
+	account.Books, account.InMoney = o.books, IsCurrency(o.budget.Currency)
+	return account, o.budget != unread
 }
 
 // state returns the wallet's state for modification.
@@ -242,7 +247,7 @@ func (o *openWallet) state() *WalletState {
 }
 
 func (w *walletTx) finish() (*WalletChanges, *Rejection) {
-	changes := &WalletChanges{Entries: w.entries, Rows: w.lots.Finish()}
+	changes := &WalletChanges{Rows: w.lots.Finish()}
 	if err := w.lots.Damage(); err != nil {
 		return nil, w.home.corrupt(err)
 	}
@@ -251,12 +256,17 @@ func (w *walletTx) finish() (*WalletChanges, *Rejection) {
 	}
 
 	for _, o := range w.open {
-		o.SetLots(w.lots.Wallet(o.name))
+		next := w.lots.Wallet(o.name)
+		w.recordBooks(o, &next.Books)
+
+		o.SetLots(next)
 		if o.Lots.Unspent()-o.Lots.Debt() != o.Available {
 			return nil, o.corrupt(nil)
 		}
 		changes.Buckets = append(changes.Buckets, &o.Bucket)
 	}
+
+	changes.Entries = w.entries
 	return changes, nil
 }
 

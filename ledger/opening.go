@@ -38,7 +38,7 @@ func (r *BudgetReceipt) Opening() Command {
 	priority, _ := strconv.ParseUint(field("priority"), 10, 16)
 
 	return Command{
-		Op: OpFund, Budget: r.Budget, Amount: amount, Currency: field("currency"), Priority: uint16(priority),
+		Op: OpFund, Budget: r.Budget, Amount: amount, Currency: field("currency"), Priority: uint16(priority), Price: r.price(),
 		Kinds: strings.FieldsFunc(field("kinds"), func(r rune) bool { return r == ',' }),
 		Terms: &Terms{Starts: r.requestTime("start_time"), Ends: r.requestTime("expire_time"), Free: field("free") != ""},
 	}

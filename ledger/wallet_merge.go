@@ -68,7 +68,10 @@ func checkBothWallets(v *BudgetView, c *Command) *Rejection {
 	if v.Into.ID == v.Budget.ID {
 		return Invalid("into", v.Into.ID.String(), "another wallet", "is the wallet itself")
 	}
-	return v.Into.checkCurrency(&Command{Currency: v.Budget.Currency})
+	if r := v.Into.checkCurrency(&Command{Currency: v.Budget.Currency}); r != nil || IsCurrency(v.Budget.Currency) {
+		return r
+	}
+	return v.IntoBucket.admitPrice(Price{Currency: v.Buckets[0].Books().Currency})
 }
 
 func refuseWallet(b *Budget, message, advice string) *Rejection {

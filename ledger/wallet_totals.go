@@ -10,6 +10,14 @@ type WalletTotals struct {
 	// Debt is what the wallet owes, and Free its unspent free credits.
 	Debt, Free int64
 	Held       HeldCredits
+	// PriceCurrency is set, in every block, once the wallet has books. Deferred is then its deferred revenue.
+	PriceCurrency string
+	Deferred      int64
+}
+
+// Bought returns the bought credits that are unspent or held, given the wallet's balances at the same time.
+func (t WalletTotals) Bought(b Balances) int64 {
+	return b.unspent() + t.Debt - t.Free - t.Held.Free - t.Held.Overdraft
 }
 
 // HeldCredits is the part of a wallet's open holds that was not bought. It is recorded because a receipt keeps only the
@@ -69,8 +77,12 @@ func (b *Bucket) WalletTotals() WalletTotals {
 	if b.Lots == nil || b.Seq <= b.Wallet.Conversion.Seq {
 		return WalletTotals{}
 	}
+	return b.totals()
+}
 
+func (b *Bucket) totals() WalletTotals {
 	totals := WalletTotals{Known: true, Debt: b.Lots.Debt(), Held: b.Wallet.Held}
+	totals.PriceCurrency, totals.Deferred = b.Books().Currency, b.Books().Deferred()
 	for i := range b.Grants {
 		if b.Grants[i].Free {
 			totals.Free += b.Grants[i].Amount

@@ -265,8 +265,9 @@ components:
         revision: {type: string, description: "The revision that was paid, released or refunded, or that the payment is for; 0 if there is none."}
         payment_id: {type: string, description: "The payment, if it is known."}
         refund_id: {type: string, description: "The refund."}
-        amount_minor: {type: string, description: "The amount of a payment, or what an order owes."}
-        currency: {type: string, description: "The currency of a payment."}
+        amount_minor: {type: string, description: "The amount of a payment, also of the one that has paid an order with a total, or what an order owes."}
+        currency: {type: string, description: "The currency of amount_minor and total_minor."}
+        total_minor: {type: string, description: "The total of the revision that was paid, if it states one."}
         benefits:
           description: Each Benefit with the amount that the revision states, or that the refund or its undo has moved. A sink's budgets select by this list, which is empty for a payment.
           type: array

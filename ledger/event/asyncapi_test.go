@@ -100,7 +100,7 @@ func checkSchema(t *testing.T, name string, s schema, typ reflect.Type) {
 			want = "string"
 		case f.Type.Kind() == reflect.Slice:
 			want = "array"
-		case f.Type.Kind() == reflect.Pointer:
+		case f.Type.Kind() == reflect.Pointer && f.Type.Elem().Kind() == reflect.Struct:
 			ref = f.Type.Elem().Name()
 		case f.Type.Kind() == reflect.Struct:
 			ref = f.Type.Name()

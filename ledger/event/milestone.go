@@ -24,6 +24,8 @@ type Milestone struct {
 	// Amount, in minor units of Currency, is that of a payment.
 	Amount   int64
 	Currency string
+	// Total is that of the revision that OrderPaid announces, if it states one. It requires store format 7.
+	Total *int64
 	// Benefits holds what each benefit of an order's revision costs, or what a refund or its undo has moved.
 	Benefits    []ledger.BenefitAmount
 	Correlation string
@@ -109,6 +111,7 @@ type milestoneData struct {
 	RefundID      string        `json:"refund_id,omitempty"`
 	Amount        int64         `json:"amount_minor,omitempty,string"`
 	Currency      string        `json:"currency,omitempty"`
+	Total         *int64        `json:"total_minor,omitempty,string"`
 	Benefits      []benefitData `json:"benefits"`
 	CorrelationID string        `json:"correlation_id,omitempty"`
 	Order         *Order        `json:"order,omitempty"`
@@ -130,7 +133,7 @@ func (e *Event) payload() (data any, correlation string) {
 	}
 	d := &milestoneData{
 		Tenant: e.Bucket.Budget.Tenant, OrderID: m.Order, Sequence: m.Sequence, Revision: m.Revision,
-		PaymentID: m.Payment, RefundID: m.Refund, Amount: m.Amount, Currency: m.Currency,
+		PaymentID: m.Payment, RefundID: m.Refund, Amount: m.Amount, Currency: m.Currency, Total: m.Total,
 		Benefits: make([]benefitData, len(m.Benefits)), CorrelationID: m.Correlation, Order: e.Order, LimitAlert: m.LimitAlert,
 	}
 	for i, b := range m.Benefits {
@@ -148,6 +151,7 @@ func (v *envelope) milestone(at Position, when time.Time) (*Event, error) {
 	m := &Milestone{
 		Kind: milestoneKind(v.Type), Sequence: d.Sequence, Order: d.OrderID, Revision: d.Revision, Payment: d.PaymentID,
 		Refund: d.RefundID, Amount: d.Amount, Currency: d.Currency, Correlation: d.CorrelationID, LimitAlert: d.LimitAlert,
+		Total: d.Total,
 	}
 	for _, b := range d.Benefits {
 		m.Benefits = append(m.Benefits, ledger.BenefitAmount{

@@ -1,6 +1,8 @@
 package order
 
 import (
+	"cmp"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
@@ -16,8 +18,17 @@ func announce(o *Order, c *ledger.Command, m event.Milestone) {
 func announcePaid(o *Order, c *ledger.Command, number uint64) {
 	spent := func(l *revision.Line, a *ledger.Attempt) int64 { return min(l.Amount, a.Leg.Committed) }
 	m := event.Milestone{Kind: event.OrderPaid, Revision: number, Payment: c.ID, Benefits: costs(o, o.History.Find(number), spent)}
-	if p := o.History.Payment(c.ID); p != nil && p.Anonymous {
+
+	p := o.History.Payment(c.ID)
+	if p != nil && p.Anonymous {
 		m.Payment = ""
+	}
+
+	if price := o.History.Find(number).Price; price != nil && o.History.Format7 {
+		m.Total, m.Currency = new(price.Total), price.Currency
+		if p != nil && cmp.Or(o.History.CurrencyOf(p), m.Currency) == m.Currency {
+			m.Amount = o.History.MoneyOf(p).Amount
+		}
 	}
 	announce(o, c, m)
 }

@@ -100,5 +100,15 @@ func (p Period) Months() ([]Period, *ledger.Rejection) {
 	return months, nil
 }
 
+// Days splits a period that has a start into calendar days.
+func (p Period) Days() (days []Period) {
+	for from := p.From; !from.After(p.Cutoff); {
+		_, next := p.window(ledger.PerDay, from)
+		days = append(days, Period{from, earlier(next.Add(-time.Millisecond), p.Cutoff), p.Zone})
+		from = next
+	}
+	return days
+}
+
 // Month returns the name of the month in which the period starts, such as 2026-04.
 func (p Period) Month() string { return p.From.In(p.Zone).Format(monthLayout) }

@@ -36,6 +36,12 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 	if err := b.loadBudgetView(c, &v); err != nil {
 		return err
 	}
+	if isNew := v.Receipt == nil; isNew && c.Price.Stated() {
+		if err := b.require(schema.Format7, "the price of credits"); err != nil {
+			return err
+		}
+	}
+
 	var d ledger.BudgetDecision
 	if err := b.books.WithLots(func() { d = ledger.DecideBudget(&v, c) }); err != nil {
 		return err

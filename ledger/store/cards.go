@@ -34,6 +34,8 @@ type CardRequest struct {
 type Card struct {
 	Code     *coupon.Code
 	Replayed bool
+	// PriceIgnored is [ledger.Result.PriceIgnored] of a sale.
+	PriceIgnored bool
 }
 
 // SellCard creates a wallet, grants it fund and creates its code, in one transaction. After APPROVAL_REQUIRED the wallet
@@ -90,6 +92,8 @@ func (s *Store) SellCard(ctx context.Context, req CardRequest, fund ledger.Comma
 	if err = cmp.Or(err, funded.Err); err != nil {
 		return Card{}, err
 	}
+
+	card.PriceIgnored = funded.Result.PriceIgnored
 	return card, nil
 }
 

@@ -31,6 +31,8 @@ type OpeningBalance struct {
 	Frozen, Free    bool
 	// A balance that is Disabled or Expired gets no funds.
 	Disabled, Expired bool
+	// Price is the deferred revenue of Amount. An update without one keeps the price of each credit.
+	Price ledger.Price
 }
 
 // balanceImport is a balance with the commands that it may need.
@@ -158,7 +160,7 @@ func (m *importer) planCommands(w *balanceImport, version int) (rej *ledger.Reje
 func (m *importer) newFund(w *balanceImport) ledger.Command {
 	fund := ledger.Command{
 		Op: ledger.OpFund, Budget: w.Wallet, By: m.req.By, ID: w.fundKey, Amount: w.Amount, Currency: w.Currency,
-		Priority: w.Priority, Kinds: w.Kinds,
+		Priority: w.Priority, Kinds: w.Kinds, Price: w.price(),
 	}
 	if !w.Starts.IsZero() || !w.Expires.IsZero() || w.Free {
 		fund.Terms = &ledger.Terms{Starts: w.Starts, Ends: w.Expires, Free: w.Free}

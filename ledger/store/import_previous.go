@@ -1,6 +1,8 @@
 package store
 
 import (
+	"math"
+	"math/big"
 	"slices"
 	"strconv"
 	"time"
@@ -225,4 +227,23 @@ func (m *importer) putRecord(w *balanceImport, out *Imported) error {
 
 	m.tx.Set(m.s.keys.Opening(w.Wallet, w.Grant), schema.EncodeOpening(next))
 	return nil
+}
+
+// price returns the stated price, or else that of the latest version. If 100 credits were imported for 80.00, an update to 50
+// has the price 40.00.
+func (w *balanceImport) price() ledger.Price {
+	if w.Price.Stated() || w.last == nil || w.Free {
+		return w.Price
+	}
+
+	last := w.last.Opening()
+	scaled := big.NewInt(last.Price.Amount)
+	scaled.Mul(scaled, big.NewInt(w.Amount))
+	scaled.Quo(scaled, big.NewInt(max(1, last.Amount)))
+
+	last.Price.Amount = math.MaxInt64 // which the grant rejects
+	if scaled.IsInt64() {
+		last.Price.Amount = scaled.Int64()
+	}
+	return last.Price
 }

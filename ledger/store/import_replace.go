@@ -63,10 +63,10 @@ func (m *importer) planReplacement(w *balanceImport, out *Imported) ([]*ledger.C
 	return []*ledger.Command{w.fund}, nil
 }
 
-// hasCurrentTerms reports whether w.fund differs from the latest version in its amount at most.
+// hasCurrentTerms reports whether w.fund differs from the latest version in its amount and price at most.
 func (w *balanceImport) hasCurrentTerms() bool {
 	current := *w.current
-	current.Amount = w.Amount
+	current.Amount, current.Price = w.Amount, w.fund.Price
 	return bytes.Equal(current.Canonical(), w.fund.Canonical())
 }
 

@@ -36,6 +36,7 @@ func TestAuditFindsPlantedLots(t *testing.T) {
 		"a unit in two places":    inWallet(func(_ *lots.Wallet, l *lots.Lot) { l.Removed++ }),
 		"an allocation of nobody": inWallet(func(_ *lots.Wallet, l *lots.Lot) { l.Amount++; l.Allocated++ }),
 		"a later expiry":          inWallet(func(_ *lots.Wallet, l *lots.Lot) { l.Expires = l.Expires.Add(time.Minute) }),
+		"a price from nowhere":    inWallet(func(_ *lots.Wallet, l *lots.Lot) { l.Price = &lots.Price{Booked: lots.Parts{1}} }),
 		"another origin":          inWallet(func(_ *lots.Wallet, l *lots.Lot) { l.Free = true }),
 		"credits in another lot": inWallet(func(w *lots.Wallet, l *lots.Lot) {
 			other := &w.Lots[len(w.Lots)-2]

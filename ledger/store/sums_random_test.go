@@ -36,6 +36,9 @@ func (r *randomTenant) walletCommand() ledger.Command {
 	case ledger.OpFund:
 		c := onWallet(op, name, key, amount, ledger.Terms{Free: r.IntN(2) == 0})
 		c.TTL = oneOf(r.Rand, 0, 0, time.Hour, 3*day)
+		if r.step%2 == 0 && !c.Terms.Free && r.DB().KnownFormat() >= schema.Format7 {
+			c = soldFor(7, c)
+		}
 		return c
 	case ledger.OpDefund:
 		return onBudget(op, name, key, amount)

@@ -24,12 +24,16 @@ const checkedEvents = 200
 
 // figures is what finance reads of a period.
 type figures struct {
-	rows    []report.Row
-	journal []string
+	rows     []report.Row
+	journal  []string
+	earnings reports.Earnings
 }
 
 func (p *product) figuresUntil(cutoff time.Time) (f figures, err error) {
 	q := reports.Query{Tenant: wallets[0].Tenant, Period: report.Period{From: firstDay, Cutoff: cutoff, Zone: time.UTC}}
+	if f.earnings, err = p.Reports().Earnings(p.t.Context(), q, false); err != nil {
+		return f, err
+	}
 	if f.rows, err = p.Reports().Origins(p.t.Context(), q); err != nil {
 		return f, err
 	}

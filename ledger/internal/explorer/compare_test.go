@@ -111,7 +111,7 @@ func (p *product) compareJournal(s *model.State) error {
 			return fmt.Errorf("the journal funds %d %s credits, want %d", funded[free], origin, want)
 		}
 	}
-	return nil
+	return p.compareBooks(s)
 }
 
 // compareReports compares the debt, and what each origin has spent or still has. It leaves the clock a minute ahead.

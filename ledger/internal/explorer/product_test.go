@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -33,6 +34,8 @@ type product struct {
 	keys int
 	// usesBoth is set if one wallet may get lots while the other has a plan.
 	usesBoth bool
+	// hasBooks is set if the store has recorded revenue from its start.
+	hasBooks bool
 	// charges has the key of each of the model's charges.
 	charges []ledger.OrderKey
 	// observe, if set, sees each command before it runs.
@@ -69,7 +72,7 @@ func newProduct(t *testing.T, st *storetest.Store, s *model.State) *product {
 		create.Kind = ledger.KindWallet
 		st.Must(create)
 	}
-	return &product{Store: st, t: t}
+	return &product{Store: st, t: t, hasBooks: st.DB().KnownFormat() >= schema.Format7}
 }
 
 func timeOf(days int) time.Time {
@@ -171,6 +174,9 @@ func (p *product) onCharge(charge *model.Charge, e model.Event) ledger.Command {
 func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
 	terms := &ledger.Terms{Free: e.Free}
 	c := ledger.Command{Budget: wallets[e.Wallet], ID: p.newKey(), Amount: int64(e.Amount), Terms: terms}
+	if e.Price != 0 {
+		c.Price = ledger.Price{Amount: int64(e.Price), Currency: currency}
+	}
 	if e.Lot != 0 {
 		lot := &s.Lots[e.Lot-1]
 		c.Budget, terms.Name = wallets[lot.Granted], grantName(lot)

@@ -38,6 +38,10 @@ func createLine(id ledger.BudgetID, p model.Policy) line {
 }
 
 func commandLine(c ledger.Command) line {
+	if price := c.Price.Amount; price != 0 {
+		c.Price = ledger.Price{}
+		return commandLine(c).flag("price", price).flag("price-currency", "JPY")
+	}
 	if c.Op.OnBudget() {
 		return walletLine(c).flag("amount", c.Amount).flag("key", c.ID)
 	}

@@ -13,6 +13,9 @@ type Tally func(source ID, isDebt bool, amount int64)
 // expiredCredits is the source under which the lots' expired credits meet their wallet's sum of them.
 var expiredCredits ID
 
+// deferredPrices is the same for the deferred revenue of priced lots.
+var deferredPrices = ID{Number: 1}
+
 // Allocations tallies the allocations of a charge.
 func (add Tally) Allocations(list []Allocation) {
 	for _, a := range list {
@@ -25,11 +28,15 @@ func (add Tally) Lot(l *Lot) {
 	add(l.ID, false, -l.Allocated)
 	add(expiredCredits, false, l.Expired)
 	add.Allocations(l.Voided)
+	if l.Price != nil {
+		add(deferredPrices, false, l.Price.Booked[deferred])
+	}
 }
 
 // Wallet tallies a wallet's row, except for its lots.
 func (add Tally) Wallet(name string, w *Wallet) {
 	add(expiredCredits, false, -w.Expired)
+	add(deferredPrices, false, -w.Books.Priced)
 	for level, nodes := range w.Debts {
 		add.nodes(name, nodes, level, w.first(level))
 	}

@@ -18,6 +18,8 @@
 //  7. origin: Credits keep their origin through [Tx.Carry], a grace period, [Tx.Transfer] and [Tx.Merge].
 //  8. extend: [Tx.Extend] changes the lot, spent or not.
 //  9. undo-void: [Tx.UndoVoid] and [Tx.UndoPart] give back what voids took, and the credits that repaid their debt.
+//  10. revenue: A lot's price follows its credits ([Tx.Sell], book). What is unspent or held is deferred revenue.
+//  11. redeemed: Credits that pay for an order are no revenue, also if they repay its debt ([Tx.Reclassify]).
 //
 // Whether a command may run, and how much debt it may cause, is for the caller to decide.
 //

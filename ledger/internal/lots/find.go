@@ -67,6 +67,7 @@ func (t *Tx) admit(w *account, l *Lot) {
 		t.stored = map[ID]storedLot{}
 	}
 	t.stored[l.ID] = storedLot{working: l, value: l.clone(), owner: w.name}
+	t.changes = append(t.changes, change{l, l.standing()})
 	w.lots = append(w.lots, l)
 
 	if l.Unspent > 0 {

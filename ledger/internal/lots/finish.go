@@ -45,6 +45,8 @@ func (c *Changes) setLot(p Place, l *Lot) {
 // Finish moves what no longer fits into the wallets to rows, and returns the changes of those. It may leave the
 // transaction incomplete.
 func (t *Tx) Finish() (c Changes) {
+	t.book()
+
 	for _, w := range t.accounts {
 		w.tick()
 		t.packDebts(w, &c)

@@ -15,7 +15,7 @@ func (t *Tx) Add(wallet string, arrival Lot) *Lot {
 		l = t.Pool(wallet)
 	} else {
 		arrival.Created = t.now
-		l = w.insert(arrival)
+		l = t.insert(w, arrival)
 	}
 
 	l.Amount += amount
@@ -28,7 +28,7 @@ func (t *Tx) Add(wallet string, arrival Lot) *Lot {
 func (t *Tx) Declare(l Lot) *Lot {
 	w := t.owner(l.ID.Wallet)
 	l.Ended = l.Ended || l.overdue(t.now)
-	return w.insert(l)
+	return t.insert(w, l)
 }
 
 // DeclareExpired adds credits to a lot that expired before lots were recorded.
@@ -36,6 +36,20 @@ func (t *Tx) DeclareExpired(l *Lot, amount int64) {
 	l.Amount += amount
 	l.Expired += amount
 	t.owner(l.ID.Wallet).Expired += amount
+
+	before := t.before(l)
+	before.own += amount
+	before.expired += amount
+}
+
+// DeclareAllocated adds credits to a lot that were held or spent before lots were recorded.
+func (t *Tx) DeclareAllocated(l *Lot, amount int64) {
+	l.Amount += amount
+	l.Allocated += amount
+
+	before := t.before(l)
+	before.own += amount
+	before.paying += amount
 }
 
 // Pool returns the lot that holds a wallet's plain credits that have no lot of their own. Its Number is 0.
@@ -48,7 +62,7 @@ func (t *Tx) Pool(wallet string) *Lot {
 }
 
 // insert adds a lot, and gives it an ID and a listing unless it has them.
-func (w *account) insert(l Lot) *Lot {
+func (t *Tx) insert(w *account, l Lot) *Lot {
 	if l.ID == (ID{}) {
 		l.ID = ID{Wallet: w.name, Number: w.tick()}
 	}
@@ -61,6 +75,7 @@ func (w *account) insert(l Lot) *Lot {
 	l.listIn(w)
 
 	w.lots = append(w.lots, &l)
+	t.changes = append(t.changes, change{lot: &l})
 	return &l
 }
 

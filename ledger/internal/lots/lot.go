@@ -80,6 +80,10 @@ type Lot struct {
 	// Room is the rollover cap less the plan's unspent credits, at the end of the period that the lot began. If it is
 	// negative, that many credits expired there.
 	Room int64
+
+	// Price is nil unless the grant has stated one.
+	Price *Price
+	Purpose
 }
 
 // Allocation is an amount that a lot pays, or that a debt stands in for.

@@ -34,11 +34,14 @@ func (t *Tx) Transfer(from, to, grant string, amount int64) (moved int64) {
 // addChild adds a lot for an amount that leaves its parent. The caller moves the units.
 func (t *Tx) addChild(w *account, parent *Lot, amount int64) *Lot {
 	parent.Moved += amount
-	child := w.insert(Lot{
+	child := t.insert(w, Lot{
 		Root: parent.Root, Grant: parent.Grant, Free: parent.Free, Graced: parent.Graced,
 		Created: t.now, Terms: parent.Terms, Listing: parent.Listing, Amount: amount,
 	})
 
+	if parent.Price != nil {
+		child.Price = &Price{} // book fills it in
+	}
 	if child.Root.Wallet != w.name { // a void starts from the root's wallet
 		t.link(child)
 	}
@@ -60,6 +63,7 @@ func (t *Tx) handOver(source, target *account) {
 	target.Clock = max(target.Clock, source.Clock)
 	target.HasRows = target.HasRows || source.HasRows
 	target.Expired += source.Expired
+	source.Books.passTo(&target.Books)
 	if source.LastEnd.After(target.LastEnd) {
 		target.LastEnd = source.LastEnd
 	}

@@ -37,6 +37,8 @@ type Account struct {
 	Successor string
 	// Grace is how long credits that return to an expired lot stay valid.
 	Grace time.Duration
+	// InMoney is set if the wallet's unit is a currency.
+	InMoney bool
 }
 
 // account is the working copy of a wallet.
@@ -48,6 +50,8 @@ type account struct {
 	// ownsDebts is set once Wallet.Debts is a copy.
 	ownsDebts bool
 	pages     map[PageID][]*Debt
+	// chargeDebtBefore is what the wallet owed for charges when the transaction began.
+	chargeDebtBefore int64
 }
 
 func (w *account) tick() uint64 {
@@ -68,6 +72,11 @@ type Tx struct {
 	incomplete bool
 	damage     error
 	repayFirst []*Lot // see RepayFirst
+
+	// changes has every lot of the transaction, and transits is by their Root.
+	changes        []change
+	transits       map[ID]transit
+	correctsImport bool
 }
 
 type storedLot struct {
@@ -105,8 +114,11 @@ func (t *Tx) account(name string) *account {
 
 	w := &account{Account: stored, name: name, lots: make([]*Lot, len(stored.Lots))}
 	w.Queue, w.Lots = slices.Clone(stored.Queue), slices.Clone(stored.Lots)
+	w.chargeDebtBefore = w.Debt() - w.Books.OrderDebt
+	t.changes = slices.Grow(t.changes, len(w.Lots))
 	for i := range w.Lots {
 		w.lots[i] = &w.Lots[i]
+		t.changes = append(t.changes, change{w.lots[i], w.lots[i].standing()})
 		w.lots[i].Voided = slices.Clone(w.lots[i].Voided)
 	}
 	t.accounts = append(t.accounts, w)

@@ -35,6 +35,8 @@ type Wallet struct {
 	// Expired is the sum of the lots' expired credits, and LastEnd the latest expiry that has passed.
 	Expired int64
 	LastEnd time.Time
+
+	Books Books
 }
 
 // Group sums up the queued lots that a balance need not tell apart.

@@ -74,8 +74,8 @@ func isAutomatic(t ledger.EntryType) bool {
 // isWalletAlert reports whether e tells of a low balance or of a coming expiry. Such entries have no receipt.
 func isWalletAlert(e *schema.RawEntry) bool {
 	lowBalance := e.Kind == ledger.EntryThreshold && bytes.HasPrefix(e.Cause, []byte(ledger.CauseLowBalance))
-	expiring := e.Kind == ledger.EntryNote && string(e.Cause) == ledger.CauseGrantExpiring
-	return (lowBalance || expiring) && e.Delta == ledger.Balances{}
+	ownNote := e.Kind == ledger.EntryNote && (string(e.Cause) == ledger.CauseGrantExpiring || string(e.Cause) == ledger.CauseRevenueMoved)
+	return (lowBalance || ownNote) && e.Delta == ledger.Balances{}
 }
 
 // isMergeMove reports whether e moves credits between wallets. It matches its other end.
@@ -123,6 +123,10 @@ func (k *bucketRef) applyGrantUsage(rc *ledger.Receipt) {
 	paid := int64(0)
 	for i := range rc.Grants {
 		g := &rc.Grants[i]
+		if isPack := g.Seq == 0 && g.Key != ""; isPack { // part of the general balance
+			continue
+		}
+
 		paid += g.Amount
 		k.grantsUnknown = k.grantsUnknown || g.Seq == 0 // the receipt is abridged
 		sum := k.grantTotals(g.Seq)

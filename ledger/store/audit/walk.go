@@ -164,7 +164,7 @@ func (w *walker) replayEntries(h *schema.BlockHeader) {
 			w.onEntry(e)
 		}
 	}
-	w.totals = decoder.WalletTotals()
+	w.readTotals(decoder, h.First)
 	if len(decoder.B) != 0 {
 		w.report(checkReadable, "block %d of bucket %s has %d bytes after its last entry", h.First, w.bucket, len(decoder.B))
 	}
@@ -267,10 +267,21 @@ func (w *walker) finish(row *ledger.Bucket) {
 		w.report(checkReplay, "the entries of bucket %s add up to %s, its row says %s", w.bucket, formatBalances(sum), formatBalances(row.Balances))
 	}
 	if want := row.WalletTotals(); w.blocks > 0 && w.totals != want {
-		w.report(checkReplay, "the last block of bucket %s has a debt of %d and %d free credits, its row says %d and %d",
-			w.bucket, w.totals.Debt, w.totals.Free, want.Debt, want.Free)
+		w.report(checkReplay, "the last block of bucket %s has a debt of %d and %d free credits, its row says %d and %d; their deferred revenues are %d and %d",
+			w.bucket, w.totals.Debt, w.totals.Free, want.Debt, want.Free, w.totals.Deferred, want.Deferred)
 	}
 	if at := schema.UnixMilli(row.Time); w.blocks > 0 && at != w.time {
 		w.report(checkTime, "the last block of bucket %s is of %s, its row says %s", w.bucket, formatMillis(w.time), formatMillis(at))
 	}
+}
+
+// readTotals reads what follows a block's entries. Its flows must lead from the previous deferred revenue to its own.
+func (w *walker) readTotals(decoder *schema.Reader, block uint64) {
+	totals, flows := decoder.TotalsAndFlows()
+
+	follows := w.totals.Known && w.totals.PriceCurrency != "" && totals.Known && !w.hasGaps
+	if want := w.totals.Deferred + flows.Net(); follows && totals.Deferred != want {
+		w.report(checkReplay, "block %d of bucket %s has a deferred revenue of %d, but its flows lead to %d", block, w.bucket, totals.Deferred, want)
+	}
+	w.totals = totals
 }

@@ -122,3 +122,25 @@ func (s *Store) Redeemed(ctx context.Context, batches []coupon.Batch) ([]int64, 
 		return count(r, s.keys.RedeemedCodes(b.Budget, b.ID))
 	})
 }
+
+// CardsOfSale returns the codes of the gift card whose sale or top-up has the given idempotency key.
+func (s *Store) CardsOfSale(ctx context.Context, tenant, key string, p db.Page) ([]View, string, error) {
+	sale := ledger.Command{ID: key}
+	if r := sale.AcceptCallerKey(); r != nil {
+		return nil, "", r
+	}
+
+	var receipt *ledger.BudgetReceipt
+	err := s.db.Read(ctx, func(r kv.Reader) error {
+		raw, exists, err := r.Get(s.keys.Receipt(tenant, sale.ID)).Wait()
+		if err != nil || !exists {
+			return err
+		}
+		receipt, err = schema.DecodeBudgetReceipt(tenant, raw)
+		return schema.CorruptIf("budget receipt", err)
+	})
+	if err != nil || receipt == nil || receipt.Op != ledger.OpFund {
+		return nil, "", err
+	}
+	return s.page(ctx, s.keys.CodesOf(receipt.Budget, coupon.GiftCard), func(*View) bool { return true }, p)
+}

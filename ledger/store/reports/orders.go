@@ -37,8 +37,9 @@ type Order struct {
 	Last *ledger.Receipt
 
 	// measured is nil if Budget is.
-	measured   *budgetAtCutoff
-	allocation *views.Allocation
+	measured    *budgetAtCutoff
+	allocation  *views.Allocation
+	reservation *ledger.Reservation
 }
 
 // Orders calls visit once for each attempt that was created in the period, including rejected ones, in no particular
@@ -232,6 +233,7 @@ func (o *orderReader) emit(ctx context.Context, batch []*ledger.Reservation) err
 	for _, res := range batch {
 		for i := range res.Attempts {
 			if order := o.atCutoff(res.Key, &res.Attempts[i]); order.Last != nil {
+				order.reservation = res
 				if err := o.visit(&order); err != nil {
 					return err
 				}

@@ -20,6 +20,15 @@ func (s *Reports) Origins(ctx context.Context, q Query) ([]report.Row, error) {
 	if !q.matchesKind(ledger.KindWallet) {
 		return nil, nil
 	}
+	totals, err := s.replayWallets(ctx, q, months)
+	if err != nil {
+		return nil, err
+	}
+	return totals.Origins()
+}
+
+// replayWallets computes the totals of consecutive periods from the ledgers of the wallets that q selects.
+func (s *Reports) replayWallets(ctx context.Context, q Query, months []report.Period) (*sums.Totals, error) {
 	q.Kinds = []ledger.BudgetKind{ledger.KindWallet}
 
 	totals := sums.NewTotals(sums.Scope{Tenant: q.Tenant, Wallets: true}, months)
@@ -34,8 +43,5 @@ func (s *Reports) Origins(ctx context.Context, q Query) ([]report.Row, error) {
 		}
 		return s.sums.ReplayOrigins(ctx, totals, wallets, kinds, positions)
 	})
-	if err != nil {
-		return nil, err
-	}
-	return totals.Origins()
+	return totals, err
 }

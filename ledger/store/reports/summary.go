@@ -20,7 +20,12 @@ type Summary struct {
 // FromSums returns a report from the stored sums, at a cost that does not grow with the wallets or orders. It first helps
 // the order index to catch up. The result is nil if the sums cannot answer; [Reports.Replay] always can.
 func (s *Reports) FromSums(ctx context.Context, q Query, with Sections) (*Summary, error) {
-	totals, err := s.readSums(ctx, &q)
+	months, rej := q.Months()
+	if rej != nil {
+		return nil, rej
+	}
+
+	totals, err := s.readSums(ctx, &q, months)
 	if err != nil || totals == nil {
 		return nil, err
 	}
@@ -55,11 +60,7 @@ func summarize(
 	return summary, err
 }
 
-func (s *Reports) readSums(ctx context.Context, q *Query) (*sums.Totals, error) {
-	months, rej := q.Months()
-	if rej != nil {
-		return nil, rej
-	}
+func (s *Reports) readSums(ctx context.Context, q *Query, months []report.Period) (*sums.Totals, error) {
 	if !q.Budget.IsZero() {
 		b, err := s.views.Definition(ctx, q.Budget)
 		if err != nil || b.Kind == ledger.KindWallet { // wallets are only summed together

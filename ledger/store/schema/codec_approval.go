@@ -188,6 +188,7 @@ const (
 	approvalRepair                  // the repair of a whole order (format 7)
 	approvalFee                     // the fee or the goodwill of a return (format 7)
 	approvalOrder                   // Terms.Order (format 7)
+	approvalPrice                   // Command.Price (format 7)
 )
 
 // EncodeApproval encodes an approval request.
@@ -264,6 +265,7 @@ func EncodeApproval(r *approval.Request) []byte {
 	e.mark(approvalUpTo, terms != nil && terms.UpTo)
 	e.proposedRepair(&r.Command)
 	e.proposedReturn(&r.Command)
+	e.tagged(approvalPrice, r.Command.Price.Stated(), func() { e.salePrice(r.Command.Price) })
 	return e
 }
 
@@ -324,6 +326,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	}
 	d.proposedRepair(&r.Command)
 	d.proposedReturn(&r.Command)
+	d.tagged(approvalPrice, func() { r.Command.Price = d.salePrice() })
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
 // Block size limits.
@@ -104,6 +105,8 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 const (
 	blockWalletTotals tag = iota + 1
 	blockHeld
+	blockBooks // format 7
+	blockFlows // format 7
 )
 
 // AddWalletTotals appends a wallet's totals if they are known. No entry may follow.
@@ -113,19 +116,37 @@ func (w *BlockWriter) AddWalletTotals(t ledger.WalletTotals) {
 		w.Entries.svarint(t.Free)
 	})
 	w.Entries.held(blockHeld, t.Held)
+	w.Entries.tagged(blockBooks, t.PriceCurrency != "", func() {
+		w.Entries.str(t.PriceCurrency)
+		w.Entries.svarint(t.Deferred)
+	})
+}
+
+// AddFlows appends the changes of a wallet's books, after its totals.
+func (w *BlockWriter) AddFlows(f lots.Flows) {
+	w.Entries.tagged(blockFlows, f != lots.Flows{}, func() { w.Entries.sparse(f[:]) })
 }
 
 // WalletTotals decodes what follows the last entry. It leaves invalid bytes for [Reader.End] to report.
-func (c *Reader) WalletTotals() (t ledger.WalletTotals) {
+func (c *Reader) WalletTotals() ledger.WalletTotals {
+	t, _ := c.TotalsAndFlows()
+	return t
+}
+
+// TotalsAndFlows is like WalletTotals, and also returns the changes of the wallet's books.
+func (c *Reader) TotalsAndFlows() (t ledger.WalletTotals, f lots.Flows) {
 	d := dec{b: c.B}
 	d.tagged(blockWalletTotals, func() { t = ledger.WalletTotals{Known: true, Debt: d.svarint(), Free: d.svarint()} })
 	if t.Known {
 		t.Held = d.held(blockHeld)
 	}
+	d.tagged(blockBooks, func() { t.PriceCurrency, t.Deferred = d.str(), d.svarint() })
+	d.tagged(blockFlows, func() { d.sparse(f[:]) })
+
 	if d.err == nil {
 		c.B = d.b
 	}
-	return t
+	return t, f
 }
 
 // Full reports whether the next entry must start a new block.
@@ -199,7 +220,7 @@ func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 		}
 		b.Entries = append(b.Entries, e.entry(b.Bucket.Budget.Tenant, actor))
 	}
-	b.Wallet = h.Entries.WalletTotals()
+	b.Wallet, b.Flows = h.Entries.TotalsAndFlows()
 	if err := h.Entries.End(); err != nil {
 		return nil, fmt.Errorf("block %d of %s: %w", first, b.Bucket, err)
 	}

@@ -23,6 +23,8 @@ const (
 	bucketHeld
 	bucketNextEnds // Plan.NextEnd (format 6)
 	bucketAlerted
+	bucketPlanPrices
+	bucketBooks
 )
 
 // Tags of both a budget and a budget receipt.
@@ -80,6 +82,8 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 		e.held(bucketHeld, b.Wallet.Held)
 		e.nextEnds(bucketNextEnds, b.Wallet.Plans)
 		e.alerted(b.Wallet.Alerted)
+		e.planPrices(bucketPlanPrices, b.Wallet.Plans)
+		e.books(b.Books())
 	}
 	return e
 }
@@ -104,6 +108,8 @@ func DecodeBucket(id ledger.BucketID, v []byte) (ledger.Bucket, error) {
 		b.Wallet.Held = d.held(bucketHeld)
 		d.nextEnds(bucketNextEnds, b.Wallet.Plans)
 		b.Wallet.Alerted = d.alerted()
+		d.planPrices(bucketPlanPrices, b.Wallet.Plans)
+		d.books(b.Lots)
 	}
 	return b, d.end()
 }

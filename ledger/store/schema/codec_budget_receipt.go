@@ -7,6 +7,8 @@ const (
 	receiptNextEnds tag = iota + 20
 	receiptVoids
 	receiptRefunds
+	receiptPlanPrices     // format 7
+	receiptScheduledPrice // format 7
 )
 
 // Encoding versions of a budget receipt. Each version adds fields to the previous one.
@@ -79,6 +81,7 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 	e.nextEnds(receiptNextEnds, r.Plans)
 	e.voids(r)
 	e.grantRefunds(&r.Refunds)
+	e.receiptPrices(r)
 	return e
 }
 
@@ -125,6 +128,7 @@ func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error)
 	d.nextEnds(receiptNextEnds, r.Plans)
 	d.voids(r)
 	d.grantRefunds(&r.Refunds)
+	d.receiptPrices(r)
 	return r, d.end()
 }
 

@@ -51,10 +51,11 @@ func (d *lotDec) id() lots.ID {
 func (d *lotDec) period() uint32 { return uint32(d.bounded(math.MaxUint32)) }
 
 // lotFlags lists a lot's flags in the order of their stored bits. New ones go last. hasVoids says that the lot's Voids
-// follow its other fields (format 6).
-func lotFlags(l *lots.Lot, hasVoids *bool) []*bool {
+// follow its other fields (format 6), and hasValue that its purpose and price do (format 7).
+func lotFlags(l *lots.Lot, hasVoids, hasValue *bool) []*bool {
 	return []*bool{
 		&l.Plain, &l.Free, &l.Ended, &l.OfPlan, &l.Current, &l.Pooled, &l.Void, &l.Graced, &l.Extended, &l.Noticed, &l.Collected, hasVoids,
+		hasValue,
 	}
 }
 
@@ -77,7 +78,8 @@ func (e *lotEnc) lot(l *lots.Lot) {
 	e.strs(l.Kinds)
 
 	bits, hasVoids := uint64(0), l.Voids != nil
-	for i, set := range lotFlags(l, &hasVoids) {
+	hasValue := l.Price != nil || l.Purpose != lots.Purpose{}
+	for i, set := range lotFlags(l, &hasVoids, &hasValue) {
 		if *set {
 			bits |= 1 << i
 		}
@@ -97,6 +99,9 @@ func (e *lotEnc) lot(l *lots.Lot) {
 		e.uvarint(l.Voids.VoidedAt)
 		e.uvarint(l.Voids.UndoneAt)
 	}
+	if hasValue {
+		e.lotValue(l)
+	}
 }
 
 func (e *lotEnc) claim(c lots.Claim) {
@@ -115,8 +120,8 @@ func (d *lotDec) lot() lots.Lot {
 	l.Created, l.Expires, l.Notice = d.time(), d.time(), d.duration()
 	l.Priority, l.Kinds = uint16(d.bounded(ledger.MaxPriority)), d.strs(ledger.MaxKinds)
 
-	var hasVoids bool
-	flags := lotFlags(&l, &hasVoids)
+	var hasVoids, hasValue bool
+	flags := lotFlags(&l, &hasVoids, &hasValue)
 	bits := d.bounded(1<<len(flags) - 1)
 	for i, set := range flags {
 		*set = bits&(1<<i) != 0
@@ -129,6 +134,9 @@ func (d *lotDec) lot() lots.Lot {
 
 	if hasVoids {
 		l.Voids = &lots.Voids{Partial: d.claim(), Whole: d.claim(), VoidedAt: d.uvarint(), UndoneAt: d.uvarint()}
+	}
+	if hasValue {
+		d.lotValue(&l)
 	}
 	return l
 }

@@ -50,7 +50,11 @@ func EncodeMilestones(tenant string, at time.Time, all []event.Milestone) (value
 	return append(e, body...), rest
 }
 
+// milestoneTotal tags a total, which precedes its milestone's kind (format 7). No kind has this value.
+const milestoneTotal tag = 100
+
 func (e *enc) milestone(m *event.Milestone) {
+	e.tagged(milestoneTotal, m.Total != nil, func() { e.svarint(*m.Total) })
 	e.uvarint(uint64(m.Kind))
 	e.uvarint(m.Sequence)
 	e.str(m.Order)
@@ -95,10 +99,13 @@ func DecodeMilestoneTime(v []byte) (time.Time, error) {
 func DecodeMilestones(v []byte) (all []event.Milestone, at time.Time, err error) {
 	d, tenant, at := openMilestones(v)
 	for range d.bounded(MaxPointerBytes) {
+		var total *int64
+		d.tagged(milestoneTotal, func() { total = new(d.svarint()) })
+
 		m := event.Milestone{
 			Kind: event.MilestoneKind(d.bounded(uint64(event.OrderOwed))), Sequence: d.uvarint(), Order: d.str(),
 			Revision: d.uvarint(), Payment: d.str(), Refund: d.str(), Amount: d.svarint(), Currency: d.str(),
-			Correlation: d.str(),
+			Correlation: d.str(), Total: total,
 		}
 		for range d.bounded(2 * order.MaxBenefits) {
 			m.Benefits = append(m.Benefits, d.benefitAmount(tenant))

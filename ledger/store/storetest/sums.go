@@ -3,6 +3,7 @@ package storetest
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger/report"
@@ -29,7 +30,21 @@ func CompareSums(ctx context.Context, s *store.Store, q reports.Query) (*reports
 			return nil, fmt.Errorf("from %s to %s, the sums give\n%+v\nand the replay\n%+v", q.From, q.Cutoff, got[i], want[i])
 		}
 	}
-	return summed, nil
+	return summed, compareEarnings(ctx, s, q)
+}
+
+func compareEarnings(ctx context.Context, s *store.Store, q reports.Query) error {
+	summed, err := s.Reports().Earnings(ctx, q, false)
+	if err != nil {
+		return err
+	}
+
+	withoutIndex := *s.Reports()
+	replayed, err := withoutIndex.UseIndex(nil).Earnings(ctx, q, false)
+	if err == nil && !reflect.DeepEqual(summed, replayed) {
+		return fmt.Errorf("the sums give the earnings\n%+v\nand the replay\n%+v", summed, replayed)
+	}
+	return err
 }
 
 // rowsOf ends each section with an empty row, so that a missing row differs from something.

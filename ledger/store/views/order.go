@@ -13,7 +13,7 @@ import (
 func (s *Views) OrderSummary(ctx context.Context, tenant, id string) (*order.Summary, error) {
 	var o *order.Order
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-		o, err = s.readOrder(r, tenant, id)
+		o, err = s.ReadOrder(r, tenant, id)
 		return err
 	})
 	if err != nil {
@@ -30,7 +30,8 @@ func (s *Views) OrderSummary(ctx context.Context, tenant, id string) (*order.Sum
 	return o.Summarize()
 }
 
-func (s *Views) readOrder(r kv.Reader, tenant, id string) (*order.Order, error) {
+// ReadOrder reads an order with its history and its benefits, of which the archived ones are stubs.
+func (s *Views) ReadOrder(r kv.Reader, tenant, id string) (*order.Order, error) {
 	record := history.ReadOrder(s.keys, r, tenant, id)
 	stored, _, err := record.Reservations().Wait()
 	if err != nil {

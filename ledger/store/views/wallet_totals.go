@@ -9,29 +9,36 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// WalletTotals returns the totals at the end of each span, which must not precede its wallet's first entry. It reads one
-// block for each, from the store or the archive.
+// WalletTotals returns the totals of [Views.LastBlocks].
 func (s *Views) WalletTotals(ctx context.Context, spans []Span) ([]ledger.WalletTotals, error) {
-	blocks, err := db.ReadEach(ctx, s.db, spans, searchesPerTx, s.lastStoredBlock)
+	blocks, err := s.LastBlocks(ctx, spans)
 	if err != nil {
 		return nil, err
 	}
 
 	totals := make([]ledger.WalletTotals, len(spans))
+	for i, b := range blocks {
+		totals[i] = b.Wallet
+	}
+	return totals, nil
+}
+
+// LastBlocks returns the block at the end of each span, which must not precede its bucket's first entry. It reads the store
+// and the archive.
+func (s *Views) LastBlocks(ctx context.Context, spans []Span) ([]*ledger.Block, error) {
+	blocks, err := db.ReadEach(ctx, s.db, spans, searchesPerTx, s.lastStoredBlock)
+	if err != nil {
+		return nil, err
+	}
+
 	archived := map[int]place{}
 	for i, b := range blocks {
 		if b == nil {
 			archived[i] = place{spans[i].Bucket, spans[i].To.Seq}
-		} else {
-			totals[i] = b.Wallet
 		}
 	}
-
-	return totals, s.eachArchived(ctx, archived, func(a *Reading, i int) error {
-		b, err := a.blockAt(ctx, archived[i])
-		if err == nil {
-			totals[i] = b.Wallet
-		}
+	return blocks, s.eachArchived(ctx, archived, func(a *Reading, i int) (err error) {
+		blocks[i], err = a.blockAt(ctx, archived[i])
 		return err
 	})
 }

@@ -84,6 +84,7 @@ var usedBy = map[string][]ledger.Op{
 
 	"BudgetGuessed": ops("RESERVE"),
 
+	"Price":           ops("FUND SET_PLAN"),
 	"Terms":           ops("FUND VOID_GRANT UNDO_VOID UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
 	"Terms.Name":      ops("FUND VOID_GRANT UNDO_VOID UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
 	"Terms.Starts":    ops("FUND SET_PLAN"),
@@ -261,7 +262,7 @@ func TestGrantIsForwarded(t *testing.T) {
 	})
 	skip := func(path string) bool {
 		users, listed := usedBy[path]
-		notInRequest := slices.Contains([]string{"Correlation", "Term", "Terms.Name", "Terms.Order", "CallerKey"}, path)
+		notInRequest := slices.Contains([]string{"Correlation", "Term", "Terms.Name", "Terms.Order", "Price", "CallerKey"}, path)
 		return notInRequest || listed && !slices.Contains(users, ledger.OpFund)
 	}
 

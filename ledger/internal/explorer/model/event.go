@@ -54,6 +54,8 @@ type Event struct {
 	// Wallet, Charge and Return are indexes, and Lot is a number.
 	Wallet, Lot, Charge, Return int
 	Amount, Rollover            int
+	// Price, unless 0, is what the amount of a grant or a plan sells for.
+	Price int
 	// A running plan can change at once, with a slightly later anchor, and in another time zone.
 	Immediate, Late, Abroad bool
 	// Terms are those of a grant, a plan or an extension. Restricted also marks a charge that such credits may pay for.

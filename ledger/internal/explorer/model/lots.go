@@ -8,7 +8,7 @@ import (
 func (s *State) grant(e Event) bool {
 	s.addLot(Lot{
 		Terms: e.Terms, Name: "g" + strconv.Itoa(len(s.Lots)+1), Granted: e.Wallet, Owner: e.Wallet,
-		Plain: e.Terms == Terms{Ends: Never}, Unspent: e.Amount,
+		Plain: e.Terms == Terms{Ends: Never}, Unspent: e.Amount, Sale: Sale{e.Amount, e.Price},
 	})
 	return true
 }
@@ -16,7 +16,7 @@ func (s *State) grant(e Event) bool {
 // childOf returns an empty lot with the terms and the origin of another.
 func (s *State) childOf(n int) Lot {
 	l := s.lot(n)
-	return Lot{Terms: l.Terms, Name: l.Name, Granted: l.Granted, Owner: l.Owner, Parent: n, Plain: l.Plain, Graced: l.Graced, Moment: l.Moment}
+	return Lot{Terms: l.Terms, Name: l.Name, Granted: l.Granted, Owner: l.Owner, Parent: n, Plain: l.Plain, Graced: l.Graced, Moment: l.Moment, Sale: l.Sale}
 }
 
 // family returns a lot and its descendants.

@@ -43,6 +43,7 @@ type Wallet struct {
 type Plan struct {
 	Running          bool
 	Amount, Rollover int
+	Price            int
 	Free             bool
 	// Moment is the time of day at which the next period ends.
 	Moment int
@@ -79,6 +80,7 @@ type Lot struct {
 	Owing []Unit
 	// Part and Whole are what partial voids and the whole void have taken.
 	Part, Whole Claim
+	Sale        Sale
 }
 
 // Debt is one overdraft, or the spent part of a voided lot.

@@ -10,6 +10,7 @@ import (
 func (s *State) setPlan(e Event) bool {
 	p := &s.Wallets[e.Wallet].Plan
 	p.Amount, p.Rollover, p.Free, p.Moment = e.Amount, e.Rollover, e.Free, 0
+	p.Price = e.Price
 	if e.Late {
 		p.Moment = 1
 	}
@@ -44,7 +45,7 @@ func (s *State) issue(wallet int) {
 	p := &s.Wallets[wallet].Plan
 	n := s.addLot(Lot{
 		Terms: Terms{Ends: s.Today + 1, Free: p.Free}, Moment: p.Moment, Name: name,
-		Granted: wallet, Owner: wallet, OfPlan: true, Unspent: p.Amount,
+		Granted: wallet, Owner: wallet, OfPlan: true, Unspent: p.Amount, Sale: Sale{p.Amount, p.Price},
 	})
 	s.join(s.lot(n))
 }

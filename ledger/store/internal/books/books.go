@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/cell"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -75,6 +76,8 @@ type Bucket struct {
 	last time.Time
 	// storedSeq is the sequence number with which the bucket was read, once it is Dirty.
 	storedSeq uint64
+	// storedBooks are the books of a wallet at that time.
+	storedBooks *lots.Books
 	// attributes lists the new attempts that have attributes, in entry order.
 	attributes []schema.EntryAttributes
 	writer     schema.BlockWriter

@@ -16,7 +16,7 @@ func (b *Books) appendEntry(k *Bucket, en *ledger.Entry, actor string) {
 	if !k.Dirty {
 		b.remember(k)
 		k.Dirty, k.unchecked.Before = true, k.Value.Balances
-		k.storedSeq = k.Value.Seq
+		k.storedSeq, k.storedBooks = k.Value.Seq, k.Value.Books()
 		k.Value.Time = ledger.Later(b.now, k.Value.Time)
 		b.modified = append(b.modified, k)
 	}

@@ -110,6 +110,9 @@ func (b *Books) seal(k *Bucket) []sealedBlock {
 		w := &k.full[i]
 		if i == len(k.full)-1 { // no cutoff falls between the blocks of a transaction
 			w.AddWalletTotals(k.Value.WalletTotals())
+			w.AddFlows(k.flows())
+		} else {
+			w.AddWalletTotals(ledger.WalletTotals{PriceCurrency: k.Value.Books().Currency})
 		}
 		key, first := b.keys.Block(k.Value.ID, w.First), w.First
 		value := w.Seal(k.Value.Hash, k.Value.Time, b.writer)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -48,6 +49,20 @@ func (w *Wallets) Wallet(name string) (*ledger.Budget, *ledger.Bucket, bool) {
 
 	w.wanted = append(w.wanted, id)
 	return nil, nil, false
+}
+
+var _ ledger.BookKeeper = (*Wallets)(nil)
+
+// KeepsBooks implements ledger.BookKeeper.
+func (w *Wallets) KeepsBooks() bool { return w.books.Format >= schema.Format7 }
+
+// flows returns how the transaction has changed the books of a modified bucket.
+func (k *Bucket) flows() lots.Flows {
+	f := k.Value.Books().Totals
+	for i, stored := range k.storedBooks.Totals {
+		f[i] -= stored
+	}
+	return f
 }
 
 // WithLots calls decide until it has found all the wallets and lots that it has asked for. Each pass costs one round trip,

@@ -96,12 +96,18 @@ type prints map[shard]fingerprint
 
 // fingerprintOf returns a change's fingerprint before the time of a row is mixed in.
 func (a *audit) fingerprintOf(g *group, f *figures) (p fingerprint) {
-	weight := maphash.Comparable(a.seed, *g)
-	for i, figure := range f {
+	// Whether a wallet has books when it becomes a gift card, and what it then transfers, depends on its earlier blocks.
+	weight := maphash.Comparable(a.seed, g.withoutBooks())
+	for i, figure := range f[:g.width()] {
+		if i == debt {
+			weight += maphash.String(a.seed, g.payer)
+		}
 		weight = maphash.Comparable(a.seed, weight)
-		p.all += (weight | 1) * uint64(figure)
-		if i < debt {
-			p.entries = p.all
+
+		term := (weight | 1) * uint64(figure)
+		p.all += term
+		if ofBlockAlone := i < debt || i >= firstFlow && i != transferred; ofBlockAlone {
+			p.entries += term
 		}
 	}
 	return p

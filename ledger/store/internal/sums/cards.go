@@ -158,13 +158,14 @@ func (c *cursor) startCardAfter(seq int64, id ledger.BudgetID, emit func(*change
 	c.totals.count(start.balance)
 	c.totals[funded] -= start.balance
 	c.totals[reserved] -= start.reserved
+	c.totals[transferred] -= c.deferred
 	c.totals[debt], c.totals[freeOutstanding], c.totals[overdraftHeld] = 0, 0, 0
 	doubts = append(doubts, c.emitChange(id, &full, emit)...)
 
 	empty := c.totals
 	c.class, c.card, c.presence = giftCards, nil, presence{}
 	c.totals.count(start.balance)
-	for _, figure := range [...]int{funded, reserved, debt, freeOutstanding, overdraftHeld} {
+	for _, figure := range [...]int{funded, reserved, debt, freeOutstanding, overdraftHeld, transferred} {
 		c.totals[figure] = full[figure]
 	}
 	return append(doubts, c.emitChange(id, &empty, emit)...)

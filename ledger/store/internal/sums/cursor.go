@@ -25,6 +25,10 @@ type cursor struct {
 	// recorded counts the blocks with [ledger.WalletTotals]. Until the first, freeEstimate stands in for the free credits.
 	recorded, freeEstimate int64
 	presence               presence
+
+	// priceCurrency is set once the wallet has books. Its flows are emitted, but not stored with the totals.
+	priceCurrency string
+	deferred      int64
 }
 
 // end returns the last entry that is in the sums.
@@ -54,6 +58,7 @@ func (c *cursor) advance(b *ledger.Block, effects effects, emit func(*change)) (
 	c.addEntries(b)
 	if c.class != campaigns {
 		c.addOrigins(b, effects, &before)
+		c.addFlows(b)
 	}
 	doubts = append(doubts, c.emitChange(id, &before, emit)...)
 
@@ -70,7 +75,7 @@ func (c *cursor) stepTo(at int64) (doubts []interval) {
 }
 
 func (c *cursor) group(id ledger.BudgetID) group {
-	own := group{class: c.class, funder: id.Funder, currency: c.currency}
+	own := group{class: c.class, funder: id.Funder, currency: c.currency, payer: c.priceCurrency}
 	if c.class == campaigns {
 		own.key = id.Key
 	}
@@ -196,17 +201,27 @@ func (c *cursor) numbers() []*int64 {
 	if c.card != nil {
 		numbers = append(numbers, &c.card.seq, &c.card.at, &c.card.balance, &c.card.reserved)
 	}
+	if c.priceCurrency != "" {
+		numbers = append(numbers, &c.deferred)
+	}
 	return numbers
 }
 
 // awaitsCard is set in the stored class of a cursor that has a cardStart. It requires store format 6.
 const awaitsCard = 0x80
 
+// hasBooks is set there if the three letters of priceCurrency precede the numbers. It requires store format 7.
+const hasBooks, currencyBytes = 0x40, 3
+
 // encode returns the class, the number of rests, the numbers and the currency.
 func (c *cursor) encode() []byte {
 	value := append(make([]byte, 0, 96), byte(c.class), byte(len(c.presence.rests)))
 	if c.card != nil {
 		value[0] |= awaitsCard
+	}
+	if c.priceCurrency != "" {
+		value[0] |= hasBooks
+		value = append(value, c.priceCurrency...)
 	}
 	for _, n := range c.numbers() {
 		value = binary.AppendVarint(value, *n)
@@ -218,15 +233,19 @@ func decodeCursor(id ledger.BucketID, value []byte) (*cursor, error) {
 	corrupt := func() error {
 		return schema.Corrupt("report sums of "+id.String(), errors.New("the cursor cannot be read"))
 	}
-	if len(value) < 2 || class(value[0]&^awaitsCard) > giftCards {
+	if len(value) < 2 || class(value[0]&^(awaitsCard|hasBooks)) > giftCards {
 		return nil, corrupt()
 	}
 
-	c := &cursor{class: class(value[0] &^ awaitsCard), presence: presence{rests: make([]rest, value[1])}}
+	c := &cursor{class: class(value[0] &^ (awaitsCard | hasBooks)), presence: presence{rests: make([]rest, value[1])}}
 	if value[0]&awaitsCard != 0 {
 		c.card = &cardStart{}
 	}
-	value = value[2:]
+	if value[0]&hasBooks != 0 && len(value) >= 2+currencyBytes {
+		c.priceCurrency = string(value[2 : 2+currencyBytes])
+	}
+
+	value = value[2+len(c.priceCurrency):]
 	for _, n := range c.numbers() {
 		var size int
 		if *n, size = binary.Varint(value); size <= 0 {

@@ -14,6 +14,9 @@
 // shorter spans are deleted after [FineRetention]. Milliseconds are appended in runs, and other rows change by atomic adds,
 // so partitions never conflict.
 //
+// Once a wallet has books in money, its blocks go to a group whose rows also have their flows. So revenue costs no further
+// write, and the other groups keep what wallets held before.
+//
 // # Cursors
 //
 // A bucket's cursor records how far it has been added, and changes in the same transaction as the rows. So each block

@@ -3,6 +3,8 @@ package sums
 import (
 	"encoding/binary"
 	"errors"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
 // The figures of a group. Their order is stored.
@@ -32,7 +34,9 @@ const (
 	overdraftRefunded
 	overdraftHeld
 
-	numFigures
+	// firstFlow begins the [lots.Flows] of the groups that have books (store format 7).
+	firstFlow
+	numFigures = firstFlow + lots.NumFlows
 )
 
 const (
@@ -51,6 +55,8 @@ func (f *figures) add(g *figures, sign int64) {
 }
 
 func (f *figures) balance() int64 { return f[funded] - f[spent] + f[refunded] }
+
+func (f *figures) money() *lots.Flows { return (*lots.Flows)(f[firstFlow:]) }
 
 // count records one addition of the given amounts.
 func (f *figures) count(amounts ...int64) {
@@ -105,7 +111,7 @@ func (c class) width() int {
 	case campaigns:
 		return reserved + 1
 	case wallets, giftCards:
-		return numFigures
+		return firstFlow
 	default:
 		return refunded + 1
 	}
@@ -117,8 +123,28 @@ type group struct {
 	// funder and key name a campaign. Wallets have no key.
 	funder, key string
 	currency    string
-	// payer is the funder whose share this is.
+	// payer is the funder whose share this is or, for wallets with books, the currency of their prices.
 	payer string
+}
+
+func (g *group) ofWallets() bool { return g.class == wallets || g.class == giftCards }
+
+func (g *group) hasBooks() bool { return g.ofWallets() && g.payer != "" }
+
+// withoutBooks returns the group that has the same wallets before they open their books.
+func (g group) withoutBooks() group {
+	if g.ofWallets() {
+		g.payer = ""
+	}
+	return g
+}
+
+// width returns the number of figures that the group uses.
+func (g *group) width() int {
+	if g.hasBooks() {
+		return numFigures
+	}
+	return g.class.width()
 }
 
 // A change is what one block adds to one group. Times are in Unix milliseconds.

@@ -15,7 +15,7 @@ import (
 
 const (
 	runLevel = 0
-	// maxRun is the number of milliseconds in a full run, which takes up to 36 KiB.
+	// maxRun is the number of milliseconds in a full run, which takes up to 56 KiB.
 	maxRun    = 256
 	timeBytes = 8
 )
@@ -36,7 +36,7 @@ func (s *Store) putRows(tx kv.Tx, changes map[rowID]*figures) {
 		case id.level == pairLevel:
 			tx.Add(s.rowKey(&id), schema.Plus(f[emptied]))
 		default:
-			tx.Add(s.rowKey(&id), f.encode(id.class.width()))
+			tx.Add(s.rowKey(&id), f.encode(id.width()))
 		}
 	}
 
@@ -54,7 +54,7 @@ func (s *Store) putRun(tx kv.Tx, run []rowID, changes map[rowID]*figures) {
 		if i > 0 {
 			value = binary.LittleEndian.AppendUint64(value, uint64(id.start))
 		}
-		value = append(value, changes[id].encode(id.class.width())...)
+		value = append(value, changes[id].encode(id.width())...)
 	}
 
 	first := run[0]
@@ -88,7 +88,7 @@ func (s *Store) decodeRow(row kv.KeyValue, visit func(rowID, figures)) error {
 		return nil
 	}
 
-	f, err := decodeFigures(row.Value, id.class.width())
+	f, err := decodeFigures(row.Value, id.width())
 	if err == nil {
 		visit(id, f)
 	}
@@ -96,13 +96,13 @@ func (s *Store) decodeRow(row kv.KeyValue, visit func(rowID, figures)) error {
 }
 
 func decodeRun(id rowID, value []byte, visit func(rowID, figures)) error {
-	size := 8 * id.class.width()
+	size := 8 * id.width()
 	if len(value)%(size+timeBytes) != size {
 		return errLength
 	}
 
 	for {
-		f, _ := decodeFigures(value[:size], id.class.width())
+		f, _ := decodeFigures(value[:size], id.width())
 		visit(id, f)
 		if len(value) == size {
 			return nil

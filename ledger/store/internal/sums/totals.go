@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/report"
 )
 
-// maxCells limits the figures that Totals read from rows keep in memory, to about 14 MB.
+// maxCells limits the figures that Totals read from rows keep in memory, to about 22 MB.
 const maxCells = 10 * report.MaxRows
 
 // Scope selects what a report covers.
@@ -46,11 +46,12 @@ type Totals struct {
 	ends   []int64
 	groups map[group]map[int]*figures
 	cells  int
+	books  map[book][]bookedPeriod
 }
 
 // NewTotals returns empty totals for consecutive months.
 func NewTotals(scope Scope, months []report.Period) *Totals {
-	t := &Totals{scope: scope, months: months, groups: map[group]map[int]*figures{}}
+	t := &Totals{scope: scope, months: months, groups: map[group]map[int]*figures{}, books: map[book][]bookedPeriod{}}
 	t.ends = []int64{max(0, months[0].From.UnixMilli())}
 	for _, m := range months {
 		t.ends = append(t.ends, max(0, m.Cutoff.UnixMilli()+1))
@@ -69,13 +70,16 @@ func (t *Totals) add(c *change) {
 		return
 	}
 
-	if t.groups[c.group] == nil {
-		t.groups[c.group] = map[int]*figures{}
+	t.addToBooks(c, period)
+
+	g := c.withoutBooks()
+	if t.groups[g] == nil {
+		t.groups[g] = map[int]*figures{}
 	}
-	if t.groups[c.group][period] == nil {
+	if t.groups[g][period] == nil {
 		t.cells++
 	}
-	addTo(t.groups[c.group], period, &c.figures)
+	addTo(t.groups[g], period, &c.figures)
 }
 
 func (t *Totals) tooLarge() bool { return t.cells > maxCells }

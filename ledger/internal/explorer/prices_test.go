@@ -1,0 +1,95 @@
+package explorer
+
+import (
+	"cmp"
+	"fmt"
+	"math/big"
+	"slices"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// compareBooks compares the wallets' books with the model's exact figures. Each lot with a price may be a minor unit off.
+func (p *product) compareBooks(s *model.State) error {
+	if !p.hasBooks {
+		return nil
+	}
+
+	var got lots.Flows
+	for _, id := range wallets {
+		v, err := p.Budget(p.t.Context(), id)
+		if err != nil {
+			return err
+		}
+		for i, amount := range v.Buckets[0].Books().Totals {
+			got[i] += amount
+		}
+	}
+
+	want := s.Money()
+	compare := func(name string, got int64, want *big.Rat, rounding int) error {
+		off := new(big.Rat).Sub(big.NewRat(got, 1), want)
+		if off.Abs(off).Cmp(big.NewRat(int64(rounding), 1)) > 0 {
+			return fmt.Errorf("%s is %d, want %s", name, got, want.FloatString(2))
+		}
+		return nil
+	}
+
+	err := cmp.Or(
+		compare("sold", got[lots.Sold], &want.Sold, 0),
+		compare("transferred", got[lots.Transferred], new(big.Rat), 0),
+		compare("deferred", got.Net(), &want.Deferred, want.PricedLots),
+		compare("spent", got[lots.Revenue]+got[lots.Redeemed], &want.Spent, want.PricedLots),
+		compare("breakage", got[lots.Breakage], &want.Breakage, want.PricedLots),
+		compare("taken back", got[lots.TakenBack], &want.TakenBack, want.PricedLots),
+	)
+	if err != nil || !want.Split {
+		return err
+	}
+	return cmp.Or(
+		compare("redeemed", got[lots.Redeemed], &want.Redeemed, want.PricedLots),
+		compare("discount", got[lots.Discount], &want.Discount, want.PricedLots),
+	)
+}
+
+// A credit costs so much that rounding cannot hide one in the wrong place.
+func TestWalksWithPrices(t *testing.T) {
+	t.Parallel()
+	const leastPrice = 100_000
+
+	for name, tc := range map[string]struct {
+		without  []model.Kind
+		policies []model.Policy
+	}{
+		"everything":   {nil, walkPolicies},
+		"only charges": {[]model.Kind{model.Pay, model.Reserve}, walkPolicies},
+		"only orders":  {[]model.Kind{model.Spend, model.Hold}, walkPolicies},
+		"no debts":     {[]model.Kind{model.Void, model.VoidIntoDebt}, []model.Policy{{}, {Grace: 1}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			choices := slices.DeleteFunc(slices.Clone(everything), func(e model.Event) bool { return slices.Contains(tc.without, e.Kind) })
+
+			eachWalk(t, schema.MaxFormat, tc.policies, func(w *walk) {
+				if !w.hasBooks {
+					w.t.Fatal("the store has no books")
+				}
+
+				for range 2 * checkedEvents {
+					e := w.draw(choices)
+					if sells := e.Kind == model.Grant || e.Kind == model.SetPlan; sells && !e.Free && w.random.IntN(8) > 0 {
+						e.Price = leastPrice + w.random.IntN(leastPrice)
+					}
+
+					w.take(e)
+					w.check(w.scan())
+					w.check(w.compareBooks(w.state))
+				}
+				w.check(w.audit())
+			})
+		})
+	}
+}
