@@ -38,6 +38,7 @@ func (s *creditService) SellGiftCard(ctx context.Context, m *cofferv1.SellGiftCa
 	fund, r := convert.GrantOf(tenantOf(ctx), &cofferv1.GrantRequest{
 		IdempotencyKey: req.Key, AmountMinor: m.GetAmountMinor(), Currency: m.GetCurrency(),
 		ExpireTime: m.GetExpireTime(), ExpiresIn: m.GetExpiresIn(), Free: m.GetFree(), Notice: m.GetNotice(),
+		PriceMinor: m.PriceMinor, PriceCurrency: m.GetPriceCurrency(),
 	})
 	if r = cmp.Or(r, fund.AcceptCallerKey()); r != nil {
 		return nil, r
@@ -54,7 +55,9 @@ func (s *creditService) SellGiftCard(ctx context.Context, m *cofferv1.SellGiftCa
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.SellGiftCardResponse{Wallet: w, Replayed: card.Replayed, Code: card.Code.Text, CodeId: card.Code.ID}, nil
+	return &cofferv1.SellGiftCardResponse{
+		Wallet: w, Replayed: card.Replayed, Code: card.Code.Text, CodeId: card.Code.ID, Warning: priceWarning(card.PriceIgnored),
+	}, nil
 }
 
 func (s *creditService) ExtendGiftCard(ctx context.Context, m *cofferv1.ExtendGiftCardRequest) (*cofferv1.ExtendGiftCardResponse, error) {

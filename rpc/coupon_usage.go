@@ -14,7 +14,12 @@ func (s *couponService) FindGiftCards(
 	ctx context.Context, m *cofferv1.FindGiftCardsRequest,
 ) (*cofferv1.FindGiftCardsResponse, error) {
 	page := db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()}
-	all, next, err := s.codes.FindCards(ctx, tenantOf(ctx), m.GetSuffix(), page)
+	find, text := s.codes.FindCards, m.GetSuffix()
+	if m.GetSaleKey() != "" {
+		find, text = s.codes.CardsOfSale, m.GetSaleKey()
+	}
+
+	all, next, err := find(ctx, tenantOf(ctx), text, page)
 	if err != nil {
 		return nil, err
 	}

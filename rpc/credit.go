@@ -73,7 +73,7 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 
 	res := &cofferv1.GetWalletResponse{Wallet: walletOf(v)}
 	if m.GetIncludeLifetime() {
-		res.Lifetime, err = s.lifetime(ctx, v.ID)
+		res.Lifetime, err = s.lifetime(ctx, v)
 	}
 	if err != nil {
 		return nil, err

@@ -215,14 +215,27 @@ func (t statementTotals) sorted(newestFirst bool) []*cofferv1.StatementTotal {
 }
 
 // lifetime returns a wallet's totals, or nil if they are not known yet.
-func (s *creditService) lifetime(ctx context.Context, wallet ledger.BudgetID) (*cofferv1.WalletLifetime, error) {
+func (s *creditService) lifetime(ctx context.Context, v *views.Budget) (*cofferv1.WalletLifetime, error) {
 	if s.cards == nil {
 		return nil, ledger.Invalid("include_lifetime", "true", "false", "is not supported by this server")
 	}
 
-	f, err := s.cards.Reports().Lifetime(ctx, wallet)
+	f, err := s.cards.Reports().Lifetime(ctx, v.ID)
 	if err != nil || f == nil {
 		return nil, err
 	}
-	return &cofferv1.WalletLifetime{GrantedMinor: f.Funded, ExpiredMinor: f.Expired}, nil
+
+	m := &cofferv1.WalletLifetime{
+		GrantedMinor: f.Funded, FaceValueMinor: f.Funded, SpentMinor: f.Spent, RefundedMinor: f.Refunded, ExpiredMinor: f.Expired,
+	}
+
+	books := v.Buckets[0].Books()
+	if books.Currency != "" {
+		m.FaceValueMinor = books.Earlier + books.Granted
+		m.RemovedMinor = m.FaceValueMinor - f.Funded
+	}
+	if books.Earlier == 0 {
+		m.PriceMinor, m.PriceCurrency = books.Totals.Arrived(), books.Currency
+	}
+	return m, nil
 }

@@ -26,9 +26,14 @@ const exportChunkBytes = 128 << 10
 var exportFormats = map[cofferv1.ExportFormat]tabular.Format{
 	cofferv1.ExportFormat_EXPORT_FORMAT_PARQUET:     tabular.Parquet,
 	cofferv1.ExportFormat_EXPORT_FORMAT_SPREADSHEET: tabular.Spreadsheet,
+	cofferv1.ExportFormat_EXPORT_FORMAT_XERO:        tabular.Spreadsheet,
 }
 
 func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, stream cofferv1connect.ReportServiceExportServerStream) error {
+	if r := checkRevenueOptions(m); r != nil {
+		return r
+	}
+
 	q, err := s.query(ctx, m.GetScope())
 	if err != nil {
 		return err
@@ -57,6 +62,14 @@ func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, s
 		return export(ctx, f, "spending", s.spendingRows)
 	case cofferv1.ExportDataset_EXPORT_DATASET_JOURNAL:
 		return s.exportJournal(ctx, f, m.GetAccounts())
+	case cofferv1.ExportDataset_EXPORT_DATASET_BALANCES:
+		return export(ctx, f, "balances", s.balanceRows)
+	case cofferv1.ExportDataset_EXPORT_DATASET_SALES:
+		return export(ctx, f, "sales", s.saleRows)
+	case cofferv1.ExportDataset_EXPORT_DATASET_REVENUE:
+		return s.exportRevenue(ctx, f, m)
+	case cofferv1.ExportDataset_EXPORT_DATASET_POSTINGS:
+		return s.exportPostings(ctx, f, m)
 	default:
 		return export(ctx, f, "entries", s.entryRows)
 	}

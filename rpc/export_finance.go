@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 )
@@ -92,6 +93,66 @@ func (s *reportService) exportJournal(ctx context.Context, f *exportFile, accoun
 				}
 			}
 			return nil
+		})
+	})
+}
+
+type balanceRow struct {
+	Wallet        string `parquet:"wallet"`
+	Kind          string `parquet:"kind,dict"`
+	Currency      string `parquet:"currency,dict"`
+	Decimals      int32  `parquet:"decimals"`
+	BalanceMinor  int64  `parquet:"balance_minor"`
+	ReservedMinor int64  `parquet:"reserved_minor"`
+	FreeMinor     int64  `parquet:"free_minor"`
+	DebtMinor     int64  `parquet:"debt_minor"`
+	LastEntryTime int64  `parquet:"last_entry_time,timestamp(millisecond)"`
+	PriceCurrency string `parquet:"price_currency,dict,optional"`
+	PriceDecimals int32  `parquet:"price_decimals"`
+	DeferredMinor int64  `parquet:"deferred_minor"`
+}
+
+func (s *reportService) balanceRows(ctx context.Context, q reports.Query, write func(*balanceRow) error) error {
+	return s.reports.Balances(ctx, q, func(b *reports.Balance) error {
+		w := b.Wallet
+		return write(&balanceRow{
+			Wallet: w.ID.String(), Kind: string(b.Kind), Currency: w.Currency, Decimals: decimals(w.Currency),
+			BalanceMinor: b.Available + b.Reserved + b.Debt, ReservedMinor: b.Reserved, FreeMinor: b.Free + b.Held.Free, DebtMinor: b.Debt,
+			LastEntryTime: b.LastEntry.UnixMilli(),
+			PriceCurrency: b.PriceCurrency, PriceDecimals: decimals(b.PriceCurrency), DeferredMinor: b.Deferred,
+		})
+	})
+}
+
+type saleRow struct {
+	PayTime          int64  `parquet:"pay_time,timestamp(millisecond)"`
+	OrderID          string `parquet:"order_id"`
+	Verdict          string `parquet:"verdict,dict"`
+	Currency         string `parquet:"currency,dict"`
+	Decimals         int32  `parquet:"decimals"`
+	SalesMinor       int64  `parquet:"sales_minor"`
+	ReturnsMinor     int64  `parquet:"returns_minor"`
+	TotalMinor       int64  `parquet:"total_minor"`
+	DiscountsMinor   int64  `parquet:"discounts_minor"`
+	WalletsMinor     int64  `parquet:"wallets_minor"`
+	PaymentsMinor    int64  `parquet:"payments_minor"`
+	StoreCreditMinor int64  `parquet:"store_credit_minor"`
+	OwedMinor        int64  `parquet:"owed_minor"`
+	DifferenceMinor  int64  `parquet:"difference_minor"`
+}
+
+var verdictNames = map[ledger.Verdict]string{
+	ledger.VerdictUnpaid: "UNPAID", ledger.VerdictShip: "SHIP", ledger.VerdictUnderpaid: "UNDERPAID",
+	ledger.VerdictOverpaid: "OVERPAID", ledger.VerdictRefunded: "REFUNDED", ledger.VerdictReview: "REVIEW",
+}
+
+func (s *reportService) saleRows(ctx context.Context, q reports.Query, write func(*saleRow) error) error {
+	return s.reports.Sales(ctx, q, func(o *reports.Sale) error {
+		return write(&saleRow{
+			PayTime: o.Paid.UnixMilli(), OrderID: o.Order, Verdict: verdictNames[o.Verdict], Currency: o.Currency, Decimals: decimals(o.Currency),
+			SalesMinor: o.Gross, ReturnsMinor: o.Gross - o.Total, TotalMinor: o.Total,
+			DiscountsMinor: o.Discounts, WalletsMinor: o.Wallets, PaymentsMinor: o.Payments,
+			StoreCreditMinor: o.StoreCredit, OwedMinor: o.Owed, DifferenceMinor: o.Difference,
 		})
 	})
 }

@@ -42,7 +42,14 @@ func (s *creditService) Grant(ctx context.Context, m *cofferv1.GrantRequest) (*c
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GrantResponse{Wallet: w, Replayed: res.Replayed}, nil
+	return &cofferv1.GrantResponse{Wallet: w, Replayed: res.Replayed, Warning: priceWarning(res.PriceIgnored)}, nil
+}
+
+func priceWarning(ignored bool) string {
+	if !ignored {
+		return ""
+	}
+	return "the price is ignored, because this idempotency key was first used without one"
 }
 
 func (s *creditService) VoidGrant(ctx context.Context, m *cofferv1.VoidGrantRequest) (*cofferv1.VoidGrantResponse, error) {
@@ -74,7 +81,7 @@ func (s *creditService) SetPlan(ctx context.Context, m *cofferv1.SetPlanRequest)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.SetPlanResponse{Wallet: w, Replayed: res.Replayed}, nil
+	return &cofferv1.SetPlanResponse{Wallet: w, Replayed: res.Replayed, Warning: priceWarning(res.PriceIgnored)}, nil
 }
 
 func (s *creditService) EndPlan(ctx context.Context, m *cofferv1.EndPlanRequest) (*cofferv1.EndPlanResponse, error) {

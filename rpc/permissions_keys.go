@@ -109,6 +109,9 @@ func (g *requestGuard) checkRestriction(ctx context.Context, k *apikeys.Key, req
 	case *cofferv1.GetReportRequest:
 		budgets = reportedBudgets(k, &m.Scope)
 	case *cofferv1.ExportRequest:
+		if m.GetDataset() == cofferv1.ExportDataset_EXPORT_DATASET_SALES {
+			return keyDenied(k, "may not read whole orders")
+		}
 		budgets = reportedBudgets(k, &m.Scope)
 	case *cofferv1.StatementRequest:
 		if m.GetTotalBy() != "" { // see checkResponse

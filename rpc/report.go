@@ -73,6 +73,9 @@ func (s *reportService) GetReport(ctx context.Context, m *cofferv1.GetReportRequ
 	if m.GetAllRegions() {
 		err = s.addAllRegions(ctx, q, res)
 	}
+	if err == nil && m.GetRevenue() {
+		err = s.addRevenue(ctx, q, res)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -92,4 +95,24 @@ func reportRows(rows []report.Row) []*cofferv1.ReportRow {
 		}
 	}
 	return out
+}
+
+func (s *reportService) addRevenue(ctx context.Context, q reports.Query, res *cofferv1.GetReportResponse) error {
+	earnings, err := s.reports.Earnings(ctx, q, false)
+
+	for _, r := range earnings.Revenue {
+		res.Revenue = append(res.Revenue, &cofferv1.RevenueRow{
+			Month: r.Period.Month(), Kind: string(r.Kind), Currency: r.Currency, Decimals: uint32(ledger.Digits(r.Currency)),
+			OpeningMinor: r.Opening, SoldMinor: r.Sold, ImportedMinor: r.Imported, IssuedMinor: r.Issued, TransferredMinor: r.Transferred,
+			TakenBackMinor: r.TakenBack, RevenueMinor: r.Revenue, RedeemedMinor: r.Redeemed, BreakageMinor: r.Breakage,
+			ClosingMinor: r.Closing, DiscountMinor: r.Discount, UnrecordedMinor: r.Unrecorded,
+		})
+	}
+	for _, u := range earnings.Unearned {
+		res.Unearned = append(res.Unearned, &cofferv1.UnearnedRow{
+			Month: u.Period.Month(), Currency: u.Unit, Decimals: uint32(ledger.Digits(u.Unit)),
+			FreeMinor: u.Free, UnpricedMinor: u.Unpriced, UnpaidMinor: u.Unpaid,
+		})
+	}
+	return err
 }

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -18,6 +19,30 @@ func originField(v *visit) field {
 		Name: "origin", Label: "Credits are", Hint: "Reports keep the two apart", Value: v.arg("origin"),
 		Options: []string{"Bought", freeOrigin},
 	}
+}
+
+func priceField(v *visit) field {
+	return field{
+		Name: "price", Label: "Price", Hint: "What the customer pays, such as 80.00 USD. Empty: the amount, if it is in a currency",
+		Value: v.arg("price"), Optional: true,
+	}
+}
+
+// addPrice adds the value of priceField to a grant.
+func (v *visit) addPrice(g *cofferv1.GrantRequest) error {
+	if v.arg("price") == "" {
+		return nil
+	}
+
+	amount, code, _ := strings.Cut(v.arg("price"), " ")
+	g.PriceCurrency = cmp.Or(strings.ToUpper(strings.TrimSpace(code)), g.GetCurrency())
+	if !ledger.IsCurrency(g.PriceCurrency) {
+		return formError("Enter the price with its currency, such as 80.00 USD.")
+	}
+
+	price, err := parseAmount("The price", amount, g.PriceCurrency)
+	g.PriceMinor = &price
+	return err
 }
 
 func lastDayField(v *visit) field {
@@ -59,14 +84,14 @@ func (v *visit) newCredits() (*cofferv1.GrantRequest, error) {
 	notice, badNotice := v.optionalDays("notice", "notice")
 	key, badReason := v.attributedReason()
 	g := &cofferv1.GrantRequest{AmountMinor: amount, Currency: currency, ExpireTime: end, Notice: notice, IdempotencyKey: key}
-	return g, cmp.Or(badAmount, badEnd, badNotice, badReason)
+	return g, cmp.Or(badAmount, badEnd, badNotice, badReason, v.addPrice(g))
 }
 
 func (v *visit) confirmSellCard() (*confirmation, error) {
 	form := &confirmation{
 		Title: "Sell a gift card", Area: "Wallets", Button: "Create card", Back: v.To("wallets"),
 		Text:   "Anyone who knows the card's code can spend its balance.",
-		Fields: append(creditFields(v), originField(v), reasonField(v, "Such as the order in which it was bought")),
+		Fields: append(creditFields(v), originField(v), priceField(v), reasonField(v, "Such as the order in which it was bought")),
 		CLI:    "coffer card sell --amount AMOUNT --currency CURRENCY",
 	}
 	v.withTwoSteps(form, func() error {
@@ -87,6 +112,7 @@ func (v *visit) sellCard() (string, error) {
 	res, err := v.credits.SellGiftCard(v.ctx, &cofferv1.SellGiftCardRequest{
 		IdempotencyKey: g.GetIdempotencyKey(), AmountMinor: g.GetAmountMinor(), Currency: g.GetCurrency(),
 		ExpireTime: g.GetExpireTime(), Notice: g.GetNotice(), Code: v.takeCode(), Free: v.arg("origin") == freeOrigin,
+		PriceMinor: g.PriceMinor, PriceCurrency: g.GetPriceCurrency(),
 	})
 	return v.successURL(err, "code", "id", res.GetCodeId())
 }

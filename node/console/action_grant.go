@@ -21,6 +21,7 @@ func (v *visit) confirmGrant() (*confirmation, error) {
 		Title: "Grant credits to " + id, Area: "Wallets", Button: "Grant", Back: v.To("wallet", "id", id),
 		Fields: []field{
 			originField(v),
+			priceField(v),
 			{Name: "days", Label: "Valid for, in days", Hint: "Empty: no expiry", Value: v.arg("days"), Kind: "number", Optional: true},
 			noticeField(v),
 			{Name: "kinds", Label: "Only for these kinds of charges", Hint: "Up to 4, separated by commas. Empty: all charges", Value: v.arg("kinds"), Optional: true},
@@ -51,7 +52,7 @@ func (v *visit) grantRequest(fund *cofferv1.FundBudgetRequest) (*cofferv1.GrantR
 		g.Priority = uint32(n)
 	}
 	g.Kinds, g.Free = splitList(v.arg("kinds")), v.arg("origin") == freeOrigin
-	return g, nil
+	return g, v.addPrice(g)
 }
 
 func noticeField(v *visit) field {

@@ -97,7 +97,8 @@ func (v *visit) codeList() (*page, error) {
 // codeData is the template data of the code page.
 type codeData struct {
 	*cofferv1.Coupon
-	Wallet *cofferv1.Wallet // nil unless the code is a gift card
+	Wallet   *cofferv1.Wallet // nil unless the code is a gift card
+	Lifetime *cofferv1.WalletLifetime
 	// PerCustomer describes the maximum per customer. Orders is nil if the user may not read orders.
 	PerCustomer string
 	Orders      *listPage[orderRow]
@@ -122,8 +123,8 @@ func (v *visit) code() (*page, error) {
 	}
 	p := &page{Title: "Code", Area: "Campaigns", Name: "code", Data: d}
 	if d.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD {
-		got, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: d.GetBudget()})
-		p.Area, d.Wallet = "Wallets", got.GetWallet()
+		got, err := v.walletWithLifetime(d.GetBudget())
+		p.Area, d.Wallet, d.Lifetime = "Wallets", got.GetWallet(), got.GetLifetime()
 		return p, err
 	}
 	return p, nil

@@ -26,12 +26,16 @@ var (
 		{"entries", "Ledger entries", cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES},
 		{"orders", "Orders and charges", cofferv1.ExportDataset_EXPORT_DATASET_ORDERS},
 		{"codes", "Codes", cofferv1.ExportDataset_EXPORT_DATASET_CODES},
-		{"wallets", "Wallet balances", cofferv1.ExportDataset_EXPORT_DATASET_WALLETS},
+		{"sales", "Sales, returns and discounts by order", cofferv1.ExportDataset_EXPORT_DATASET_SALES},
+		{"balances", "Wallet balances on the last day", cofferv1.ExportDataset_EXPORT_DATASET_BALANCES},
+		{"wallets", "New wallets, with today's grants", cofferv1.ExportDataset_EXPORT_DATASET_WALLETS},
 		{"statements", "Wallet statements", cofferv1.ExportDataset_EXPORT_DATASET_STATEMENTS},
 		{"report", "Monthly report", cofferv1.ExportDataset_EXPORT_DATASET_REPORT},
 		{"shares", "Funders' shares", cofferv1.ExportDataset_EXPORT_DATASET_SHARES},
 		{"spending", "Wallet spending by grant", cofferv1.ExportDataset_EXPORT_DATASET_SPENDING},
 		{"journal", "Journal", cofferv1.ExportDataset_EXPORT_DATASET_JOURNAL},
+		{"revenue", "Revenue of credits and gift cards", cofferv1.ExportDataset_EXPORT_DATASET_REVENUE},
+		{"postings", "Postings of that revenue", cofferv1.ExportDataset_EXPORT_DATASET_POSTINGS},
 		{"activity", "Administrative activity", cofferv1.ExportDataset_EXPORT_DATASET_ACTIVITY},
 	}
 	formats = []option[cofferv1.ExportFormat]{

@@ -37,6 +37,11 @@ type orderRow struct {
 	State string
 }
 
+// Taken returns what the order holds and has spent, less its refunds.
+func (r orderRow) Taken() int64 {
+	return r.GetHeldMinor() + r.GetCommittedMinor() - r.GetReversedMinor()
+}
+
 // orderRows converts reservations and charges to a common row type.
 func orderRows(res *cofferv1.ListReservationsResponse) (out []orderRow) {
 	for _, r := range res.GetReservations() {

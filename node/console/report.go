@@ -42,6 +42,7 @@ type splitRow struct {
 var reportTabs = []option[string]{
 	{"campaigns", "Campaigns", "report"},
 	{"wallets", "Wallets and gift cards", "report"},
+	{"revenue", "Revenue", "revenue"},
 	{"origins", "Bought and free", "spending"},
 	{"shares", "Funders' shares", "shares"},
 }
@@ -70,7 +71,7 @@ func (v *visit) report() (*page, error) {
 	}
 	res, err := v.reportUntilNow(&cofferv1.GetReportRequest{
 		Scope:  &cofferv1.ReportScope{PeriodStart: d.From, PeriodEnd: d.To, TimeZone: v.Zone(), Funder: d.Funder, Kind: reportKinds[d.Kind]},
-		Shares: d.Kind == "shares", Origins: d.Kind == "origins",
+		Shares: d.Kind == "shares", Origins: d.Kind == "origins", Revenue: d.Kind == "revenue",
 	})
 	if codeOf(err) == connect.CodeInvalidArgument || detailOf(err).GetField() == "key" { // keep the form, so that the user can correct it
 		d.Error = new(userErrorOf(err))
@@ -98,7 +99,7 @@ func (v *visit) report() (*page, error) {
 		d.Split = append(d.Split, splitRow{r, r.GetSpentMinor() - r.GetRefundedMinor()})
 	}
 	cli := "coffer report --from " + shellQuote(d.From) + " --to " + d.To + " --time-zone " + v.Zone()
-	cli += map[string]string{"shares": " --by funder", "origins": " --by origin"}[d.Kind]
+	cli += map[string]string{"shares": " --by funder", "origins": " --by origin", "revenue": " --revenue"}[d.Kind]
 	return &page{Title: "Monthly report", Area: "Reports", Name: "report", Data: d, CLI: cli}, nil
 }
 

@@ -36,10 +36,7 @@ type walletData struct {
 
 func (v *visit) wallet() (*page, error) {
 	id := v.arg("id")
-	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id, IncludeLifetime: true})
-	if isArchiveUnreadable(err) {
-		res, err = v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id})
-	}
+	res, err := v.walletWithLifetime(id)
 	if detailOf(err).GetReason() == "BUDGET_KIND" {
 		seeOther(v.w, v.To("budget", "id", id))
 		return nil, nil //nolint:nilnil // already redirected
@@ -74,6 +71,15 @@ func (v *visit) wallet() (*page, error) {
 		return nil, err
 	}
 	return &page{Title: id, Area: "Wallets", Name: "wallet", Data: d, CLI: "coffer wallet statement " + shellQuote(id) + " --by-job --newest"}, nil
+}
+
+// walletWithLifetime returns a wallet, with its totals if they can be read.
+func (v *visit) walletWithLifetime(id string) (*cofferv1.GetWalletResponse, error) {
+	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id, IncludeLifetime: true})
+	if isArchiveUnreadable(err) {
+		res, err = v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id})
+	}
+	return res, err
 }
 
 func isArchiveUnreadable(err error) bool { return detailOf(err).GetReason() == "GONE" }

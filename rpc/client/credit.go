@@ -59,6 +59,11 @@ func (c *Client) GetWallet(ctx context.Context, wallet string) (*cofferv1.Wallet
 	return res.GetWallet(), nil
 }
 
+// GetWalletWith is like GetWallet, with all options of the request.
+func (c *Client) GetWalletWith(ctx context.Context, req *cofferv1.GetWalletRequest) (*cofferv1.GetWalletResponse, error) {
+	return call(ctx, c, kindRead, c.credits.GetWallet, req)
+}
+
 // ListWallets returns one page of wallets, ordered by name.
 func (c *Client) ListWallets(ctx context.Context, req *cofferv1.ListWalletsRequest) (*cofferv1.ListWalletsResponse, error) {
 	return call(ctx, c, kindRead, c.credits.ListWallets, req)

@@ -95,7 +95,10 @@ func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.R
 	}
 	var r *ledger.Rejection
 	c.TTL, r = DurationOf("expires_in", m.GetExpiresIn())
-	return c, cmp.Or(r, badStart, badExpiry, badNotice)
+
+	var badPrice *ledger.Rejection
+	c.Price, badPrice = priceOf(cmp.Or(m, &cofferv1.GrantRequest{}).PriceMinor, m.GetPriceCurrency(), c.Currency)
+	return c, cmp.Or(r, badStart, badExpiry, badNotice, badPrice)
 }
 
 // WalletOf converts a wallet and its balances to a message. grants must exclude expired grants.

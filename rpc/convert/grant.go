@@ -34,6 +34,18 @@ func grantKey(key string) string {
 	return c.ID
 }
 
+// priceOf converts the optional price of credits in the given unit.
+func priceOf(amount *int64, currency, unit string) (ledger.Price, *ledger.Rejection) {
+	switch {
+	case amount != nil:
+		return ledger.Price{Amount: *amount, Currency: cmp.Or(currency, unit)}, nil
+	case currency != "":
+		return ledger.Price{}, ledger.Invalid("price_currency", ledger.Excerpt(currency), "with price_minor", "needs a price")
+	default:
+		return ledger.Price{}, nil
+	}
+}
+
 // VoidGrantOf converts a VoidGrant request to a command.
 func VoidGrantOf(tenant string, m *cofferv1.VoidGrantRequest) (ledger.Command, *ledger.Rejection) {
 	terms := &ledger.Terms{Name: grantKey(m.GetGrant()), KeepSpent: m.GetKeepSpent(), IntoDebt: m.GetIntoDebt(), UpTo: m.GetUpTo()}
@@ -87,7 +99,10 @@ func SetPlanOf(tenant string, m *cofferv1.SetPlanRequest) (ledger.Command, *ledg
 		Rollover: m.GetRolloverCapMinor(), Immediate: m.GetImmediate(), Free: m.GetFree(),
 	})
 	c.Amount, c.Currency, c.Priority, c.Kinds = m.GetAmountMinor(), m.GetCurrency(), uint16(min(m.GetPriority(), math.MaxUint16)), sortedNames(m.GetKinds())
-	return c, cmp.Or(badAnchor, badEnd)
+
+	var badPrice *ledger.Rejection
+	c.Price, badPrice = priceOf(cmp.Or(m, &cofferv1.SetPlanRequest{}).PriceMinor, m.GetPriceCurrency(), c.Currency)
+	return c, cmp.Or(badAnchor, badEnd, badPrice)
 }
 
 // EndPlanOf converts an EndPlan request to a command.
@@ -170,7 +185,7 @@ func WithPlans(m *cofferv1.Wallet, b *ledger.Bucket) *cofferv1.Wallet {
 		if !p.Recurring() {
 			m.ScheduledGrants = append(m.ScheduledGrants, &cofferv1.ScheduledGrant{
 				Grant: p.Name, AmountMinor: p.Amount, Priority: uint32(p.Priority), Kinds: p.Kinds, StartTime: Timestamp(p.Next), ExpireTime: Timestamp(p.Ends),
-				Free: p.Free,
+				Free: p.Free, PriceMinor: p.Price.Amount, PriceCurrency: p.Price.Currency,
 			})
 			continue
 		}
@@ -181,7 +196,7 @@ func WithPlans(m *cofferv1.Wallet, b *ledger.Bucket) *cofferv1.Wallet {
 		m.Plans = append(m.Plans, &cofferv1.WalletPlan{
 			Plan: p.Name, AmountMinor: p.Amount, Period: planPeriods.To(p.Cycle.Per), AnchorTime: Timestamp(p.Cycle.Anchor), TimeZone: p.Cycle.Zone,
 			RolloverCapMinor: p.Rollover, Priority: uint32(p.Priority), Kinds: p.Kinds, EndTime: Timestamp(p.Ends), NextGrantTime: Timestamp(next), Grant: p.Current.Key,
-			Free: p.Free, ShortPeriodEndTime: Timestamp(p.ShortPeriodEnd()),
+			Free: p.Free, PriceMinor: p.Price.Amount, PriceCurrency: p.Price.Currency, ShortPeriodEndTime: Timestamp(p.ShortPeriodEnd()),
 		})
 	}
 	return m

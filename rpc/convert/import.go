@@ -50,16 +50,17 @@ func codeRecordOf(tenant string, m *cofferv1.CodeRecord) (*coupon.Record, *ledge
 func openingBalanceOf(tenant string, m *cofferv1.BalanceRecord) (*store.OpeningBalance, *ledger.Rejection) {
 	starts, badStart := TimeOf("start_time", m.GetStartTime())
 	expires, badExpiry := TimeOf("expire_time", m.GetExpireTime())
+	price, badPrice := priceOf(m.PriceMinor, m.GetPriceCurrency(), m.GetCurrency())
 	o := &store.OpeningBalance{
 		Wallet: ledger.ParseBudget(tenant, m.GetWallet()), Grant: m.GetGrant(), Amount: m.GetBalanceMinor(),
 		Currency: m.GetCurrency(), Starts: starts, Expires: expires, Frozen: m.GetFrozen(),
 		Priority: uint16(min(m.GetPriority(), math.MaxUint16)), Kinds: sortedNames(m.GetKinds()), Free: m.GetFree(),
-		Disabled: m.GetDisabled(), Expired: m.GetExpired(),
+		Disabled: m.GetDisabled(), Expired: m.GetExpired(), Price: price,
 	}
 	if m.Priority == nil && expires.IsZero() {
 		o.Priority = ledger.MaxPriority
 	}
-	return o, cmp.Or(badStart, badExpiry)
+	return o, cmp.Or(badStart, badExpiry, badPrice)
 }
 
 func pastUsageOf(m *cofferv1.UsageRecord) (*store.PastUsage, *ledger.Rejection) {

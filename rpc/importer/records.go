@@ -214,6 +214,7 @@ func (r *row) parseBalance() {
 		b.Wallet = foldEmail(b.Wallet)
 	}
 	b.Free = r.flag("free")
+	r.parsePrice(b)
 	if r.hasNumber("priority") {
 		b.Priority = new(uint32(min(r.count("priority", 0), ledger.MaxPriority+1)))
 	}
@@ -249,6 +250,23 @@ func (r *row) parseBalance() {
 
 	if b.Disabled || b.Expired { // a server of release 0.4.0 knows neither field
 		it.ended, b.BalanceMinor = b.BalanceMinor, 0
+	}
+}
+
+// parsePrice reads the deferred revenue of a balance, if the row has it.
+func (r *row) parsePrice(b *cofferv1.BalanceRecord) {
+	if !r.hasNumber("price") {
+		return
+	}
+
+	currency := strings.ToUpper(cmp.Or(r.text("price_currency"), b.Currency))
+	if !ledger.IsCurrency(currency) {
+		r.failf("the price is in %.20q, which is not a currency; add a column \"price currency\"", currency)
+		return
+	}
+
+	if price := r.amount("price", currency); price != 0 || !b.Free {
+		b.PriceMinor, b.PriceCurrency = &price, currency
 	}
 }
 

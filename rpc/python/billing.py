@@ -17,6 +17,10 @@ from coffer import Client, CofferError
 CURRENCY = "CREDIT"
 MAX_KEY_BYTES = 128  # of a grant's name
 
+# A renewal is paid some time after its period has begun. The credits of the last period must bridge that time, or their
+# expiry would refuse work and buy a top-up.
+RENEWAL_GRACE = timedelta(days=4)
+
 
 @dataclass(frozen=True)
 class Reversal:
@@ -35,8 +39,10 @@ class Payment:
     credits: int
     price: int  # in the minor units of the reversals
     paid: bool  # whether the money has arrived; it stays true after a reversal
-    valid_for: timedelta | None = None  # the period of a subscription's invoice
+    valid_for: timedelta | None = None  # the period of a subscription's invoice, plus RENEWAL_GRACE
     reversals: tuple[Reversal, ...] = ()  # oldest first
+    currency: str | None = None  # of the price, such as USD; without it, the credits earn no revenue
+    tax: int = 0  # the part of the price that is no revenue
 
 
 class Provider(Protocol):
@@ -130,9 +136,16 @@ class Billing:
 
     def _grant(self, payment: Payment, wallet: str, grant: str) -> str:
         """Grants a payment's credits to a wallet, or to the one that it was merged into before, and returns which."""
+        price, price_currency = None, None
+        if payment.currency:
+            price, price_currency = payment.price - payment.tax, payment.currency.upper()
+
         try:
             # A duration, unlike a date, is still valid when the webhook is late.
-            self._credits.grant(wallet=wallet, amount_minor=payment.credits, currency=CURRENCY, expires_in=payment.valid_for, idempotency_key=grant)
+            self._credits.grant(
+                wallet=wallet, amount_minor=payment.credits, currency=CURRENCY, expires_in=payment.valid_for, idempotency_key=grant,
+                price_minor=price, price_currency=price_currency,
+            )
             return wallet
         except CofferError as error:
             # A merged wallet is closed, and the key conflicts once its successor has the grant.

@@ -31,7 +31,7 @@ class FakeProvider:
         self._lock = threading.Lock()
 
     def create(self, credits: int, price: int, paid: bool = True, valid_for: timedelta | None = None) -> str:
-        payment = Payment(self.id_prefix + uuid.uuid4().hex, self.wallet, credits, price, paid, valid_for)
+        payment = Payment(self.id_prefix + uuid.uuid4().hex, self.wallet, credits, price, paid, valid_for, currency="usd")
         self.payments[payment.id] = payment
         self.webhooks.append(payment.id)
         return payment.id

@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from typing import Any, Callable
 
-from billing import Billing
+from billing import RENEWAL_GRACE, Billing
 from billing_fakes import TOP_UP, Crash, Crashing, FakeProvider
 from coffer import Client, CofferError
 
@@ -65,6 +65,32 @@ class Purchases(unittest.TestCase):
 
         self.provider.change(debit, paid=True)
         self.assertEqual(self.deliver(), 100)
+
+    def test_the_price_without_tax_is_deferred(self) -> None:
+        self.provider.change(self.provider.create(100, 2400), tax=400)
+        self.deliver()
+
+        life = self.coffer.credits.get_wallet(wallet=self.wallet, include_lifetime=True)["lifetime"]
+        self.assertEqual((life["price_minor"], life["price_currency"]), (2000, "USD"))
+
+    def test_a_pack_that_was_granted_without_a_price_is_disputed(self) -> None:
+        pack = self.provider.create(100, 2000)
+        self.coffer.credits.grant(wallet=self.wallet, amount_minor=100, currency="CREDIT", idempotency_key=f"payment/{pack}")
+
+        self.provider.reverse(pack, 1000)
+        self.assertEqual(self.deliver(), 50)
+
+    def test_a_late_renewal_refuses_no_work_and_buys_no_pack(self) -> None:
+        self.buy(300, valid_for=MONTH + RENEWAL_GRACE)
+        self.coffer.operator.advance_clock(duration=MONTH + timedelta(hours=1), idempotency_key=new_key())
+
+        self.spend(10)
+        self.billing.top_up(self.wallet)
+        self.buy(300, valid_for=MONTH + RENEWAL_GRACE)
+
+        self.coffer.operator.advance_clock(duration=RENEWAL_GRACE, idempotency_key=new_key())
+        self.billing.top_up(self.wallet)
+        self.assertEqual((self.balance(), self.provider.top_ups), (300, {}))
 
     def test_partial_chargeback_reaches_spent_credits_and_is_won(self) -> None:
         pack = self.buy(100)

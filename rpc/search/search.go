@@ -46,11 +46,11 @@ type Match struct {
 }
 
 // Find returns the customer, budget, wallet, limit and registered payment whose ID is q, the code whose ID or text it
-// is, the gift cards that end in it, the campaigns with such a name, and the orders with such an e-mail address. The
+// is, the gift cards that end in it or were sold under it, the campaigns with such a name, and the orders with such an e-mail address. The
 // caller finds orders by their IDs, because that list has pages.
 func (s Services) Find(ctx context.Context, q string) ([]Match, error) {
 	finders := []func(context.Context, string) ([]Match, error){
-		s.buyer, s.refusedCustomer, s.holder, s.code, s.cards, s.budget, s.campaigns, s.limit, s.payment, s.address,
+		s.buyer, s.refusedCustomer, s.holder, s.code, s.cards, s.soldCard, s.budget, s.campaigns, s.limit, s.payment, s.address,
 	}
 	found := make([][]Match, len(finders))
 	var g errgroup.Group
@@ -131,6 +131,11 @@ func (s Services) code(ctx context.Context, q string) ([]Match, error) {
 
 func (s Services) cards(ctx context.Context, suffix string) ([]Match, error) {
 	res, err := s.Coupons.FindGiftCards(ctx, &cofferv1.FindGiftCardsRequest{Suffix: suffix, PageSize: maxCards})
+	return codes(res.GetCoupons()...), err
+}
+
+func (s Services) soldCard(ctx context.Context, key string) ([]Match, error) {
+	res, err := s.Coupons.FindGiftCards(ctx, &cofferv1.FindGiftCardsRequest{SaleKey: key})
 	return codes(res.GetCoupons()...), err
 }
 

@@ -17,7 +17,7 @@ import (
 
 const (
 	byteOrderMark = "\uFEFF"
-	// amountSuffix ends the name of each amount column, and decimalsColumn names the column with their scale.
+	// amountSuffix ends the name of each amount column, and decimalsColumn that of a column with the scale of those after it.
 	amountSuffix   = "_minor"
 	decimalsColumn = "decimals"
 	// escapedStarts are the first characters that make a cell need escaping: those that start a formula, their
@@ -32,6 +32,7 @@ var afterSemicolon = regexp.MustCompile(`;([\s"]*[=+\-@＝＋－＠])`)
 // column describes how one struct field becomes a cell.
 type column struct {
 	field         int  // index of the field in the row struct
+	decimals      int  // index of the field with an amount's scale
 	optional      bool // write a zero value as an empty cell
 	majorUnits    bool // convert an amount from minor to major units
 	escapeNumbers bool // escape text that looks like a number, date or truth value
@@ -42,24 +43,24 @@ type column struct {
 }
 
 type csvWriter[T any] struct {
-	to       *csv.Writer
-	columns  []column
-	decimals int // index of the decimals field, if any column has majorUnits set
-	zone     *time.Location
-	layout   string   // time format
-	cells    []string // reused for each row
+	to      *csv.Writer
+	columns []column
+	zone    *time.Location
+	layout  string   // time format
+	cells   []string // reused for each row
 }
 
 func newCSVWriter[T any](to io.Writer, spreadsheet bool, zone *time.Location) *csvWriter[T] {
 	w := &csvWriter[T]{to: csv.NewWriter(to), zone: zone, layout: "2006-01-02T15:04:05.000Z07:00"}
 	t := reflect.TypeFor[T]()
+	decimals := max(0, slices.IndexFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool { return f.Tag.Get("parquet") == decimalsColumn }))
 	for i := range t.NumField() {
 		tag := strings.Split(t.Field(i).Tag.Get("parquet"), ",")
 		name := tag[0]
-		c := column{field: i, optional: slices.Contains(tag, "optional"), timestamp: slices.Contains(tag, "timestamp(millisecond)")}
+		c := column{field: i, decimals: decimals, optional: slices.Contains(tag, "optional"), timestamp: slices.Contains(tag, "timestamp(millisecond)")}
 		if spreadsheet {
-			if name == decimalsColumn {
-				w.decimals = i
+			if strings.HasSuffix(name, decimalsColumn) {
+				decimals = i
 				continue
 			}
 			name, c.majorUnits = strings.CutSuffix(name, amountSuffix)
@@ -92,7 +93,7 @@ func (w *csvWriter[T]) Write(row *T) error {
 			}
 			w.cells[i] = c.lastText
 		case c.majorUnits:
-			w.cells[i] = decimal(v.Int(), int(fields.Field(w.decimals).Int()))
+			w.cells[i] = decimal(v.Int(), int(fields.Field(c.decimals).Int()))
 		default:
 			w.cells[i] = strconv.FormatInt(v.Int(), 10)
 		}

@@ -5,7 +5,7 @@
 //	type row struct {
 //		Time        int64  `parquet:"time,timestamp(millisecond)"` // Unix milliseconds
 //		OrderID     string `parquet:"order_id,optional"`           // the zero value is null, or an empty cell
-//		Decimals    int32  `parquet:"decimals"`                    // decimal places of the row's amounts
+//		Decimals    int32  `parquet:"decimals"`                    // decimal places of the amounts after it
 //		AmountMinor int64  `parquet:"amount_minor"`
 //	}
 package tabular

@@ -78,6 +78,8 @@ func (a *agent) checkFinance(cutoff time.Time, export func(cofferv1.ExportDatase
 			got[name] += net + r.GetOutstandingMinor()
 		}
 	}
+	a.checkRevenue(export, got, want)
+
 	if wrong := differing(got, want); len(wrong) > 0 {
 		a.fail("exports", "at %s the figures for finance differ: %v", cutoff, wrong)
 	}

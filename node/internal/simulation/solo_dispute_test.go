@@ -13,7 +13,7 @@ import (
 func winDisputes(s *solo) {
 	wallet, team := s.ownWallet(&cofferv1.WalletPolicy{AlertBelowMinor: 50}), s.ownWalletNamed("team", nil)
 	pack, day := s.key("pack"), durationpb.New(24*time.Hour)
-	s.give(wallet, "pack", &cofferv1.GrantRequest{AmountMinor: 200, ExpiresIn: day})
+	s.give(wallet, "pack", &cofferv1.GrantRequest{AmountMinor: 200, ExpiresIn: day, PriceMinor: new(int64(133))})
 	must(s.agent, (*api).TransferCredits, &cofferv1.TransferCreditsRequest{
 		Wallet: wallet, Into: team, IdempotencyKey: s.key("share"), AmountMinor: 40, Currency: currency,
 	})

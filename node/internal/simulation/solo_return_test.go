@@ -6,7 +6,7 @@ import cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 // into store credit, an exchange and a second payout.
 func payOutReturn(s *solo) {
 	budget, wallet := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.ownWallet(nil)
-	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 500})
+	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 500, PriceMinor: new(int64(401))})
 
 	coat := &cofferv1.PricedLine{LineId: "coat", PriceMinor: 600}
 	cart := s.cartRequest(1, longHold, benefit(s.benefit, budget, 100), &cofferv1.CartBenefit{BenefitKey: "card", Wallet: wallet, AmountMinor: 500})

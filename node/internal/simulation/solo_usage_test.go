@@ -15,7 +15,7 @@ const usageCharges = 516
 // totalUsage reads a large team's usage by member: after its charges, after a refund, and after a member is erased.
 func totalUsage(s *solo) {
 	wallet := s.ownWallet(&cofferv1.WalletPolicy{})
-	s.give(wallet, "pack", &cofferv1.GrantRequest{AmountMinor: 2000})
+	s.give(wallet, "pack", &cofferv1.GrantRequest{AmountMinor: 2000, PriceMinor: new(int64(999))})
 
 	leaver := s.topic + "-leaver"
 	first := s.chargeRequest(wallet, "cpu", 30)

@@ -20,7 +20,7 @@ func (s *solo) chargeRequest(wallet, kind string, price int64) *cofferv1.ChargeR
 // for one kind of work.
 func spendByKind(s *solo) {
 	wallet := s.ownWallet(&cofferv1.WalletPolicy{DebtCapMinor: 1000})
-	s.give(wallet, "general", &cofferv1.GrantRequest{AmountMinor: 100})
+	s.give(wallet, "general", &cofferv1.GrantRequest{AmountMinor: 100, PriceMinor: new(int64(67))})
 	s.give(wallet, "gpu", &cofferv1.GrantRequest{AmountMinor: 300, Kinds: []string{"gpu"}})
 	s.give(wallet, "promo", &cofferv1.GrantRequest{AmountMinor: 200, Priority: 1})
 	mustFail(s.agent, (*api).Charge, s.chargeRequest(wallet, "cpu", 301), ledger.InsufficientBudget)

@@ -494,6 +494,13 @@ components:
           items:
             type: string
           type: array
+        price_currency:
+          type: string
+        price_minor:
+          description: The deferred revenue of the balance; see GrantRequest.price_minor. An update without it keeps the price of each credit.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         priority:
           type: integer
         start_time:
@@ -3112,12 +3119,14 @@ components:
         page_token:
           maxLength: 2048
           type: string
+        sale_key:
+          description: The idempotency key of a card's sale or top-up. If it is set, suffix is ignored.
+          maxLength: 128
+          type: string
         suffix:
           description: The characters that the masked code shows, normally the last four.
           maxLength: 128
           type: string
-      required:
-        - suffix
       type: object
     FindGiftCardsResponse:
       properties:
@@ -3760,6 +3769,9 @@ components:
         origins:
           description: If true, the response has origins.
           type: boolean
+        revenue:
+          description: If true, the response has revenue and unearned.
+          type: boolean
         scope:
           $ref: '#/components/schemas/ReportScope'
         shares:
@@ -3808,6 +3820,11 @@ components:
           items:
             $ref: '#/components/schemas/ReportRow'
           type: array
+        revenue:
+          description: The deferred revenue of wallets and of gift cards, per month and currency.
+          items:
+            $ref: '#/components/schemas/RevenueRow'
+          type: array
         shares:
           description: What each funder bears, per kind, currency and month; only spent_minor and refunded_minor are set. A quote's funders share its benefit, and the budget's funder bears any other. The scope's funder selects among these funders.
           items:
@@ -3815,6 +3832,11 @@ components:
           type: array
         time_zone:
           type: string
+        unearned:
+          description: The usage that has brought no revenue, per month and unit.
+          items:
+            $ref: '#/components/schemas/UnearnedRow'
+          type: array
       type: object
     GetReservationRequest:
       properties:
@@ -4039,6 +4061,15 @@ components:
           description: Makes the grant store credit, which pays what this order owes for its returns. More than that is rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
           maxLength: 128
           type: string
+        price_currency:
+          description: The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to currency.
+          maxLength: 12
+          type: string
+        price_minor:
+          description: What the customer has paid for these credits, without tax. It is earned as they are spent, and does not change which credits pay first. Without a price, credits in a currency count at face value. It excludes free and order_id.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         priority:
           description: Grants with lower values are spent first.
           type: integer
@@ -4062,6 +4093,9 @@ components:
           type: boolean
         wallet:
           $ref: '#/components/schemas/Wallet'
+        warning:
+          description: Set if the request has a price and repeats one that had none. The price is then ignored.
+          type: string
       type: object
     GrantShare:
       description: GrantShare is the effect of an entry on one grant of a wallet.
@@ -5573,6 +5607,11 @@ components:
         time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
+          type: string
+        total_minor:
+          description: The total of the revision that was paid, if it states one. amount_minor is then that of its payment.
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
       type: object
     MilestoneBenefit:
@@ -7929,6 +7968,77 @@ components:
         replayed:
           type: boolean
       type: object
+    RevenueRow:
+      description: 'RevenueRow is the roll-forward of deferred revenue over one month: opening + sold + imported + issued + transferred - taken_back - revenue - redeemed - breakage = closing.'
+      properties:
+        breakage_minor:
+          description: The price of the credits that have expired.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        closing_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        currency:
+          description: The currency of the prices, and its number of decimal places.
+          type: string
+        decimals:
+          type: integer
+        discount_minor:
+          description: By how much the face value of the redeemed credits exceeds redeemed_minor.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        imported_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        issued_minor:
+          description: Store credit for returns.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        kind:
+          description: WALLET or GIFT_CARD.
+          type: string
+        month:
+          type: string
+        opening_minor:
+          description: The price of the credits that were unspent or held at the start.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        redeemed_minor:
+          description: The same for orders, whose sale the shop has booked itself.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        revenue_minor:
+          description: The price of the credits that have paid for charges, less refunds.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        sold_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        taken_back_minor:
+          description: Voids and defunds, less their undos.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        transferred_minor:
+          description: What has come from wallets outside this row, less what has gone to them.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        unrecorded_minor:
+          description: The part of imported_minor that is the net change of bought balances before store format 7, which recorded no revenue.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     ReversePaymentRequest:
       properties:
         amount_minor:
@@ -8216,6 +8326,13 @@ components:
           items:
             type: string
           type: array
+        price_currency:
+          type: string
+        price_minor:
+          description: The price of a grant. The currency is empty if there is none.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         priority:
           type: integer
         start_time:
@@ -8261,6 +8378,14 @@ components:
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
+        price_currency:
+          maxLength: 12
+          type: string
+        price_minor:
+          description: What the card sells for, if not its amount; see GrantRequest.price_minor.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         wallet:
           description: The name of the card's new wallet. By default it is derived from idempotency_key.
           maxLength: 257
@@ -8281,6 +8406,9 @@ components:
           type: boolean
         wallet:
           $ref: '#/components/schemas/Wallet'
+        warning:
+          description: See GrantResponse.warning.
+          type: string
       type: object
     SendShareRequest:
       properties:
@@ -8389,6 +8517,14 @@ components:
           description: The plan's name, unique within the wallet.
           maxLength: 64
           type: string
+        price_currency:
+          maxLength: 12
+          type: string
+        price_minor:
+          description: The price of each period; see GrantRequest.price_minor.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         priority:
           description: See GrantRequest.priority.
           type: integer
@@ -8417,6 +8553,9 @@ components:
           type: boolean
         wallet:
           $ref: '#/components/schemas/Wallet'
+        warning:
+          description: See GrantResponse.warning.
+          type: string
       type: object
     SetRegionRequest:
       properties:
@@ -9447,6 +9586,31 @@ components:
         wallet:
           $ref: '#/components/schemas/Wallet'
       type: object
+    UnearnedRow:
+      description: UnearnedRow is the usage of one month that has brought no revenue, net of refunds.
+      properties:
+        currency:
+          description: The unit of the credits, and its number of decimal places.
+          type: string
+        decimals:
+          type: integer
+        free_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        month:
+          type: string
+        unpaid_minor:
+          description: Spending into debt, less what credits have repaid.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        unpriced_minor:
+          description: Bought credits in a custom unit that have no price.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     UnfreezeBudgetRequest:
       properties:
         budget:
@@ -9993,8 +10157,34 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        face_value_minor:
+          description: 'The credits that were granted to this wallet itself: face_value - removed - spent + refunded - expired = Wallet.balance_minor + Wallet.held_minor.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         granted_minor:
           description: The credits that the wallet has received, less those that were voided, withdrawn or transferred. Unlike Wallet.granted_minor, it includes those that have expired.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        price_currency:
+          type: string
+        price_minor:
+          description: What the grants have sold for. The currency is empty if the wallet had credits before it recorded prices.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        refunded_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        removed_minor:
+          description: What was voided, withdrawn or transferred, less what has come from other wallets.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        spent_minor:
+          description: The total charged, before refunds.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10038,6 +10228,13 @@ components:
             - PLAN_PERIOD_YEAR
           type: string
         plan:
+          type: string
+        price_currency:
+          type: string
+        price_minor:
+          description: The price of a grant. The currency is empty if there is none.
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
         priority:
           type: integer

@@ -23,7 +23,8 @@ type Card struct {
 
 type cardSell struct {
 	cli.RequiredAmount `embed:""`
-	Currency           string        `help:"ISO 4217 code, or a custom unit." required:"" placeholder:"EUR"`
+	Currency           string `help:"ISO 4217 code, or a custom unit." required:"" placeholder:"EUR"`
+	priceFlags         `embed:""`
 	ExpiresIn          time.Duration `help:"How long the card is valid (default: for ever)." placeholder:"8760h" range:"1ms to 87840h" xor:"expiry"`
 	Expires            time.Time     `help:"When the card ends, RFC 3339." placeholder:"TIME" xor:"expiry" aliases:"ends"`
 	Notice             time.Duration `help:"Publish the note grant.expiring this long before the card ends." placeholder:"720h" range:"1ms to 87840h"`
@@ -54,6 +55,11 @@ func (k *cardSell) Run(c *cli.Context) error {
 		Wallet: k.Wallet, IdempotencyKey: k.IdempotencyKey(), AmountMinor: amount, Currency: k.Currency,
 		ExpireTime: cli.OptionalTime(k.Expires), Code: k.Code, Customer: k.Customer, Free: k.Free,
 	}
+	req.PriceCurrency = k.PriceCurrency
+	if req.PriceMinor, err = k.minorPrice(k.Currency); err != nil {
+		return err
+	}
+
 	if k.Notice != 0 {
 		req.Notice = durationpb.New(k.Notice)
 	}
@@ -62,6 +68,7 @@ func (k *cardSell) Run(c *cli.Context) error {
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.SellGiftCard(ctx, req)
+		showWarning(c, res.GetWarning())
 		k.WarnIfNoKey(c, err)
 		if err != nil {
 			return k.WithKeyHint(s.ExplainError(err))

@@ -13,7 +13,7 @@ import (
 )
 
 type cardGet struct {
-	Card          string `arg:"" help:"The card's code, the code's ID, or the name of its wallet."`
+	Card          string `arg:"" help:"The card's code, the code's ID, the name of its wallet, or the key of its sale."`
 	cli.WatchFlag `embed:""`
 }
 
@@ -43,11 +43,16 @@ func (k *cardGet) Run(c *cli.Context) error {
 			return fmt.Errorf("wallet %s has no code, so it is not a gift card (coffer wallet get %[1]s)", w.GetWallet())
 		}
 
+		whole, err := s.GetWalletWith(ctx, &cofferv1.GetWalletRequest{Wallet: w.GetWallet(), IncludeLifetime: true})
+		if err != nil {
+			showWarning(c, "the card's totals cannot be read: "+err.Error())
+		}
+
 		return c.Show(w, func() {
 			if entered.GetState() == cofferv1.CodeState_CODE_STATE_REVOKED {
 				c.Printf("this code is revoked, and pays nothing\n")
 			}
-			printCard(c, w, codes.GetCoupons())
+			printCard(c, w, whole.GetLifetime(), codes.GetCoupons())
 		})
 	})
 }
@@ -63,6 +68,14 @@ func (k *cardGet) find(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, *c
 	if namesNothing(err) {
 		res, err = s.GetCode(ctx, &cofferv1.GetCodeRequest{CodeId: k.Card})
 	}
+	if namesNothing(err) {
+		sold, _ := s.FindGiftCards(ctx, &cofferv1.FindGiftCardsRequest{SaleKey: k.Card}) // not every role may search
+		if codes := sold.GetCoupons(); len(codes) > 0 {
+			w, err = s.GetWallet(ctx, codes[0].GetBudget())
+			return w, nil, s.ExplainError(err)
+		}
+	}
+
 	code := res.GetCoupon()
 	switch {
 	case namesNothing(err):
@@ -91,10 +104,13 @@ func namesNothing(err error) bool {
 	}
 }
 
-func printCard(c *cli.Context, w *cofferv1.Wallet, codes []*cofferv1.Coupon) {
+func printCard(c *cli.Context, w *cofferv1.Wallet, life *cofferv1.WalletLifetime, codes []*cofferv1.Coupon) {
 	cur := w.GetCurrency()
 	c.Printf("%s in wallet %s, %s\n", terminal.Money(w.GetBalanceMinor(), cur), w.GetWallet(), cardEnd(w))
 	c.Printf("%s held, %s spent\n", terminal.Money(w.GetHeldMinor(), cur), terminal.Money(w.GetSpentMinor(), cur))
+	if life != nil {
+		printLifetime(c, life, cur)
+	}
 	switch {
 	case w.GetMergedInto() != "":
 		c.Printf("merged into %s\n", w.GetMergedInto())
@@ -112,4 +128,13 @@ func printCard(c *cli.Context, w *cofferv1.Wallet, codes []*cofferv1.Coupon) {
 		t.Row(code.GetCode(), state, code.GetCustomer(), terminal.Timestamp(code.GetCreateTime()), code.GetCodeId(), code.GetReason())
 	}
 	t.Print()
+}
+
+// printLifetime prints the figures that lead from a card's face value to its balance and holds.
+func printLifetime(c *cli.Context, life *cofferv1.WalletLifetime, cur string) {
+	major := func(amount int64) string { return terminal.Major(amount, cur) }
+
+	c.Printf("face value %s%s: %s charged, %s refunded, %s expired, %s voided or transferred\n",
+		terminal.Money(life.GetFaceValueMinor(), cur), priceText(life.GetPriceMinor(), life.GetPriceCurrency()),
+		major(life.GetSpentMinor()), major(life.GetRefundedMinor()), major(life.GetExpiredMinor()), major(life.GetRemovedMinor()))
 }

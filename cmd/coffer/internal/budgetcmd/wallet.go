@@ -111,6 +111,7 @@ type walletGrant struct {
 	cli.RequiredAmount `embed:""`
 	Currency           string `help:"Currency; must match the wallet's (default: the wallet's)." placeholder:"CREDIT"`
 	Order              string `help:"Order whose debt for a return the grant pays, as store credit." placeholder:"ID"`
+	priceFlags         `embed:""`
 	grantTerms         `embed:""`
 	cli.KeyFlag        `embed:""`
 	cli.DryRunFlag     `embed:""`
@@ -125,7 +126,7 @@ before the wallet's other credits, refunds return to it, and any remainder at ex
 booked as BREAKAGE.
 
 Examples:
-  coffer wallet grant acme --amount 500 --key invoice-2026-05
+  coffer wallet grant acme --amount 500 --price 5.00 --price-currency USD --key invoice-2026-05
   coffer wallet grant acme --amount 100 --key welcome --expires-in 720h --priority 10 --for gpu`
 }
 
@@ -155,10 +156,16 @@ func (w *walletGrant) Run(c *cli.Context) error {
 		req := w.applyTo(&cofferv1.GrantRequest{
 			Wallet: w.Wallet, AmountMinor: amount, Currency: w.Currency, IdempotencyKey: w.IdempotencyKey(), OrderId: w.Order,
 		})
+		req.PriceCurrency = w.PriceCurrency
+		if req.PriceMinor, err = w.minorPrice(w.Currency); err != nil {
+			return err
+		}
+
 		if w.DryRun {
 			return display.Preview(ctx, c, s, req)
 		}
 		res, err := s.Grant(ctx, req)
+		showWarning(c, res.GetWarning())
 		w.WarnIfNoKey(c, err)
 		if err != nil {
 			return w.WithKeyHint(s.ExplainError(err))

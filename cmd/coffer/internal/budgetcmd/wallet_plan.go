@@ -20,6 +20,7 @@ type planSet struct {
 	Wallet             string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
 	Plan               string `arg:"" help:"Name of the plan."`
 	cli.RequiredAmount `embed:""`
+	priceFlags         `embed:""`
 	Every              string    `help:"Length of a period: day, week, month or year." enum:"day,week,month,year" required:"" placeholder:"PERIOD"`
 	Anchor             string    `help:"Start of one period: a date or local time in --time-zone, or an RFC 3339 time (default: the plan's current anchor, or now)." placeholder:"DATE"`
 	TimeZone           string    `help:"Time zone of the periods (default: UTC)." placeholder:"Asia/Seoul"`
@@ -74,8 +75,17 @@ func (p *planSet) Run(c *cli.Context) error {
 		if req.RolloverCapMinor, err = terminal.ParseMajor("--rollover", cmp.Or(p.Rollover, "0"), req.Currency); err != nil {
 			return cli.Usage(err)
 		}
+		req.PriceCurrency = p.PriceCurrency
+		if req.PriceMinor, err = p.minorPrice(req.Currency); err != nil {
+			return err
+		}
+
 		p.warnOfZoneChange(c, w)
-		return sendChange(ctx, c, s, &p.changeFlags, s.SetPlan, req, p.heading)
+		p.warnOfLostPrice(c, w)
+		return sendChange(ctx, c, s, &p.changeFlags, s.SetPlan, req, func(res *cofferv1.SetPlanResponse) string {
+			showWarning(c, res.GetWarning())
+			return p.heading(res)
+		})
 	})
 }
 
@@ -98,6 +108,15 @@ func (p *planSet) warnOfZoneChange(c *cli.Context, w *cofferv1.Wallet) {
 		if plan.GetPlan() == p.Plan && from != to {
 			c.Notef("warning: this changes the time zone of plan %s from %s to %s, which can move its renewals; to keep it, set the plan with --time-zone %s\n",
 				p.Plan, from, to, from)
+		}
+	}
+}
+
+// warnOfLostPrice warns if the command takes a plan's price away, as it does if --price is forgotten.
+func (p *planSet) warnOfLostPrice(c *cli.Context, w *cofferv1.Wallet) {
+	for _, plan := range w.GetPlans() {
+		if plan.GetPlan() == p.Plan && plan.GetPriceCurrency() != "" && p.Price == "" && !p.Free {
+			showWarning(c, "this removes the price of plan "+p.Plan+"; to keep it, set the plan with --price")
 		}
 	}
 }
@@ -133,11 +152,13 @@ func planTable(c *cli.Context, w *cofferv1.Wallet) {
 	cur := w.GetCurrency()
 	t := c.Table([]string{"plan", "amount", "every", "zone", "rollover", "next grant", "ends", "for jobs of kind"}, "amount", "rollover")
 	for _, p := range w.GetPlans() {
-		t.Row(p.GetPlan(), terminal.Major(p.GetAmountMinor(), cur), strings.ToLower(terminal.Enum(p.GetPeriod(), "PLAN_PERIOD_")), cmp.Or(p.GetTimeZone(), "UTC"),
+		t.Row(p.GetPlan(), terminal.Major(p.GetAmountMinor(), cur)+priceText(p.GetPriceMinor(), p.GetPriceCurrency()),
+			strings.ToLower(terminal.Enum(p.GetPeriod(), "PLAN_PERIOD_")), cmp.Or(p.GetTimeZone(), "UTC"),
 			terminal.Major(p.GetRolloverCapMinor(), cur), terminal.Timestamp(p.GetNextGrantTime()), terminal.Timestamp(p.GetEndTime()), strings.Join(p.GetKinds(), ", "))
 	}
 	for _, g := range w.GetScheduledGrants() {
-		t.Row(g.GetGrant(), terminal.Major(g.GetAmountMinor(), cur), "once", "", "", terminal.Timestamp(g.GetStartTime()), terminal.Timestamp(g.GetExpireTime()), strings.Join(g.GetKinds(), ", "))
+		t.Row(g.GetGrant(), terminal.Major(g.GetAmountMinor(), cur)+priceText(g.GetPriceMinor(), g.GetPriceCurrency()),
+			"once", "", "", terminal.Timestamp(g.GetStartTime()), terminal.Timestamp(g.GetExpireTime()), strings.Join(g.GetKinds(), ", "))
 	}
 	c.Printf("\n")
 	t.Print()

@@ -20,11 +20,13 @@ import (
 
 // Export is the command "coffer export".
 type Export struct {
-	Dataset    string `arg:"" help:"Rows to export: ${enum}." enum:"entries,orders,codes,wallets,usage,statements,report,shares,spending,journal,activity"`
+	Dataset    string `arg:"" help:"Rows to export: ${enum}." enum:"entries,orders,codes,wallets,usage,statements,report,shares,spending,journal,activity,balances,revenue,postings,sales"`
 	scopeFlags `embed:""`
 	Output     string `help:"File to write (default: standard output)." placeholder:"FILE"`
-	Format     string `help:"File format: csv, parquet or spreadsheet (default: parquet for a .parquet file, otherwise csv)." enum:",csv,parquet,spreadsheet" default:"" placeholder:"FORMAT"`
-	Accounts   string `help:"YAML file that renames the accounts of a journal." placeholder:"FILE"`
+	Format     string `help:"File format: csv, parquet, spreadsheet or, for postings, xero (default: parquet for a .parquet file, otherwise csv)." enum:",csv,parquet,spreadsheet,xero" default:"" placeholder:"FORMAT"`
+	Accounts   string `help:"YAML file that renames the accounts of a journal or of postings." placeholder:"FILE"`
+	Daily      bool   `help:"Export revenue or postings by day instead of by month."`
+	Currency   string `help:"Only the revenue or postings in this currency." placeholder:"USD"`
 
 	cli.ServerFlags `embed:""`
 }
@@ -32,9 +34,10 @@ type Export struct {
 // Help returns the extended help text.
 func (Export) Help() string {
 	return `The export reads the store and the archive, and all rows have the same cutoff. The default
-period is everything up to now, or the current month for a report. The format "spreadsheet" is
-CSV with amounts in major units and an apostrophe before numeric IDs. A file appears only
-when it is complete, and only its owner can read it. --timeout does not apply.
+period is everything up to now, or the current month for report, revenue and postings.
+The format "spreadsheet" is CSV with amounts in major units and an apostrophe before numeric
+IDs. A file appears only when it is complete, and only its owner can read it.
+--timeout does not apply.
 
   entries      One row per ledger entry, ordered by budget, bucket and seq. The five amounts
                are signed changes of the balances.
@@ -43,7 +46,10 @@ when it is complete, and only its owner can read it. --timeout does not apply.
                amount_minor is the first amount, and attributes is JSON.
   codes        One row per code created in the period, with its current state and uses.
                max_uses is -1 if unlimited. Only operators get the text of private codes.
-  wallets      One row per grant, and one for the rest of each wallet, with current balances.
+  wallets      One row per grant, and one for the rest of each wallet that was created in
+               the period. It has today's balances, for a move to another installation.
+  balances     One row per wallet that was not empty at the cutoff, with its balance and its
+               deferred revenue then. balance_minor includes reserved_minor and free_minor.
   usage        One row per current counter of a limit, or of a code and customer.
   statements   One row per entry that changed a wallet, between an OPENING and a CLOSING
                row. balance_minor includes reserved_minor.
@@ -51,16 +57,22 @@ when it is complete, and only its owner can read it. --timeout does not apply.
   shares       One row per funder of each payment and refund, unordered. --funder selects
                the funder of a quote or, without one, of the budget.
   spending     One row per grant of each payment from a wallet and refund to it, unordered.
-  journal      A debit and an equal credit per day, budget and movement.
+  journal      A debit and an equal credit per day, budget and movement, in the budget's unit.
+  revenue      The rows of "coffer report --revenue".
+  postings     The same as a journal in money: one balanced entry per month and currency.
+  sales        One row per order with a total that first spent a benefit in the period,
+               unordered. Its amounts are today's, so they include later returns.
   activity     One row per administrative call made with a token, with its IDs but not its
                settings. This log is never archived or audited.
 
 A journal books each movement against the balance. Its accounts are named promotion, wallet
 or gift_card, then a dot and one of balance, imported, funded, granted_free, merged, spent,
 refunded, expired and expired_free. A line such as "gift_card.balance: 2400 Gift cards" in
-the --accounts file renames one.
+the --accounts file renames one. The accounts of postings are deferred, revenue, breakage,
+discounts, clearing and opening, each also after "wallet." or "gift_card.". For Xero, the
+line tax_rate names the rate without tax (default: Tax Exempt).
 
-An export of orders, shares or spending scans all orders in the store, whatever the period.
+An export of orders, sales, shares or spending scans all orders in the store, whatever the period.
 Limited to some budgets, it omits rejected attempts of orders that were archived with
 another budget. If a cart was revised both before and after the cutoff, it can show the
 earlier amount of a hold; entries are exact.
@@ -87,6 +99,11 @@ func (e *Export) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+
+	if hasPeriod := e.Month+e.From+e.To != ""; hasPeriod && e.Dataset == "wallets" {
+		c.Notef("warning: these are today's balances of the wallets created in the period; for those at its end, use \"coffer export balances\"\n")
+	}
+
 	return c.WithServer(func(_ context.Context, s *cli.Server) error {
 		var res *cofferv1.ExportResponse
 		write := func(w io.Writer) (err error) {
@@ -152,7 +169,7 @@ func (e *Export) request(c *cli.Context) (*cofferv1.ExportRequest, error) {
 	return &cofferv1.ExportRequest{
 		Dataset: cofferv1.ExportDataset(cofferv1.ExportDataset_value["EXPORT_DATASET_"+cli.EnumName(e.Dataset)]),
 		Format:  cofferv1.ExportFormat(cofferv1.ExportFormat_value["EXPORT_FORMAT_"+cli.EnumName(format)]), Scope: scope,
-		Accounts: accounts,
+		Accounts: accounts, Daily: e.Daily, Currency: e.Currency,
 	}, err
 }
 
@@ -162,8 +179,8 @@ func (e *Export) accounts() (names map[string]string, _ error) {
 	if e.Accounts == "" {
 		return nil, nil
 	}
-	if e.Dataset != "journal" {
-		return nil, cli.Usagef("--accounts applies only to the journal")
+	if e.Dataset != "journal" && e.Dataset != "postings" {
+		return nil, cli.Usagef("--accounts applies only to the journal and to postings")
 	}
 	text, err := cli.ReadText(e.Accounts, maxBytes)
 	if err != nil {

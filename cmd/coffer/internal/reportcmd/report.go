@@ -16,6 +16,7 @@ import (
 type Report struct {
 	scopeFlags `embed:""`
 	By         string `help:"Group the rows by: ${enum} (default: budget)." enum:"budget,funder,origin" default:"budget" placeholder:"GROUP"`
+	Revenue    bool   `help:"Show what wallets and gift cards have earned, in money."`
 	AllRegions bool   `help:"Add every region's share of the shared budgets, and their totals with the funds in transit."`
 
 	cli.ServerFlags `embed:""`
@@ -32,8 +33,9 @@ balance that customers can still spend. The default period is the current month.
 --by funder adds each funder's share of the spending, by the quotes' funders or else the
 budget's. A later quote with other funders moves an order's shares in its own month.
 --by origin splits wallets into bought credits, free credits and overdrafts.
+--revenue rolls the deferred revenue forward instead: the price of the unspent credits.
 Expired credits count as outstanding until they are written off. A wallet counts as a gift
-card, also in earlier months, once it has a code.
+card from its first code on.
 
 Without --all-regions, a shared budget has only this region's share.
 
@@ -47,6 +49,10 @@ Examples:
 
 // Run executes "coffer report".
 func (r *Report) Run(c *cli.Context) error {
+	if r.Revenue && (r.AllRegions || r.By != "budget") {
+		return cli.Usagef("--revenue cannot be combined with --by or --all-regions")
+	}
+
 	scope, err := r.scope()
 	if err != nil {
 		return err
@@ -62,13 +68,18 @@ func (r *Report) Run(c *cli.Context) error {
 	defer cancel()
 	stopStatus := c.ShowStatus(func(context.Context) string { return "reading the report" })
 	res, err := s.GetReportWith(ctx, &cofferv1.GetReportRequest{
-		Scope: scope, Shares: r.By == "funder", Origins: r.By == "origin", AllRegions: r.AllRegions,
+		Scope: scope, Shares: r.By == "funder", Origins: r.By == "origin", AllRegions: r.AllRegions, Revenue: r.Revenue,
 	})
 	stopStatus()
 	if err != nil {
 		return s.ExplainError(err)
 	}
 	return c.Show(res, func() {
+		if r.Revenue {
+			printRevenue(c, res)
+			return
+		}
+
 		rows := res.GetBudgets()
 		if r.By == "funder" {
 			rows = res.GetFunders()
@@ -94,8 +105,12 @@ func (r *Report) Run(c *cli.Context) error {
 		if len(res.GetFunders())+len(res.GetShares())+len(res.GetAllRegions()) == 0 {
 			c.Printf("no balances or changes in this period\n")
 		}
-		c.Printf("months in %s, cutoff %s\n", res.GetTimeZone(), res.GetCutoffTime().AsTime().Format(time.RFC3339Nano))
+		printCutoff(c, res)
 	})
+}
+
+func printCutoff(c *cli.Context, res *cofferv1.GetReportResponse) {
+	c.Printf("months in %s, cutoff %s\n", res.GetTimeZone(), res.GetCutoffTime().AsTime().Format(time.RFC3339Nano))
 }
 
 // printAllRegions prints the shares of all regions, each month's total after them, and the regions that are missing.

@@ -15,12 +15,21 @@ import (
 // closingTime is how long after its end a period is certain to be closed.
 const closingTime = time.Minute
 
+// closePeriod lets time pass, because only a closed period has a report. After undo, the story sees neither this time, nor
+// the rows that make the period final.
+func (n *node) closePeriod() (undo func()) {
+	rows, now := n.engine.Save(), n.now
+	n.now = now.Add(closingTime)
+
+	return func() {
+		n.engine.Restore(rows)
+		n.now = now
+	}
+}
+
 // readReport returns the monthly rows of each budget and wallet, followed by those of each origin.
 func (n *node) readReport(period report.Period) (rows []report.Row, _ error) {
-	// Only a closed period has a report. The story sees neither this time, nor the rows that make the period final.
-	defer n.engine.Restore(n.engine.Save())
-	defer func(now time.Time) { n.now = now }(n.now)
-	n.now = n.now.Add(closingTime)
+	defer n.closePeriod()()
 
 	q := reports.Query{Tenant: tenant, Period: period}
 	err := n.store.Reports().RollForward(n.ctx, q, func(row *report.Row) error {

@@ -48,6 +48,7 @@ var words = map[string]func(n *node, args []string) error{
 	"notices":  showNotices,
 	"alerts":   showAlerts,
 	"origins":  showOrigins,
+	"revenue":  showRevenue,
 	"scan":     scanWallet,
 }
 

@@ -7,14 +7,15 @@
 package cofferv1
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	_ "buf.build/gen/go/bufbuild/protovalidate/protocolbuffers/go/buf/validate"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -3270,8 +3271,10 @@ type FindGiftCardsRequest struct {
 	// The characters that the masked code shows, normally the last four.
 	Suffix string `protobuf:"bytes,1,opt,name=suffix,proto3" json:"suffix,omitempty"`
 	// Maximum number of results, up to 1000. Defaults to 100.
-	PageSize      uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageSize  uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// The idempotency key of a card's sale or top-up. If it is set, suffix is ignored.
+	SaleKey       string `protobuf:"bytes,4,opt,name=sale_key,json=saleKey,proto3" json:"sale_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3323,6 +3326,13 @@ func (x *FindGiftCardsRequest) GetPageSize() uint32 {
 func (x *FindGiftCardsRequest) GetPageToken() string {
 	if x != nil {
 		return x.PageToken
+	}
+	return ""
+}
+
+func (x *FindGiftCardsRequest) GetSaleKey() string {
+	if x != nil {
+		return x.SaleKey
 	}
 	return ""
 }
@@ -3936,13 +3946,13 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\n" +
 	"_no_claims\"E\n" +
 	"\x17UpdateCodeBatchResponse\x12*\n" +
-	"\x05batch\x18\x01 \x01(\v2\x14.coffer.v1.CodeBatchR\x05batch\"\x8a\x01\n" +
-	"\x14FindGiftCardsRequest\x12\"\n" +
-	"\x06suffix\x18\x01 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x80\x01R\x06suffix\x12%\n" +
+	"\x05batch\x18\x01 \x01(\v2\x14.coffer.v1.CodeBatchR\x05batch\"\xad\x01\n" +
+	"\x14FindGiftCardsRequest\x12 \n" +
+	"\x06suffix\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06suffix\x12%\n" +
 	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
-	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"l\n" +
+	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12#\n" +
+	"\bsale_key\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\asaleKey\"l\n" +
 	"\x15FindGiftCardsResponse\x12+\n" +
 	"\acoupons\x18\x01 \x03(\v2\x11.coffer.v1.CouponR\acoupons\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"?\n" +

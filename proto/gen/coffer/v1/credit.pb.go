@@ -7,14 +7,15 @@
 package cofferv1
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	_ "buf.build/gen/go/bufbuild/protovalidate/protocolbuffers/go/buf/validate"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -619,8 +620,11 @@ type WalletPlan struct {
 	// Set if a change of the anchor or period has left a short period. The plan then grants its full amount at
 	// next_grant_time, and again at this time.
 	ShortPeriodEndTime *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=short_period_end_time,json=shortPeriodEndTime,proto3" json:"short_period_end_time,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The price of a grant. The currency is empty if there is none.
+	PriceMinor    int64  `protobuf:"varint,14,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
+	PriceCurrency string `protobuf:"bytes,15,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WalletPlan) Reset() {
@@ -744,6 +748,20 @@ func (x *WalletPlan) GetShortPeriodEndTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *WalletPlan) GetPriceMinor() int64 {
+	if x != nil {
+		return x.PriceMinor
+	}
+	return 0
+}
+
+func (x *WalletPlan) GetPriceCurrency() string {
+	if x != nil {
+		return x.PriceCurrency
+	}
+	return ""
+}
+
 type ScheduledGrant struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The idempotency key of the request that created the grant.
@@ -755,7 +773,10 @@ type ScheduledGrant struct {
 	// Unset if the grant never expires.
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	// See GrantRequest.free.
-	Free          bool `protobuf:"varint,7,opt,name=free,proto3" json:"free,omitempty"`
+	Free bool `protobuf:"varint,7,opt,name=free,proto3" json:"free,omitempty"`
+	// The price of a grant. The currency is empty if there is none.
+	PriceMinor    int64  `protobuf:"varint,8,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
+	PriceCurrency string `protobuf:"bytes,9,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -837,6 +858,20 @@ func (x *ScheduledGrant) GetFree() bool {
 		return x.Free
 	}
 	return false
+}
+
+func (x *ScheduledGrant) GetPriceMinor() int64 {
+	if x != nil {
+		return x.PriceMinor
+	}
+	return 0
+}
+
+func (x *ScheduledGrant) GetPriceCurrency() string {
+	if x != nil {
+		return x.PriceCurrency
+	}
+	return ""
 }
 
 type WalletGrant struct {
@@ -1083,7 +1118,12 @@ type GrantRequest struct {
 	Notice *durationpb.Duration `protobuf:"bytes,11,opt,name=notice,proto3" json:"notice,omitempty"`
 	// Makes the grant store credit, which pays what this order owes for its returns. More than that is rejected with
 	// REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
-	OrderId       string `protobuf:"bytes,12,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	OrderId string `protobuf:"bytes,12,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// What the customer has paid for these credits, without tax. It is earned as they are spent, and does not change which
+	// credits pay first. Without a price, credits in a currency count at face value. It excludes free and order_id.
+	PriceMinor *int64 `protobuf:"varint,13,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
+	// The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to currency.
+	PriceCurrency string `protobuf:"bytes,14,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1202,10 +1242,26 @@ func (x *GrantRequest) GetOrderId() string {
 	return ""
 }
 
+func (x *GrantRequest) GetPriceMinor() int64 {
+	if x != nil && x.PriceMinor != nil {
+		return *x.PriceMinor
+	}
+	return 0
+}
+
+func (x *GrantRequest) GetPriceCurrency() string {
+	if x != nil {
+		return x.PriceCurrency
+	}
+	return ""
+}
+
 type GrantResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	Replayed      bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// Set if the request has a price and repeats one that had none. The price is then ignored.
+	Warning       string `protobuf:"bytes,3,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1252,6 +1308,13 @@ func (x *GrantResponse) GetReplayed() bool {
 		return x.Replayed
 	}
 	return false
+}
+
+func (x *GrantResponse) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
 }
 
 type VoidGrantRequest struct {
@@ -1735,7 +1798,10 @@ type SetPlanRequest struct {
 	// If true, an existing plan's current credits roll over or expire now, and the new amount is granted now.
 	Immediate bool `protobuf:"varint,13,opt,name=immediate,proto3" json:"immediate,omitempty"`
 	// See GrantRequest.free.
-	Free          bool `protobuf:"varint,14,opt,name=free,proto3" json:"free,omitempty"`
+	Free bool `protobuf:"varint,14,opt,name=free,proto3" json:"free,omitempty"`
+	// The price of each period; see GrantRequest.price_minor.
+	PriceMinor    *int64 `protobuf:"varint,15,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
+	PriceCurrency string `protobuf:"bytes,16,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1868,10 +1934,26 @@ func (x *SetPlanRequest) GetFree() bool {
 	return false
 }
 
+func (x *SetPlanRequest) GetPriceMinor() int64 {
+	if x != nil && x.PriceMinor != nil {
+		return *x.PriceMinor
+	}
+	return 0
+}
+
+func (x *SetPlanRequest) GetPriceCurrency() string {
+	if x != nil {
+		return x.PriceCurrency
+	}
+	return ""
+}
+
 type SetPlanResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	Replayed      bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// See GrantResponse.warning.
+	Warning       string `protobuf:"bytes,3,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1918,6 +2000,13 @@ func (x *SetPlanResponse) GetReplayed() bool {
 		return x.Replayed
 	}
 	return false
+}
+
+func (x *SetPlanResponse) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
 }
 
 type EndPlanRequest struct {
@@ -2688,7 +2777,10 @@ type SellGiftCardRequest struct {
 	// See GrantRequest.free.
 	Free bool `protobuf:"varint,9,opt,name=free,proto3" json:"free,omitempty"`
 	// See GrantRequest.notice.
-	Notice        *durationpb.Duration `protobuf:"bytes,10,opt,name=notice,proto3" json:"notice,omitempty"`
+	Notice *durationpb.Duration `protobuf:"bytes,10,opt,name=notice,proto3" json:"notice,omitempty"`
+	// What the card sells for, if not its amount; see GrantRequest.price_minor.
+	PriceMinor    *int64 `protobuf:"varint,11,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
+	PriceCurrency string `protobuf:"bytes,12,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2793,13 +2885,29 @@ func (x *SellGiftCardRequest) GetNotice() *durationpb.Duration {
 	return nil
 }
 
+func (x *SellGiftCardRequest) GetPriceMinor() int64 {
+	if x != nil && x.PriceMinor != nil {
+		return *x.PriceMinor
+	}
+	return 0
+}
+
+func (x *SellGiftCardRequest) GetPriceCurrency() string {
+	if x != nil {
+		return x.PriceCurrency
+	}
+	return ""
+}
+
 type SellGiftCardResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// The card's code, which is a bearer secret, and its ID.
-	Code          string `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`
-	CodeId        string `protobuf:"bytes,4,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
+	Code   string `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`
+	CodeId string `protobuf:"bytes,4,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
+	// See GrantResponse.warning.
+	Warning       string `protobuf:"bytes,5,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2858,6 +2966,13 @@ func (x *SellGiftCardResponse) GetCode() string {
 func (x *SellGiftCardResponse) GetCodeId() string {
 	if x != nil {
 		return x.CodeId
+	}
+	return ""
+}
+
+func (x *SellGiftCardResponse) GetWarning() string {
+	if x != nil {
+		return x.Warning
 	}
 	return ""
 }
@@ -3238,8 +3353,19 @@ type WalletLifetime struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The credits that the wallet has received, less those that were voided, withdrawn or transferred. Unlike
 	// Wallet.granted_minor, it includes those that have expired.
-	GrantedMinor  int64 `protobuf:"varint,1,opt,name=granted_minor,json=grantedMinor,proto3" json:"granted_minor,omitempty"`
-	ExpiredMinor  int64 `protobuf:"varint,2,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
+	GrantedMinor int64 `protobuf:"varint,1,opt,name=granted_minor,json=grantedMinor,proto3" json:"granted_minor,omitempty"`
+	ExpiredMinor int64 `protobuf:"varint,2,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
+	// The credits that were granted to this wallet itself:
+	// face_value - removed - spent + refunded - expired = Wallet.balance_minor + Wallet.held_minor.
+	FaceValueMinor int64 `protobuf:"varint,3,opt,name=face_value_minor,json=faceValueMinor,proto3" json:"face_value_minor,omitempty"`
+	// What was voided, withdrawn or transferred, less what has come from other wallets.
+	RemovedMinor int64 `protobuf:"varint,4,opt,name=removed_minor,json=removedMinor,proto3" json:"removed_minor,omitempty"`
+	// The total charged, before refunds.
+	SpentMinor    int64 `protobuf:"varint,5,opt,name=spent_minor,json=spentMinor,proto3" json:"spent_minor,omitempty"`
+	RefundedMinor int64 `protobuf:"varint,6,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
+	// What the grants have sold for. The currency is empty if the wallet had credits before it recorded prices.
+	PriceMinor    int64  `protobuf:"varint,7,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
+	PriceCurrency string `protobuf:"bytes,8,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3286,6 +3412,48 @@ func (x *WalletLifetime) GetExpiredMinor() int64 {
 		return x.ExpiredMinor
 	}
 	return 0
+}
+
+func (x *WalletLifetime) GetFaceValueMinor() int64 {
+	if x != nil {
+		return x.FaceValueMinor
+	}
+	return 0
+}
+
+func (x *WalletLifetime) GetRemovedMinor() int64 {
+	if x != nil {
+		return x.RemovedMinor
+	}
+	return 0
+}
+
+func (x *WalletLifetime) GetSpentMinor() int64 {
+	if x != nil {
+		return x.SpentMinor
+	}
+	return 0
+}
+
+func (x *WalletLifetime) GetRefundedMinor() int64 {
+	if x != nil {
+		return x.RefundedMinor
+	}
+	return 0
+}
+
+func (x *WalletLifetime) GetPriceMinor() int64 {
+	if x != nil {
+		return x.PriceMinor
+	}
+	return 0
+}
+
+func (x *WalletLifetime) GetPriceCurrency() string {
+	if x != nil {
+		return x.PriceCurrency
+	}
+	return ""
 }
 
 type ListWalletsRequest struct {
@@ -5088,7 +5256,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\vexpire_time\x18\x15 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12\x1f\n" +
 	"\vmore_grants\x18\x16 \x01(\bR\n" +
-	"moreGrants\"\xa0\x04\n" +
+	"moreGrants\"\xe8\x04\n" +
 	"\n" +
 	"WalletPlan\x12\x12\n" +
 	"\x04plan\x18\x01 \x01(\tR\x04plan\x12!\n" +
@@ -5105,7 +5273,10 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\rnextGrantTime\x12\x14\n" +
 	"\x05grant\x18\v \x01(\tR\x05grant\x12\x12\n" +
 	"\x04free\x18\f \x01(\bR\x04free\x12M\n" +
-	"\x15short_period_end_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\x12shortPeriodEndTime\"\x87\x02\n" +
+	"\x15short_period_end_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\x12shortPeriodEndTime\x12\x1f\n" +
+	"\vprice_minor\x18\x0e \x01(\x03R\n" +
+	"priceMinor\x12%\n" +
+	"\x0eprice_currency\x18\x0f \x01(\tR\rpriceCurrency\"\xcf\x02\n" +
 	"\x0eScheduledGrant\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12!\n" +
 	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x1a\n" +
@@ -5115,7 +5286,10 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"start_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12\x12\n" +
-	"\x04free\x18\a \x01(\bR\x04free\"\xe2\x01\n" +
+	"\x04free\x18\a \x01(\bR\x04free\x12\x1f\n" +
+	"\vprice_minor\x18\b \x01(\x03R\n" +
+	"priceMinor\x12%\n" +
+	"\x0eprice_currency\x18\t \x01(\tR\rpriceCurrency\"\xe2\x01\n" +
 	"\vWalletGrant\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12\x1d\n" +
 	"\n" +
@@ -5134,7 +5308,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06limits\x18\x04 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\bR\x06limits\"]\n" +
 	"\x14CreateWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x9e\x04\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x8d\x05\n" +
 	"\fGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12*\n" +
@@ -5153,10 +5327,15 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x04free\x18\n" +
 	" \x01(\bR\x04free\x121\n" +
 	"\x06notice\x18\v \x01(\v2\x19.google.protobuf.DurationR\x06notice\x12#\n" +
-	"\border_id\x18\f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderId\"V\n" +
+	"\border_id\x18\f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderId\x12-\n" +
+	"\vprice_minor\x18\r \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\n" +
+	"priceMinor\x88\x01\x01\x12.\n" +
+	"\x0eprice_currency\x18\x0e \x01(\tB\a\xbaH\x04r\x02(\fR\rpriceCurrencyB\x0e\n" +
+	"\f_price_minor\"p\n" +
 	"\rGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x8a\x02\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x18\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\"\x8a\x02\n" +
 	"\x10VoidGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5200,7 +5379,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\rnever_expires\x18\x05 \x01(\bR\fneverExpires\"\\\n" +
 	"\x13UpdateGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xdd\x04\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xcc\x05\n" +
 	"\x0eSetPlanRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5219,10 +5398,15 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x05kinds\x18\v \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x04R\x05kinds\x125\n" +
 	"\bend_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12\x1c\n" +
 	"\timmediate\x18\r \x01(\bR\timmediate\x12\x12\n" +
-	"\x04free\x18\x0e \x01(\bR\x04free\"X\n" +
+	"\x04free\x18\x0e \x01(\bR\x04free\x12-\n" +
+	"\vprice_minor\x18\x0f \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\n" +
+	"priceMinor\x88\x01\x01\x12.\n" +
+	"\x0eprice_currency\x18\x10 \x01(\tB\a\xbaH\x04r\x02(\fR\rpriceCurrencyB\x0e\n" +
+	"\f_price_minor\"r\n" +
 	"\x0fSetPlanResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x88\x01\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x18\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\"\x88\x01\n" +
 	"\x0eEndPlanRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5307,7 +5491,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x16\n" +
 	"\x06budget\x18\x03 \x01(\tR\x06budget\x12\x19\n" +
-	"\border_id\x18\x04 \x01(\tR\aorderId\"\xc1\x03\n" +
+	"\border_id\x18\x04 \x01(\tR\aorderId\"\xb0\x04\n" +
 	"\x13SellGiftCardRequest\x12 \n" +
 	"\x06wallet\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x123\n" +
 	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
@@ -5322,12 +5506,17 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\bcustomer\x18\b \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\x12\x12\n" +
 	"\x04free\x18\t \x01(\bR\x04free\x121\n" +
 	"\x06notice\x18\n" +
-	" \x01(\v2\x19.google.protobuf.DurationR\x06notice\"\x8a\x01\n" +
+	" \x01(\v2\x19.google.protobuf.DurationR\x06notice\x12-\n" +
+	"\vprice_minor\x18\v \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\n" +
+	"priceMinor\x88\x01\x01\x12.\n" +
+	"\x0eprice_currency\x18\f \x01(\tB\a\xbaH\x04r\x02(\fR\rpriceCurrencyB\x0e\n" +
+	"\f_price_minor\"\xa4\x01\n" +
 	"\x14SellGiftCardResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x12\n" +
 	"\x04code\x18\x03 \x01(\tR\x04code\x12\x17\n" +
-	"\acode_id\x18\x04 \x01(\tR\x06codeId\"\xd2\x01\n" +
+	"\acode_id\x18\x04 \x01(\tR\x06codeId\x12\x18\n" +
+	"\awarning\x18\x05 \x01(\tR\awarning\"\xd2\x01\n" +
 	"\x15ExtendGiftCardRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5357,10 +5546,18 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x10include_lifetime\x18\x02 \x01(\bR\x0fincludeLifetime\"u\n" +
 	"\x11GetWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x125\n" +
-	"\blifetime\x18\x02 \x01(\v2\x19.coffer.v1.WalletLifetimeR\blifetime\"Z\n" +
+	"\blifetime\x18\x02 \x01(\v2\x19.coffer.v1.WalletLifetimeR\blifetime\"\xb9\x02\n" +
 	"\x0eWalletLifetime\x12#\n" +
 	"\rgranted_minor\x18\x01 \x01(\x03R\fgrantedMinor\x12#\n" +
-	"\rexpired_minor\x18\x02 \x01(\x03R\fexpiredMinor\"d\n" +
+	"\rexpired_minor\x18\x02 \x01(\x03R\fexpiredMinor\x12(\n" +
+	"\x10face_value_minor\x18\x03 \x01(\x03R\x0efaceValueMinor\x12#\n" +
+	"\rremoved_minor\x18\x04 \x01(\x03R\fremovedMinor\x12\x1f\n" +
+	"\vspent_minor\x18\x05 \x01(\x03R\n" +
+	"spentMinor\x12%\n" +
+	"\x0erefunded_minor\x18\x06 \x01(\x03R\rrefundedMinor\x12\x1f\n" +
+	"\vprice_minor\x18\a \x01(\x03R\n" +
+	"priceMinor\x12%\n" +
+	"\x0eprice_currency\x18\b \x01(\tR\rpriceCurrency\"d\n" +
 	"\x12ListWalletsRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
@@ -5835,7 +6032,10 @@ func file_coffer_v1_credit_proto_init() {
 	}
 	file_coffer_v1_budget_proto_init()
 	file_coffer_v1_types_proto_init()
+	file_coffer_v1_credit_proto_msgTypes[7].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[15].OneofWrappers = []any{}
 	file_coffer_v1_credit_proto_msgTypes[19].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[27].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -7,14 +7,15 @@
 package cofferv1
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	_ "buf.build/gen/go/bufbuild/protovalidate/protocolbuffers/go/buf/validate"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -205,7 +206,9 @@ type Milestone struct {
 	Benefits      []*MilestoneBenefit `protobuf:"bytes,7,rep,name=benefits,proto3" json:"benefits,omitempty"`
 	CorrelationId string              `protobuf:"bytes,8,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	// Set for coffer.limit.threshold_reached.v1. order_id is then the order or job that raised the usage.
-	LimitAlert    *LimitAlert `protobuf:"bytes,9,opt,name=limit_alert,json=limitAlert,proto3" json:"limit_alert,omitempty"`
+	LimitAlert *LimitAlert `protobuf:"bytes,9,opt,name=limit_alert,json=limitAlert,proto3" json:"limit_alert,omitempty"`
+	// The total of the revision that was paid, if it states one. amount_minor is then that of its payment.
+	TotalMinor    *int64 `protobuf:"varint,10,opt,name=total_minor,json=totalMinor,proto3,oneof" json:"total_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -301,6 +304,13 @@ func (x *Milestone) GetLimitAlert() *LimitAlert {
 		return x.LimitAlert
 	}
 	return nil
+}
+
+func (x *Milestone) GetTotalMinor() int64 {
+	if x != nil && x.TotalMinor != nil {
+		return *x.TotalMinor
+	}
+	return 0
 }
 
 // LimitAlert says that a subject has reached a percentage of its maximum. The event's attributes identify the subject,
@@ -3204,7 +3214,7 @@ const file_coffer_v1_event_proto_rawDesc = "" +
 	"\tmilestone\x18\t \x01(\v2\x14.coffer.v1.MilestoneR\tmilestone\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe9\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9f\x03\n" +
 	"\tMilestone\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x19\n" +
 	"\border_id\x18\x02 \x01(\tR\aorderId\x12\x1a\n" +
@@ -3216,7 +3226,11 @@ const file_coffer_v1_event_proto_rawDesc = "" +
 	"\bbenefits\x18\a \x03(\v2\x1b.coffer.v1.MilestoneBenefitR\bbenefits\x12%\n" +
 	"\x0ecorrelation_id\x18\b \x01(\tR\rcorrelationId\x126\n" +
 	"\vlimit_alert\x18\t \x01(\v2\x15.coffer.v1.LimitAlertR\n" +
-	"limitAlert\"\xb9\x01\n" +
+	"limitAlert\x12$\n" +
+	"\vtotal_minor\x18\n" +
+	" \x01(\x03H\x00R\n" +
+	"totalMinor\x88\x01\x01B\x0e\n" +
+	"\f_total_minor\"\xb9\x01\n" +
 	"\n" +
 	"LimitAlert\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x18\n" +
@@ -3625,6 +3639,7 @@ func file_coffer_v1_event_proto_init() {
 		return
 	}
 	file_coffer_v1_types_proto_init()
+	file_coffer_v1_event_proto_msgTypes[1].OneofWrappers = []any{}
 	file_coffer_v1_event_proto_msgTypes[5].OneofWrappers = []any{
 		(*EventStart_Beginning)(nil),
 		(*EventStart_Time)(nil),

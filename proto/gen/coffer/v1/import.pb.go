@@ -7,13 +7,14 @@
 package cofferv1
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	_ "buf.build/gen/go/bufbuild/protovalidate/protocolbuffers/go/buf/validate"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -271,8 +272,11 @@ type BalanceRecord struct {
 	// See GrantRequest.free.
 	Free bool `protobuf:"varint,11,opt,name=free,proto3" json:"free,omitempty"`
 	// The other system has switched the balance off, or marked it as expired. It gets no funds until an update says otherwise.
-	Disabled      bool `protobuf:"varint,12,opt,name=disabled,proto3" json:"disabled,omitempty"`
-	Expired       bool `protobuf:"varint,13,opt,name=expired,proto3" json:"expired,omitempty"`
+	Disabled bool `protobuf:"varint,12,opt,name=disabled,proto3" json:"disabled,omitempty"`
+	Expired  bool `protobuf:"varint,13,opt,name=expired,proto3" json:"expired,omitempty"`
+	// The deferred revenue of the balance; see GrantRequest.price_minor. An update without it keeps the price of each credit.
+	PriceMinor    *int64 `protobuf:"varint,14,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
+	PriceCurrency string `protobuf:"bytes,15,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -396,6 +400,20 @@ func (x *BalanceRecord) GetExpired() bool {
 		return x.Expired
 	}
 	return false
+}
+
+func (x *BalanceRecord) GetPriceMinor() int64 {
+	if x != nil && x.PriceMinor != nil {
+		return *x.PriceMinor
+	}
+	return 0
+}
+
+func (x *BalanceRecord) GetPriceCurrency() string {
+	if x != nil {
+		return x.PriceCurrency
+	}
+	return ""
 }
 
 // UsageRecord is a past use of a code, of limits, or of both. It moves no money, and counts even beyond a maximum.
@@ -1136,7 +1154,7 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\x04used\x18\x06 \x01(\x03R\x04used\x12\x1a\n" +
 	"\bcustomer\x18\a \x01(\tR\bcustomer\x12\x1b\n" +
 	"\tclaim_key\x18\b \x01(\tR\bclaimKey\x12\x19\n" +
-	"\bbatch_id\x18\t \x01(\tR\abatchId\"\xc7\x03\n" +
+	"\bbatch_id\x18\t \x01(\tR\abatchId\"\xa4\x04\n" +
 	"\rBalanceRecord\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05grant\x18\x02 \x01(\tR\x05grant\x12#\n" +
@@ -1153,8 +1171,12 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	" \x01(\v2\x15.coffer.v1.CodeRecordR\x04code\x12\x12\n" +
 	"\x04free\x18\v \x01(\bR\x04free\x12\x1a\n" +
 	"\bdisabled\x18\f \x01(\bR\bdisabled\x12\x18\n" +
-	"\aexpired\x18\r \x01(\bR\aexpiredB\v\n" +
-	"\t_priority\"\xf3\x02\n" +
+	"\aexpired\x18\r \x01(\bR\aexpired\x12$\n" +
+	"\vprice_minor\x18\x0e \x01(\x03H\x01R\n" +
+	"priceMinor\x88\x01\x01\x12%\n" +
+	"\x0eprice_currency\x18\x0f \x01(\tR\rpriceCurrencyB\v\n" +
+	"\t_priorityB\x0e\n" +
+	"\f_price_minor\"\xf3\x02\n" +
 	"\vUsageRecord\x12\x19\n" +
 	"\busage_id\x18\x01 \x01(\tR\ausageId\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x16\n" +

@@ -7,13 +7,14 @@
 package cofferv1
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	_ "buf.build/gen/go/bufbuild/protovalidate/protocolbuffers/go/buf/validate"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -52,6 +53,14 @@ const (
 	ExportDataset_EXPORT_DATASET_SPENDING ExportDataset = 10
 	// Balanced debits and credits per day, budget and movement.
 	ExportDataset_EXPORT_DATASET_JOURNAL ExportDataset = 11
+	// Each wallet's balance and deferred revenue at the cutoff. Empty wallets are omitted.
+	ExportDataset_EXPORT_DATASET_BALANCES ExportDataset = 12
+	// The rows of GetReportResponse.revenue.
+	ExportDataset_EXPORT_DATASET_REVENUE ExportDataset = 13
+	// The same figures as a journal in money, with one balanced entry per month or day, and currency.
+	ExportDataset_EXPORT_DATASET_POSTINGS ExportDataset = 14
+	// The current account of each order with a total that first spent a benefit in the period.
+	ExportDataset_EXPORT_DATASET_SALES ExportDataset = 15
 )
 
 // Enum value maps for ExportDataset.
@@ -69,6 +78,10 @@ var (
 		9:  "EXPORT_DATASET_SHARES",
 		10: "EXPORT_DATASET_SPENDING",
 		11: "EXPORT_DATASET_JOURNAL",
+		12: "EXPORT_DATASET_BALANCES",
+		13: "EXPORT_DATASET_REVENUE",
+		14: "EXPORT_DATASET_POSTINGS",
+		15: "EXPORT_DATASET_SALES",
 	}
 	ExportDataset_value = map[string]int32{
 		"EXPORT_DATASET_UNSPECIFIED": 0,
@@ -83,6 +96,10 @@ var (
 		"EXPORT_DATASET_SHARES":      9,
 		"EXPORT_DATASET_SPENDING":    10,
 		"EXPORT_DATASET_JOURNAL":     11,
+		"EXPORT_DATASET_BALANCES":    12,
+		"EXPORT_DATASET_REVENUE":     13,
+		"EXPORT_DATASET_POSTINGS":    14,
+		"EXPORT_DATASET_SALES":       15,
 	}
 )
 
@@ -124,6 +141,8 @@ const (
 	ExportFormat_EXPORT_FORMAT_PARQUET ExportFormat = 2
 	// CSV for spreadsheets, with amounts in major units, local times, and an apostrophe before numeric IDs.
 	ExportFormat_EXPORT_FORMAT_SPREADSHEET ExportFormat = 3
+	// The CSV template of Xero's manual journals, for postings in one currency.
+	ExportFormat_EXPORT_FORMAT_XERO ExportFormat = 4
 )
 
 // Enum value maps for ExportFormat.
@@ -133,12 +152,14 @@ var (
 		1: "EXPORT_FORMAT_CSV",
 		2: "EXPORT_FORMAT_PARQUET",
 		3: "EXPORT_FORMAT_SPREADSHEET",
+		4: "EXPORT_FORMAT_XERO",
 	}
 	ExportFormat_value = map[string]int32{
 		"EXPORT_FORMAT_UNSPECIFIED": 0,
 		"EXPORT_FORMAT_CSV":         1,
 		"EXPORT_FORMAT_PARQUET":     2,
 		"EXPORT_FORMAT_SPREADSHEET": 3,
+		"EXPORT_FORMAT_XERO":        4,
 	}
 )
 
@@ -270,7 +291,9 @@ type GetReportRequest struct {
 	Origins bool `protobuf:"varint,3,opt,name=origins,proto3" json:"origins,omitempty"`
 	// If true, the server asks the other regions for their shares of its shared budgets at the same cutoffs. The response
 	// then has regions, all_regions and missing_regions.
-	AllRegions    bool `protobuf:"varint,4,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
+	AllRegions bool `protobuf:"varint,4,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
+	// If true, the response has revenue and unearned.
+	Revenue       bool `protobuf:"varint,5,opt,name=revenue,proto3" json:"revenue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -329,6 +352,13 @@ func (x *GetReportRequest) GetOrigins() bool {
 func (x *GetReportRequest) GetAllRegions() bool {
 	if x != nil {
 		return x.AllRegions
+	}
+	return false
+}
+
+func (x *GetReportRequest) GetRevenue() bool {
+	if x != nil {
+		return x.Revenue
 	}
 	return false
 }
@@ -567,6 +597,271 @@ func (x *ReportRow) GetInTransitMinor() int64 {
 	return 0
 }
 
+// RevenueRow is the roll-forward of deferred revenue over one month:
+// opening + sold + imported + issued + transferred - taken_back - revenue - redeemed - breakage = closing.
+type RevenueRow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Month string                 `protobuf:"bytes,1,opt,name=month,proto3" json:"month,omitempty"`
+	// WALLET or GIFT_CARD.
+	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The currency of the prices, and its number of decimal places.
+	Currency string `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	Decimals uint32 `protobuf:"varint,4,opt,name=decimals,proto3" json:"decimals,omitempty"`
+	// The price of the credits that were unspent or held at the start.
+	OpeningMinor  int64 `protobuf:"varint,5,opt,name=opening_minor,json=openingMinor,proto3" json:"opening_minor,omitempty"`
+	SoldMinor     int64 `protobuf:"varint,6,opt,name=sold_minor,json=soldMinor,proto3" json:"sold_minor,omitempty"`
+	ImportedMinor int64 `protobuf:"varint,7,opt,name=imported_minor,json=importedMinor,proto3" json:"imported_minor,omitempty"`
+	// Store credit for returns.
+	IssuedMinor int64 `protobuf:"varint,8,opt,name=issued_minor,json=issuedMinor,proto3" json:"issued_minor,omitempty"`
+	// What has come from wallets outside this row, less what has gone to them.
+	TransferredMinor int64 `protobuf:"varint,9,opt,name=transferred_minor,json=transferredMinor,proto3" json:"transferred_minor,omitempty"`
+	// Voids and defunds, less their undos.
+	TakenBackMinor int64 `protobuf:"varint,10,opt,name=taken_back_minor,json=takenBackMinor,proto3" json:"taken_back_minor,omitempty"`
+	// The price of the credits that have paid for charges, less refunds.
+	RevenueMinor int64 `protobuf:"varint,11,opt,name=revenue_minor,json=revenueMinor,proto3" json:"revenue_minor,omitempty"`
+	// The same for orders, whose sale the shop has booked itself.
+	RedeemedMinor int64 `protobuf:"varint,12,opt,name=redeemed_minor,json=redeemedMinor,proto3" json:"redeemed_minor,omitempty"`
+	// The price of the credits that have expired.
+	BreakageMinor int64 `protobuf:"varint,13,opt,name=breakage_minor,json=breakageMinor,proto3" json:"breakage_minor,omitempty"`
+	ClosingMinor  int64 `protobuf:"varint,14,opt,name=closing_minor,json=closingMinor,proto3" json:"closing_minor,omitempty"`
+	// By how much the face value of the redeemed credits exceeds redeemed_minor.
+	DiscountMinor int64 `protobuf:"varint,15,opt,name=discount_minor,json=discountMinor,proto3" json:"discount_minor,omitempty"`
+	// The part of imported_minor that is the net change of bought balances before store format 7, which recorded no revenue.
+	UnrecordedMinor int64 `protobuf:"varint,16,opt,name=unrecorded_minor,json=unrecordedMinor,proto3" json:"unrecorded_minor,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *RevenueRow) Reset() {
+	*x = RevenueRow{}
+	mi := &file_coffer_v1_report_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevenueRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevenueRow) ProtoMessage() {}
+
+func (x *RevenueRow) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_report_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevenueRow.ProtoReflect.Descriptor instead.
+func (*RevenueRow) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RevenueRow) GetMonth() string {
+	if x != nil {
+		return x.Month
+	}
+	return ""
+}
+
+func (x *RevenueRow) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *RevenueRow) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *RevenueRow) GetDecimals() uint32 {
+	if x != nil {
+		return x.Decimals
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetOpeningMinor() int64 {
+	if x != nil {
+		return x.OpeningMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetSoldMinor() int64 {
+	if x != nil {
+		return x.SoldMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetImportedMinor() int64 {
+	if x != nil {
+		return x.ImportedMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetIssuedMinor() int64 {
+	if x != nil {
+		return x.IssuedMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetTransferredMinor() int64 {
+	if x != nil {
+		return x.TransferredMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetTakenBackMinor() int64 {
+	if x != nil {
+		return x.TakenBackMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetRevenueMinor() int64 {
+	if x != nil {
+		return x.RevenueMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetRedeemedMinor() int64 {
+	if x != nil {
+		return x.RedeemedMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetBreakageMinor() int64 {
+	if x != nil {
+		return x.BreakageMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetClosingMinor() int64 {
+	if x != nil {
+		return x.ClosingMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetDiscountMinor() int64 {
+	if x != nil {
+		return x.DiscountMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetUnrecordedMinor() int64 {
+	if x != nil {
+		return x.UnrecordedMinor
+	}
+	return 0
+}
+
+// UnearnedRow is the usage of one month that has brought no revenue, net of refunds.
+type UnearnedRow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Month string                 `protobuf:"bytes,1,opt,name=month,proto3" json:"month,omitempty"`
+	// The unit of the credits, and its number of decimal places.
+	Currency  string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	Decimals  uint32 `protobuf:"varint,3,opt,name=decimals,proto3" json:"decimals,omitempty"`
+	FreeMinor int64  `protobuf:"varint,4,opt,name=free_minor,json=freeMinor,proto3" json:"free_minor,omitempty"`
+	// Bought credits in a custom unit that have no price.
+	UnpricedMinor int64 `protobuf:"varint,5,opt,name=unpriced_minor,json=unpricedMinor,proto3" json:"unpriced_minor,omitempty"`
+	// Spending into debt, less what credits have repaid.
+	UnpaidMinor   int64 `protobuf:"varint,6,opt,name=unpaid_minor,json=unpaidMinor,proto3" json:"unpaid_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnearnedRow) Reset() {
+	*x = UnearnedRow{}
+	mi := &file_coffer_v1_report_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnearnedRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnearnedRow) ProtoMessage() {}
+
+func (x *UnearnedRow) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_report_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnearnedRow.ProtoReflect.Descriptor instead.
+func (*UnearnedRow) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *UnearnedRow) GetMonth() string {
+	if x != nil {
+		return x.Month
+	}
+	return ""
+}
+
+func (x *UnearnedRow) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *UnearnedRow) GetDecimals() uint32 {
+	if x != nil {
+		return x.Decimals
+	}
+	return 0
+}
+
+func (x *UnearnedRow) GetFreeMinor() int64 {
+	if x != nil {
+		return x.FreeMinor
+	}
+	return 0
+}
+
+func (x *UnearnedRow) GetUnpricedMinor() int64 {
+	if x != nil {
+		return x.UnpricedMinor
+	}
+	return 0
+}
+
+func (x *UnearnedRow) GetUnpaidMinor() int64 {
+	if x != nil {
+		return x.UnpaidMinor
+	}
+	return 0
+}
+
 // GetReportResponse has at most 10,000 rows. Months in which all figures of a budget are zero are omitted.
 type GetReportResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -590,13 +885,17 @@ type GetReportResponse struct {
 	// The regions that did not report, because they are unreachable or run an earlier release. The rows lack their shares,
 	// and funds that are not known to have reached them count as in transit.
 	MissingRegions []string `protobuf:"bytes,10,rep,name=missing_regions,json=missingRegions,proto3" json:"missing_regions,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The deferred revenue of wallets and of gift cards, per month and currency.
+	Revenue []*RevenueRow `protobuf:"bytes,11,rep,name=revenue,proto3" json:"revenue,omitempty"`
+	// The usage that has brought no revenue, per month and unit.
+	Unearned      []*UnearnedRow `protobuf:"bytes,12,rep,name=unearned,proto3" json:"unearned,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetReportResponse) Reset() {
 	*x = GetReportResponse{}
-	mi := &file_coffer_v1_report_proto_msgTypes[3]
+	mi := &file_coffer_v1_report_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -608,7 +907,7 @@ func (x *GetReportResponse) String() string {
 func (*GetReportResponse) ProtoMessage() {}
 
 func (x *GetReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_report_proto_msgTypes[3]
+	mi := &file_coffer_v1_report_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -621,7 +920,7 @@ func (x *GetReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReportResponse.ProtoReflect.Descriptor instead.
 func (*GetReportResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetReportResponse) GetCutoffTime() *timestamppb.Timestamp {
@@ -694,20 +993,38 @@ func (x *GetReportResponse) GetMissingRegions() []string {
 	return nil
 }
 
+func (x *GetReportResponse) GetRevenue() []*RevenueRow {
+	if x != nil {
+		return x.Revenue
+	}
+	return nil
+}
+
+func (x *GetReportResponse) GetUnearned() []*UnearnedRow {
+	if x != nil {
+		return x.Unearned
+	}
+	return nil
+}
+
 type ExportRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Dataset ExportDataset          `protobuf:"varint,1,opt,name=dataset,proto3,enum=coffer.v1.ExportDataset" json:"dataset,omitempty"`
 	Format  ExportFormat           `protobuf:"varint,2,opt,name=format,proto3,enum=coffer.v1.ExportFormat" json:"format,omitempty"`
 	Scope   *ReportScope           `protobuf:"bytes,3,opt,name=scope,proto3" json:"scope,omitempty"`
-	// Renames the accounts of a journal, such as gift_card.balance.
-	Accounts      map[string]string `protobuf:"bytes,4,rep,name=accounts,proto3" json:"accounts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Renames the accounts of a journal, such as gift_card.balance, or of postings, such as deferred.
+	Accounts map[string]string `protobuf:"bytes,4,rep,name=accounts,proto3" json:"accounts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// If true, revenue and postings are by day instead of by month.
+	Daily bool `protobuf:"varint,5,opt,name=daily,proto3" json:"daily,omitempty"`
+	// If set, revenue and postings have only this currency.
+	Currency      string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_coffer_v1_report_proto_msgTypes[4]
+	mi := &file_coffer_v1_report_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -719,7 +1036,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_report_proto_msgTypes[4]
+	mi := &file_coffer_v1_report_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -732,7 +1049,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ExportRequest) GetDataset() ExportDataset {
@@ -763,6 +1080,20 @@ func (x *ExportRequest) GetAccounts() map[string]string {
 	return nil
 }
 
+func (x *ExportRequest) GetDaily() bool {
+	if x != nil {
+		return x.Daily
+	}
+	return false
+}
+
+func (x *ExportRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
 type ExportResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The next bytes of the file.
@@ -780,7 +1111,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_coffer_v1_report_proto_msgTypes[5]
+	mi := &file_coffer_v1_report_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +1123,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_report_proto_msgTypes[5]
+	mi := &file_coffer_v1_report_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +1136,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ExportResponse) GetData() []byte {
@@ -862,13 +1193,14 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\ttime_zone\x18\x03 \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12 \n" +
 	"\x06budget\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12 \n" +
 	"\x06funder\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06funder\x123\n" +
-	"\x04kind\x18\x06 \x01(\x0e2\x15.coffer.v1.BudgetKindB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04kind\"\x93\x01\n" +
+	"\x04kind\x18\x06 \x01(\x0e2\x15.coffer.v1.BudgetKindB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04kind\"\xad\x01\n" +
 	"\x10GetReportRequest\x12,\n" +
 	"\x05scope\x18\x01 \x01(\v2\x16.coffer.v1.ReportScopeR\x05scope\x12\x16\n" +
 	"\x06shares\x18\x02 \x01(\bR\x06shares\x12\x18\n" +
 	"\aorigins\x18\x03 \x01(\bR\aorigins\x12\x1f\n" +
 	"\vall_regions\x18\x04 \x01(\bR\n" +
-	"allRegions\"\xf7\x05\n" +
+	"allRegions\x12\x18\n" +
+	"\arevenue\x18\x05 \x01(\bR\arevenue\"\xf7\x05\n" +
 	"\tReportRow\x12\x14\n" +
 	"\x05month\x18\x01 \x01(\tR\x05month\x127\n" +
 	"\tfrom_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\bfromTime\x12;\n" +
@@ -895,7 +1227,35 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\x0eimported_minor\x18\x13 \x01(\x03R\rimportedMinor\x12\x16\n" +
 	"\x06origin\x18\x14 \x01(\tR\x06origin\x12\x16\n" +
 	"\x06region\x18\x15 \x01(\tR\x06region\x12(\n" +
-	"\x10in_transit_minor\x18\x16 \x01(\x03R\x0einTransitMinor\"\xf3\x03\n" +
+	"\x10in_transit_minor\x18\x16 \x01(\x03R\x0einTransitMinor\"\xbd\x04\n" +
+	"\n" +
+	"RevenueRow\x12\x14\n" +
+	"\x05month\x18\x01 \x01(\tR\x05month\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1a\n" +
+	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x12\x1a\n" +
+	"\bdecimals\x18\x04 \x01(\rR\bdecimals\x12#\n" +
+	"\ropening_minor\x18\x05 \x01(\x03R\fopeningMinor\x12\x1d\n" +
+	"\n" +
+	"sold_minor\x18\x06 \x01(\x03R\tsoldMinor\x12%\n" +
+	"\x0eimported_minor\x18\a \x01(\x03R\rimportedMinor\x12!\n" +
+	"\fissued_minor\x18\b \x01(\x03R\vissuedMinor\x12+\n" +
+	"\x11transferred_minor\x18\t \x01(\x03R\x10transferredMinor\x12(\n" +
+	"\x10taken_back_minor\x18\n" +
+	" \x01(\x03R\x0etakenBackMinor\x12#\n" +
+	"\rrevenue_minor\x18\v \x01(\x03R\frevenueMinor\x12%\n" +
+	"\x0eredeemed_minor\x18\f \x01(\x03R\rredeemedMinor\x12%\n" +
+	"\x0ebreakage_minor\x18\r \x01(\x03R\rbreakageMinor\x12#\n" +
+	"\rclosing_minor\x18\x0e \x01(\x03R\fclosingMinor\x12%\n" +
+	"\x0ediscount_minor\x18\x0f \x01(\x03R\rdiscountMinor\x12)\n" +
+	"\x10unrecorded_minor\x18\x10 \x01(\x03R\x0funrecordedMinor\"\xc4\x01\n" +
+	"\vUnearnedRow\x12\x14\n" +
+	"\x05month\x18\x01 \x01(\tR\x05month\x12\x1a\n" +
+	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
+	"\bdecimals\x18\x03 \x01(\rR\bdecimals\x12\x1d\n" +
+	"\n" +
+	"free_minor\x18\x04 \x01(\x03R\tfreeMinor\x12%\n" +
+	"\x0eunpriced_minor\x18\x05 \x01(\x03R\runpricedMinor\x12!\n" +
+	"\funpaid_minor\x18\x06 \x01(\x03R\vunpaidMinor\"\xd8\x04\n" +
 	"\x11GetReportResponse\x12;\n" +
 	"\vcutoff_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"cutoffTime\x12\x1b\n" +
@@ -909,12 +1269,16 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\vall_regions\x18\t \x03(\v2\x14.coffer.v1.ReportRowR\n" +
 	"allRegions\x12'\n" +
 	"\x0fmissing_regions\x18\n" +
-	" \x03(\tR\x0emissingRegions\"\xc1\x02\n" +
+	" \x03(\tR\x0emissingRegions\x12/\n" +
+	"\arevenue\x18\v \x03(\v2\x15.coffer.v1.RevenueRowR\arevenue\x122\n" +
+	"\bunearned\x18\f \x03(\v2\x16.coffer.v1.UnearnedRowR\bunearned\"\xfc\x02\n" +
 	"\rExportRequest\x12<\n" +
 	"\adataset\x18\x01 \x01(\x0e2\x18.coffer.v1.ExportDatasetB\b\xbaH\x05\x82\x01\x02\x10\x01R\adataset\x129\n" +
 	"\x06format\x18\x02 \x01(\x0e2\x17.coffer.v1.ExportFormatB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06format\x12,\n" +
 	"\x05scope\x18\x03 \x01(\v2\x16.coffer.v1.ReportScopeR\x05scope\x12L\n" +
-	"\baccounts\x18\x04 \x03(\v2&.coffer.v1.ExportRequest.AccountsEntryB\b\xbaH\x05\x9a\x01\x02\x10 R\baccounts\x1a;\n" +
+	"\baccounts\x18\x04 \x03(\v2&.coffer.v1.ExportRequest.AccountsEntryB\b\xbaH\x05\x9a\x01\x02\x10 R\baccounts\x12\x14\n" +
+	"\x05daily\x18\x05 \x01(\bR\x05daily\x12#\n" +
+	"\bcurrency\x18\x06 \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x1a;\n" +
 	"\rAccountsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc9\x01\n" +
@@ -925,7 +1289,7 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\vcutoff_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"cutoffTime\x12\x12\n" +
 	"\x04done\x18\x05 \x01(\bR\x04done\x12\x12\n" +
-	"\x04rows\x18\x06 \x01(\x04R\x04rows*\xe1\x02\n" +
+	"\x04rows\x18\x06 \x01(\x04R\x04rows*\xd1\x03\n" +
 	"\rExportDataset\x12\x1e\n" +
 	"\x1aEXPORT_DATASET_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16EXPORT_DATASET_ENTRIES\x10\x01\x12\x19\n" +
@@ -939,12 +1303,17 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\x15EXPORT_DATASET_SHARES\x10\t\x12\x1b\n" +
 	"\x17EXPORT_DATASET_SPENDING\x10\n" +
 	"\x12\x1a\n" +
-	"\x16EXPORT_DATASET_JOURNAL\x10\v*~\n" +
+	"\x16EXPORT_DATASET_JOURNAL\x10\v\x12\x1b\n" +
+	"\x17EXPORT_DATASET_BALANCES\x10\f\x12\x1a\n" +
+	"\x16EXPORT_DATASET_REVENUE\x10\r\x12\x1b\n" +
+	"\x17EXPORT_DATASET_POSTINGS\x10\x0e\x12\x18\n" +
+	"\x14EXPORT_DATASET_SALES\x10\x0f*\x96\x01\n" +
 	"\fExportFormat\x12\x1d\n" +
 	"\x19EXPORT_FORMAT_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11EXPORT_FORMAT_CSV\x10\x01\x12\x19\n" +
 	"\x15EXPORT_FORMAT_PARQUET\x10\x02\x12\x1d\n" +
-	"\x19EXPORT_FORMAT_SPREADSHEET\x10\x032\x9d\x01\n" +
+	"\x19EXPORT_FORMAT_SPREADSHEET\x10\x03\x12\x16\n" +
+	"\x12EXPORT_FORMAT_XERO\x10\x042\x9d\x01\n" +
 	"\rReportService\x12K\n" +
 	"\tGetReport\x12\x1b.coffer.v1.GetReportRequest\x1a\x1c.coffer.v1.GetReportResponse\"\x03\x90\x02\x01\x12?\n" +
 	"\x06Export\x12\x18.coffer.v1.ExportRequest\x1a\x19.coffer.v1.ExportResponse0\x01B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
@@ -962,26 +1331,28 @@ func file_coffer_v1_report_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_report_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_coffer_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_coffer_v1_report_proto_goTypes = []any{
 	(ExportDataset)(0),            // 0: coffer.v1.ExportDataset
 	(ExportFormat)(0),             // 1: coffer.v1.ExportFormat
 	(*ReportScope)(nil),           // 2: coffer.v1.ReportScope
 	(*GetReportRequest)(nil),      // 3: coffer.v1.GetReportRequest
 	(*ReportRow)(nil),             // 4: coffer.v1.ReportRow
-	(*GetReportResponse)(nil),     // 5: coffer.v1.GetReportResponse
-	(*ExportRequest)(nil),         // 6: coffer.v1.ExportRequest
-	(*ExportResponse)(nil),        // 7: coffer.v1.ExportResponse
-	nil,                           // 8: coffer.v1.ExportRequest.AccountsEntry
-	(BudgetKind)(0),               // 9: coffer.v1.BudgetKind
-	(*timestamppb.Timestamp)(nil), // 10: google.protobuf.Timestamp
+	(*RevenueRow)(nil),            // 5: coffer.v1.RevenueRow
+	(*UnearnedRow)(nil),           // 6: coffer.v1.UnearnedRow
+	(*GetReportResponse)(nil),     // 7: coffer.v1.GetReportResponse
+	(*ExportRequest)(nil),         // 8: coffer.v1.ExportRequest
+	(*ExportResponse)(nil),        // 9: coffer.v1.ExportResponse
+	nil,                           // 10: coffer.v1.ExportRequest.AccountsEntry
+	(BudgetKind)(0),               // 11: coffer.v1.BudgetKind
+	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
 }
 var file_coffer_v1_report_proto_depIdxs = []int32{
-	9,  // 0: coffer.v1.ReportScope.kind:type_name -> coffer.v1.BudgetKind
+	11, // 0: coffer.v1.ReportScope.kind:type_name -> coffer.v1.BudgetKind
 	2,  // 1: coffer.v1.GetReportRequest.scope:type_name -> coffer.v1.ReportScope
-	10, // 2: coffer.v1.ReportRow.from_time:type_name -> google.protobuf.Timestamp
-	10, // 3: coffer.v1.ReportRow.cutoff_time:type_name -> google.protobuf.Timestamp
-	10, // 4: coffer.v1.GetReportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	12, // 2: coffer.v1.ReportRow.from_time:type_name -> google.protobuf.Timestamp
+	12, // 3: coffer.v1.ReportRow.cutoff_time:type_name -> google.protobuf.Timestamp
+	12, // 4: coffer.v1.GetReportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
 	4,  // 5: coffer.v1.GetReportResponse.budgets:type_name -> coffer.v1.ReportRow
 	4,  // 6: coffer.v1.GetReportResponse.funders:type_name -> coffer.v1.ReportRow
 	4,  // 7: coffer.v1.GetReportResponse.liabilities:type_name -> coffer.v1.ReportRow
@@ -989,20 +1360,22 @@ var file_coffer_v1_report_proto_depIdxs = []int32{
 	4,  // 9: coffer.v1.GetReportResponse.origins:type_name -> coffer.v1.ReportRow
 	4,  // 10: coffer.v1.GetReportResponse.regions:type_name -> coffer.v1.ReportRow
 	4,  // 11: coffer.v1.GetReportResponse.all_regions:type_name -> coffer.v1.ReportRow
-	0,  // 12: coffer.v1.ExportRequest.dataset:type_name -> coffer.v1.ExportDataset
-	1,  // 13: coffer.v1.ExportRequest.format:type_name -> coffer.v1.ExportFormat
-	2,  // 14: coffer.v1.ExportRequest.scope:type_name -> coffer.v1.ReportScope
-	8,  // 15: coffer.v1.ExportRequest.accounts:type_name -> coffer.v1.ExportRequest.AccountsEntry
-	10, // 16: coffer.v1.ExportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	3,  // 17: coffer.v1.ReportService.GetReport:input_type -> coffer.v1.GetReportRequest
-	6,  // 18: coffer.v1.ReportService.Export:input_type -> coffer.v1.ExportRequest
-	5,  // 19: coffer.v1.ReportService.GetReport:output_type -> coffer.v1.GetReportResponse
-	7,  // 20: coffer.v1.ReportService.Export:output_type -> coffer.v1.ExportResponse
-	19, // [19:21] is the sub-list for method output_type
-	17, // [17:19] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	5,  // 12: coffer.v1.GetReportResponse.revenue:type_name -> coffer.v1.RevenueRow
+	6,  // 13: coffer.v1.GetReportResponse.unearned:type_name -> coffer.v1.UnearnedRow
+	0,  // 14: coffer.v1.ExportRequest.dataset:type_name -> coffer.v1.ExportDataset
+	1,  // 15: coffer.v1.ExportRequest.format:type_name -> coffer.v1.ExportFormat
+	2,  // 16: coffer.v1.ExportRequest.scope:type_name -> coffer.v1.ReportScope
+	10, // 17: coffer.v1.ExportRequest.accounts:type_name -> coffer.v1.ExportRequest.AccountsEntry
+	12, // 18: coffer.v1.ExportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	3,  // 19: coffer.v1.ReportService.GetReport:input_type -> coffer.v1.GetReportRequest
+	8,  // 20: coffer.v1.ReportService.Export:input_type -> coffer.v1.ExportRequest
+	7,  // 21: coffer.v1.ReportService.GetReport:output_type -> coffer.v1.GetReportResponse
+	9,  // 22: coffer.v1.ReportService.Export:output_type -> coffer.v1.ExportResponse
+	21, // [21:23] is the sub-list for method output_type
+	19, // [19:21] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_report_proto_init() }
@@ -1017,7 +1390,7 @@ func file_coffer_v1_report_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_report_proto_rawDesc), len(file_coffer_v1_report_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   7,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -723,6 +723,9 @@ class WalletPlan(TypedDict):
     #: Set if a change of the anchor or period has left a short period. The plan then grants its full amount at
     #: next_grant_time, and again at this time.
     short_period_end_time: NotRequired[str]
+    #: The price of a grant. The currency is empty if there is none.
+    price_minor: int
+    price_currency: str
 
 
 class ScheduledGrant(TypedDict):
@@ -736,6 +739,9 @@ class ScheduledGrant(TypedDict):
     expire_time: NotRequired[str]
     #: See GrantRequest.free.
     free: bool
+    #: The price of a grant. The currency is empty if there is none.
+    price_minor: int
+    price_currency: str
 
 
 class Wallet(TypedDict):
@@ -786,6 +792,8 @@ class CreateWalletResponse(TypedDict):
 class GrantResponse(TypedDict):
     wallet: NotRequired[Wallet]
     replayed: bool
+    #: Set if the request has a price and repeats one that had none. The price is then ignored.
+    warning: str
 
 
 class VoidGrantResponse(TypedDict):
@@ -815,6 +823,8 @@ class UpdateGrantResponse(TypedDict):
 class SetPlanResponse(TypedDict):
     wallet: NotRequired[Wallet]
     replayed: bool
+    #: See GrantResponse.warning.
+    warning: str
 
 
 class EndPlanResponse(TypedDict):
@@ -855,6 +865,8 @@ class SellGiftCardResponse(TypedDict):
     #: The card's code, which is a bearer secret, and its ID.
     code: str
     code_id: str
+    #: See GrantResponse.warning.
+    warning: str
 
 
 class ExtendGiftCardResponse(TypedDict):
@@ -878,6 +890,17 @@ class WalletLifetime(TypedDict):
     #: Wallet.granted_minor, it includes those that have expired.
     granted_minor: int
     expired_minor: int
+    #: The credits that were granted to this wallet itself: face_value - removed - spent + refunded - expired =
+    #: Wallet.balance_minor + Wallet.held_minor.
+    face_value_minor: int
+    #: What was voided, withdrawn or transferred, less what has come from other wallets.
+    removed_minor: int
+    #: The total charged, before refunds.
+    spent_minor: int
+    refunded_minor: int
+    #: What the grants have sold for. The currency is empty if the wallet had credits before it recorded prices.
+    price_minor: int
+    price_currency: str
 
 
 class GetWalletResponse(TypedDict):
@@ -1322,6 +1345,8 @@ class Milestone(TypedDict):
     correlation_id: str
     #: Set for coffer.limit.threshold_reached.v1. order_id is then the order or job that raised the usage.
     limit_alert: NotRequired[LimitAlert]
+    #: The total of the revision that was paid, if it states one. amount_minor is then that of its payment.
+    total_minor: NotRequired[int]
 
 
 class Event(TypedDict):
@@ -2631,6 +2656,12 @@ class GrantRequest(TypedDict, total=False):
     #: Makes the grant store credit, which pays what this order owes for its returns. More than that is rejected
     #: with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
     order_id: str
+    #: What the customer has paid for these credits, without tax. It is earned as they are spent, and does not
+    #: change which credits pay first. Without a price, credits in a currency count at face value. It excludes free
+    #: and order_id.
+    price_minor: int
+    #: The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to currency.
+    price_currency: str
 
 
 class VoidGrantRequest(TypedDict, total=False):
@@ -2692,6 +2723,9 @@ class SetPlanRequest(TypedDict, total=False):
     immediate: bool
     #: See GrantRequest.free.
     free: bool
+    #: The price of each period; see GrantRequest.price_minor.
+    price_minor: int
+    price_currency: str
 
 
 class EndPlanRequest(TypedDict, total=False):
@@ -4272,6 +4306,10 @@ class BalanceRecord(TypedDict, total=False):
     #: otherwise.
     disabled: bool
     expired: bool
+    #: The deferred revenue of the balance; see GrantRequest.price_minor. An update without it keeps the price of
+    #: each credit.
+    price_minor: int
+    price_currency: str
 
 
 class UsageRecord(TypedDict, total=False):
@@ -4853,6 +4891,54 @@ class ReportRow(TypedDict):
     in_transit_minor: int
 
 
+class RevenueRow(TypedDict):
+    """RevenueRow is the roll-forward of deferred revenue over one month: opening + sold + imported + issued +
+    transferred - taken_back - revenue - redeemed - breakage = closing.
+    """
+    month: str
+    #: WALLET or GIFT_CARD.
+    kind: str
+    #: The currency of the prices, and its number of decimal places.
+    currency: str
+    decimals: int
+    #: The price of the credits that were unspent or held at the start.
+    opening_minor: int
+    sold_minor: int
+    imported_minor: int
+    #: Store credit for returns.
+    issued_minor: int
+    #: What has come from wallets outside this row, less what has gone to them.
+    transferred_minor: int
+    #: Voids and defunds, less their undos.
+    taken_back_minor: int
+    #: The price of the credits that have paid for charges, less refunds.
+    revenue_minor: int
+    #: The same for orders, whose sale the shop has booked itself.
+    redeemed_minor: int
+    #: The price of the credits that have expired.
+    breakage_minor: int
+    closing_minor: int
+    #: By how much the face value of the redeemed credits exceeds redeemed_minor.
+    discount_minor: int
+    #: The part of imported_minor that is the net change of bought balances before store format 7, which recorded no
+    #: revenue.
+    unrecorded_minor: int
+
+
+class UnearnedRow(TypedDict):
+    """UnearnedRow is the usage of one month that has brought no revenue, net of refunds.
+    """
+    month: str
+    #: The unit of the credits, and its number of decimal places.
+    currency: str
+    decimals: int
+    free_minor: int
+    #: Bought credits in a custom unit that have no price.
+    unpriced_minor: int
+    #: Spending into debt, less what credits have repaid.
+    unpaid_minor: int
+
+
 class GetReportResponse(TypedDict):
     """GetReportResponse has at most 10,000 rows. Months in which all figures of a budget are zero are omitted.
     """
@@ -4877,6 +4963,10 @@ class GetReportResponse(TypedDict):
     #: The regions that did not report, because they are unreachable or run an earlier release. The rows lack their
     #: shares, and funds that are not known to have reached them count as in transit.
     missing_regions: List[str]
+    #: The deferred revenue of wallets and of gift cards, per month and currency.
+    revenue: List[RevenueRow]
+    #: The usage that has brought no revenue, per month and unit.
+    unearned: List[UnearnedRow]
 
 
 #: ExportDataset selects the rows of an export.
@@ -4907,6 +4997,14 @@ ExportDataset = Literal[
     "EXPORT_DATASET_SPENDING",
     # Balanced debits and credits per day, budget and movement.
     "EXPORT_DATASET_JOURNAL",
+    # Each wallet's balance and deferred revenue at the cutoff. Empty wallets are omitted.
+    "EXPORT_DATASET_BALANCES",
+    # The rows of GetReportResponse.revenue.
+    "EXPORT_DATASET_REVENUE",
+    # The same figures as a journal in money, with one balanced entry per month or day, and currency.
+    "EXPORT_DATASET_POSTINGS",
+    # The current account of each order with a total that first spent a benefit in the period.
+    "EXPORT_DATASET_SALES",
 ]
 
 
@@ -4919,6 +5017,8 @@ ExportFormat = Literal[
     "EXPORT_FORMAT_PARQUET",
     # CSV for spreadsheets, with amounts in major units, local times, and an apostrophe before numeric IDs.
     "EXPORT_FORMAT_SPREADSHEET",
+    # The CSV template of Xero's manual journals, for postings in one currency.
+    "EXPORT_FORMAT_XERO",
 ]
 
 

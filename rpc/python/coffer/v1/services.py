@@ -688,6 +688,8 @@ class CreditService(Service):
         free: bool | None = None,
         notice: Duration | None = None,
         order_id: str | None = None,
+        price_minor: int | None = None,
+        price_currency: str | None = None,
     ) -> messages.GrantResponse:
         """Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate
         grant. Grants are spent before the wallet's general balance, by lowest priority value and then by earliest
@@ -715,6 +717,13 @@ class CreditService(Service):
 
         order_id: Makes the grant store credit, which pays what this order owes for its returns. More than that is
         rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
+
+        price_minor: What the customer has paid for these credits, without tax. It is earned as they are spent, and
+        does not change which credits pay first. Without a price, credits in a currency count at face value. It
+        excludes free and order_id.
+
+        price_currency: The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to
+        currency.
         """
         return self._unary("CreditService/Grant", messages.GrantResponse, {
             "wallet": wallet,
@@ -729,6 +738,8 @@ class CreditService(Service):
             "free": free,
             "notice": notice,
             "order_id": order_id,
+            "price_minor": price_minor,
+            "price_currency": price_currency,
         })
 
     def void_grant(
@@ -846,6 +857,8 @@ class CreditService(Service):
         end_time: Timestamp | None = None,
         immediate: bool | None = None,
         free: bool | None = None,
+        price_minor: int | None = None,
+        price_currency: str | None = None,
     ) -> messages.SetPlanResponse:
         """SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A
         change applies from the next period, unless it is immediate.
@@ -876,6 +889,8 @@ class CreditService(Service):
         granted now.
 
         free: See GrantRequest.free.
+
+        price_minor: The price of each period; see GrantRequest.price_minor.
         """
         return self._unary("CreditService/SetPlan", messages.SetPlanResponse, {
             "wallet": wallet,
@@ -892,6 +907,8 @@ class CreditService(Service):
             "end_time": end_time,
             "immediate": immediate,
             "free": free,
+            "price_minor": price_minor,
+            "price_currency": price_currency,
         })
 
     def end_plan(
@@ -1060,6 +1077,8 @@ class CreditService(Service):
         customer: str | None = None,
         free: bool | None = None,
         notice: Duration | None = None,
+        price_minor: int | None = None,
+        price_currency: str | None = None,
     ) -> messages.SellGiftCardResponse:
         """SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the
         code again, but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is
@@ -1078,6 +1097,8 @@ class CreditService(Service):
         free: See GrantRequest.free.
 
         notice: See GrantRequest.notice.
+
+        price_minor: What the card sells for, if not its amount; see GrantRequest.price_minor.
         """
         return self._unary("CreditService/SellGiftCard", messages.SellGiftCardResponse, {
             "wallet": wallet,
@@ -1090,6 +1111,8 @@ class CreditService(Service):
             "customer": customer,
             "free": free,
             "notice": notice,
+            "price_minor": price_minor,
+            "price_currency": price_currency,
         })
 
     def extend_gift_card(
@@ -3336,20 +3359,24 @@ class CouponService(Service):
     def find_gift_cards(
         self,
         *,
-        suffix: str,
+        suffix: str | None = None,
         page_size: int | None = None,
         page_token: str | None = None,
+        sale_key: str | None = None,
     ) -> messages.FindGiftCardsResponse:
         """FindGiftCards lists the gift cards whose codes end in the given characters. The codes are masked.
 
         suffix: The characters that the masked code shows, normally the last four.
 
         page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        sale_key: The idempotency key of a card's sale or top-up. If it is set, suffix is ignored.
         """
         return self._unary("CouponService/FindGiftCards", messages.FindGiftCardsResponse, {
             "suffix": suffix,
             "page_size": page_size,
             "page_token": page_token,
+            "sale_key": sale_key,
         })
 
     def get_code_redemptions(
@@ -4242,6 +4269,7 @@ class ReportService(Service):
         shares: bool | None = None,
         origins: bool | None = None,
         all_regions: bool | None = None,
+        revenue: bool | None = None,
     ) -> messages.GetReportResponse:
         """GetReport returns the monthly roll-forward of budgets and funders, and the liability of wallets and gift
         cards.
@@ -4252,12 +4280,15 @@ class ReportService(Service):
 
         all_regions: If true, the server asks the other regions for their shares of its shared budgets at the same
         cutoffs. The response then has regions, all_regions and missing_regions.
+
+        revenue: If true, the response has revenue and unearned.
         """
         return self._unary("ReportService/GetReport", messages.GetReportResponse, {
             "scope": scope,
             "shares": shares,
             "origins": origins,
             "all_regions": all_regions,
+            "revenue": revenue,
         })
 
     def export(
@@ -4267,16 +4298,24 @@ class ReportService(Service):
         format: messages.ExportFormat | None = None,
         scope: messages.ReportScope | None = None,
         accounts: Dict[str, str] | None = None,
+        daily: bool | None = None,
+        currency: str | None = None,
     ) -> Iterator[messages.ExportResponse]:
         """Export streams a CSV or Parquet file. The file is complete only if the last response has done set.
 
-        accounts: Renames the accounts of a journal, such as gift_card.balance.
+        accounts: Renames the accounts of a journal, such as gift_card.balance, or of postings, such as deferred.
+
+        daily: If true, revenue and postings are by day instead of by month.
+
+        currency: If set, revenue and postings have only this currency.
         """
         return self._stream("ReportService/Export", messages.ExportResponse, {
             "dataset": dataset,
             "format": format,
             "scope": scope,
             "accounts": accounts,
+            "daily": daily,
+            "currency": currency,
         })
 
 

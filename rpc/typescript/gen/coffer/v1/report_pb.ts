@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/report.proto.
  */
 export const file_coffer_v1_report: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvcmVwb3J0LnByb3RvEgljb2ZmZXIudjEijwEKC1JlcG9ydFNjb3BlEhQKDHBlcmlvZF9zdGFydBgBIAEoCRISCgpwZXJpb2RfZW5kGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCRIOCgZidWRnZXQYBCABKAkSDgoGZnVuZGVyGAUgASgJEiMKBGtpbmQYBiABKA4yFS5jb2ZmZXIudjEuQnVkZ2V0S2luZCJvChBHZXRSZXBvcnRSZXF1ZXN0EiUKBXNjb3BlGAEgASgLMhYuY29mZmVyLnYxLlJlcG9ydFNjb3BlEg4KBnNoYXJlcxgCIAEoCBIPCgdvcmlnaW5zGAMgASgIEhMKC2FsbF9yZWdpb25zGAQgASgIIvwDCglSZXBvcnRSb3cSDQoFbW9udGgYASABKAkSLQoJZnJvbV90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGYnVkZ2V0GAQgASgJEg4KBmZ1bmRlchgFIAEoCRIMCgRraW5kGAYgASgJEhAKCGN1cnJlbmN5GAcgASgJEhAKCGRlY2ltYWxzGAggASgNEg0KBWNvdW50GAkgASgEEhUKDW9wZW5pbmdfbWlub3IYCiABKAMSFAoMZnVuZGVkX21pbm9yGAsgASgDEhMKC3NwZW50X21pbm9yGAwgASgDEhYKDnJlZnVuZGVkX21pbm9yGA0gASgDEhUKDWV4cGlyZWRfbWlub3IYDiABKAMSFQoNY2xvc2luZ19taW5vchgPIAEoAxIWCg5yZXNlcnZlZF9taW5vchgQIAEoAxIZChFvdXRzdGFuZGluZ19taW5vchgRIAEoAxISCgpkZWJ0X21pbm9yGBIgASgDEhYKDmltcG9ydGVkX21pbm9yGBMgASgDEg4KBm9yaWdpbhgUIAEoCRIOCgZyZWdpb24YFSABKAkSGAoQaW5fdHJhbnNpdF9taW5vchgWIAEoAyKIAwoRR2V0UmVwb3J0UmVzcG9uc2USLwoLY3V0b2ZmX3RpbWUYASABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKCXRpbWVfem9uZRgCIAEoCRIlCgdidWRnZXRzGAMgAygLMhQuY29mZmVyLnYxLlJlcG9ydFJvdxIlCgdmdW5kZXJzGAQgAygLMhQuY29mZmVyLnYxLlJlcG9ydFJvdxIpCgtsaWFiaWxpdGllcxgFIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJAoGc2hhcmVzGAYgAygLMhQuY29mZmVyLnYxLlJlcG9ydFJvdxIlCgdvcmlnaW5zGAcgAygLMhQuY29mZmVyLnYxLlJlcG9ydFJvdxIlCgdyZWdpb25zGAggAygLMhQuY29mZmVyLnYxLlJlcG9ydFJvdxIpCgthbGxfcmVnaW9ucxgJIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSFwoPbWlzc2luZ19yZWdpb25zGAogAygJIvUBCg1FeHBvcnRSZXF1ZXN0EikKB2RhdGFzZXQYASABKA4yGC5jb2ZmZXIudjEuRXhwb3J0RGF0YXNldBInCgZmb3JtYXQYAiABKA4yFy5jb2ZmZXIudjEuRXhwb3J0Rm9ybWF0EiUKBXNjb3BlGAMgASgLMhYuY29mZmVyLnYxLlJlcG9ydFNjb3BlEjgKCGFjY291bnRzGAQgAygLMiYuY29mZmVyLnYxLkV4cG9ydFJlcXVlc3QuQWNjb3VudHNFbnRyeRovCg1BY2NvdW50c0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEilAEKDkV4cG9ydFJlc3BvbnNlEgwKBGRhdGEYASABKAwSEQoJZmlsZV9uYW1lGAIgASgJEhQKDGNvbnRlbnRfdHlwZRgDIAEoCRIvCgtjdXRvZmZfdGltZRgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDAoEZG9uZRgFIAEoCBIMCgRyb3dzGAYgASgEKuECCg1FeHBvcnREYXRhc2V0Eh4KGkVYUE9SVF9EQVRBU0VUX1VOU1BFQ0lGSUVEEAASGgoWRVhQT1JUX0RBVEFTRVRfRU5UUklFUxABEhkKFUVYUE9SVF9EQVRBU0VUX09SREVSUxACEh0KGUVYUE9SVF9EQVRBU0VUX1NUQVRFTUVOVFMQAxIZChVFWFBPUlRfREFUQVNFVF9SRVBPUlQQBBIYChRFWFBPUlRfREFUQVNFVF9DT0RFUxAFEhsKF0VYUE9SVF9EQVRBU0VUX0FDVElWSVRZEAYSGgoWRVhQT1JUX0RBVEFTRVRfV0FMTEVUUxAHEhgKFEVYUE9SVF9EQVRBU0VUX1VTQUdFEAgSGQoVRVhQT1JUX0RBVEFTRVRfU0hBUkVTEAkSGwoXRVhQT1JUX0RBVEFTRVRfU1BFTkRJTkcQChIaChZFWFBPUlRfREFUQVNFVF9KT1VSTkFMEAsqfgoMRXhwb3J0Rm9ybWF0Eh0KGUVYUE9SVF9GT1JNQVRfVU5TUEVDSUZJRUQQABIVChFFWFBPUlRfRk9STUFUX0NTVhABEhkKFUVYUE9SVF9GT1JNQVRfUEFSUVVFVBACEh0KGUVYUE9SVF9GT1JNQVRfU1BSRUFEU0hFRVQQAzKdAQoNUmVwb3J0U2VydmljZRJLCglHZXRSZXBvcnQSGy5jb2ZmZXIudjEuR2V0UmVwb3J0UmVxdWVzdBocLmNvZmZlci52MS5HZXRSZXBvcnRSZXNwb25zZSIDkAIBEj8KBkV4cG9ydBIYLmNvZmZlci52MS5FeHBvcnRSZXF1ZXN0GhkuY29mZmVyLnYxLkV4cG9ydFJlc3BvbnNlMAFCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_budget, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvcmVwb3J0LnByb3RvEgljb2ZmZXIudjEijwEKC1JlcG9ydFNjb3BlEhQKDHBlcmlvZF9zdGFydBgBIAEoCRISCgpwZXJpb2RfZW5kGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCRIOCgZidWRnZXQYBCABKAkSDgoGZnVuZGVyGAUgASgJEiMKBGtpbmQYBiABKA4yFS5jb2ZmZXIudjEuQnVkZ2V0S2luZCKAAQoQR2V0UmVwb3J0UmVxdWVzdBIlCgVzY29wZRgBIAEoCzIWLmNvZmZlci52MS5SZXBvcnRTY29wZRIOCgZzaGFyZXMYAiABKAgSDwoHb3JpZ2lucxgDIAEoCBITCgthbGxfcmVnaW9ucxgEIAEoCBIPCgdyZXZlbnVlGAUgASgIIvwDCglSZXBvcnRSb3cSDQoFbW9udGgYASABKAkSLQoJZnJvbV90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGYnVkZ2V0GAQgASgJEg4KBmZ1bmRlchgFIAEoCRIMCgRraW5kGAYgASgJEhAKCGN1cnJlbmN5GAcgASgJEhAKCGRlY2ltYWxzGAggASgNEg0KBWNvdW50GAkgASgEEhUKDW9wZW5pbmdfbWlub3IYCiABKAMSFAoMZnVuZGVkX21pbm9yGAsgASgDEhMKC3NwZW50X21pbm9yGAwgASgDEhYKDnJlZnVuZGVkX21pbm9yGA0gASgDEhUKDWV4cGlyZWRfbWlub3IYDiABKAMSFQoNY2xvc2luZ19taW5vchgPIAEoAxIWCg5yZXNlcnZlZF9taW5vchgQIAEoAxIZChFvdXRzdGFuZGluZ19taW5vchgRIAEoAxISCgpkZWJ0X21pbm9yGBIgASgDEhYKDmltcG9ydGVkX21pbm9yGBMgASgDEg4KBm9yaWdpbhgUIAEoCRIOCgZyZWdpb24YFSABKAkSGAoQaW5fdHJhbnNpdF9taW5vchgWIAEoAyLrAgoKUmV2ZW51ZVJvdxINCgVtb250aBgBIAEoCRIMCgRraW5kGAIgASgJEhAKCGN1cnJlbmN5GAMgASgJEhAKCGRlY2ltYWxzGAQgASgNEhUKDW9wZW5pbmdfbWlub3IYBSABKAMSEgoKc29sZF9taW5vchgGIAEoAxIWCg5pbXBvcnRlZF9taW5vchgHIAEoAxIUCgxpc3N1ZWRfbWlub3IYCCABKAMSGQoRdHJhbnNmZXJyZWRfbWlub3IYCSABKAMSGAoQdGFrZW5fYmFja19taW5vchgKIAEoAxIVCg1yZXZlbnVlX21pbm9yGAsgASgDEhYKDnJlZGVlbWVkX21pbm9yGAwgASgDEhYKDmJyZWFrYWdlX21pbm9yGA0gASgDEhUKDWNsb3NpbmdfbWlub3IYDiABKAMSFgoOZGlzY291bnRfbWlub3IYDyABKAMSGAoQdW5yZWNvcmRlZF9taW5vchgQIAEoAyKCAQoLVW5lYXJuZWRSb3cSDQoFbW9udGgYASABKAkSEAoIY3VycmVuY3kYAiABKAkSEAoIZGVjaW1hbHMYAyABKA0SEgoKZnJlZV9taW5vchgEIAEoAxIWCg51bnByaWNlZF9taW5vchgFIAEoAxIUCgx1bnBhaWRfbWlub3IYBiABKAMi2gMKEUdldFJlcG9ydFJlc3BvbnNlEi8KC2N1dG9mZl90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgl0aW1lX3pvbmUYAiABKAkSJQoHYnVkZ2V0cxgDIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHZnVuZGVycxgEIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLbGlhYmlsaXRpZXMYBSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EiQKBnNoYXJlcxgGIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHb3JpZ2lucxgHIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHcmVnaW9ucxgIIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLYWxsX3JlZ2lvbnMYCSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EhcKD21pc3NpbmdfcmVnaW9ucxgKIAMoCRImCgdyZXZlbnVlGAsgAygLMhUuY29mZmVyLnYxLlJldmVudWVSb3cSKAoIdW5lYXJuZWQYDCADKAsyFi5jb2ZmZXIudjEuVW5lYXJuZWRSb3cilgIKDUV4cG9ydFJlcXVlc3QSKQoHZGF0YXNldBgBIAEoDjIYLmNvZmZlci52MS5FeHBvcnREYXRhc2V0EicKBmZvcm1hdBgCIAEoDjIXLmNvZmZlci52MS5FeHBvcnRGb3JtYXQSJQoFc2NvcGUYAyABKAsyFi5jb2ZmZXIudjEuUmVwb3J0U2NvcGUSOAoIYWNjb3VudHMYBCADKAsyJi5jb2ZmZXIudjEuRXhwb3J0UmVxdWVzdC5BY2NvdW50c0VudHJ5Eg0KBWRhaWx5GAUgASgIEhAKCGN1cnJlbmN5GAYgASgJGi8KDUFjY291bnRzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKUAQoORXhwb3J0UmVzcG9uc2USDAoEZGF0YRgBIAEoDBIRCglmaWxlX25hbWUYAiABKAkSFAoMY29udGVudF90eXBlGAMgASgJEi8KC2N1dG9mZl90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgRkb25lGAUgASgIEgwKBHJvd3MYBiABKAQq0QMKDUV4cG9ydERhdGFzZXQSHgoaRVhQT1JUX0RBVEFTRVRfVU5TUEVDSUZJRUQQABIaChZFWFBPUlRfREFUQVNFVF9FTlRSSUVTEAESGQoVRVhQT1JUX0RBVEFTRVRfT1JERVJTEAISHQoZRVhQT1JUX0RBVEFTRVRfU1RBVEVNRU5UUxADEhkKFUVYUE9SVF9EQVRBU0VUX1JFUE9SVBAEEhgKFEVYUE9SVF9EQVRBU0VUX0NPREVTEAUSGwoXRVhQT1JUX0RBVEFTRVRfQUNUSVZJVFkQBhIaChZFWFBPUlRfREFUQVNFVF9XQUxMRVRTEAcSGAoURVhQT1JUX0RBVEFTRVRfVVNBR0UQCBIZChVFWFBPUlRfREFUQVNFVF9TSEFSRVMQCRIbChdFWFBPUlRfREFUQVNFVF9TUEVORElORxAKEhoKFkVYUE9SVF9EQVRBU0VUX0pPVVJOQUwQCxIbChdFWFBPUlRfREFUQVNFVF9CQUxBTkNFUxAMEhoKFkVYUE9SVF9EQVRBU0VUX1JFVkVOVUUQDRIbChdFWFBPUlRfREFUQVNFVF9QT1NUSU5HUxAOEhgKFEVYUE9SVF9EQVRBU0VUX1NBTEVTEA8qlgEKDEV4cG9ydEZvcm1hdBIdChlFWFBPUlRfRk9STUFUX1VOU1BFQ0lGSUVEEAASFQoRRVhQT1JUX0ZPUk1BVF9DU1YQARIZChVFWFBPUlRfRk9STUFUX1BBUlFVRVQQAhIdChlFWFBPUlRfRk9STUFUX1NQUkVBRFNIRUVUEAMSFgoSRVhQT1JUX0ZPUk1BVF9YRVJPEAQynQEKDVJlcG9ydFNlcnZpY2USSwoJR2V0UmVwb3J0EhsuY29mZmVyLnYxLkdldFJlcG9ydFJlcXVlc3QaHC5jb2ZmZXIudjEuR2V0UmVwb3J0UmVzcG9uc2UiA5ACARI/CgZFeHBvcnQSGC5jb2ZmZXIudjEuRXhwb3J0UmVxdWVzdBoZLmNvZmZlci52MS5FeHBvcnRSZXNwb25zZTABQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_coffer_v1_budget, file_google_protobuf_timestamp]);
 
 /**
  * ReportScope selects a period and the budgets to include. By default it includes all budgets and wallets.
@@ -103,6 +103,13 @@ export type GetReportRequest = Message<"coffer.v1.GetReportRequest"> & {
    * @generated from field: bool all_regions = 4;
    */
   allRegions: boolean;
+
+  /**
+   * If true, the response has revenue and unearned.
+   *
+   * @generated from field: bool revenue = 5;
+   */
+  revenue: boolean;
 };
 
 /**
@@ -277,6 +284,173 @@ export const ReportRowSchema: GenMessage<ReportRow> = /*@__PURE__*/
   messageDesc(file_coffer_v1_report, 2);
 
 /**
+ * RevenueRow is the roll-forward of deferred revenue over one month:
+ * opening + sold + imported + issued + transferred - taken_back - revenue - redeemed - breakage = closing.
+ *
+ * @generated from message coffer.v1.RevenueRow
+ */
+export type RevenueRow = Message<"coffer.v1.RevenueRow"> & {
+  /**
+   * @generated from field: string month = 1;
+   */
+  month: string;
+
+  /**
+   * WALLET or GIFT_CARD.
+   *
+   * @generated from field: string kind = 2;
+   */
+  kind: string;
+
+  /**
+   * The currency of the prices, and its number of decimal places.
+   *
+   * @generated from field: string currency = 3;
+   */
+  currency: string;
+
+  /**
+   * @generated from field: uint32 decimals = 4;
+   */
+  decimals: number;
+
+  /**
+   * The price of the credits that were unspent or held at the start.
+   *
+   * @generated from field: int64 opening_minor = 5;
+   */
+  openingMinor: bigint;
+
+  /**
+   * @generated from field: int64 sold_minor = 6;
+   */
+  soldMinor: bigint;
+
+  /**
+   * @generated from field: int64 imported_minor = 7;
+   */
+  importedMinor: bigint;
+
+  /**
+   * Store credit for returns.
+   *
+   * @generated from field: int64 issued_minor = 8;
+   */
+  issuedMinor: bigint;
+
+  /**
+   * What has come from wallets outside this row, less what has gone to them.
+   *
+   * @generated from field: int64 transferred_minor = 9;
+   */
+  transferredMinor: bigint;
+
+  /**
+   * Voids and defunds, less their undos.
+   *
+   * @generated from field: int64 taken_back_minor = 10;
+   */
+  takenBackMinor: bigint;
+
+  /**
+   * The price of the credits that have paid for charges, less refunds.
+   *
+   * @generated from field: int64 revenue_minor = 11;
+   */
+  revenueMinor: bigint;
+
+  /**
+   * The same for orders, whose sale the shop has booked itself.
+   *
+   * @generated from field: int64 redeemed_minor = 12;
+   */
+  redeemedMinor: bigint;
+
+  /**
+   * The price of the credits that have expired.
+   *
+   * @generated from field: int64 breakage_minor = 13;
+   */
+  breakageMinor: bigint;
+
+  /**
+   * @generated from field: int64 closing_minor = 14;
+   */
+  closingMinor: bigint;
+
+  /**
+   * By how much the face value of the redeemed credits exceeds redeemed_minor.
+   *
+   * @generated from field: int64 discount_minor = 15;
+   */
+  discountMinor: bigint;
+
+  /**
+   * The part of imported_minor that is the net change of bought balances before store format 7, which recorded no revenue.
+   *
+   * @generated from field: int64 unrecorded_minor = 16;
+   */
+  unrecordedMinor: bigint;
+};
+
+/**
+ * Describes the message coffer.v1.RevenueRow.
+ * Use `create(RevenueRowSchema)` to create a new message.
+ */
+export const RevenueRowSchema: GenMessage<RevenueRow> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_report, 3);
+
+/**
+ * UnearnedRow is the usage of one month that has brought no revenue, net of refunds.
+ *
+ * @generated from message coffer.v1.UnearnedRow
+ */
+export type UnearnedRow = Message<"coffer.v1.UnearnedRow"> & {
+  /**
+   * @generated from field: string month = 1;
+   */
+  month: string;
+
+  /**
+   * The unit of the credits, and its number of decimal places.
+   *
+   * @generated from field: string currency = 2;
+   */
+  currency: string;
+
+  /**
+   * @generated from field: uint32 decimals = 3;
+   */
+  decimals: number;
+
+  /**
+   * @generated from field: int64 free_minor = 4;
+   */
+  freeMinor: bigint;
+
+  /**
+   * Bought credits in a custom unit that have no price.
+   *
+   * @generated from field: int64 unpriced_minor = 5;
+   */
+  unpricedMinor: bigint;
+
+  /**
+   * Spending into debt, less what credits have repaid.
+   *
+   * @generated from field: int64 unpaid_minor = 6;
+   */
+  unpaidMinor: bigint;
+};
+
+/**
+ * Describes the message coffer.v1.UnearnedRow.
+ * Use `create(UnearnedRowSchema)` to create a new message.
+ */
+export const UnearnedRowSchema: GenMessage<UnearnedRow> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_report, 4);
+
+/**
  * GetReportResponse has at most 10,000 rows. Months in which all figures of a budget are zero are omitted.
  *
  * @generated from message coffer.v1.GetReportResponse
@@ -349,6 +523,20 @@ export type GetReportResponse = Message<"coffer.v1.GetReportResponse"> & {
    * @generated from field: repeated string missing_regions = 10;
    */
   missingRegions: string[];
+
+  /**
+   * The deferred revenue of wallets and of gift cards, per month and currency.
+   *
+   * @generated from field: repeated coffer.v1.RevenueRow revenue = 11;
+   */
+  revenue: RevenueRow[];
+
+  /**
+   * The usage that has brought no revenue, per month and unit.
+   *
+   * @generated from field: repeated coffer.v1.UnearnedRow unearned = 12;
+   */
+  unearned: UnearnedRow[];
 };
 
 /**
@@ -356,7 +544,7 @@ export type GetReportResponse = Message<"coffer.v1.GetReportResponse"> & {
  * Use `create(GetReportResponseSchema)` to create a new message.
  */
 export const GetReportResponseSchema: GenMessage<GetReportResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_report, 3);
+  messageDesc(file_coffer_v1_report, 5);
 
 /**
  * @generated from message coffer.v1.ExportRequest
@@ -378,11 +566,25 @@ export type ExportRequest = Message<"coffer.v1.ExportRequest"> & {
   scope?: ReportScope | undefined;
 
   /**
-   * Renames the accounts of a journal, such as gift_card.balance.
+   * Renames the accounts of a journal, such as gift_card.balance, or of postings, such as deferred.
    *
    * @generated from field: map<string, string> accounts = 4;
    */
   accounts: { [key: string]: string };
+
+  /**
+   * If true, revenue and postings are by day instead of by month.
+   *
+   * @generated from field: bool daily = 5;
+   */
+  daily: boolean;
+
+  /**
+   * If set, revenue and postings have only this currency.
+   *
+   * @generated from field: string currency = 6;
+   */
+  currency: string;
 };
 
 /**
@@ -390,7 +592,7 @@ export type ExportRequest = Message<"coffer.v1.ExportRequest"> & {
  * Use `create(ExportRequestSchema)` to create a new message.
  */
 export const ExportRequestSchema: GenMessage<ExportRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_report, 4);
+  messageDesc(file_coffer_v1_report, 6);
 
 /**
  * @generated from message coffer.v1.ExportResponse
@@ -438,7 +640,7 @@ export type ExportResponse = Message<"coffer.v1.ExportResponse"> & {
  * Use `create(ExportResponseSchema)` to create a new message.
  */
 export const ExportResponseSchema: GenMessage<ExportResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_report, 5);
+  messageDesc(file_coffer_v1_report, 7);
 
 /**
  * ExportDataset selects the rows of an export.
@@ -530,6 +732,34 @@ export enum ExportDataset {
    * @generated from enum value: EXPORT_DATASET_JOURNAL = 11;
    */
   JOURNAL = 11,
+
+  /**
+   * Each wallet's balance and deferred revenue at the cutoff. Empty wallets are omitted.
+   *
+   * @generated from enum value: EXPORT_DATASET_BALANCES = 12;
+   */
+  BALANCES = 12,
+
+  /**
+   * The rows of GetReportResponse.revenue.
+   *
+   * @generated from enum value: EXPORT_DATASET_REVENUE = 13;
+   */
+  REVENUE = 13,
+
+  /**
+   * The same figures as a journal in money, with one balanced entry per month or day, and currency.
+   *
+   * @generated from enum value: EXPORT_DATASET_POSTINGS = 14;
+   */
+  POSTINGS = 14,
+
+  /**
+   * The current account of each order with a total that first spent a benefit in the period.
+   *
+   * @generated from enum value: EXPORT_DATASET_SALES = 15;
+   */
+  SALES = 15,
 }
 
 /**
@@ -569,6 +799,13 @@ export enum ExportFormat {
    * @generated from enum value: EXPORT_FORMAT_SPREADSHEET = 3;
    */
   SPREADSHEET = 3,
+
+  /**
+   * The CSV template of Xero's manual journals, for postings in one currency.
+   *
+   * @generated from enum value: EXPORT_FORMAT_XERO = 4;
+   */
+  XERO = 4,
 }
 
 /**
