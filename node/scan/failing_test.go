@@ -104,3 +104,37 @@ func TestBackgroundScannerFailsReadinessUnlessItIsThrottled(t *testing.T) {
 		})
 	}
 }
+
+// An outage leaves both the smallest batch and a backlog.
+func TestExpiryRegainsItsBatchSizeWithinABacklog(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const holds = 2000
+
+		w := newWorld()
+		for i := range uint64(holds) {
+			w.hold(i%schema.ExpirySlots, time.Now().Add(-time.Second), fmt.Sprint("o", i))
+		}
+
+		e, err := New(DefaultConfig(), w, w, zerolog.Nop())
+		if err != nil {
+			t.Fatal(err)
+		}
+		e.loop.batchSize.halvings = maxHalvings
+
+		groups := 0
+		e.BeforeExpire(func(context.Context, []schema.DueKey) error {
+			groups++
+			return nil
+		})
+
+		for e.Status(t.Context()).Expired < holds {
+			if err := e.Pass(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if groups > holds/2 {
+			t.Errorf("%d holds took %d groups", holds, groups)
+		}
+	})
+}

@@ -88,6 +88,9 @@ func (e *Expiry) readStates(ctx context.Context, holds []schema.DueKey, states h
 	}
 
 	for i, row := range rows {
+		if row != nil && row.Archive != 0 {
+			states[holds[i]] = holdState{settled: true}
+		}
 		if a := row.Attempt(holds[i].Attempt); a != nil {
 			states[holds[i]] = holdState{bucket: a.Leg.Bucket, expires: a.Expires, settled: a.State != ledger.StateReserved}
 		}

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -252,5 +254,32 @@ func TestCorruptRowHidesOnlyItsOwnExpiry(t *testing.T) {
 	expires := holdStates{}
 	if err := (&Expiry{idx: tornIndex{}}).readStates(t.Context(), holds, expires); err != nil || len(expires) != 4 {
 		t.Errorf("got %v, %v", expires, err)
+	}
+}
+
+// stubIndex has archived every reservation.
+type stubIndex struct{ *fakeLedger }
+
+func (stubIndex) Locate(_ context.Context, keys []ledger.OrderKey) ([]*ledger.Reservation, error) {
+	stubs := make([]*ledger.Reservation, len(keys))
+	for i, k := range keys {
+		stubs[i] = &ledger.Reservation{Key: k, Archive: 1}
+	}
+	return stubs, nil
+}
+
+// With a retention below the lifetime of a hold, every order is archived before its expiry row is due.
+func TestArchivedHoldsCostNoCommand(t *testing.T) {
+	w := newWorld()
+	w.hold(3, time.Now().Add(-time.Second), "a", "b")
+
+	e, err := New(DefaultConfig(), stubIndex{w}, w, zerolog.Nop())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	err = e.Pass(t.Context())
+	if s := e.Status(t.Context()); err != nil || w.calls != 0 || s.Skipped != 2 || s.Rows != 1 {
+		t.Errorf("%d calls, %+v, %v", w.calls, s, err)
 	}
 }

@@ -52,7 +52,9 @@ func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
 	for i := range uint64(schema.ExpirySlots) {
 		slots = append(slots, (e.next+i)%schema.ExpirySlots)
 	}
-	for remaining := e.cfg.PassLimit; remaining > 0 && len(slots) > 0; {
+
+	// A batch grows only after completed passes, so a pass of small batches must end as soon as any other.
+	for remaining := db.BatchSize(ctx, e.cfg.PassLimit); remaining > 0 && len(slots) > 0; {
 		pages := e.readPages(ctx, slots)
 		remaining -= e.expirePages(ctx, pages, remaining)
 		slots = nil
