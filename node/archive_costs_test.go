@@ -122,7 +122,11 @@ func TestArchiveLagRisesWhileDeletionIsPaused(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		m := newMall(t, storetest.New(t), 2)
-		m.files.Files = &storetest.Files{} // Parquet's pooled compressors must not pass between fake and real time
+
+		// Parquet's pooled compressors must not pass between fake and real time, so the files stay in memory.
+		m.Store = m.base.OpenPeer(m.counter, store.Options{Archive: &storetest.Files{}})
+		m.configure(2, false)
+
 		m.age(pastRetention)
 		m.Set(m.Keys.ArchivePause(1), schema.EncodePause(m.Now().Add(time.Hour)))
 

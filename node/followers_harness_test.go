@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/kvtest"
@@ -85,8 +86,9 @@ func (s *flashSale) assemble(id string, engine kv.Store) (*Node, *components) {
 	cfg := s.cfg
 	cfg.NodeID = id
 	n, err := New(cfg, Deps{
-		OpenStore: func(context.Context) (kv.Store, error) { return engine, nil },
-		StoreKind: fdbKind, Prefix: s.store.Keys.Prefix, Log: zerolog.Nop(),
+		OpenStore:   func(context.Context) (kv.Store, error) { return engine, nil },
+		OpenArchive: func(context.Context, string) (archive.Files, error) { return &storetest.Files{}, nil },
+		StoreKind:   fdbKind, Prefix: s.store.Keys.Prefix, Log: zerolog.Nop(),
 	})
 	s.check(err)
 

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -77,6 +78,21 @@ func TestFollowersWithARateStayOnTheLeader(t *testing.T) {
 		s.want("the leader's partitions", s.nodes[2].parts.partitionsOf(reconcileFollower), schema.Partitions)
 		s.want("another node's partitions", s.nodes[0].parts.partitionsOf(reconcileFollower), 0)
 	})
+}
+
+func TestAllNodesArchiveUnlessARateIsSet(t *testing.T) {
+	for rate, divided := range map[int]bool{0: true, 2000: false} {
+		t.Run(fmt.Sprint("rate ", rate), func(t *testing.T) {
+			onFlashSale(t, 1, schema.MaxFormat, func(s *flashSale) {
+				s.cfg.Archive.Files, s.cfg.Archive.Rate = "memory", rate
+				s.startCluster()
+
+				if own := s.nodes[2].parts.partitionsOf(archiveFollower); own == 0 || (own < schema.Partitions) != divided {
+					s.Errorf("the leader archives %d partitions", own)
+				}
+			})
+		})
+	}
 }
 
 // The alert on differences looks only at the leader.
