@@ -103,10 +103,10 @@ func (o Op) appliesToCharges() (toCharges, toOrdersToo bool) {
 // out-of-range values.
 type Command struct {
 	Op Op
-	// Key identifies the reservation of a command on an order.
-	Key OrderKey
 	// Attempt is the number of the reservation's attempt that the command acts on; 0 means 1.
 	Attempt uint32
+	// Key identifies the reservation of a command on an order.
+	Key OrderKey
 	// ID distinguishes commands of the same kind on one attempt. It is the payment ID of Commit (optional), the
 	// refund ID of Reverse and Reinstate (required), or the operation ID of Extend, Release and Reclaim (optional).
 	// For budget commands it is the idempotency key (required except for Create).
@@ -139,17 +139,19 @@ type Command struct {
 	Wallet bool
 	// Increase makes Commit add Amount to a benefit that is already paid.
 	Increase bool
+	// BudgetGuessed is set if routing took Budget from a shared code, whose text may since have moved to another budget.
+	BudgetGuessed bool
 	// Code is the coupon code that a Reserve redeems, as the shopper typed it. Because a code may be a secret, the
 	// store replaces Code with CodeID before the command is decided. If there is a code, Budget may be zero.
 	Code, CodeID string
-	// BudgetGuessed is set if routing took Budget from a shared code, whose text may since have moved to another budget.
-	BudgetGuessed bool
 	// Attributes, sorted by name, identify the customer or other subject whose limits a new attempt counts against.
 	Attributes []Attribute
 	// Quote is the optional pricing of the benefit. A Commit's quote replaces the Reserve's.
 	Quote *Quote
 	// Lines lists the quote lines and quantities that Reverse refunds. If it is set, Amount must be 0.
 	Lines []RefundLine
+	// From and To are the buckets of Move.
+	From, To uint16
 	// Target is the operation whose outcome Resolve determines.
 	Target Op
 	// Kind, Buckets, Policy and Limits define the budget for Create. Buckets is also the new bucket count for
@@ -163,8 +165,6 @@ type Command struct {
 	// expects, or 0 for any.
 	Changes Changes
 	Version uint64
-	// From and To are the buckets of Move.
-	From, To uint16
 	// Cart is set for a command on a whole order, and Step for each of its per-benefit steps.
 	Cart *Cart
 	Step *Step
