@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"maps"
 
 	"github.com/bojanz/currency"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
 // Price is what credits have sold for, in minor units of an ISO 4217 currency. The zero value states no price. Any other
@@ -97,4 +100,37 @@ func (b *Bucket) admitPrice(p Price) *Rejection {
 		return &Rejection{Code: AmountOverflow, Message: "the price would make the totals of wallet " + b.ID.Budget.String() + " overflow"}
 	}
 	return checkActiveCurrency("price_currency", p.Currency)
+}
+
+// HasQueuedPrices reports whether UnspentPrices needs lots that are not in the wallet's row.
+func (b *Bucket) HasQueuedPrices() bool { return b.Books().Priced != 0 && len(b.Lots.Queue) > 0 }
+
+// UnspentPrices returns the deferred revenue of each of the wallet's Grants that has a price, by its Seq. That of the general
+// balance has Seq 0. The wallet must hold its queued lots itself.
+func (b *Bucket) UnspentPrices(unit string) map[uint64]Price {
+	if b.Lots == nil {
+		return nil
+	}
+
+	prices := map[uint64]Price{}
+	for i := range b.Lots.Lots {
+		l, seq := &b.Lots.Lots[i], uint64(0)
+		if !l.Plain {
+			seq = l.Listing.Entry
+		}
+
+		sum := prices[seq]
+		switch {
+		case l.Unspent == 0, l.Free:
+		case l.Price != nil:
+			sum.Amount += lots.Prorate(l.Price.Amount, l.Unspent, l.Price.Credits)
+			sum.Currency = b.priceCurrency()
+		case IsCurrency(unit):
+			sum.Amount += l.Unspent
+		}
+		prices[seq] = sum
+	}
+
+	maps.DeleteFunc(prices, func(_ uint64, p Price) bool { return p.Currency == "" })
+	return prices
 }

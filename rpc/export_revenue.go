@@ -142,7 +142,7 @@ func (s *reportService) exportPostings(ctx context.Context, f *exportFile, m *co
 
 	postings := postingsOf(revenue, accounts, m.GetDaily())
 	if m.GetFormat() == cofferv1.ExportFormat_EXPORT_FORMAT_XERO {
-		return exportForXero(ctx, f, postings, taxRate)
+		return exportForXero(ctx, f, postings, slices.Collect(maps.Values(accounts)), taxRate)
 	}
 	return exportList(ctx, f, "postings", postings, func(p posting) *postingRow {
 		return &postingRow{
@@ -152,9 +152,13 @@ func (s *reportService) exportPostings(ctx context.Context, f *exportFile, m *co
 	})
 }
 
-func exportForXero(ctx context.Context, f *exportFile, postings []posting, taxRate string) error {
-	// The template has no currency, so 1,000 JPY would be posted as 1,000.00 USD.
+func exportForXero(ctx context.Context, f *exportFile, postings []posting, codes []string, taxRate string) error {
 	for _, p := range postings {
+		if !slices.Contains(codes, p.Account) {
+			return ledger.Invalid("accounts", p.Account, "a code for each account", "has no code, which Xero requires")
+		}
+
+		// The template has no currency, so 1,000 JPY would be posted as 1,000.00 USD.
 		if first := postings[0].currency; p.currency != first {
 			return ledger.Invalid("currency", "", "one currency, such as "+first+" or "+p.currency, "must be set for Xero, because the period has several")
 		}

@@ -25,6 +25,16 @@ type walletRow struct {
 	Priority      int32  `parquet:"priority"`
 	Kinds         string `parquet:"kinds,dict,optional"`
 	Free          string `parquet:"free,dict"`
+	PriceCurrency string `parquet:"price_currency,dict,optional"`
+	PriceDecimals int32  `parquet:"price_decimals,optional"`
+	PriceMinor    int64  `parquet:"deferred_revenue_minor"`
+}
+
+func (r walletRow) withPrice(p ledger.Price) walletRow {
+	if r.Free != "true" { // a plan's free credits may have rolled over into a priced period
+		r.PriceCurrency, r.PriceDecimals, r.PriceMinor = p.Currency, decimals(p.Currency), p.Amount
+	}
+	return r
 }
 
 func (s *reportService) walletRows(ctx context.Context, q reports.Query, write func(*walletRow) error) error {
@@ -33,25 +43,26 @@ func (s *reportService) walletRows(ctx context.Context, q reports.Query, write f
 	}
 	return s.reports.Wallets(ctx, q, func(w *ledger.Budget, b *ledger.Bucket) error {
 		var rows []walletRow
+		prices := b.UnspentPrices(w.Currency)
 		rest := walletRow{BalanceMinor: b.Available, ReservedMinor: b.Reserved, Priority: ledger.MaxPriority, Free: "false"}
 		for _, g := range b.Grants {
 			rest.BalanceMinor -= g.Amount
 			rows = append(rows, walletRow{
 				Grant: g.Key, BalanceMinor: g.Amount, EndTime: schema.UnixMilli(g.Expires),
 				Priority: int32(g.Priority), Kinds: strings.Join(g.Kinds, ","), Free: strconv.FormatBool(g.Free),
-			})
+			}.withPrice(prices[g.Seq]))
 		}
 		for _, p := range b.Plans() {
 			if !p.Recurring() {
 				rows = append(rows, walletRow{
 					Grant: p.Name, BalanceMinor: p.Amount, StartTime: p.Next.UnixMilli(), EndTime: schema.UnixMilli(p.Ends),
 					Priority: int32(p.Priority), Kinds: strings.Join(p.Kinds, ","), Free: strconv.FormatBool(p.Free),
-				})
+				}.withPrice(p.Price))
 			}
 		}
 		// Empty rows are written too, so that an update learns what has been spent.
 		seen := map[string]int{}
-		for _, row := range append(rows, rest) {
+		for _, row := range append(rows, rest.withPrice(prices[0])) {
 			seen[row.Grant]++
 			if n := seen[row.Grant]; n > 1 { // as after two transfers; an import takes each name once
 				row.Grant = fmt.Sprintf("%s#%d", ledger.Truncate(row.Grant, ledger.MaxIDBytes-8), n)

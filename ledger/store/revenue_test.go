@@ -73,6 +73,24 @@ func TestOneChargeSpendsManyPricedTopUps(t *testing.T) {
 	wantEarned(t, b.Store, prices, 0)
 }
 
+func TestExportedWalletHasThePricesOfAllItsTopUps(t *testing.T) {
+	const topUps = 300
+	b := newWalletBench(t, ledger.Policy{})
+	b.each(topUps, func(i int) ledger.Command { return soldFor(2, grant(fmt.Sprint("top-up-", i), 3, 0, 0)) })
+
+	var deferred int64
+	q := reports.Query{Tenant: "t1", Period: report.Period{Cutoff: b.Now().Add(time.Second), Zone: time.UTC}}
+	b.Clock.Advance(time.Minute)
+
+	err := b.Reports().Wallets(t.Context(), q, func(w *ledger.Budget, bucket *ledger.Bucket) error {
+		deferred += bucket.UnspentPrices(w.Currency)[0].Amount
+		return nil
+	})
+	if err != nil || deferred != 2*topUps {
+		t.Errorf("%d are deferred, want %d: %v", deferred, 2*topUps, err)
+	}
+}
+
 func TestThePoolAveragesItsPrices(t *testing.T) {
 	b := newWalletBench(t, ledger.Policy{})
 	b.each(lots.MaxPlain, func(i int) ledger.Command { return grant(fmt.Sprint("cashback-", i), 1, 0, 0) })

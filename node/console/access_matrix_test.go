@@ -241,6 +241,12 @@ func TestRestrictedKeys(t *testing.T) {
 		var file strings.Builder
 		w.Clock.Advance(10 * time.Second)
 		_, err := acme.Export(ctx, &cofferv1.ExportRequest{Dataset: cofferv1.ExportDataset(number)}, &file)
+		if number == int32(cofferv1.ExportDataset_EXPORT_DATASET_SALES) { // an order's account covers all of its funders
+			if client.ReasonOf(err) != ledger.PermissionDenied || file.Len() > 0 {
+				t.Errorf("the sales: %v\n%s", err, file.String())
+			}
+			continue
+		}
 		if text := file.String(); strings.Contains(text, "rival") || err != nil && client.ReasonOf(err) != ledger.InvalidArgument {
 			t.Errorf("dataset %d: %v\n%s", number, err, text)
 		}

@@ -23,7 +23,7 @@ func originField(v *visit) field {
 
 func priceField(v *visit) field {
 	return field{
-		Name: "price", Label: "Price", Hint: "What the customer pays, such as 80.00 USD. Empty: the amount, if it is in a currency",
+		Name: "price", Label: "Price", Hint: "What the customer pays without tax, such as 80.00 USD. Empty: the amount, if it is in a currency",
 		Value: v.arg("price"), Optional: true,
 	}
 }

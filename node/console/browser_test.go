@@ -124,7 +124,7 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 		"approvals", "approval?id=" + approval.IDOf(&closing), "approve?seen=1&id=" + approval.IDOf(&closing),
 		"?tenant=new", "create-campaign", sale, "budget?id=WELCOME", "limits", "create-limit", "codes?id=WELCOME", "code?id=" + w.codeID, "customer", "customer?id=c-17", "order?id=o-7",
 		"extra-use?id=once&customer=c-17", "search?q=c-17", "close-cases?kind=HELD_TWICE", "report", "report?kind=wallets", "report?kind=origins", "report?kind=shares",
-		"sell-card", "goodwill?id=c-17", "merge-wallet?id=acme", "move-credits?id=acme", "undo-void?id=acme", "redeem-code?id=acme", "replace-card?id=acme", "export", "zone",
+		"report?kind=revenue", "sell-card", "goodwill?id=c-17", "merge-wallet?id=acme", "move-credits?id=acme", "undo-void?id=acme", "redeem-code?id=acme", "replace-card?id=acme", "export", "zone",
 		"change-code?id=" + w.codeID, "search?q=HELLO",
 		"order?id=short", "order?id=basket", "refund-order?id=basket", "refund-order?id=basket&reason=r&" + sockUnits + "=1", "search?q=ana@example.com",
 		pricedPage, "refund-order?id=priced",

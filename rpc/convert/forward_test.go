@@ -39,7 +39,7 @@ var fieldsOf = map[string][]ledger.Op{
 	"Target":     {ledger.OpResolve},
 	// Commands on budgets are not forwarded.
 	"Kind": nil, "Priority": nil, "Kinds": nil, "Buckets": nil, "Policy": nil, "Limits": nil, "Changes": nil, "Version": nil,
-	"From": nil, "To": nil, "CallerKey": nil, "Terms": nil,
+	"From": nil, "To": nil, "CallerKey": nil, "Terms": nil, "Price": nil,
 	// The executor replaces a code with its ID before it forwards the command.
 	"Code": nil,
 }
@@ -81,6 +81,7 @@ var domain = rapid.MakeConfig{
 		// The node that took the call sets Region, after any forwarding.
 		reflect.TypeFor[ledger.Result](): {
 			"Definition": none, "Totals": none, "Grants": none, "Wallet": none, "Refusal": none, "Order": none, "Region": none,
+			"PriceIgnored": none,
 		},
 		reflect.TypeFor[ledger.Rejection](): {"Cause": none, "Refusals": none},
 		reflect.TypeFor[ledger.Command]():   {"Cart": none, "Step": none, "Grant": none, "BudgetGuessed": none}, // the receiver routes again

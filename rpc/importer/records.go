@@ -260,12 +260,14 @@ func (r *row) parsePrice(b *cofferv1.BalanceRecord) {
 	}
 
 	currency := strings.ToUpper(cmp.Or(r.text("price_currency"), b.Currency))
-	if !ledger.IsCurrency(currency) {
-		r.failf("the price is in %.20q, which is not a currency; add a column \"price currency\"", currency)
-		return
-	}
+	price := r.amount("price", currency)
+	lacksCurrency := r.has("price_currency") && r.text("price_currency") == ""
 
-	if price := r.amount("price", currency); price != 0 || !b.Free {
+	switch {
+	case price == 0 && (b.Free || lacksCurrency): // as an export writes credits without a price
+	case !ledger.IsCurrency(currency):
+		r.failf("the price is in %.20q, which is not a currency; add a column \"price currency\"", currency)
+	default:
 		b.PriceMinor, b.PriceCurrency = &price, currency
 	}
 }

@@ -88,7 +88,7 @@ func (t *Tx) Sell(l *Lot, credits int64, price *int64, as Flow) {
 	money := credits * w.faceValue(l)
 	if price != nil {
 		money = *price
-		t.startPrice(w, l)
+		t.startPrice(w, l, Price{Amount: money, Credits: credits})
 	}
 	if l.Price != nil {
 		t.send(l, money, credits)
@@ -100,12 +100,12 @@ func (t *Tx) Sell(l *Lot, credits int64, price *int64, as Flow) {
 }
 
 // startPrice gives a lot a price, unless it has one. The credits that are already in a pool keep their value.
-func (t *Tx) startPrice(w *account, l *Lot) {
+func (t *Tx) startPrice(w *account, l *Lot, rate Price) {
 	if l.Price != nil {
 		return
 	}
 
-	l.Price = &Price{}
+	l.Price = &rate
 	for i, credits := range t.before(l).pricedParts() {
 		l.Price.Booked[i] = credits * w.faceValue(l)
 	}
@@ -203,6 +203,7 @@ func (t *Tx) bookLot(l *Lot, before standing) {
 
 	if t.correctsImport {
 		totals[Imported] -= money[takenBack]
+		w.Books.Granted -= to[takenBack] - from[takenBack]
 	} else {
 		totals[TakenBack] += money[takenBack]
 	}
@@ -226,7 +227,7 @@ func (t *Tx) reprice(l *Lot, from, to Parts) (difference Parts) {
 	}
 
 	// A pool has 50 credits left that are worth 1.00, and gets 100 for 5.00. From now on, 150 cost 6.00.
-	if isNew := p.Credits == 0; growth > 0 && (isNew || l.Pooled) {
+	if isChild := p.Credits == 0; growth > 0 && (isChild || l.Pooled) {
 		p.Amount, p.Credits = p.Booked[deferred], from[deferred]
 	}
 

@@ -118,6 +118,11 @@ func (a *Archiver) clearBatch(tx kv.Tx, f *fileScope, orders []*fileOrder) (int,
 		return 0, err
 	}
 
+	sales, err := a.readSales(tx, candidates)
+	if err != nil {
+		return 0, err
+	}
+
 	var gone []*ledger.Reservation
 	marks, hints := rareRows{}, rareRows{}
 	for i, o := range orders {
@@ -134,7 +139,8 @@ func (a *Archiver) clearBatch(tx kv.Tx, f *fileScope, orders []*fileOrder) (int,
 		// An ineligible order needs no mark either, because it is reconsidered when its next entry is archived.
 		marks.add(a.keys.LateOrders(budget), mark)
 		if leaves {
-			a.replaceWithStub(tx, f, cand, o, hints)
+			stub := append(schema.EncodeArchived(f.Number), schema.EncodeSale(sales[i])...)
+			a.replaceWithStub(tx, stub, cand, o, hints)
 			gone = append(gone, cand.Reservation)
 		}
 	}
@@ -148,9 +154,9 @@ func (a *Archiver) clearBatch(tx kv.Tx, f *fileScope, orders []*fileOrder) (int,
 }
 
 // replaceWithStub deletes the rows of one reservation, and adds those that it may have to hints.
-func (a *Archiver) replaceWithStub(tx kv.Tx, f *fileScope, cand *candidate, o *fileOrder, hints rareRows) {
+func (a *Archiver) replaceWithStub(tx kv.Tx, stub []byte, cand *candidate, o *fileOrder, hints rareRows) {
 	a.keys.MoveOrderOut(tx, cand.Reservation) // it is deleted with the last benefit
-	tx.Set(a.keys.Absolute(o.row), schema.EncodeArchived(f.Number))
+	tx.Set(a.keys.Absolute(o.row), stub)
 
 	for _, row := range cand.More { // clear each key, because ClearRange would slow down readers for a while
 		if k := a.keys.Absolute(row.Key); a.keys.IsAllocation(k) {

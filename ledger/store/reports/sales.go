@@ -12,20 +12,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Sale is the current account of a paid order:
-//
-//	Total + Owed + Difference = Discounts + Wallets + Payments - StoreCredit
+// Sale is the current account of a paid order.
 type Sale struct {
-	Order    string
-	Paid     time.Time
-	Verdict  ledger.Verdict
-	Currency string
-	// Gross is the total before any return. All other amounts are net of what has gone back.
-	Gross, Total, Owed, Difference            int64
-	Discounts, Wallets, Payments, StoreCredit int64
+	Order string
+	Paid  time.Time
+	*order.Sale
 }
 
 // Sales calls visit once for each order with a total that first spent a selected budget in the period, in no particular
@@ -67,15 +63,31 @@ func paidAt(a *ledger.Attempt) (_ time.Time, spent bool) {
 	return steps[0].Outcome.At, true
 }
 
+// storedOrder is what the store has of an order. Once that is archived, kept stands for its history.
+type storedOrder struct {
+	*order.Order
+	kept *order.Sale
+}
+
+func (s *Reports) readWholeOrder(r kv.Reader, of Order) (o storedOrder, err error) {
+	o.Order, err = s.views.ReadOrder(r, of.Key.Tenant, of.Key.Order)
+	if overfull := errors.Is(err, &ledger.Rejection{Code: ledger.OperationLimit}); overfull {
+		return storedOrder{Order: &order.Order{}}, nil // single benefits, without a total
+	}
+	if err != nil || o.History.Started() {
+		return o, err
+	}
+
+	stubs, _, err := history.ReadReservations(&s.db.Keys, r, of.Key.Tenant, of.Key.Order).Wait()
+	for i := 0; err == nil && o.kept == nil && i < len(stubs); i++ {
+		o.kept, err = schema.SaleInStub(stubs[i].Value)
+	}
+	return o, err
+}
+
 // visitSales visits the orders of those attempts that their order has spent first.
 func (s *Reports) visitSales(ctx context.Context, q *Query, paid []Order, visit func(*Sale) error) error {
-	orders, err := db.ReadEach(ctx, s.db, paid, budgetsPerTx, func(r kv.Reader, o Order) (*order.Order, error) {
-		whole, err := s.views.ReadOrder(r, q.Tenant, o.Key.Order)
-		if overfull := errors.Is(err, &ledger.Rejection{Code: ledger.OperationLimit}); overfull {
-			return &order.Order{}, nil // single benefits, without a total
-		}
-		return whole, err
-	})
+	orders, err := db.ReadEach(ctx, s.db, paid, budgetsPerTx, s.readWholeOrder)
 	if err != nil {
 		return err
 	}
@@ -84,21 +96,20 @@ func (s *Reports) visitSales(ctx context.Context, q *Query, paid []Order, visit 
 	defer files.Close()
 
 	for i, o := range orders {
-		if !o.History.HasAccount() {
+		if o.kept == nil && !o.History.HasAccount() {
 			continue
 		}
-		if err := restoreBenefits(ctx, files, o, paid[i].reservation); err != nil {
+		if err := restoreBenefits(ctx, files, o.Order, paid[i].reservation); err != nil {
 			return err
 		}
-		if !isFirstPaid(q, o, &paid[i]) {
+
+		account := cmp.Or(o.kept, o.Sale())
+		if account == nil || !isFirstPaid(q, o.Order, &paid[i]) {
 			continue
 		}
 
-		sale, err := saleOf(o, paid[i].Attempt)
-		if err == nil {
-			err = visit(sale)
-		}
-		if err != nil {
+		at, _ := paidAt(paid[i].Attempt)
+		if err := visit(&Sale{o.ID, at, account}); err != nil {
 			return err
 		}
 	}
@@ -144,30 +155,4 @@ func isFirstPaid(q *Query, o *order.Order, candidate *Order) bool {
 		}
 	}
 	return true
-}
-
-func saleOf(o *order.Order, first *ledger.Attempt) (*Sale, error) {
-	summary, err := o.Summarize()
-	if err != nil {
-		return nil, err
-	}
-
-	a := o.History.Account(o.Benefits)
-	sale := &Sale{
-		Order: o.ID, Verdict: summary.Order.Bill.Verdict, Currency: a.Price.Currency,
-		Gross: a.Price.Gross(), Total: a.Total, Owed: a.Owed, Difference: a.Gap.Amount,
-		Payments: a.Settled.Amount, StoreCredit: a.Returns.Credited,
-	}
-	sale.Paid, _ = paidAt(first)
-
-	for _, res := range o.Benefits {
-		for i := range res.Attempts {
-			leg := &res.Attempts[i].Leg
-			if ofWallet := res.Attempts[i].Charge != nil; ofWallet && leg.Currency == sale.Currency {
-				sale.Wallets += leg.Committed - leg.Reversed
-			}
-		}
-	}
-	sale.Discounts = a.Benefits.Spent - sale.Wallets
-	return sale, nil
 }

@@ -23,7 +23,7 @@ func (s *Reports) Wallets(ctx context.Context, q Query, visit func(*ledger.Budge
 			if !q.Contains(w.Created) {
 				continue
 			}
-			if w.Buckets[0].HasQueuedGrants() {
+			if w.Buckets[0].HasQueuedGrants() || w.Buckets[0].HasQueuedPrices() {
 				var err error
 				if w, err = s.views.Wallet(ctx, w.ID); err != nil {
 					return err

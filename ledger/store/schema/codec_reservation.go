@@ -30,7 +30,7 @@ const reservationCompact = 2
 // reservationWithGrants is the version for wallet charges. It adds the grants from which each charge was paid.
 const reservationWithGrants = 3
 
-// reservationArchived is the version for an archived reservation's stub, which holds only the archive file number.
+// reservationArchived is the version for an archived reservation's stub, which holds the archive file number; see also stubSale.
 const reservationArchived = 4
 
 // EncodeArchived encodes the stub of a reservation that is in the given archive file.
@@ -163,6 +163,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	r.Archive, r.InlineOrder = 0, ""
 	if version == reservationArchived {
 		r.Archive, r.EventSeq, r.Attempts = d.uvarint(), 0, r.Attempts[:0]
+		d.sale()
 		return d.end()
 	}
 	r.EventSeq = uint32(d.bounded(1<<32 - 1))

@@ -28,7 +28,8 @@ func (s *Views) makeCurrent(r kv.Reader, v *Budget, detail grantDetail) error {
 	}
 
 	wallet, now := &v.Buckets[0], s.db.Now()
-	if wallet.HasQueuedGrants() && (detail == allGrants || wallet.Lots.QueueOverdue(now)) {
+	isPartial := wallet.HasQueuedGrants() || wallet.HasQueuedPrices()
+	if isPartial && (detail == allGrants || wallet.Lots.QueueOverdue(now)) {
 		rows, _, err := r.Range(s.keys.QueuedLots(v.ID).All(), kv.RangeOptions{}).Wait()
 		if err != nil {
 			return err

@@ -44,11 +44,11 @@ wallets:
     grant: [grant]
     priority: [priority]
     free: [free]
-    price: [deferred revenue] # a column "price" is usually that of the original amount, not of the balance
+    price: [deferred revenue, deferred_revenue_minor] # a column "price" is usually that of the original amount, not of the balance
     price_currency: [price currency]
     kinds: [kinds]
   minor: [balance_minor, balance_cents, reserved_minor]
-  ignored: [initial balance, initial value, initial amount, original balance, original value, original amount]
+  ignored: [initial balance, initial value, initial amount, original balance, original value, original amount, price_decimals]
 usage:
   columns:
     code: *code

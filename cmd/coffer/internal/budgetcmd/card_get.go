@@ -79,7 +79,7 @@ func (k *cardGet) find(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, *c
 	code := res.GetCoupon()
 	switch {
 	case namesNothing(err):
-		return nil, nil, cli.Reworded(err, "no gift card has this code, ID or wallet; to search by the end of a code, use \"coffer order find\"")
+		return nil, nil, cli.Reworded(err, "no gift card has this code, ID or wallet, or was sold under this key; to search by the end of a code, use \"coffer order find\"")
 	case err != nil:
 		return nil, nil, s.ExplainError(err)
 	case code.GetKind() != cofferv1.CodeKind_CODE_KIND_GIFT_CARD:

@@ -1,0 +1,35 @@
+package archiver
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/order"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// readSales returns, for each candidate, the account that its stub is to keep, or nil. An order's history is deleted and not
+// archived, so the first paid benefit to leave keeps the few bytes that the export of sales needs.
+func (a *Archiver) readSales(r kv.Reader, candidates []candidate) ([]*order.Sale, error) {
+	return db.Gather(r, candidates, func(r kv.Reader, c candidate) (*order.Sale, error) {
+		isPaid := func(at ledger.Attempt) bool { return revision.IsPaid(&at) }
+		mayBeSale := c.eligibility == eligible && c.InCart && slices.ContainsFunc(c.Attempts, isPaid)
+		if !mayBeSale || a.db.KnownFormat() < schema.Format7 {
+			return nil, nil
+		}
+
+		o, err := a.ReadOrder(r, c.Reservation.Key.Tenant, c.Reservation.Key.Order)
+		switch {
+		case schema.IsCorrupt(err), errors.Is(err, &ledger.Rejection{Code: ledger.OperationLimit}): // the other orders proceed
+			return nil, nil
+		case err != nil:
+			return nil, err
+		default:
+			return o.Sale(), nil
+		}
+	})
+}

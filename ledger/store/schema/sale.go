@@ -1,0 +1,47 @@
+package schema
+
+import (
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/order"
+)
+
+// stubSale tags the account of an order in the stub of one of its benefits (format 7).
+const stubSale tag = 1
+
+func saleAmounts(s *order.Sale) [8]*int64 {
+	return [...]*int64{&s.Gross, &s.Total, &s.Owed, &s.Difference, &s.Discounts, &s.Wallets, &s.Payments, &s.StoreCredit}
+}
+
+// EncodeSale encodes an order's account, which may be nil, to follow the result of [EncodeArchived].
+func EncodeSale(s *order.Sale) []byte {
+	var e enc
+	e.tagged(stubSale, s != nil, func() {
+		e.uvarint(uint64(s.Verdict))
+		e.str(s.Currency)
+		for _, amount := range saleAmounts(s) {
+			e.svarint(*amount)
+		}
+	})
+	return e
+}
+
+func (d *dec) sale() (s *order.Sale) {
+	d.tagged(stubSale, func() {
+		s = &order.Sale{Verdict: ledger.Verdict(d.bounded(uint64(ledger.VerdictReview))), Currency: d.str()}
+		for _, amount := range saleAmounts(s) {
+			*amount = d.svarint()
+		}
+	})
+	return s
+}
+
+// SaleInStub returns the account in a reservation's value, or nil unless that is a stub with one.
+func SaleInStub(v []byte) (*order.Sale, error) {
+	d := dec{b: v}
+	if d.uvarint() != reservationArchived {
+		return nil, nil
+	}
+
+	d.uvarint() // the file
+	return d.sale(), CorruptIf("stub of a reservation", d.end())
+}
