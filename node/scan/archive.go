@@ -130,7 +130,6 @@ func (a *Archive) Run(ctx context.Context) error {
 		return nil
 	}
 
-
 	// The scanner restarts whenever partitions move, which must not hide a backlog.
 	a.setCaughtUp(time.Now().Add(-a.lagAtStop))
 	defer func() { a.lagAtStop = time.Since(a.caughtUp) }()
