@@ -129,7 +129,11 @@ func TestRevenueReadsTheSameWithManyWallets(t *testing.T) {
 				cmds = append(cmds, wallet(name, ledger.Policy{}), soldFor(8, onBudget(ledger.OpFund, name, name, 10)))
 			}
 			b.Must(cmds...)
-			b.Clock.Advance(day * perBatch / time.Duration(wallets))
+
+			// The sums have rows for each period with a sale, so both stores sell at the same ten moments.
+			if (from+perBatch)%(wallets/10) == 0 {
+				b.Clock.Advance(day / 10)
+			}
 		}
 
 		b.Clock.Advance(40 * day)
