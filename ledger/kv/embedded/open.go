@@ -57,6 +57,9 @@ type Store struct {
 	closeErr   error
 	snapshotMu sync.Mutex // held while a snapshot is taken
 
+	opening  change // what Open has written
+	follower atomic.Pointer[func(previous, version kv.Version, writes []byte)]
+
 	readFaults chan error
 
 	failed      chan struct{}
@@ -74,17 +77,9 @@ func Open(opt Options) (*Store, error) {
 	if err := opt.Validate(); err != nil {
 		return nil, fmt.Errorf("open store: %w", err)
 	}
-	opt = opt.withDefaults()
-	opt.FS = opt.Faults.wrap(opt.FS)
-	s := &Store{
-		opt: opt, clock: opt.Clock, seed: maphash.MakeSeed(), faults: opt.Faults,
-		queue:        make(chan *request, maxQueued),
-		closeStarted: make(chan struct{}), ended: make(chan struct{}), closeDone: make(chan struct{}),
-		failed: make(chan struct{}), abandoned: make(chan struct{}), readFaults: make(chan error, 1),
-		watches: watches{limit: opt.MaxWatches, byHash: make(map[uint64]map[*watch]struct{})},
-	}
+	s := newStore(opt)
 	var err error
-	if s.folder, err = folder.Open(opt.FS, opt.Dir, opt.ReadOnly); err != nil {
+	if s.folder, err = folder.Open(s.opt.FS, opt.Dir, opt.ReadOnly); err != nil {
 		return nil, openError(opt.Dir, err)
 	}
 	var last kv.Version
@@ -104,6 +99,18 @@ func Open(opt Options) (*Store, error) {
 		s.start(last)
 	}
 	return s, nil
+}
+
+func newStore(opt Options) *Store {
+	opt = opt.withDefaults()
+	opt.FS = opt.Faults.wrap(opt.FS)
+	return &Store{
+		opt: opt, clock: opt.Clock, seed: maphash.MakeSeed(), faults: opt.Faults,
+		queue:        make(chan *request, maxQueued),
+		closeStarted: make(chan struct{}), ended: make(chan struct{}), closeDone: make(chan struct{}),
+		failed: make(chan struct{}), abandoned: make(chan struct{}), readFaults: make(chan error, 1),
+		watches: watches{limit: opt.MaxWatches, byHash: make(map[uint64]map[*watch]struct{})},
+	}
 }
 
 // finishOpen writes the marker files once Pebble's data is durable.

@@ -21,6 +21,8 @@ type group struct {
 	batch    *pebble.Batch
 	view     *readVersion // the state after this group, before the next; nil if nothing was applied
 	bytes    int
+	// change is taken before the batch is applied, because Pebble empties a large batch. It is zero without writes.
+	change change
 }
 
 // committer is the state of the goroutine that orders commits. It owns version assignment and the conflict history.
@@ -116,6 +118,7 @@ func (c *committer) apply(g *group) (err error) {
 		if err := linkGroup(g.batch, c.last, g.version); err != nil {
 			return err
 		}
+		g.change = change{c.last, g.version, g.batch.Repr()}
 		c.last = g.version
 	}
 	g.bytes = g.batch.Len()
@@ -262,8 +265,9 @@ func (s *Store) finish(g *group) {
 		return
 	}
 	s.faults.beforeSync()
+	wrote := g.change.writes != nil
 	var err error
-	if !g.batch.Empty() {
+	if wrote {
 		err = g.batch.SyncWait()
 	}
 	if err != nil {
@@ -277,8 +281,11 @@ func (s *Store) finish(g *group) {
 		}
 		return
 	}
-	if !g.batch.Empty() {
+	if wrote {
 		s.mark.synced = g.version
+	}
+	if visit := s.follower.Load(); wrote && visit != nil {
+		(*visit)(g.change.previous, g.version, g.change.writes)
 	}
 	s.watches.publishAndFire(g, func() {
 		s.versions.publish(g.view, s.clock())

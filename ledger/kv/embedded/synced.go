@@ -77,6 +77,12 @@ func (s *Store) beginGroups(lastIssued kv.Version) error {
 	if err = errors.Join(err, b.Set(lastKey(lastIssued), nil, nil)); err != nil {
 		return err
 	}
+
+	s.opening = change{version: lastIssued, writes: slices.Clone(b.Repr())}
+	if len(old) == 1 { // otherwise the store is new, or has lost a log
+		s.opening.previous = old[0]
+	}
+
 	if err := b.Commit(pebble.Sync); err != nil || len(old) > 0 {
 		return err
 	}

@@ -15,7 +15,12 @@ import (
 //
 // Until the last step, the directory contains SNAPSHOT instead of STORE, so an interrupted restore cannot be mistaken
 // for a store.
-func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, total int64)) (err error) {
+func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, total int64)) error {
+	return s.RestoreWith(ctx, dir, progress, func() error { return nil })
+}
+
+// RestoreWith is like Restore, and calls prepare before the last step. If prepare fails, dir is left empty.
+func (s *Snapshot) RestoreWith(ctx context.Context, dir string, progress func(done, total int64), prepare func() error) (err error) {
 	names, err := s.fs.List(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
@@ -42,6 +47,9 @@ func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, 
 		if err := s.restore(f.name, dir); err != nil {
 			return err
 		}
+	}
+	if err := prepare(); err != nil {
+		return err
 	}
 	// This text never matches a real file ID, so the copy is detected on every platform.
 	if err := writeFile(s.fs, s.fs.PathJoin(dir, identityName), "restored from a snapshot\n"); err != nil {
