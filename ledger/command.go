@@ -141,6 +141,8 @@ type Command struct {
 	Increase bool
 	// BudgetGuessed is set if routing took Budget from a shared code, whose text may since have moved to another budget.
 	BudgetGuessed bool
+	// NeedsLive makes a restored store refuse the command until it is live. It is not part of the canonical request.
+	NeedsLive bool
 	// Code is the coupon code that a Reserve redeems, as the shopper typed it. Because a code may be a secret, the
 	// store replaces Code with CodeID before the command is decided. If there is a code, Budget may be zero.
 	Code, CodeID string

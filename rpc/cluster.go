@@ -31,6 +31,8 @@ type ClusterStatus struct {
 	OldestOverdue time.Duration
 	// Quiet reports that the store is a restored copy in standby, which makes no outbound calls.
 	Quiet bool
+	// RefusesSpending reports that the node also refuses new spending meanwhile.
+	RefusesSpending bool
 	// Format is the store's format version. FormatSteps describes what an operator must do before the format can be
 	// upgraded.
 	Format      uint64
@@ -68,7 +70,7 @@ func (s *operatorService) GetCluster(ctx context.Context, _ *cofferv1.GetCluster
 	}
 	res := &cofferv1.GetClusterResponse{
 		NodeId: st.NodeID, Term: st.Term, Leader: st.Leader, OldestOverdueSeconds: st.OldestOverdue.Seconds(), Quiet: st.Quiet,
-		Format: uint32(st.Format), FormatSteps: st.FormatSteps, Voters: st.Voters,
+		Format: uint32(st.Format), FormatSteps: st.FormatSteps, Voters: st.Voters, RefusesSpending: st.RefusesSpending,
 	}
 	for i := range st.Nodes {
 		res.Nodes = append(res.Nodes, nodeOf(&st.Nodes[i]))

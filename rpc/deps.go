@@ -106,6 +106,8 @@ type Deps struct {
 	Loads Loads
 	// Distance returns the round trip to the store without load. If it is nil, the store counts as near.
 	Distance func() time.Duration
+	// RequireLive, if set, makes new spending wait while the store is in standby. It returns the rejection for that.
+	RequireLive func(context.Context) error
 	// Queue serves QueueService; Facts and FactLists serve FactService. Nil disables the service.
 	Queue     Queue
 	Facts     Facts

@@ -113,6 +113,9 @@ func newInterceptors(cfg Config, deps *Deps, g *gate, m *metrics, rules rules) [
 		newCallLimits(cfg, deps.Registerer).interceptor,
 		validateInterceptor(rules, cfg.MaxMessageBytes),
 	}
+	if deps.RequireLive != nil {
+		interceptors = append(interceptors, restoreGuard{deps.RequireLive, deps.Tokens != nil}.interceptor)
+	}
 	if deps.Tokens != nil {
 		guard := &requestGuard{deps.Reader, deps.Coupons, deps.Approvals}
 		interceptors = append(interceptors, guard.interceptor)

@@ -23,6 +23,8 @@ type caller struct {
 	key   *apikeys.Key // nil for other credentials
 	// recorded is set once the call has its own row in the activity log, and partlyDenied if an item of it was denied.
 	recorded, partlyDenied bool
+	// waitsForLive is set if the call may not spend from a restored store in standby.
+	waitsForLive bool
 }
 
 // callerFrom returns the caller that withCaller stored in ctx, or an empty caller.
@@ -50,16 +52,17 @@ func withAliases(ctx context.Context) context.Context {
 	return db.WithAliases(ctx, by.key.Aliases(by.Person))
 }
 
-// attributingExecutor is an Executor that sets each command's By field to the caller.
+// attributingExecutor is an Executor that sets the fields of each command that depend on its caller.
 type attributingExecutor struct{ Executor }
 
 // DoAll implements Executor.
 func (s attributingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
-	by := callerFrom(ctx).Caller
+	by := callerFrom(ctx)
 	for i := range cmds {
 		proposed := cmds[i].By.Proposes // see checkBatched
-		cmds[i].By = by
+		cmds[i].By = by.Caller
 		cmds[i].By.Proposes = by.Proposes || proposed
+		cmds[i].NeedsLive = by.waitsForLive && isNewSpending(&cmds[i])
 	}
 	return s.Executor.DoAll(ctx, cmds)
 }

@@ -42,6 +42,8 @@ type batch struct {
 	// incarnation and format are those of the store. Every transaction reads them, so a change takes effect from the next
 	// commit.
 	incarnation, format uint64
+	// notLive is the result of requireLive, once that has failed.
+	notLive error
 	// leader is the current leader. It is read only if a command has a term.
 	leader schema.Leader
 	// rerouted maps each rerouted benefit to its first rerouted command. It is allocated on first use.
@@ -103,6 +105,11 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 		out.Err = b.leader.StaleTerm(c.Term)
 		return nil
 	}
+	if c.NeedsLive {
+		if err := b.requireLive(); err != nil {
+			return rejectOrAbort(err, out)
+		}
+	}
 	c = b.afterReturn(c)
 
 	switch {
@@ -157,6 +164,20 @@ func (b *batch) require(format uint64, feature string) error {
 		return nil
 	}
 	return b.s.db.Require(b.tx, format, feature)
+}
+
+// requireLive rejects a command if the store is in standby. The transaction itself checks, because a database can be
+// restored while a command waits for it. Only a new incarnation begins a standby, so a live store needs no further read.
+func (b *batch) requireLive() error {
+	if b.notLive != nil || b.s.liveIncarnation.Load() == b.incarnation {
+		return b.notLive
+	}
+
+	b.notLive = b.s.db.RequireLive(b.tx)
+	if b.notLive == nil {
+		b.s.liveIncarnation.Store(b.incarnation)
+	}
+	return b.notLive
 }
 
 // checkFeatureFormat rejects a command with an option that the store's format does not allow.

@@ -1,8 +1,10 @@
 package store_test
 
 import (
+	"errors"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -23,6 +25,40 @@ func TestRestoreFailsTheAuditUntilLive(t *testing.T) {
 		t.Errorf("going live: %t, %v", wasStandby, err)
 	}
 	s.Audit()
+}
+
+// A database can be restored under a running node. Its very next transaction must know.
+func TestSpendingWaitsAfterEachRestore(t *testing.T) {
+	t.Parallel()
+	engine, prefix := testengine.Open(t)
+	s := storetest.Open(t, engine, store.Options{Prefix: prefix})
+	send := func(needsLive bool) error {
+		c := ledger.Command{Op: ledger.OpCreate, Budget: ledger.BudgetID{Tenant: "t", Key: "b"}, Currency: "USD", NeedsLive: needsLive}
+		replies, err := s.Store.Apply(t.Context(), nil, []*ledger.Command{new(c.Normalize())})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return replies[0].Err
+	}
+
+	for _, restore := range []string{"the first restore", "the second restore"} {
+		if err := send(true); err != nil {
+			t.Errorf("before %s: %v", restore, err)
+		}
+		if err := store.MarkRestored(t.Context(), engine, prefix, restore); err != nil {
+			t.Fatal(err)
+		}
+
+		if err := send(true); !errors.Is(err, &ledger.Rejection{Code: ledger.Unavailable}) {
+			t.Errorf("after %s: %v, want UNAVAILABLE", restore, err)
+		}
+		if err := send(false); err != nil {
+			t.Errorf("a resent command after %s: %v", restore, err)
+		}
+		if _, err := s.Cluster.GoLive(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 func TestLostRaiseOfTheFormatIsRepeated(t *testing.T) {

@@ -95,6 +95,8 @@ type Store struct {
 	codeResults codeResults
 	codeLookups atomic.Uint64
 	checks      checkQueues
+	// liveIncarnation is the last incarnation that a batch has found to be live.
+	liveIncarnation atomic.Uint64
 	// hook, if not nil, is called before each command is decided. Tests use it to inject panics and races.
 	hook func(*ledger.Command)
 }

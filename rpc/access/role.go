@@ -36,6 +36,8 @@ const (
 	Finance
 	// Limiter reads limits and sets their exceptions, such as the cap of a team's member. It changes nothing else.
 	Limiter
+	// Resender may mark calls as resent, so that a restored store accepts them while it waits. It permits no call itself.
+	Resender
 )
 
 // AllRoles returns the set of all roles.
@@ -49,7 +51,7 @@ const Any = Service | Operator | Auditor | Monitor | Approver | Proposer | Regio
 // roleNames are the roles' names in the order of their bits.
 var roleNames = []string{
 	"service", "operator", "auditor", "monitor", "approver", "proposer", "region",
-	"checkout", "marketing", "support", "finance", "limiter",
+	"checkout", "marketing", "support", "finance", "limiter", "resender",
 }
 
 // ParseRole parses a role name. The error lists the valid names.

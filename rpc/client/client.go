@@ -40,6 +40,9 @@ const (
 // TenantHeader is the HTTP header that carries a call's tenant.
 const TenantHeader = "Coffer-Tenant"
 
+// ResentHeader is "true" in a call that is sent again because a restore has lost it.
+const ResentHeader = "Coffer-Resent"
+
 // Client is a client for a Coffer server. It is safe for concurrent use.
 //
 // A command that gets no response is retried with the same key. Commands are idempotent, so retries take effect at
@@ -89,6 +92,7 @@ type clientOptions struct {
 	firstDelay     time.Duration // backoff before the first retry
 	maxMessage     int           // maximum size of a response, in bytes
 	noBatching     bool
+	resent         bool
 	regions        *regionList // a pointer keeps the options comparable
 }
 
@@ -97,6 +101,10 @@ type Option func(*clientOptions)
 
 // WithTenant sends the tenant with every call. It is not required with a single-tenant token.
 func WithTenant(tenant string) Option { return func(o *clientOptions) { o.tenant = tenant } }
+
+// WithResent marks every call as resent, so that a restored store accepts it while it refuses new spending. The token
+// needs the role resender. Use such a client only for the calls that the restore has lost.
+func WithResent() Option { return func(o *clientOptions) { o.resent = true } }
 
 // WithProtocol selects the wire protocol.
 func WithProtocol(p Protocol) Option { return func(o *clientOptions) { o.protocol = p } }
@@ -155,6 +163,9 @@ func connection(baseURL string, o *clientOptions) (connect.Transport, []connect.
 	interceptors := []connect.ClientInterceptor{validateBaseURL(baseURL), stopUnsendable, sendTenant(o.tenant)}
 	if o.token != "" {
 		interceptors = append(interceptors, sendToken(o, baseURL))
+	}
+	if o.resent {
+		interceptors = append(interceptors, markResent)
 	}
 	return connecthttp.NewTransport(o.http, baseURL, transportOpts...), interceptors
 }
@@ -247,6 +258,15 @@ func sendTenant(tenant string) connect.ClientInterceptor {
 			}
 			return next(ctx, spec)
 		}
+	}
+}
+
+func markResent(next connect.ClientFunc) connect.ClientFunc {
+	return func(ctx context.Context, spec connect.Spec) (connect.ClientStream, error) {
+		if info, ok := connect.CallInfoForClientContext(ctx); ok {
+			info.RequestHeader().Set(ResentHeader, "true")
+		}
+		return next(ctx, spec)
 	}
 }
 

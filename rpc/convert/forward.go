@@ -24,6 +24,7 @@ func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
 	c = c.WithoutGuesses() // the receiver would take them for the caller's
 	m := &cofferv1.ForwardedCommand{Tenant: c.Key.Tenant, Term: c.Term, CodeId: c.CodeID}
 	m.Person, m.Proposes = c.By.Person, c.By.Proposes
+	m.NeedsLive = c.NeedsLive
 	m.Grant = grantMessage(c.Grant)
 	forwardOrderFields(c, m)
 	switch c.Op {
@@ -54,6 +55,7 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 	}
 	c.Term, c.CodeID = m.GetTerm(), m.GetCodeId()
 	c.By = ledger.Caller{Person: m.GetPerson(), Proposes: m.GetProposes()}
+	c.NeedsLive = m.GetNeedsLive()
 	readOrderFields(m, &c)
 	if r := readGrant(m.GetGrant(), &c); r != nil {
 		return c, r

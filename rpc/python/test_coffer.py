@@ -312,6 +312,11 @@ class Calls(unittest.TestCase):
         self.server(DONE, token="coffer_t\n", tenant="shop").commit(order_id="o-1")
         headers = self.seen[0][2]
         self.assertEqual((headers["Authorization"], headers["Coffer-Tenant"]), ("Bearer coffer_t", "shop"))
+        self.assertNotIn("Coffer-Resent", headers)
+
+    def test_calls_can_be_marked_as_resent(self):
+        self.server(DONE, resent=True).commit(order_id="o-1")
+        self.assertEqual(self.seen[0][2]["Coffer-Resent"], "true")
 
     def test_an_argument_that_cannot_be_sent_is_not_attempted(self):
         client = self.server(DONE)

@@ -1,6 +1,7 @@
 package db
 
 import (
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -23,6 +24,21 @@ func (s *DB) InStandby(r kv.Reader) (bool, error) {
 	}
 	current, err := schema.MetaNumber(schema.MetaIncarnation, raw)
 	return current != liveIncarnation, err
+}
+
+// RequireLive rejects new spending if the store is in standby. The code is that of an outage, for which every caller
+// has a fallback.
+func (s *DB) RequireLive(r kv.Reader) error {
+	standby, err := s.InStandby(r)
+	if err != nil || !standby {
+		return err
+	}
+
+	return &ledger.Rejection{
+		Code:    ledger.Unavailable,
+		Message: "the store was restored, and refuses new spending until an operator runs coffer cluster live",
+		Instead: "send the request again later; if the restore has lost this call, mark it as resent",
+	}
 }
 
 // Incarnation reads the store's incarnation.

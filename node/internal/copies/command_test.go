@@ -174,7 +174,7 @@ var commandCopies = map[string]commandCopy{
 			{"Budget", ops("COMMIT EXTEND RELEASE EXPIRE RECLAIM REVERSE REINSTATE RESOLVE ADJUST"), "it is a routing hint"},
 			{"Budget", ops("REFUND RECLAIM_CHARGE SETTLE ORDERS"), "it is a routing hint"},
 			{"Budget", ops("BREAKAGE"), "the command has no receipt"},
-			{"Correlation By Term CallerKey", nil, "a retry may come from another sender"},
+			{"Correlation By Term CallerKey NeedsLive", nil, "a retry may come from another sender"},
 			{guesses, nil, "they describe a routing hint"},
 			{"Step " + progress, nil, "they are internal, and not part of the request"},
 			{"Amount TTL UpTo", ops("ADJUST"), "a step is fenced instead of compared"},
@@ -197,7 +197,7 @@ var commandCopies = map[string]commandCopy{
 		omits: []omission{
 			{"Term", nil, "the request may be approved under a later leader"},
 			{"Step", nil, "the steps of a cart never wait for approval"},
-			{"Cart.Repair.Outdated " + progress, nil, "they belong to one sending of the command"},
+			{"Cart.Repair.Outdated NeedsLive " + progress, nil, "they belong to one sending of the command"},
 			{"Terms.Successor", nil, "such a void is approved with its FUND"},
 			{"Increase", nil, "a proposal with it is rejected"},
 			{"ZeroCost", nil, "a refund without an amount or lines implies it"},
@@ -209,7 +209,7 @@ var commandCopies = map[string]commandCopy{
 		applies: ledger.Op.OnOrder,
 		keeps:   roundTrip(pending),
 		omits: []omission{
-			{"Budget Term " + progress, nil, "they belong to one sending of the command, not to the change"},
+			{"Budget Term NeedsLive " + progress, nil, "they belong to one sending of the command, not to the change"},
 			{"Cart.Benefits.BudgetGuessed", nil, "the guess was verified"},
 			{"Cart.Benefits.CodeType", nil, "it was checked"},
 			{"By.Proposes", nil, "a change is approved before it starts"},
@@ -225,7 +225,7 @@ var commandCopies = map[string]commandCopy{
 		keeps: roundTrip(sagaStep),
 		omits: []omission{
 			{"ID Correlation", nil, "the saga's ID and the step's name determine them"},
-			{"Term Step CodeID Cart.Benefits.CodeID " + progress, nil, "they are internal, and not part of the request"},
+			{"Term NeedsLive Step CodeID Cart.Benefits.CodeID " + progress, nil, "they are internal, and not part of the request"},
 			{"Budget", ops("ORDERS"), "it is a routing hint"},
 			{guesses, nil, "they describe a routing hint"},
 			{"By.Proposes", nil, "a proposer cannot start a saga"},

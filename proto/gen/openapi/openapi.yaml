@@ -3432,6 +3432,9 @@ components:
         quiet:
           description: True if the store is a copy in standby. It contacts no external system until GoLive is called.
           type: boolean
+        refuses_spending:
+          description: True if the serving node refuses new spending, because the store is in standby and restore.wait is set.
+          type: boolean
         term:
           description: The leader's term as recorded in the store, or 0 if there is no leader. The leader field is its node id.
           example: "42"

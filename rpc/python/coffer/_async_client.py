@@ -20,11 +20,11 @@ class AsyncClient:
 
     def __init__(self, base_url: str, *, token: str = "", plain_token: bool = False, tenant: str = "", max_attempts: int = 8,
                  attempt_timeout: float = 5.0, deadline: float | None = None, sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
-                 regions: Mapping[str, Region] | None = None) -> None:
+                 regions: Mapping[str, Region] | None = None, resent: bool = False) -> None:
         """See Client. Here, attempt_timeout bounds the whole of an attempt."""
         from ._async_transport import AsyncTransport  # imported here, so that the package works without aiohttp
 
-        options = Options(base_url, token, plain_token, tenant, max_attempts, attempt_timeout, deadline, regions)
+        options = Options(base_url, token, plain_token, tenant, max_attempts, attempt_timeout, deadline, regions, resent)
         self._transport: AsyncTransport = AsyncTransport(options, sleep)
         self.approvals: services.ApprovalService = services.ApprovalService(self._transport)
         self.budgets: services.BudgetService = services.BudgetService(self._transport)

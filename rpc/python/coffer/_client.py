@@ -22,7 +22,7 @@ class Client:
 
     def __init__(self, base_url: str, *, token: str = "", plain_token: bool = False, tenant: str = "", max_attempts: int = 8,
                  attempt_timeout: float = 5.0, deadline: float | None = None, sleep: Callable[[float], None] = time.sleep,
-                 regions: Mapping[str, Region] | None = None) -> None:
+                 regions: Mapping[str, Region] | None = None, resent: bool = False) -> None:
         """The token is sent over http:// only to loopback addresses, unless plain_token is set because another layer
         encrypts the connection. tenant is optional if the token is for one tenant.
 
@@ -30,8 +30,10 @@ class Client:
         take in all, with its retries. It does not apply to streams.
 
         regions lists the other regions by name. A call whose answer names one of them is sent there, with that region's token.
+
+        resent marks every call as resent after a restore, so that a waiting store accepts it. The token needs the role resender.
         """
-        options = Options(base_url, token, plain_token, tenant, max_attempts, attempt_timeout, deadline, regions)
+        options = Options(base_url, token, plain_token, tenant, max_attempts, attempt_timeout, deadline, regions, resent)
         self._transport: Transport = Transport(options, sleep)
         self.approvals: services.ApprovalService = services.ApprovalService(self._transport)
         self.budgets: services.BudgetService = services.BudgetService(self._transport)

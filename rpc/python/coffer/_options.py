@@ -19,7 +19,7 @@ class Options:
     """The server's address, the headers of every request, and the bounds of a call."""
 
     def __init__(self, base_url: str, token: str, plain_token: bool, tenant: str, max_attempts: int, attempt_timeout: float, deadline: float | None,
-                 regions: Mapping[str, Region] | None = None) -> None:
+                 regions: Mapping[str, Region] | None = None, resent: bool = False) -> None:
         self.url: SplitResult = _parse_url(base_url)
 
         local = re.fullmatch(r"localhost|127\.[\d.]+|::1", self.url.hostname or "")
@@ -33,12 +33,14 @@ class Options:
             self.headers["Authorization"] = "Bearer " + _header_value("token", token.strip())
         if tenant:
             self.headers["Coffer-Tenant"] = _header_value("tenant", tenant)
+        if resent:
+            self.headers["Coffer-Resent"] = "true"
 
         self.max_attempts: int = max_attempts
         self.attempt_timeout: float = attempt_timeout
         self.deadline: float | None = deadline
         self.regions: dict[str, Options] = {
-            name: Options(region.base_url, region.token, plain_token, tenant, max_attempts, attempt_timeout, deadline)
+            name: Options(region.base_url, region.token, plain_token, tenant, max_attempts, attempt_timeout, deadline, resent=resent)
             for name, region in (regions or {}).items()}
 
 

@@ -34,6 +34,8 @@ export interface Options extends Partial<RetryOptions> {
   plainToken?: boolean;
   /** The tenant. Optional if the token is for one tenant. */
   tenant?: string;
+  /** Marks every call as resent after a restore, so that a waiting store accepts it. The token needs the role `resender`. */
+  resent?: boolean;
   /** Whether concurrent commands and checks of codes share requests. Defaults to true. */
   batching?: boolean;
   /** The other regions, by name. A call whose answer names one of them is sent there, with that region's token. */
@@ -102,7 +104,7 @@ function transportOf(options: Options): Transport {
 }
 
 /** Returns an interceptor that adds the token and the tenant to each call. */
-function credentials({ baseUrl, token, plainToken, tenant }: Options): Interceptor {
+function credentials({ baseUrl, token, plainToken, tenant, resent }: Options): Interceptor {
   const { protocol, hostname } = new URL(baseUrl);
   const local = /^(localhost|127\.[\d.]+|\[::1\])$/.test(hostname);
   if (token && protocol !== "https:" && !local && !plainToken) {
@@ -115,6 +117,9 @@ function credentials({ baseUrl, token, plainToken, tenant }: Options): Intercept
   }
   if (tenant) {
     headers.push(["Coffer-Tenant", tenant]);
+  }
+  if (resent) {
+    headers.push(["Coffer-Resent", "true"]);
   }
   const valid = areValid(headers);
 

@@ -169,6 +169,13 @@ test("calls carry the token and the tenant", async (t) => {
   await coffer.reservations.reserve(hold);
   assert.equal(seen[0]?.headers.authorization, "Bearer coffer_t");
   assert.equal(seen[0]?.headers["coffer-tenant"], "shop");
+  assert.equal(seen[0]?.headers["coffer-resent"], undefined);
+});
+
+test("calls can be marked as resent", async (t) => {
+  const { coffer, seen } = await server(t, ["done"], { resent: true });
+  await coffer.reservations.reserve(hold);
+  assert.equal(seen[0]?.headers["coffer-resent"], "true");
 });
 
 test("a token is not sent to other hosts in plain text", () => {

@@ -69,6 +69,9 @@ func (c *Context) Dial(opts ...client.Option) (*Server, error) {
 		return nil, err
 	}
 	opts = append([]client.Option{client.WithTenant(c.Tenant), client.WithTLS(tlsConfig)}, opts...)
+	if c.Resent {
+		opts = append(opts, client.WithResent())
+	}
 	opts = append(opts, c.ClientOptions...)
 	return &Server{Client: client.New(c.Server, opts...), url: c.Server, ca: c.CA, currencies: map[string]string{}, KeepMinor: c.JSON, timeout: c.Timeout, withFlagHint: c.WithFlagHint}, nil
 }

@@ -53,6 +53,9 @@ func (clusterStatus) Run(c *cli.Context) error {
 			c.Printf("quiet    the store is a copy in standby: it sends no events, payment queries or saga steps.\n" +
 				"         To promote it: coffer cluster live\n")
 		}
+		if res.GetRefusesSpending() {
+			c.Printf("waiting  new spending is refused until then, except in calls that are marked as resent\n")
+		}
 		c.Printf("leader   %s\n", leader)
 		if len(res.GetVoters()) > 0 {
 			c.Printf("voters   %s\n", Voters(res))
@@ -170,6 +173,9 @@ func (clusterLive) Help() string {
 The original may still be running, and every webhook, payment query and saga step would then
 be sent twice. Run this command once the copy has replaced the original. All pending
 messages are then sent.
+
+With the setting restore.wait, the store also refuses new spending until this command. Resend
+the lost calls first.
 
 Example:
   coffer cluster live`

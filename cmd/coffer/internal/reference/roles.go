@@ -24,8 +24,9 @@ var rolePurposes = map[string]string{
 		"and exports only codes.",
 	"support": "Finds customers and orders, refunds, releases holds, grants credit and sets exceptions to limits. " +
 		"It pauses, revokes and freezes only gift cards and wallets, and sees no whole codes.",
-	"finance": "Reads reports and exports, handles statements and cases, and proposes repairs. It sees no whole codes.",
-	"limiter": "An application that gives members or keys their own caps. It reads limits and sets their exceptions, and changes nothing else.",
+	"finance":  "Reads reports and exports, handles statements and cases, and proposes repairs. It sees no whole codes.",
+	"resender": "A service that resends lost calls after a restore. It may mark the calls of its other roles as resent, and permits none of its own.",
+	"limiter":  "An application that gives members or keys their own caps. It reads limits and sets their exceptions, and changes nothing else.",
 }
 
 func writeRoles(p *page) {

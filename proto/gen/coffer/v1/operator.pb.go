@@ -975,9 +975,11 @@ type GetClusterResponse struct {
 	// format is current or about to be upgraded.
 	FormatSteps string `protobuf:"bytes,8,opt,name=format_steps,json=formatSteps,proto3" json:"format_steps,omitempty"`
 	// The ids in the serving node's cluster.peers. These nodes elect the leader, and the others serve without a vote.
-	Voters        []string `protobuf:"bytes,9,rep,name=voters,proto3" json:"voters,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Voters []string `protobuf:"bytes,9,rep,name=voters,proto3" json:"voters,omitempty"`
+	// True if the serving node refuses new spending, because the store is in standby and restore.wait is set.
+	RefusesSpending bool `protobuf:"varint,10,opt,name=refuses_spending,json=refusesSpending,proto3" json:"refuses_spending,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetClusterResponse) Reset() {
@@ -1071,6 +1073,13 @@ func (x *GetClusterResponse) GetVoters() []string {
 		return x.Voters
 	}
 	return nil
+}
+
+func (x *GetClusterResponse) GetRefusesSpending() bool {
+	if x != nil {
+		return x.RefusesSpending
+	}
+	return false
 }
 
 // ClusterNode is the status of a node, as seen by the serving node.
@@ -2097,7 +2106,7 @@ const file_coffer_v1_operator_proto_rawDesc = "" +
 	"\bSnapshot\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\"\x13\n" +
-	"\x11GetClusterRequest\"\xa6\x02\n" +
+	"\x11GetClusterRequest\"\xd1\x02\n" +
 	"\x12GetClusterResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
@@ -2107,7 +2116,9 @@ const file_coffer_v1_operator_proto_rawDesc = "" +
 	"\x05quiet\x18\x06 \x01(\bR\x05quiet\x12\x16\n" +
 	"\x06format\x18\a \x01(\rR\x06format\x12!\n" +
 	"\fformat_steps\x18\b \x01(\tR\vformatSteps\x12\x16\n" +
-	"\x06voters\x18\t \x03(\tR\x06voters\"\x8b\x02\n" +
+	"\x06voters\x18\t \x03(\tR\x06voters\x12)\n" +
+	"\x10refuses_spending\x18\n" +
+	" \x01(\bR\x0frefusesSpending\"\x8b\x02\n" +
 	"\vClusterNode\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +

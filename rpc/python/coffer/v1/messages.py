@@ -4564,6 +4564,8 @@ class GetClusterResponse(TypedDict):
     #: The ids in the serving node's cluster.peers. These nodes elect the leader, and the others serve without a
     #: vote.
     voters: List[str]
+    #: True if the serving node refuses new spending, because the store is in standby and restore.wait is set.
+    refuses_spending: bool
 
 
 class DrainNodeResponse(TypedDict):

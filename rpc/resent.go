@@ -1,0 +1,75 @@
+package rpc
+
+import (
+	"context"
+
+	"connectrpc.com/connect/v2"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// restoreGuard keeps the funds of a restored store for the calls that it has lost. A card of 50.00 that paid an order
+// after the backup is full again. If a new order took it first, the resent order would find it empty, and the shop would
+// have shipped 100.00.
+type restoreGuard struct {
+	requireLive func(context.Context) error
+	checksRoles bool
+}
+
+func (g restoreGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
+	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
+		resent, err := g.isResent(ctx)
+		if err != nil {
+			return err
+		}
+		callerFrom(ctx).waitsForLive = !resent
+
+		// A claim is no command, but it could hand out a code that a customer already has.
+		isClaim := spec.Procedure == cofferv1connect.CouponServiceClaimCodeProcedure ||
+			spec.Procedure == cofferv1connect.CouponServiceClaimCodesProcedure
+		if isClaim && !resent {
+			if err := g.requireLive(ctx); err != nil {
+				return err
+			}
+		}
+		return next(ctx, spec, stream)
+	}
+}
+
+// isResent reports whether the call is marked as resent. It rejects a mark that the caller may not set.
+func (g restoreGuard) isResent(ctx context.Context) (bool, error) {
+	const permitted = access.Resender | access.Operator
+
+	var mark string
+	if info, ok := connect.CallInfoForServerContext(ctx); ok {
+		mark = info.RequestHeader().Get(client.ResentHeader)
+	}
+
+	switch {
+	case mark == "" || mark == "false":
+		return false, nil
+	case mark != "true":
+		return false, ledger.Invalid(client.ResentHeader, ledger.Excerpt(mark), "true or false", "is not valid")
+	case g.checksRoles && callerFrom(ctx).roles&permitted == 0:
+		return false, roleDenied(ctx, "may not mark a call as resent", permitted)
+	}
+	return true, nil
+}
+
+// isNewSpending reports whether c asks for funds that are not held for it. Reports of what has already happened, such as
+// a payment, a settlement or a refund, do not.
+func isNewSpending(c *ledger.Command) bool {
+	switch c.Op {
+	case ledger.OpHoldOrder: // a cart without benefits is the fallback during an outage
+		return c.Cart != nil && len(c.Cart.Benefits) > 0
+	case ledger.OpReserve, ledger.OpHold, ledger.OpCharge, ledger.OpReclaim, ledger.OpReclaimCharge:
+		return true
+	case ledger.OpTransferCredits, ledger.OpVoidGrant, ledger.OpDefund, ledger.OpClose: // closing includes merging
+		return true
+	default:
+		return c.Increase
+	}
+}
