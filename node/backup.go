@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/node/internal/backup"
 )
 
@@ -23,9 +25,20 @@ type Backup struct {
 	Interval time.Duration `yaml:"interval"`
 	// Keep is the number of snapshots to retain.
 	Keep int `yaml:"keep"`
+	// Continuous also uploads the commits between snapshots, about once a second.
+	Continuous bool `yaml:"continuous"`
+}
+
+// Restore configures a store of any engine between its restore and coffer cluster live.
+type Restore struct {
+	// Wait refuses new spending, except in calls that are marked as resent.
+	Wait bool `yaml:"wait"`
 }
 
 func (b Backup) validate() error {
+	if b.Files == "" && b.Continuous {
+		return errors.New("continuous is true (allowed: false, unless backup.files is set)")
+	}
 	if b.Files == "" {
 		return nil
 	}
@@ -35,8 +48,31 @@ func (b Backup) validate() error {
 	)
 }
 
-// scheduleBackups configures p.backups, if backup.files is set.
-func (n *Node) scheduleBackups(ctx context.Context, p *components) error {
+// followCommits collects the commits of an engine that has just been opened. It returns nil without a continuous backup.
+func (n *Node) followCommits(engine kv.Store) *backup.Stream {
+	source, ok := engine.(backup.Source)
+	if !ok || !n.cfg.Backup.Continuous {
+		return nil
+	}
+	return backup.NewStream(source)
+}
+
+// uploadCommits runs a stream, which may be nil, until stop is called. That is after the drain, whose commits it needs.
+func uploadCommits(ctx context.Context, stream *backup.Stream) (stop func()) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var running sync.WaitGroup
+	if stream != nil {
+		running.Go(func() { stream.Run(ctx) })
+	}
+
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// scheduleBackups configures p.backups and the result of followCommits, if backup.files is set.
+func (n *Node) scheduleBackups(ctx context.Context, p *components, stream *backup.Stream) error {
 	cfg := n.cfg.Backup
 	if cfg.Files == "" {
 		return nil
@@ -58,7 +94,17 @@ func (n *Node) scheduleBackups(ctx context.Context, p *components) error {
 		Engine: engine, Files: n.deps.Backups, Store: id, Interval: cfg.Interval, Keep: cfg.Keep,
 		Staging: filepath.Join(cmp.Or(n.cfg.Snapshots, store+"-snapshots"), ".uploading-"+id),
 		Log:     n.log.With().Str("part", "backup").Logger(),
+		Stream:  stream,
 	}
+	if !cfg.Continuous {
+		return nil
+	}
+
+	files, ok := n.deps.Backups.(backup.ContinuousFiles)
+	if !ok || stream == nil {
+		return errors.New("backup.continuous is true (allowed: false, because this program's store or location supports only snapshots)")
+	}
+	stream.Commits, stream.Log = files.Commits(id), p.backups.Log
 	return nil
 }
 
@@ -69,6 +115,13 @@ var backupStats = stats[backupCollector]{
 		func(c *backupCollector) float64 { return c.Interval.Seconds() }),
 	counter("coffer_snapshot_failures_total", "Failed attempts to upload a scheduled snapshot or to delete old ones.",
 		func(c *backupCollector) float64 { return float64(c.Failures()) }),
+	gauge("coffer_backup_lag_seconds", "Age of the oldest commit that the continuous backup lacks; +Inf if unknown. 0 if it lacks none, or is off.",
+		func(c *backupCollector) float64 {
+			if c.Stream == nil {
+				return 0
+			}
+			return c.Stream.LagSeconds()
+		}),
 }
 
 // backupCollector exports the metrics of scheduled snapshots.

@@ -208,6 +208,7 @@ func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
 		st.Nodes = append(st.Nodes, node)
 	}
 	st.Quiet, err = v.p.ledger.Outbox.Quiet(ctx)
+	st.RefusesSpending = st.Quiet && v.n.cfg.Restore.Wait
 	return st, err
 }
 

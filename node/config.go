@@ -71,6 +71,8 @@ type Config struct {
 	Archive scan.ArchiveConfig `yaml:"archive"`
 	// Backup uploads snapshots of an embedded store on a schedule.
 	Backup Backup `yaml:"backup"`
+	// Restore sets how the node treats a restored store.
+	Restore Restore `yaml:"restore"`
 	// Privacy configures encryption and the retention of personal data.
 	Privacy scan.PrivacyConfig `yaml:"privacy"`
 	// Spending tracks spend rates for alerts and metrics.

@@ -170,6 +170,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 		return err
 	}
 	defer endTracing(ctx)
+	commits := n.followCommits(engine)
 	p, err := n.assemble(ctx, engine)
 	if err != nil {
 		return err
@@ -177,9 +178,11 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	if err := n.checkClock(p.ledger); err != nil {
 		return err
 	}
-	if err := n.scheduleBackups(ctx, p); err != nil {
+	if err := n.scheduleBackups(ctx, p, commits); err != nil {
 		return err
 	}
+	stopUploads := uploadCommits(ctx, commits)
+	defer stopUploads()
 	if err := n.claimNodeID(ctx, p); err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ type checkoutLoad struct {
 	orders []*checkoutOrder
 }
 
-func prepareCheckouts(t *testing.T, url string) {
+func prepareCheckouts(t testing.TB, url string) {
 	t.Helper()
 	c := client.New(url, client.WithAttemptTimeout(patience))
 	defer c.Close()

@@ -21,13 +21,13 @@ import (
 )
 
 // child starts this binary as "coffer serve" in a subprocess.
-func child(t *testing.T, dir string, env ...string) (cmd *exec.Cmd, url string) {
+func child(t testing.TB, dir string, env ...string) (cmd *exec.Cmd, url string) {
 	t.Helper()
 	return childIn(t, "", dir, env...)
 }
 
 // childIn is like child but uses the given cgroup, or the current one if group is empty.
-func childIn(t *testing.T, group, dir string, env ...string) (cmd *exec.Cmd, url string) {
+func childIn(t testing.TB, group, dir string, env ...string) (cmd *exec.Cmd, url string) {
 	t.Helper()
 	args := []string{os.Args[0], "serve", "--listen", "127.0.0.1:0", "--store", dir, "--log-format", "json"}
 	if group != "" {
@@ -37,7 +37,7 @@ func childIn(t *testing.T, group, dir string, env ...string) (cmd *exec.Cmd, url
 }
 
 // startChild runs a command line that starts the test binary as a node, and waits until it serves.
-func startChild(t *testing.T, args, env []string) (cmd *exec.Cmd, url string) {
+func startChild(t testing.TB, args, env []string) (cmd *exec.Cmd, url string) {
 	t.Helper()
 	log := newAnnounced()
 	cmd = exec.Command(args[0], args[1:]...)

@@ -212,7 +212,7 @@ func (s *served) cli(t *testing.T, args ...string) string {
 }
 
 // until polls until ok returns true. The interval grows, because most conditions run a whole command.
-func until(t *testing.T, what string, ok func() bool) {
+func until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(patience)
 	for interval := 5 * time.Millisecond; !ok(); interval = min(interval*5/4, 100*time.Millisecond) {
@@ -224,7 +224,7 @@ func until(t *testing.T, what string, ok func() bool) {
 }
 
 // metricValue returns the value of one of a node's metrics.
-func metricValue(t *testing.T, url, name string) float64 {
+func metricValue(t testing.TB, url, name string) float64 {
 	t.Helper()
 	m := regexp.MustCompile(`(?m)^` + name + ` (\S+)$`).FindStringSubmatch(get(t, url+"/metrics"))
 	if m == nil {
@@ -255,7 +255,7 @@ var nowhere = sync.OnceValue(func() string {
 })
 
 // get returns the body of url.
-func get(t *testing.T, url string) string {
+func get(t testing.TB, url string) string {
 	t.Helper()
 	res, err := http.Get(url)
 	if err != nil {

@@ -43,7 +43,7 @@ storage:
   size: ""
   class: ""
 
-# Settings to merge into coffer.yaml, such as {backup: {files: "s3://ledger/snapshots"}}.
+# Settings to merge into coffer.yaml, such as {backup: {files: "s3://ledger/snapshots", continuous: true}}.
 config: {}
 
 # For the nodes' service account, such as the cloud role that grants access to S3.

@@ -218,6 +218,14 @@ groups:
           summary: "{{ $labels.instance }} has uploaded no snapshot for two intervals."
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffersnapshotold
 
+      - alert: CofferBackupLagging
+        expr: coffer_backup_lag_seconds > 30
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "The continuous backup of {{ $labels.instance }} is behind, so a lost disk would lose more than seconds."
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferbackuplagging
+
       - alert: CofferBackupOld
         expr: min by (job) (coffer_kv_backup_age_seconds) > 600
         for: 15m

@@ -20,6 +20,8 @@ type objects interface {
 	download(ctx context.Context, name string, to io.Writer) error
 	// sizes returns the size of each file by name. It may omit files that belong to no snapshot.
 	sizes(ctx context.Context) (map[string]int64, error)
+	// names lists the files of a directory, which need not exist.
+	names(ctx context.Context, dir string) ([]string, error)
 	discard(ctx context.Context, name string) error
 }
 
@@ -42,17 +44,28 @@ func (b *bucket) download(ctx context.Context, name string, to io.Writer) error 
 }
 
 func (b *bucket) sizes(ctx context.Context) (map[string]int64, error) {
-	prefix := strings.TrimPrefix(b.prefix+"/", "/")
+	// A snapshot's name begins with its year, so this leaves out the many files of commits.
 	sizes := map[string]int64{}
-	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
+	return sizes, b.visit(ctx, "2", func(name string, size int64) { sizes[name] = size })
+}
+
+func (b *bucket) names(ctx context.Context, dir string) (names []string, err error) {
+	err = b.visit(ctx, dir+"/", func(name string, _ int64) { names = append(names, path.Base(name)) })
+	return names, err
+}
+
+// visit lists the files whose names begin with start.
+func (b *bucket) visit(ctx context.Context, start string, found func(name string, size int64)) error {
+	prefix := strings.TrimPrefix(b.prefix+"/", "/")
+	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix + start, Recursive: true}) {
 		if o.Err != nil {
-			return nil, b.wrapError("list", prefix, o.Err)
+			return b.wrapError("list", prefix, o.Err)
 		}
 		if !strings.HasSuffix(o.Key, "/") { // some servers list directories
-			sizes[strings.TrimPrefix(o.Key, prefix)] = o.Size
+			found(strings.TrimPrefix(o.Key, prefix), o.Size)
 		}
 	}
-	return sizes, ctx.Err() // a cancelled listing just ends
+	return ctx.Err() // a cancelled listing just ends
 }
 
 func (b *bucket) discard(ctx context.Context, name string) error {
@@ -118,6 +131,18 @@ func (d localDir) sizes(ctx context.Context) (map[string]int64, error) {
 		return err
 	})
 	return sizes, err
+}
+
+func (d localDir) names(_ context.Context, dir string) (names []string, err error) {
+	entries, err := os.ReadDir(d.join(dir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	return names, err
 }
 
 func (d localDir) discard(_ context.Context, name string) error {

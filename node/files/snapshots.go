@@ -122,24 +122,53 @@ func (s *Snapshots) Add(ctx context.Context, store string, taken time.Time, dir 
 	return send(sumsName)
 }
 
-// Prune deletes a store's uploads, except for the newest keep complete ones. The store must not be uploading.
+// Prune deletes a store's uploads, except for the newest keep complete ones and the commits since. The store must not be
+// uploading a snapshot.
 func (s *Snapshots) Prune(ctx context.Context, store string, keep int) error {
 	uploads, err := s.List(ctx)
+	if err != nil {
+		return err
+	}
+
+	var oldest time.Time
 	for _, u := range uploads {
 		if u.store != store {
 			continue
 		}
 		if u.Complete && keep > 0 {
 			keep--
+			oldest = u.Taken
 			continue
 		}
-		for _, file := range u.files {
-			if err := s.place.discard(ctx, path.Join(u.Name, file)); err != nil {
-				return err
-			}
+		if err := s.remove(ctx, u); err != nil {
+			return err
+		}
+	}
+	return s.Commits(store).Prune(ctx, oldest)
+}
+
+// PruneExtra deletes uploads that follow another within half an interval, oldest first, while the store has more than
+// keep. It spares the newest. Without it, the snapshots after 24 crashes in an hour would displace those of a whole day.
+func (s *Snapshots) PruneExtra(ctx context.Context, store string, keep int, interval time.Duration) error {
+	uploads, err := s.List(ctx)
+	uploads = slices.DeleteFunc(uploads, func(u Upload) bool { return u.store != store || !u.Complete })
+
+	for i := len(uploads) - 2; i > 0 && len(uploads) > keep && err == nil; i-- {
+		if uploads[i].Taken.Sub(uploads[i+1].Taken) < interval/2 {
+			err = s.remove(ctx, uploads[i])
+			uploads = slices.Delete(uploads, i, i+1)
 		}
 	}
 	return err
+}
+
+func (s *Snapshots) remove(ctx context.Context, u Upload) error {
+	for _, file := range u.files {
+		if err := s.place.discard(ctx, path.Join(u.Name, file)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Download copies the files of a complete upload into dir. A restore verifies them.

@@ -1,4 +1,3 @@
-// Package backup takes snapshots of an embedded store on a schedule, uploads them and deletes old ones.
 package backup
 
 import (
@@ -24,6 +23,14 @@ type Files interface {
 	Prune(ctx context.Context, store string, keep int) error
 }
 
+// ContinuousFiles also holds the commits between snapshots. Its Prune deletes those that no snapshot needs.
+type ContinuousFiles interface {
+	Files
+	Commits(store string) Commits
+	// PruneExtra deletes snapshots that were taken ahead of the interval, while there are more than keep.
+	PruneExtra(ctx context.Context, store string, keep int, interval time.Duration) error
+}
+
 // Engine takes a snapshot in a new subdirectory of dir.
 type Engine interface {
 	Snapshot(ctx context.Context, dir string, progress func(done, total int64)) (path string, size int64, err error)
@@ -31,6 +38,9 @@ type Engine interface {
 
 // firstRetry is the delay after a failure. It doubles up to the interval.
 const firstRetry = 10 * time.Second
+
+// recheckInterval is how often a continuous backup looks for its snapshot. It also bounds the delay after a failure.
+const recheckInterval = time.Minute
 
 // Schedule keeps a store's uploaded snapshots current. The zero value does nothing.
 type Schedule struct {
@@ -41,6 +51,8 @@ type Schedule struct {
 	Interval time.Duration
 	Keep     int
 	Log      zerolog.Logger
+	// Stream, if not nil, gets a snapshot whenever its chain breaks. Files must then be a ContinuousFiles.
+	Stream *Stream
 
 	newest   atomic.Pointer[time.Time] // nil until Files has answered
 	failures atomic.Uint64
@@ -60,6 +72,11 @@ func (s *Schedule) Failures() uint64 { return s.failures.Load() }
 
 // Run follows the schedule until ctx is done. Failures are logged and retried.
 func (s *Schedule) Run(ctx context.Context) {
+	lastRetry := s.Interval
+	if s.Stream != nil {
+		lastRetry = min(lastRetry, recheckInterval)
+	}
+
 	for failed := 0; s.Files != nil && ctx.Err() == nil; {
 		err := s.pass(ctx)
 		if err == nil || ctx.Err() != nil {
@@ -68,7 +85,7 @@ func (s *Schedule) Run(ctx context.Context) {
 		}
 		s.failures.Add(1)
 		s.Log.Error().Err(err).Msg("could not upload a snapshot or delete old ones")
-		pause.For(ctx, pause.Backoff(firstRetry, s.Interval, failed))
+		pause.For(ctx, pause.Backoff(firstRetry, lastRetry, failed))
 		failed++
 	}
 }
@@ -78,24 +95,77 @@ func (s *Schedule) Run(ctx context.Context) {
 func (s *Schedule) pass(ctx context.Context) error {
 	if s.newest.Load() == nil {
 		newest, err := s.Files.Newest(ctx, s.Store)
+		if err == nil && s.Stream != nil && !newest.IsZero() {
+			err = s.Stream.resume(ctx)
+		}
 		if err != nil {
 			return err
 		}
 		s.newest.Store(&newest)
 	}
 	wait := time.Until(s.newest.Load().Add(s.Interval))
-	if !pause.For(ctx, min(wait, s.Interval)) { // the clock may have been set back
-		return ctx.Err()
+	if err := s.await(ctx, min(wait, s.Interval)); err != nil { // the clock may have been set back
+		return err
 	}
 	err := s.upload(ctx)
 	// Prune after a failure too: the partial upload may have filled the destination.
-	return errors.Join(err, os.RemoveAll(s.Staging), s.Files.Prune(ctx, s.Store, s.Keep))
+	return errors.Join(err, os.RemoveAll(s.Staging), s.prune(ctx))
+}
+
+// await waits for the given time, or until the chain of commits needs a snapshot.
+func (s *Schedule) await(ctx context.Context, wait time.Duration) error {
+	if s.Stream == nil {
+		pause.For(ctx, wait)
+		return ctx.Err()
+	}
+
+	due, checked := time.Now().Add(max(wait, 0)), time.Now()
+	for time.Now().Before(due) && ctx.Err() == nil {
+		if _, broken := s.Stream.chain(); broken {
+			s.Log.Warn().Msg("the backup lacks commits, and starts again from a new snapshot")
+			return nil
+		}
+		pause.For(ctx, min(uploadInterval, time.Until(due)))
+
+		if time.Since(checked) >= recheckInterval {
+			checked = time.Now()
+			if err := s.recheck(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+// recheck notices a destination that was emptied or replaced. It accepts commits, but no restore could use them.
+func (s *Schedule) recheck(ctx context.Context) error {
+	newest, err := s.Files.Newest(ctx, s.Store)
+	if err == nil && newest.Before(s.newest.Load().Truncate(time.Millisecond)) {
+		s.newest.Store(&newest)
+		s.Stream.lose()
+	}
+	return err
+}
+
+func (s *Schedule) prune(ctx context.Context) error {
+	if files, ok := s.Files.(ContinuousFiles); ok && s.Stream != nil {
+		if err := files.PruneExtra(ctx, s.Store, s.Keep, s.Interval); err != nil {
+			return err
+		}
+	}
+	return s.Files.Prune(ctx, s.Store, s.Keep)
 }
 
 func (s *Schedule) upload(ctx context.Context) error {
 	if err := os.RemoveAll(s.Staging); err != nil { // left by a crash
 		return err
 	}
+
+	var breaks int // the snapshot covers no break that happens during its upload
+	if s.Stream != nil {
+		breaks, _ = s.Stream.chain()
+	}
+
 	taken := time.Now()
 	dir, size, err := s.Engine.Snapshot(ctx, s.Staging, nil)
 	if err != nil {
@@ -105,6 +175,9 @@ func (s *Schedule) upload(ctx context.Context) error {
 		return err
 	}
 	s.newest.Store(&taken)
+	if s.Stream != nil {
+		s.Stream.heal(breaks)
+	}
 	s.Log.Info().Str("store_id", s.Store).Int64("size_bytes", size).Msg("snapshot uploaded")
 	return nil
 }

@@ -2,13 +2,11 @@ package auditcmd
 
 import (
 	"fmt"
-	"os"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
@@ -165,76 +163,5 @@ func (s *storeSnapshots) Run(c *cli.Context) error {
 				c.Printf("%s\n", l.Fault)
 			}
 		}
-	})
-}
-
-type storeRestore struct {
-	Snapshot string `arg:"" help:"The snapshot: a directory, or s3://BUCKET/PREFIX/NAME."`
-	Dir      string `arg:"" help:"Directory for the new store; must be empty or not exist."`
-	Audit    bool   `help:"First check every invariant of the ledger in the snapshot."`
-	KeyFile  string `help:"The key file that --audit needs for an encrypted store (privacy.key_file)." placeholder:"FILE"`
-}
-
-// Help returns the extended help text.
-func (storeRestore) Help() string {
-	return `Creates a store from a snapshot. The command first verifies all of the snapshot's files and
-writes nothing if one is missing or modified. The snapshot is left unchanged. Run the
-command as the server's user.
-
-Commands acknowledged after the snapshot are not in the restored store; have callers resend
-them with the same keys. Subscribers keep their cursors. New events have a new incarnation,
-so no ID is reused and no event is missed.
-
-Because the original store may still be running, the restored one stays in standby until
-"coffer cluster live": it sends no events, payment queries or saga steps.
-
-Restore a FoundationDB backup with fdbrestore, then run "coffer store incarnation --next".
-
-Examples:
-  coffer store restore /var/lib/coffer/store-snapshots/2026-11-29T16-33-41.120Z /var/lib/coffer/restored
-  coffer store restore /mnt/backup/2026-11-29T16-33-41.120Z /var/lib/coffer/store --audit`
-}
-
-// Run executes "coffer store restore".
-func (s *storeRestore) Run(c *cli.Context) error {
-	loc, err := embeddedStore("the directory", s.Dir)
-	if err != nil {
-		return err
-	}
-	snapshot := s.Snapshot
-	if isRemote(snapshot) {
-		if snapshot, err = download(c, s.Snapshot, loc.Path); err != nil {
-			return err
-		}
-		defer os.RemoveAll(snapshot) //nolint:errcheck // a temporary directory
-	}
-	if s.Audit {
-		report, err := auditStore(c, snapshot, s.KeyFile)
-		if err != nil {
-			return err
-		}
-		if !report.Ok {
-			display.AuditTable(c, report, false)
-			return fmt.Errorf("%s was not restored: its ledger failed the audit; restore an older snapshot", s.Snapshot)
-		}
-	}
-	progress, clearProgress := checksumProgress(c)
-	r, err := loc.Restore(c.Ctx, snapshot, progress)
-	clearProgress()
-	if err != nil {
-		return loc.Explain(err)
-	}
-	return c.Show(map[string]any{"store": loc.String(), "taken": r.Taken, "bytes": r.Bytes, "incarnation": r.Now, "was": r.Was}, func() {
-		taken := terminal.Timestamp(timestamppb.New(r.Taken))
-		c.Printf("restored %s to %s, as it was at %s\n", terminal.Bytes(r.Bytes), loc.Path, taken)
-		c.Printf("incarnation raised from %d to %d\n", r.Was, r.Now)
-		c.Hintf(`
-Subscribers keep their cursors. They will miss no new events, and no event ID is reused.
-Events that they received after %s are not in this ledger: have
-callers resend the commands from that period with the same keys.
-
-The store is in standby and sends nothing. Once it has replaced the original, run
-"coffer cluster live".
-`, taken)
 	})
 }

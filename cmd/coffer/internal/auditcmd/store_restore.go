@@ -1,0 +1,161 @@
+package auditcmd
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+)
+
+type storeRestore struct {
+	Snapshot string    `arg:"" help:"The snapshot: a directory, or s3://BUCKET/PREFIX/NAME."`
+	Dir      string    `arg:"" help:"Directory for the new store; must be empty or not exist."`
+	Until    time.Time `help:"Replay the commits of a continuous backup only up to this time (RFC 3339)." placeholder:"TIME"`
+	Audit    bool      `help:"Check every invariant of the restored ledger, and create no store if one fails."`
+	KeyFile  string    `help:"The key file that --audit needs for an encrypted store (privacy.key_file)." placeholder:"FILE"`
+}
+
+// Help returns the extended help text.
+func (storeRestore) Help() string {
+	return `Creates a store from a snapshot. If the snapshot's location has the commits of a continuous
+backup, the command replays them to the end, or to --until. It prints the moment that it has
+reached. If a file is missing or modified, it names the file and creates no store. The backup
+is left unchanged. Run the command as the server's user.
+
+Commands acknowledged after that moment are not in the restored store; have callers resend
+them with the same keys. Subscribers keep their cursors. New events have a new incarnation,
+so no ID is reused and no event is missed.
+
+Because the original store may still be running, the restored one stays in standby until
+"coffer cluster live": it sends no events, payment queries or saga steps.
+
+Restore a FoundationDB backup with fdbrestore, then run "coffer store incarnation --next".
+
+Examples:
+  coffer store restore /var/lib/coffer/store-snapshots/2026-11-29T16-33-41.120Z /var/lib/coffer/restored
+  coffer store restore /mnt/backup/2026-11-29T16-33-41.120Z /var/lib/coffer/store --audit
+  coffer store restore /mnt/backup/2026-11-29T16-33-41.120Z-5f0c2a9be417 /var/lib/coffer/store --until 2026-11-29T17:05:00Z`
+}
+
+// Run executes "coffer store restore".
+func (s *storeRestore) Run(c *cli.Context) error {
+	loc, err := embeddedStore("the directory", s.Dir)
+	if err != nil {
+		return err
+	}
+	snapshot := s.Snapshot
+	if isRemote(snapshot) {
+		if snapshot, err = download(c, s.Snapshot, loc.Path); err != nil {
+			return err
+		}
+		defer os.RemoveAll(snapshot) //nolint:errcheck // a temporary directory
+	}
+
+	var reached time.Time
+	var replayed uint64
+	progress, clearProgress := checksumProgress(c)
+	r, err := loc.RestoreWith(c.Ctx, snapshot, progress, func(copied storage.Snapshot) (err error) {
+		clearProgress()
+		if reached, replayed, err = s.replay(c, loc.Path, copied.Taken); err != nil {
+			return err
+		}
+		return s.audit(c)
+	})
+	clearProgress()
+	if err != nil {
+		return loc.Explain(err)
+	}
+
+	result := map[string]any{
+		"store": loc.String(), "taken": r.Taken, "bytes": r.Bytes, "incarnation": r.Now, "was": r.Was,
+		"reached": reached, "commits": replayed,
+	}
+	return c.Show(result, func() {
+		moment := terminal.Timestamp(timestamppb.New(reached))
+		c.Printf("restored %s to %s, as it was at %s\n", terminal.Bytes(r.Bytes), loc.Path, moment)
+		c.Printf("incarnation raised from %d to %d\n", r.Was, r.Now)
+		c.Printf("commits replayed after the snapshot: %d\n", replayed)
+		c.Hintf(`
+Subscribers keep their cursors. They will miss no new events, and no event ID is reused.
+Events that they received after %s are not in this ledger: have
+callers resend the commands from that period with the same keys.
+
+The store is in standby and sends nothing. Once it has replaced the original, run
+"coffer cluster live".
+`, moment)
+	})
+}
+
+// replay applies the uploaded commits, if there are any, to the snapshot's copy in dir.
+func (s *storeRestore) replay(c *cli.Context, dir string, taken time.Time) (reached time.Time, replayed uint64, err error) {
+	if !s.Until.IsZero() && s.Until.Before(taken) {
+		return taken, 0, cli.Usagef("--until is %s (allowed: %s or later, when the snapshot was taken); restore an older snapshot",
+			s.Until.Format(time.RFC3339Nano), taken.Format(time.RFC3339Nano))
+	}
+
+	location, store, err := s.origin()
+	if err != nil || store == "" {
+		return taken, 0, err
+	}
+	place, err := c.SnapshotFiles(location)
+	if err != nil {
+		return taken, 0, err
+	}
+
+	show := c.Progress()
+	defer show("", 0)
+
+	err = embedded.Replay(embedded.Options{Dir: dir}, func(version kv.Version, apply func([]byte) error) (err error) {
+		reached, err = place.Commits(store).Replay(c.Ctx, version, taken, s.Until, func(writes []byte) error {
+			replayed++
+			show("commits replayed:", replayed)
+			return apply(writes)
+		})
+		return err
+	})
+	return reached, replayed, err
+}
+
+// scheduledName matches the name of a scheduled snapshot, and captures the ID of its store.
+var scheduledName = regexp.MustCompile(`Z-([0-9a-f]{12})$`)
+
+// origin returns the snapshot's location and the ID of its store. The ID is empty for a snapshot that was taken by hand.
+func (s *storeRestore) origin() (location, store string, err error) {
+	snapshot := strings.TrimRight(s.Snapshot, "/")
+	if !isRemote(snapshot) {
+		if snapshot, err = filepath.Abs(s.Snapshot); err == nil {
+			snapshot, err = filepath.EvalSymlinks(snapshot)
+		}
+	}
+
+	location, name := path.Split(filepath.ToSlash(snapshot))
+	if match := scheduledName.FindStringSubmatch(name); match != nil {
+		store = match[1]
+	}
+	return location, store, err
+}
+
+func (s *storeRestore) audit(c *cli.Context) error {
+	if !s.Audit {
+		return nil
+	}
+
+	report, err := auditStore(c, s.Dir, s.KeyFile)
+	if err != nil || report.Ok {
+		return err
+	}
+	display.AuditTable(c, report, false)
+	return fmt.Errorf("%s was not restored: its ledger failed the audit; restore an older snapshot, or an earlier moment with --until", s.Snapshot)
+}
