@@ -52,10 +52,17 @@ func (c *Copy) Run(ctx context.Context) (Result, error) {
 	return result, nil
 }
 
-// claim reserves an empty destination, or checks that the destination belongs to the sealed source.
+// claim empties and reserves an unused destination, or checks that the destination belongs to the sealed source.
 func (c *Copy) claim(ctx context.Context, source record) (record, error) {
 	if source.Role == receiving {
 		return record{}, fmt.Errorf("%s is an unfinished copy of %s; finish that copy first", c.From.name, source.Peer)
+	}
+	var silent []schema.Member
+	if source.Role != sealed { // otherwise the copy may have finished, and nodes may rightly run on it
+		var err error
+		if silent, err = c.To.awaitSilence(ctx, c.Silence); err != nil {
+			return record{}, err
+		}
 	}
 	return c.To.update(ctx, func(tx kv.Tx, rec *record) error {
 		switch {
@@ -65,13 +72,14 @@ func (c *Copy) claim(ctx context.Context, source record) (record, error) {
 			return nil
 		case rec.Role == receiving && rec.Next != nil:
 			return fmt.Errorf("it has an unfinished copy of %s; finish that copy, or delete it with --abort", rec.Peer)
+		case rec.Role == sealed:
+			return errHasLedger
 		case rec.Role != receiving:
-			rows, _, err := tx.Range(c.To.all(), kv.RangeOptions{Limit: 1}).Wait()
-			if err != nil {
+			if err := c.To.requireUnused(tx); err != nil {
 				return err
 			}
-			if len(rows) > 0 {
-				return errors.New("it already has a ledger; choose a new directory, database or prefix")
+			if err := c.To.requireSilent(tx, silent); err != nil {
+				return err
 			}
 		}
 		*rec = record{ID: rand.Text(), Role: receiving, Peer: c.From.name}
@@ -88,6 +96,9 @@ func errOtherDestination(source record) error {
 // seal makes the source unusable, provided that only the silent nodes have a heartbeat.
 func (c *Copy) seal(ctx context.Context, id string, silent []schema.Member) (record, error) {
 	return c.From.update(ctx, func(tx kv.Tx, rec *record) error {
+		if rec.ID == id && rec.Role == receiving { // an unused ledger under two names
+			return errors.New("the source and the destination are the same store; run the command again with --abort")
+		}
 		if err := c.From.requireSilent(tx, silent); err != nil {
 			return err
 		}

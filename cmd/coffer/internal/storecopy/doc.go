@@ -9,6 +9,8 @@
 //	verify    sealed    sealed; both sides are read again and compared
 //	finish    sealed    usable
 //
+// The claim deletes a ledger that has no running node, and nothing that a user created.
+//
 // The seal is in the incarnation row, which every release reads when it opens a store and in every batch of commands.
 // The ID ties a source to one destination, however their locations are spelled.
 //
