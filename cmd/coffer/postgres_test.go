@@ -38,6 +38,8 @@ func TestUnusablePostgresIsExplained(t *testing.T) {
 	}
 	place := testengine.Postgres(t) + "&sslpassword=sesame"
 	check(place, "NO_LEDGER")
+	check(place+"&keepalives=1&keepalives_idle=30&keepalives_interval=10&keepalives_count=5", "NO_LEDGER")
+	check(place+"&keepalives_idle=soon", "allowed: 0 to 32767")
 	check(place+"&user=nobody", "PERMISSION")
 	check(place+"&dbname=missing", "NOT_A_STORE")
 	check(place+"&default_transaction_read_only=on", "READ_ONLY")

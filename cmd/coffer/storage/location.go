@@ -134,7 +134,7 @@ func (l Location) String() string {
 // Open opens the storage engine. It creates a missing store unless readOnly is set.
 func (l Location) Open(ctx context.Context, readOnly bool) (kv.Store, error) {
 	if l.Kind == "postgres" {
-		return l.openPostgres(ctx, readOnly)
+		return l.openPostgres(ctx, readOnly, nil)
 	}
 	if l.Kind == "fdb" {
 		st, err := fdbkv.Open(ctx, l.fdbOptions())

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
+	"syscall"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -35,6 +37,8 @@ const (
 	stateNoSchema    = "3F000"
 	stateNoRow       = "P0002"
 	stateCanceled    = "57014"
+	stateSwitchover  = "57S01" // raised by the routine adopt
+	classConnection  = "08"    // includes all of PgBouncer's own errors
 	classLogin       = "28"
 )
 
@@ -59,6 +63,22 @@ func transient(state string) bool {
 	return state == stateLockTimeout || class == rollback || class == resources || class == intervention
 }
 
+// hungUp reports whether the other side closed the connection, as a proxy without a server does.
+func hungUp(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)
+}
+
+// mayPass reports whether an error of Open can end without a change to this process's settings.
+func mayPass(err error) bool {
+	// The server is up, and has rejected something such as a misspelled parameter.
+	if state := sqlState(err); state != "" && !transient(state) && !strings.HasPrefix(state, classConnection) {
+		return false
+	}
+	down := errors.Is(err, ErrUnreachable) || errors.Is(err, ErrUnavailable)
+	failingOver := errors.Is(err, ErrReadOnly) || errors.Is(err, ErrNoStandby) || errors.Is(err, kv.ErrTooOld)
+	return down || failingOver
+}
+
 // diagnose adds the matching error of Open to err.
 func diagnose(err error) error {
 	_, connecting := errors.AsType[*pgconn.ConnectError](err)
@@ -68,12 +88,14 @@ func diagnose(err error) error {
 		kind = ErrPermission
 	case state != "" && halfRestored(err):
 		kind = ErrRestoring
-	case transient(state) && !connecting:
+	case (transient(state) || hungUp(err)) && !connecting:
 		kind = ErrUnavailable
 	case state == stateNoDatabase, state != "" && !connecting:
 		kind = ErrUnsuitable
 	case !connecting, errors.Is(err, ErrReadOnly):
 		return err
+	case hungUp(err), errors.Is(err, context.DeadlineExceeded): // even if the text mentions TLS, which is tried first
+		kind = ErrUnreachable
 	case state == "" && strings.Contains(strings.ToLower(err.Error()), "tls"): // these errors have no common type
 		kind = ErrTLS
 	default:
@@ -92,6 +114,8 @@ func (s *Store) failure(ctx context.Context, op string, code kv.Code, err error)
 	switch state := sqlState(err); {
 	case halfRestored(err):
 		e.Note = ErrRestoring.Error()
+	case state == stateSwitchover:
+		e.Note = "the store is paused for a switchover of PostgreSQL"
 	case s.blocked.Load():
 		e.Note = ErrNoStandby.Error()
 	case state != "":

@@ -1,13 +1,8 @@
 package pgkv
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"net"
-	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -16,61 +11,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-const (
-	// connectTimeout applies to each host, unless the URL has connect_timeout.
-	connectTimeout = 3 * time.Second
-	// cleanupTimeout bounds ending a snapshot, a connection or the pool.
-	cleanupTimeout = 2 * time.Second
-)
-
-// dialer notices within seconds that the server of an idle connection has vanished.
-var dialer = net.Dialer{
-	KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 2 * time.Second, Interval: time.Second, Count: 3},
-}
+// cleanupTimeout bounds ending a snapshot, a connection or the pool.
+const cleanupTimeout = 2 * time.Second
 
 func newPool(url string, size int, replica bool) (*puddle.Pool[*pgconn.PgConn], error) {
-	cfg, err := pgconn.ParseConfig(url)
-	if err != nil {
-		_, reason, _ := strings.Cut(err.Error(), "`: ") // the first part quotes the URL
-		return nil, fmt.Errorf("%w: its URL is invalid: %s", ErrUnsuitable, reason)
-	}
-	cfg.ConnectTimeout = cmp.Or(cfg.ConnectTimeout, connectTimeout)
-	cfg.RuntimeParams["application_name"] = cmp.Or(cfg.RuntimeParams["application_name"], "coffer")
-	cfg.OnNotice = noteCutShort
-	if !replica {
-		cfg.ValidateConnect = requireWritable
-	}
+	source := &connector{url: url, limit: size, replica: replica, hosts: map[string]*host{}}
 	return puddle.NewPool(&puddle.Config[*pgconn.PgConn]{
 		MaxSize:     int32(size),
-		Constructor: func(ctx context.Context) (*pgconn.PgConn, error) { return connect(ctx, cfg.Copy()) },
+		Constructor: source.connect,
 		Destructor: func(c *pgconn.PgConn) {
 			ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 			defer cancel()
 			_ = c.Close(ctx) // the socket is closed in any case
 		},
 	})
-}
-
-func requireWritable(ctx context.Context, c *pgconn.PgConn) error {
-	results, err := c.Exec(ctx, "SHOW transaction_read_only").ReadAll()
-	if err == nil && string(results[0].Rows[0][0]) == "on" {
-		return ErrReadOnly
-	}
-	return err
-}
-
-// connect opens a connection that cannot send cancel requests, as pgconn does after a timeout. Cancelling a commit that
-// waits for its standby makes it visible without replication, which blocks the readers of its rows.
-func connect(ctx context.Context, cfg *pgconn.Config) (*pgconn.PgConn, error) {
-	var connected atomic.Bool
-	defer connected.Store(true)
-	cfg.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
-		if connected.Load() {
-			return nil, errors.ErrUnsupported
-		}
-		return dialer.DialContext(ctx, network, address)
-	}
-	return pgconn.ConnectConfig(ctx, cfg)
 }
 
 // conn is a connection that is taken from the pool.

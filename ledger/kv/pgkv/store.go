@@ -16,9 +16,14 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-const defaultConnections = 20
+const (
+	defaultConnections = 20
+	// The pause between the attempts of Open.
+	firstOpenPause, maxOpenPause = 250 * time.Millisecond, 5 * time.Second
+)
 
 // namePattern matches the names that need no escaping, and that fit into an identifier.
 var namePattern = regexp.MustCompile(`^[A-Za-z0-9._/-]{1,56}$`)
@@ -40,6 +45,9 @@ type Options struct {
 	// OnRestore, if set, is called when the database may have lost commits. Until it succeeds, only transactions that
 	// begin with ctx can run. Several processes may call it with the same evidence, which is unique to the restore.
 	OnRestore func(ctx context.Context, s kv.Store, evidence string) error
+	// OnWait, if set, makes Open wait for a server that cannot be reached or accepts no commits yet. It receives the
+	// error of each attempt.
+	OnWait func(error)
 }
 
 // Store is a store in one schema of a PostgreSQL database.
@@ -100,11 +108,8 @@ func openServer(ctx context.Context, opt Options, replica bool) (*Store, error) 
 	}
 	s.life, s.stop = context.WithCancel(context.Background())
 
-	if err := s.prepare(ctx); err != nil {
-		if s.standbyExplains(ctx, err) {
-			err = ErrNoStandby
-		}
-		return nil, errors.Join(diagnose(err), s.Close())
+	if err := s.await(ctx); err != nil {
+		return nil, errors.Join(err, s.Close())
 	}
 
 	go s.pollWatches()
@@ -112,7 +117,30 @@ func openServer(ctx context.Context, opt Options, replica bool) (*Store, error) 
 	return s, nil
 }
 
+// await prepares the store. All attempts share one pool, and so its limit of connections.
+func (s *Store) await(ctx context.Context) error {
+	for attempt := 0; ; attempt++ {
+		err := s.prepare(ctx)
+		if err == nil {
+			return nil
+		}
+		if s.standbyExplains(ctx, err) {
+			err = ErrNoStandby
+		}
+		err = diagnose(err)
+		if s.opt.OnWait == nil || !mayPass(err) {
+			return err
+		}
+
+		s.opt.OnWait(err)
+		if !pause.For(ctx, pause.Backoff(firstOpenPause, maxOpenPause, attempt)) {
+			return ctx.Err()
+		}
+	}
+}
+
 func (s *Store) prepare(ctx context.Context) error {
+	s.warnings = nil // of an earlier attempt
 	if err := s.inspectServer(ctx); err != nil {
 		return err
 	}

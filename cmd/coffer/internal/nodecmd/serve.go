@@ -130,7 +130,12 @@ func serve(c *cli.Context, cfg node.Config, log zerolog.Logger, deps node.Deps) 
 		return cli.Usagef("cluster.peers is set and the store is %s (allowed: a store that all nodes share, fdb:FILE or postgres://USER@HOST/DATABASE)", loc)
 	}
 	heap.LimitMemory(log)
-	deps.OpenStore = func(ctx context.Context) (kv.Store, error) { return loc.Open(ctx, false) }
+	stoppedWaiting := false
+	deps.OpenStore = func(ctx context.Context) (kv.Store, error) {
+		engine, err := loc.Await(ctx, func(err error) { log.Warn().Err(err).Msg("waiting for the store") })
+		stoppedWaiting = errors.Is(err, context.Canceled)
+		return engine, err
+	}
 	deps.StoreKind, deps.Prefix, deps.Collector = loc.Kind, loc.KeyPrefix(), storage.Collector
 	deps.OpenArchive = func(_ context.Context, location string) (archive.Files, error) { return c.ArchiveFiles(location) }
 	deps.Version, deps.Log = c.Version, log
@@ -144,6 +149,9 @@ func serve(c *cli.Context, cfg node.Config, log zerolog.Logger, deps node.Deps) 
 		return cli.Usage(err)
 	}
 	err = n.Run(c.Ctx)
+	if stoppedWaiting {
+		return nil
+	}
 	if errors.Is(err, kv.ErrDamaged) || errors.Is(err, schema.ErrSealed) {
 		return loc.Explain(err)
 	}
