@@ -8,8 +8,9 @@ import (
 
 // These interfaces are asserted at run time, so a changed signature would otherwise go unnoticed.
 var (
-	_ auditcmd.ChecksumVerifier = (*embedded.Store)(nil)
-	_ auditcmd.CopyDetector     = (*embedded.Store)(nil)
-	_ auditcmd.RiskReporter     = (*pgkv.Store)(nil)
-	_ auditcmd.VersionReporter  = (*pgkv.Store)(nil)
+	_ auditcmd.ChecksumVerifier    = (*embedded.Store)(nil)
+	_ auditcmd.CopyDetector        = (*embedded.Store)(nil)
+	_ auditcmd.RiskReporter        = (*pgkv.Store)(nil)
+	_ auditcmd.SwitchoverAnnouncer = (*pgkv.Store)(nil)
+	_ auditcmd.VersionReporter     = (*pgkv.Store)(nil)
 )

@@ -30,10 +30,17 @@
 // none is used twice, and records the gap. The database counts as restored if:
 //
 //   - a process has seen a version beyond the latest, or within a gap; or
-//   - its timeline or identity has changed, unless it had a synchronous standby and a process that used it before the
-//     change finds nothing missing.
+//   - its timeline or identity has changed, unless it had a synchronous standby or an announced switchover, and a
+//     process that used it before the change finds nothing missing.
 //
 // No other transaction then runs until Options.OnRestore has succeeded. A loss goes unnoticed only if no running
 // process has seen a lost version, and either the disk was rolled back or the promoted standby was not the synchronous
 // one, or the server hides its timeline. A database into which a dump is still being loaded is not adopted.
+//
+// # Switchovers
+//
+// Running processes cannot vouch for an asynchronous standby: another one may have started, committed and died within
+// the commits that the standby lacks. So [Store.AnnounceSwitchover] records a deadline, before which the old primary
+// commits nothing more. A standby that has this record before the deadline has every commit. The record cannot be
+// withdrawn, because the standby could miss the withdrawal.
 package pgkv

@@ -85,6 +85,8 @@ DECLARE
   evidence text;
   ahead bigint;
   moved boolean;
+  deadline timestamptz; -- of an announced switchover
+  announced boolean;
 BEGIN
   PERFORM coffer.configure();
   SELECT * INTO STRICT h FROM coffer.head WHERE one FOR UPDATE;
@@ -94,13 +96,18 @@ BEGIN
   END IF;
   SELECT bool_or(earlier <> latest AND '?' NOT IN (earlier, latest)) INTO moved
   FROM unnest(string_to_array(h.origin, ' '), string_to_array(coffer.origin(), ' ')) parts(earlier, latest);
+  deadline := to_timestamp(substring(h.server FROM '^switchover ([0-9.]+)')::float8);
+  announced := coalesce(clock_timestamp() < deadline, false);
 
   DELETE FROM coffer.gap WHERE versions @> seen; -- so that one loss is reported once
   IF FOUND OR seen > h.version THEN
     evidence := 'the database lacked commits that a node had seen';
   ELSIF h.server = coffer.server() THEN
     RETURN coalesce(h.restored, '');
-  ELSIF moved AND NOT h.synchronous THEN
+  ELSIF NOT moved AND clock_timestamp() < deadline + interval '5 s' THEN
+    -- The old primary commits nothing while a standby, whose clock may be behind, would trust the announcement.
+    RAISE SQLSTATE '57S01' USING MESSAGE = 'the store is paused for a switchover, which is due by ' || date_trunc('second', deadline);
+  ELSIF moved AND NOT h.synchronous AND NOT announced THEN
     evidence := 'the database had been restored, or had failed over without a synchronous standby';
   ELSIF moved AND seen = 0 THEN
     IF can_wait THEN
@@ -223,4 +230,4 @@ BEGIN
   COMMIT;
 END $$;
 
-COMMENT ON FUNCTION coffer.adopt IS 'revision 003';
+COMMENT ON FUNCTION coffer.adopt IS 'revision 004';

@@ -20,7 +20,7 @@ const (
 	layout = "1"
 
 	// routinesAreCurrent tests the revision that the last line of routines.sql records. Release 0.4.0 recorded none.
-	routinesAreCurrent = `coalesce(obj_description('coffer.adopt'::regproc, 'pg_proc') >= 'revision 003', false)`
+	routinesAreCurrent = `coalesce(obj_description('coffer.adopt'::regproc, 'pg_proc') >= 'revision 004', false)`
 )
 
 // createSchema needs no privilege on the database if the schema exists. The lock orders nodes that start together.
@@ -121,7 +121,7 @@ func (s *Store) inspectRoutines(ctx context.Context) error {
 	}
 	if !current {
 		s.warnings = append(s.warnings,
-			"the store's routines are outdated, and can miss an unreplicated commit: run coffer store check as their owner")
+			"the store's routines are outdated, and can misjudge a failover: run coffer store check as their owner")
 		return nil
 	}
 

@@ -35,7 +35,7 @@ CREATE TABLE coffer.head (
   layout int NOT NULL,
   version bigint NOT NULL,
   adopted bigint NOT NULL,      -- the version of the last adoption
-  server text NOT NULL,
+  server text NOT NULL,         -- an announcement prepends "switchover" and its deadline
   origin text NOT NULL,
   synchronous boolean NOT NULL, -- whether the last commit waited for a standby
   restored text                 -- the evidence of a restore, until it is handled

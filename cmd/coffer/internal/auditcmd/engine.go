@@ -2,6 +2,7 @@ package auditcmd
 
 import (
 	"context"
+	"time"
 )
 
 // What only some engines can do. The tests of cmd/coffer check which.
@@ -19,6 +20,11 @@ type RiskReporter interface {
 // VersionReporter is an engine that knows its version.
 type VersionReporter interface {
 	Version() string
+}
+
+// SwitchoverAnnouncer is an engine that must be told of a planned change of its server.
+type SwitchoverAnnouncer interface {
+	AnnounceSwitchover(ctx context.Context, within time.Duration) error
 }
 
 // CopyDetector is an engine that notices when its files are a copy.

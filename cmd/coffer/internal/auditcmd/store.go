@@ -22,6 +22,7 @@ type Store struct {
 	Snapshots   storeSnapshots   `cmd:"" help:"List the snapshots in a directory and check that they are complete."`
 	Restore     storeRestore     `cmd:"" help:"Restore a store from a snapshot."`
 	Copy        storeCopy        `cmd:"" help:"Move a stopped ledger to another store, on any engine."`
+	Switchover  storeSwitchover  `cmd:"" help:"Announce a planned switchover of PostgreSQL to an asynchronous standby."`
 	Incarnation storeIncarnation `cmd:"" help:"Show or raise a store's incarnation, for example after a restore."`
 	Recount     storeRecount     `cmd:"" help:"Recount a store's tasks and facts, and repair its counters."`
 	Reindex     storeReindex     `cmd:"" help:"Rebuild the sums of reports and the indexes of budgets."`

@@ -15,7 +15,7 @@ import (
 
 type storeCopy struct {
 	From    string        `arg:"" help:"The store that has the ledger: DIR, postgres://… or fdb:FILE."`
-	To      string        `arg:"" help:"The new store, on which no node has run."`
+	To      string        `arg:"" help:"The new store, in which no user has created anything."`
 	Silence time.Duration `help:"How long a node's heartbeat must stay unchanged for the node to count as stopped (default: ${default})." default:"10s" range:"more than 0s"`
 	Abort   bool          `help:"Delete an unfinished copy, and reopen the source."`
 	Force   bool          `help:"With --abort, if the destination is lost: reopen the source without asking it."`
@@ -34,6 +34,9 @@ func (storeCopy) Help() string {
 	return `Moves a ledger to another store, on any engine. Stop every node first. The command seals the
 source, copies its rows, reads both stores again to compare them, and only then opens the
 destination. Run it as the server's user. After an interruption, run it again to continue.
+
+If nodes have already started on the destination, stop them too. Their ledger is replaced,
+unless a user has created something in it.
 
 The source keeps its rows but stays sealed: no node starts on it, so no budget can be spent
 in both stores. Delete it once the destination has a backup. To go back, copy the ledger to
