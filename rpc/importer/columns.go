@@ -64,6 +64,9 @@ func (f *File) chooseColumns() (err error) {
 		return err
 	}
 	names := f.layout.Columns
+	if len(names["price"]) == 0 {
+		delete(names, "price_currency")
+	}
 	f.table = table.Options{NoHeader: f.opt.NoHeader, IsData: f.isData}
 	for _, key := range slices.Sorted(maps.Keys(names)) {
 		c := table.Column{Key: key, Names: names[key], Optional: key != main && chosen.Columns[key] == nil}

@@ -17,7 +17,7 @@ import (
 var builtIn embed.FS
 
 // products lists the built-in layouts in the order in which they are tried.
-var products = []string{"shopify", "woocommerce", "voucherify", "magento"}
+var products = []string{"shopify", "woocommerce", "voucherify", "magento", "coffer"}
 
 // layout describes one kind of file. A layout file maps each Kind to one.
 type layout struct {

@@ -186,6 +186,9 @@ func (f *File) judgeCurrencies(c *unreadColumn) finding {
 	return finding{weigh(differ && !f.has("currency"), differ), "other currencies", "map it with --column currency=NAME"}
 }
 
-func (*File) judgeAmounts(c *unreadColumn) finding {
+func (f *File) judgeAmounts(c *unreadColumn) finding {
+	if strings.HasPrefix(c.words, "deferred revenue") && !f.has("price") {
+		return finding{weigh(false, c.mostly(c.numbers)), "prices", "if they are what the balances have sold for, map it with --column price=NAME"}
+	}
 	return finding{weigh(false, c.mostly(c.amounts)), "amounts", "if they are what is left to spend, map it with --column balance=NAME"}
 }

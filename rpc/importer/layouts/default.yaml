@@ -44,11 +44,11 @@ wallets:
     grant: [grant]
     priority: [priority]
     free: [free]
-    price: [deferred revenue, deferred_revenue_minor] # a column "price" is usually that of the original amount, not of the balance
-    price_currency: [price currency]
+    price: [] # only if the user or a layout names the column, since a price changes the books
+    price_currency: [price currency] # only with a price
     kinds: [kinds]
   minor: [balance_minor, balance_cents, reserved_minor]
-  ignored: [initial balance, initial value, initial amount, original balance, original value, original amount, price_decimals]
+  ignored: [initial balance, initial value, initial amount, original balance, original value, original amount]
 usage:
   columns:
     code: *code

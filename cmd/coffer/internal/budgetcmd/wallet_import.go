@@ -17,8 +17,8 @@ type walletImport struct {
 func (walletImport) Help() string {
 	return `Each row has a balance, a currency, and the code of a gift card or the name of a wallet. Further
 fields: ends, starts, state, active, disabled, expired, holder, grant, priority, kinds and free.
-The fields price and price_currency say what the remaining balance has sold for. Their columns
-are "deferred revenue" and "price currency".
+The fields price and price_currency say what the remaining balance has sold for. They are read
+only with --column price=NAME, or from a file that has all columns of coffer export wallets.
 
 Nothing is imported if any row has a problem. Repeating the command resumes it, and changes
 nothing after a complete run. With --update, a changed row replaces its opening balance, and a
