@@ -126,5 +126,5 @@ func (c Config) open() (Parts, error) {
 		return Parts{}, errors.Join(err, db.Close())
 	}
 	t := raft.NewNetworkTransport(layer, 3, 2*c.ElectionTimeout, io.Discard)
-	return Parts{Transport: t, Logs: db, Stable: db, Close: func() error { return errors.Join(t.Close(), db.Close()) }}, nil
+	return Parts{Transport: unpipelined{t}, Logs: db, Stable: db, Close: func() error { return errors.Join(t.Close(), db.Close()) }}, nil
 }

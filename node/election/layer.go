@@ -54,3 +54,12 @@ func (l *layer) Dial(addr raft.ServerAddress, timeout time.Duration) (net.Conn, 
 	}
 	return d.Dial("tcp", string(addr))
 }
+
+// unpipelined is a transport that awaits each response before it sends the next entries. The library's pipeline can block
+// forever when a peer refuses entries while more are on their way, as after a change of leader, and Raft then never shuts
+// down. A log that has only elections gains nothing from a pipeline.
+type unpipelined struct{ *raft.NetworkTransport }
+
+func (unpipelined) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
+}
