@@ -64,7 +64,7 @@ func (c *candidate) leadIn(ctx context.Context, term uint64, beat func(context.C
 func (c *candidate) sendHeartbeats(ctx context.Context, beat func(context.Context) error) error {
 	for pause.For(ctx, heartbeatInterval) {
 		err := beat(ctx)
-		if Fenced(err) {
+		if Fenced(err) || errors.Is(err, errNotElected) {
 			return err
 		}
 		if err != nil && ctx.Err() == nil {

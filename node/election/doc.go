@@ -15,6 +15,9 @@
 //   - It has no peers ([Alone]) and has just started. If that happens by mistake on a cluster's store, Raft's leader
 //     takes the lead back, and the process stands by.
 //
+// A leader that reaches the store leads until another node has claimed a term, whatever Raft says meanwhile. Raft knows
+// nothing of the store, so it may elect a node that cannot claim, or nobody.
+//
 // Takeovers put the stored term ahead of Raft's. A node of a release up to 0.5.0 claims only Raft's term. When the store
 // rejects that, it restarts Raft at the stored term, so the next election succeeds whichever node wins.
 package election

@@ -37,7 +37,7 @@ type mandate struct {
 	handOverAt time.Time // from when a failed write makes the node hand over
 }
 
-// leadElected leads as Raft's choice. It returns nil when the node should stand by instead.
+// leadElected leads as Raft's choice, until another node claims a term. It returns nil when the node should stand by instead.
 func (r *Raft) leadElected(ctx context.Context, node *raft.Raft, lead Lead) error {
 	var syncing sync.WaitGroup
 	defer syncing.Wait()
@@ -56,7 +56,7 @@ func (r *Raft) leadElected(ctx context.Context, node *raft.Raft, lead Lead) erro
 
 		// A leader that was replaced for its silence leaves its successor alone. Otherwise, one with a bad link to the
 		// store would take the lead back again and again.
-		wasSilent := time.Since(m.lastWrite) >= handOverAfter
+		wasSilent := m.silent()
 		switch {
 		case errors.Is(err, errUnfit):
 			m.handOver(ctx, err)
@@ -79,7 +79,7 @@ func (m *mandate) holds() bool {
 	return m.voter.VerifyLeader().Error() == nil && m.voter.State() == raft.Leader && m.voter.CurrentTerm() == m.raftTerm
 }
 
-// claim claims a term above the stored one. It retries for as long as this node is fit and elected.
+// claim claims a term above the stored one. It retries for as long as this node is fit and may lead.
 func (m *mandate) claim(ctx context.Context) (term uint64, err error) {
 	for failures := 0; !m.isUnfit(); failures++ {
 		began := time.Now()
@@ -106,12 +106,18 @@ func (m *mandate) tryClaim(ctx context.Context) (term uint64, err error) {
 	}
 
 	// The read precedes this check, so a node that is paused at any point cannot outbid Raft's next leader.
-	if !m.holds() {
+	elected := m.holds()
+
+	switch {
+	case elected:
+		// Releases up to 0.5.0 claim Raft's term itself. A claim below it would let a former leader of theirs back in.
+		term = max(stored.Term+1, m.raftTerm)
+	case stored.Node == m.node:
+		// This election has interrupted the node's own leadership, and nobody has replaced it.
+		term = stored.Term + 1
+	default:
 		return 0, errNotElected
 	}
-
-	// Releases up to 0.5.0 claim Raft's term itself. A claim below it would let a former leader of theirs back in.
-	term = max(stored.Term+1, m.raftTerm)
 	return term, m.fence.Claim(ctx, term, m.node)
 }
 
@@ -119,8 +125,15 @@ func (m *mandate) beat(ctx context.Context) error {
 	began := time.Now()
 	err := m.fence.Beat(ctx)
 	m.noteWrite(ctx, began, err)
+
+	// Without the store, the node would never learn of its successor's claim.
+	if err != nil && m.silent() && m.voter.State() != raft.Leader {
+		return errNotElected
+	}
 	return err
 }
+
+func (m *mandate) silent() bool { return time.Since(m.lastWrite) >= handOverAfter }
 
 // noteWrite hands over if writes keep failing. Raft would keep a leader that reaches its peers but not the store.
 func (m *mandate) noteWrite(ctx context.Context, began time.Time, err error) {
@@ -140,7 +153,7 @@ func (m *mandate) noteWrite(ctx context.Context, began time.Time, err error) {
 func (m *mandate) handOver(ctx context.Context, cause error) {
 	for _, i := range rand.Perm(len(m.cfg.Peers)) {
 		peer := m.cfg.Peers[i]
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || m.voter.State() != raft.Leader {
 			return
 		}
 		if peer.ID == m.node {

@@ -142,10 +142,9 @@ func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Tran
 			}
 			return nil
 		case elected := <-node.LeaderCh():
+			// Losing an election ends nothing, because the winner may be unable to reach the store. Its claim does.
 			if elected {
 				current.become(ctx, leadElected)
-			} else {
-				current.become(ctx, standBy)
 			}
 		case err := <-current.result:
 			if err != nil && ctx.Err() == nil {

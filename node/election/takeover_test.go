@@ -63,8 +63,10 @@ func TestSurvivorTakesOver(t *testing.T) {
 			time.Sleep(takeoverAfter - time.Second)
 			s.led(first)
 
+			// A leader that survives is not even interrupted.
+			leaders := slices.Compact([]*member{first, survivor})
 			time.Sleep(10 * time.Second)
-			s.led(first, survivor)
+			s.led(leaders...)
 			if got := len(s.expiries(survivor)); got != 20 {
 				s.Errorf("%d holds expired, want 20", got)
 			}
@@ -75,7 +77,7 @@ func TestSurvivorTakesOver(t *testing.T) {
 			}
 			s.heal()
 			time.Sleep(time.Minute)
-			s.led(first, survivor, s.leader(nil))
+			s.led(append(leaders, s.leader(nil))...)
 		})
 	}
 }
