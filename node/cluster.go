@@ -153,8 +153,8 @@ func (n *Node) peerService(p *components) *rpc.Peers {
 // handOver moves this node's buckets to other nodes before shutdown. A failure is only logged: at worst it causes extra
 // transaction conflicts, or a peer forwards commands to this node after it has stopped.
 func (n *Node) handOver(ctx context.Context, p *components) {
-	// Allow enough time for an unresponsive peer to be declared dead, but no more than the shutdown timeout.
-	ctx, cancel := context.WithTimeout(ctx, min(2*n.cfg.Cluster.DeadAfter, n.cfg.Shutdown.Timeout))
+	// Allow enough time for an unresponsive peer to be declared dead, but leave half of the timeout to accepted commands.
+	ctx, cancel := context.WithTimeout(ctx, min(2*n.cfg.Cluster.DeadAfter, n.cfg.Shutdown.Delay+n.cfg.Shutdown.Timeout/2))
 	defer cancel()
 	if err := p.members.Drain(ctx); err != nil {
 		n.log.Warn().Err(err).Msg("handover did not finish; other nodes may still forward commands to this one")

@@ -90,6 +90,7 @@ type Node struct {
 
 	draining     atomic.Bool
 	drainStarted chan struct{}       // closed when the drain begins
+	unfinished   partSet             // what a shutdown waits for
 	pause        func(time.Duration) // waits for shutdown.delay; tests replace it
 	tracer       trace.Tracer        // nil if tracing is off
 }
@@ -157,14 +158,17 @@ type components struct {
 	health *health.Monitor
 }
 
-// Run serves until ctx is done, then drains and returns nil. It returns an error if the node cannot start, a
-// component fails, or the drain times out.
-func (n *Node) Run(ctx context.Context) (err error) {
+// run starts the node, serves, and waits for all of its parts to stop.
+func (n *Node) run(ctx context.Context) (err error) {
+	started := n.unfinished.begin("startup")
 	engine, err := n.deps.OpenStore(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = closeEngine(engine, err) }()
+	defer func() {
+		defer n.unfinished.begin("store")()
+		err = closeEngine(engine, err)
+	}()
 	endTracing, err := n.startTracing(ctx)
 	if err != nil {
 		return err
@@ -210,6 +214,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	started()
 	return n.serve(ctx, ln, p)
 }
 

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -30,62 +31,63 @@ func (n *Node) serveHTTP(s *server, ln net.Listener) (err error) {
 // serve runs the components, and drains them when ctx is done or one of them fails.
 func (n *Node) serve(ctx context.Context, ln net.Listener, p *components) error {
 	g, gctx := errgroup.WithContext(ctx)
+	start := func(part string, run func() error) { g.Go(n.unfinished.track(part, run)) }
 	scanCtx, stopScan := context.WithCancel(gctx)
 	defer stopScan()
-	g.Go(func() error {
+	start("election", func() error {
 		if err := p.leader.Run(n.scanContext(scanCtx), func(ctx context.Context) error { return p.lead(ctx, n.log) }); err != nil {
 			return fmt.Errorf("election: %w", err)
 		}
 		return nil
 	})
-	g.Go(func() error {
+	start("facts", func() error {
 		if err := p.facts.Run(scanCtx); err != nil {
 			return fmt.Errorf("fact intake: %w", err)
 		}
 		return nil
 	})
-	g.Go(func() error { return p.sagas.Run(scanCtx) })
-	g.Go(func() error { return p.signals.Run(scanCtx) })
-	g.Go(func() error { p.backups.Run(scanCtx); return nil })
-	g.Go(func() error { return n.watchFormat(scanCtx, p) })
-	g.Go(func() error {
+	start("sagas", func() error { return p.sagas.Run(scanCtx) })
+	start("signals", func() error { return p.signals.Run(scanCtx) })
+	start("backups", func() error { p.backups.Run(scanCtx); return nil })
+	start("format", func() error { return n.watchFormat(scanCtx, p) })
+	start("relay", func() error {
 		if err := p.relay.Run(scanCtx); err != nil {
 			return fmt.Errorf("relay: %w", err)
 		}
 		return nil
 	})
-	g.Go(func() error { return n.serveHTTP(p.http, ln) })
+	start("listener", func() error { return n.serveHTTP(p.http, ln) })
 	if p.operatorListener != nil {
-		g.Go(func() error { return n.serveHTTP(p.operatorServer, p.operatorListener) })
+		start("operator listener", func() error { return n.serveHTTP(p.operatorServer, p.operatorListener) })
 		n.log.Info().Str("url", n.url(p.operatorListener)).Msg("serving operators")
 	}
-	g.Go(func() error { return watchEngine(gctx, p.engine) })
-	g.Go(func() error {
+	start("store failures", func() error { return watchEngine(gctx, p.engine) })
+	start("read faults", func() error {
 		logReadFaults(gctx, n.log, p.engine)
 		return nil
 	})
-	g.Go(func() error {
+	start("clock", func() error {
 		watchClock(gctx, n.log, p.clock)
 		return nil
 	})
 	memberCtx, stopMembers := context.WithCancel(context.WithoutCancel(ctx)) // heartbeats continue during the drain
 	defer stopMembers()
-	g.Go(func() error { return p.record.Run(memberCtx) }) // so that the call log records commands during the drain
-	g.Go(func() error { return n.watchCredentials(memberCtx, p) })
-	g.Go(func() error { return p.callers.Run(gctx) })
+	start("call log", func() error { return p.record.Run(memberCtx) }) // so that the call log records commands during the drain
+	start("credentials", func() error { return n.watchCredentials(memberCtx, p) })
+	start("callers", func() error { return p.callers.Run(gctx) })
 	url := n.url(ln)
 	if p.members != nil {
-		g.Go(func() error { return n.watchReadiness(scanCtx, p) })
-		g.Go(func() error { return p.followers.Run(n.scanContext(scanCtx)) })
-		g.Go(func() error {
+		start("readiness", func() error { return n.watchReadiness(scanCtx, p) })
+		start("followers", func() error { return p.followers.Run(n.scanContext(scanCtx)) })
+		start("members", func() error {
 			if err := p.members.Run(memberCtx, n.advertisedURL(url)); err != nil {
 				return fmt.Errorf("node members: %w", err)
 			}
 			return nil
 		})
-		g.Go(func() error { p.health.Run(memberCtx); return nil })
+		start("health", func() error { p.health.Run(memberCtx); return nil })
 	}
-	g.Go(func() error {
+	start("drain", func() error {
 		<-gctx.Done()
 		// If a component failed, log the cause now rather than after the drain.
 		if cause := context.Cause(gctx); !errors.Is(cause, context.Cause(ctx)) {
@@ -108,18 +110,22 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *components) error 
 func (n *Node) drain(ctx context.Context, stopScan, stopMembers context.CancelFunc, p *components) error {
 	n.draining.Store(true)
 	n.log.Info().Int64("pending_commands", p.exec.Stats().Pending).Dur("timeout_ms", n.cfg.Shutdown.Timeout).Msg("draining")
+	deadline := time.Now().Add(n.cfg.Shutdown.Timeout)
 	if ctx.Err() != nil { // ctx is done only if the shutdown was requested; after a failure, do not wait
+		deadline = deadline.Add(n.cfg.Shutdown.Delay)
 		n.announceShutdown(context.WithoutCancel(ctx), p)
 	}
 	close(n.drainStarted)
 	stopScan()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), n.cfg.Shutdown.Timeout)
+	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
 	defer cancel()
 	var g errgroup.Group
 	g.Go(func() error { return p.exec.Drain(ctx) })
 	g.Go(func() error { return p.http.Shutdown(ctx) })
 	err := g.Wait()
 	if err != nil {
+		// Run may give up before it can return this error.
+		n.log.Warn().Int64("pending_commands", p.exec.Stats().Pending).Msg("closing the connections of calls that did not finish within shutdown.timeout")
 		err = errors.Join(fmt.Errorf("drain timed out after %s: %w", n.cfg.Shutdown.Timeout, err), p.http.Close())
 	}
 	stopMembers()

@@ -77,6 +77,7 @@ func (n *Node) startTracing(ctx context.Context) (end func(context.Context), err
 	)
 	n.tracer = provider.Tracer("github.com/coffer-ledger/coffer/rpc")
 	return func(ctx context.Context) {
+		defer n.unfinished.begin("tracing")()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), spanFlushTimeout)
 		defer cancel()
 		if err := provider.Shutdown(ctx); err != nil {

@@ -149,6 +149,9 @@ func serve(c *cli.Context, cfg node.Config, log zerolog.Logger, deps node.Deps) 
 		return cli.Usage(err)
 	}
 	err = n.Run(c.Ctx)
+	if errors.Is(err, node.ErrShutdownTimeout) {
+		return cli.ErrFailed // the node has logged it, and printing would block if the log is what hangs
+	}
 	if stoppedWaiting {
 		return nil
 	}
