@@ -34,7 +34,7 @@ type ListFlags struct {
 
 // RecordFlags holds the flags for files from another system.
 type RecordFlags struct {
-	Layout    string `help:"Headings of an export: magento, shopify, voucherify, woocommerce, default, or the path of a layout file (default: recognized by the header)." placeholder:"LAYOUT"`
+	Layout    string `help:"Headings of an export: coffer, magento, shopify, voucherify, woocommerce, default, or the path of a layout file (default: recognized by the header)." placeholder:"LAYOUT"`
 	TimeZone  string `help:"Time zone of dates and times that have none." default:"UTC"`
 	DateOrder string `help:"Field order in dates such as 03/04/2026: dmy, mdy or ymd (default: detected from the file)." placeholder:"ORDER"`
 	Update    bool   `help:"Compare the file with earlier imports, and apply its changes."`
