@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -35,6 +36,8 @@ type flashSale struct {
 	// till runs the commands, and no scanner. The last of nodes leads.
 	till  *components
 	nodes []*trioNode
+	// files is the archive location of the nodes that start next. If it is nil, each has its own.
+	files *storetest.Files
 
 	wallets, orders int
 
@@ -87,7 +90,7 @@ func (s *flashSale) assemble(id string, engine kv.Store) (*Node, *components) {
 	cfg.NodeID = id
 	n, err := New(cfg, Deps{
 		OpenStore:   func(context.Context) (kv.Store, error) { return engine, nil },
-		OpenArchive: func(context.Context, string) (archive.Files, error) { return &storetest.Files{}, nil },
+		OpenArchive: func(context.Context, string) (archive.Files, error) { return cmp.Or(s.files, &storetest.Files{}), nil },
 		StoreKind:   fdbKind, Prefix: s.store.Keys.Prefix, Log: zerolog.Nop(),
 	})
 	s.check(err)

@@ -202,7 +202,7 @@ func (n *Node) mountDiagnostics(mux *http.ServeMux, p *components, reg *promethe
 		if standby, _ := p.ledger.Outbox.Quiet(ctx); standby {
 			standbyErr = errStandby
 		}
-		writeHealth(w, nil, p.clock.Status().Err(), standbyErr, p.scannerErr(0))
+		writeHealth(w, nil, p.clock.Status().Err(), standbyErr, p.health.ArchiveErr(), p.scannerErr(0))
 	})
 	if n.cfg.Debug.Pprof {
 		guarded("/debug/pprof/", http.HandlerFunc(pprof.Index))

@@ -253,7 +253,7 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	opt.MaxFormat, opt.Guesses = uint64(n.cfg.Cluster.MaxFormat), n.cfg.Guesses
 	opt.KeyFile, opt.KeepAttributes = n.cfg.Privacy.KeyFile, n.cfg.Privacy.Kept()
 
-	monitored := health.Config{Heartbeat: n.cfg.Cluster.Heartbeat, Sharded: n.deps.StoreKind == fdbKind}
+	monitored := health.Config{Node: n.cfg.NodeID, Heartbeat: n.cfg.Cluster.Heartbeat, Sharded: n.deps.StoreKind == fdbKind}
 	p.health = health.New(monitored, n.log.With().Str("part", "health").Logger())
 	if n.mayHavePeers() {
 		opt.Tx.Observer = p.health.Observer()
@@ -310,6 +310,7 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	if p.members != nil {
 		p.members.SetHealth(p.health)
 		p.relay.SetHealth(p.health)
+		n.wireArchiveReaders(p)
 	}
 	n.wireFollowers(p)
 	reg := n.registry(p, metered)

@@ -85,6 +85,7 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *components) error 
 			}
 			return nil
 		})
+		start("archive readers", func() error { p.answerAboutArchive(memberCtx); return nil })
 		start("health", func() error { p.health.Run(memberCtx); return nil })
 	}
 	start("drain", func() error {

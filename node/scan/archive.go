@@ -86,6 +86,7 @@ type Archive struct {
 	eventRetention time.Duration
 	indexers       archiver.Followers // selects the scanners that must have read an event before it is trimmed
 	archiver       *archiver.Archiver
+	readers        archiveReaders // nil if no other process uses the store
 	exec           Executor
 	log            zerolog.Logger
 	walker         budgetWalker
@@ -234,7 +235,7 @@ func (a *Archive) finishNewest(ctx context.Context) error {
 		_, err := a.archiver.Park(ctx, f.Number)
 		return err
 	}
-	if parked, err := a.finishOrPark(ctx, f.Number); !parked {
+	if parked, err := a.finishOrPark(ctx, f.Number, false); !parked {
 		return err
 	}
 	return nil
@@ -245,7 +246,7 @@ func (a *Archive) retryParked(ctx context.Context) (stuck map[ledger.BudgetID]bo
 	parked, err := a.archiver.Parked(ctx)
 	stuck, errs := map[ledger.BudgetID]bool{}, []error{err}
 	for _, number := range parked {
-		f, err := a.finish(ctx, number)
+		f, err := a.finish(ctx, number, false)
 		if ctx.Err() != nil || isFenced(err) {
 			return nil, errors.Join(err, ctx.Err())
 		}
@@ -258,8 +259,8 @@ func (a *Archive) retryParked(ctx context.Context) (stuck map[ledger.BudgetID]bo
 }
 
 // finishOrPark finishes a file. After a lasting failure, it parks the file so that other files can proceed.
-func (a *Archive) finishOrPark(ctx context.Context, number uint64) (parked bool, err error) {
-	if _, err = a.finish(ctx, number); ignoreTransient(err) == nil || ctx.Err() != nil || isFenced(err) {
+func (a *Archive) finishOrPark(ctx context.Context, number uint64, isNew bool) (parked bool, err error) {
+	if _, err = a.finish(ctx, number, isNew); ignoreTransient(err) == nil || ctx.Err() != nil || isFenced(err) {
 		return false, err
 	}
 	parked, opErr := a.archiver.Park(ctx, number)

@@ -28,7 +28,7 @@ func (a *Archive) writeFile(ctx context.Context, p *archiver.Plan, retention tim
 	if err != nil {
 		return false, err
 	}
-	_, err = a.finishOrPark(ctx, f.Number)
+	_, err = a.finishOrPark(ctx, f.Number, true)
 	return err == nil, err
 }
 
@@ -60,8 +60,9 @@ func (a *Archive) pace() archiver.Throttle {
 	}
 }
 
-// finish runs the remaining steps of a file, unless it is another node's, and returns the file's row as last read.
-func (a *Archive) finish(ctx context.Context, number uint64) (*schema.ArchiveFile, error) {
+// finish runs the remaining steps of a file, unless it is another node's, and returns the file's row as last read. isNew
+// says that the caller has just started the file.
+func (a *Archive) finish(ctx context.Context, number uint64, isNew bool) (*schema.ArchiveFile, error) {
 	pace := a.pace()
 	for {
 		f, err := a.archiver.Progress(ctx, number)
@@ -72,9 +73,7 @@ func (a *Archive) finish(ctx context.Context, number uint64) (*schema.ArchiveFil
 		case schema.ArchivePlanned:
 			err = a.archiver.Write(ctx, f, pace)
 		case schema.ArchiveWritten:
-			if err = a.exec.DoAll(ctx, []ledger.Command{ledger.Checkpoint(f.Budget, f.Number, f.Name(), f.Digest)})[0].Err; err == nil {
-				err = a.archiver.Cut(ctx, f)
-			}
+			err = a.cut(ctx, f, isNew)
 		default:
 			if err = a.archiver.Clear(ctx, f, pace); err == nil {
 				a.recordFile(f)
@@ -85,6 +84,19 @@ func (a *Archive) finish(ctx context.Context, number uint64) (*schema.ArchiveFil
 			return f, err
 		}
 	}
+}
+
+// cut commits to a written file. The readers come first, so that the ledger has no digest of a file that is written again.
+func (a *Archive) cut(ctx context.Context, f *schema.ArchiveFile, isNew bool) error {
+	if err := a.awaitReaders(ctx, f, isNew); err != nil {
+		return err
+	}
+
+	checkpoint := ledger.Checkpoint(f.Budget, f.Number, f.Name(), f.Digest)
+	if err := a.exec.DoAll(ctx, []ledger.Command{checkpoint})[0].Err; err != nil {
+		return err
+	}
+	return a.archiver.Cut(ctx, f)
 }
 
 func (a *Archive) recordFile(f *schema.ArchiveFile) {

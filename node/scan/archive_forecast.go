@@ -35,6 +35,11 @@ func (a *Archive) Forecast(ctx context.Context) (f archiver.Forecast, err error)
 	for i := 0; err == nil && i < len(due) && len(f.Plans) < maxForecast; i++ {
 		err = a.forecastWallets(ctx, &f, due[i])
 	}
+
+	reason := a.waitsForReaders()
+	for i := range f.Plans {
+		f.Plans[i].Waits = cmp.Or(reason, f.Plans[i].Waits)
+	}
 	return f, err
 }
 

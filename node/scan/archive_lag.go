@@ -9,7 +9,7 @@ import (
 
 // leftover describes what a pass of the archive scanner could not do.
 type leftover struct {
-	// paused is set if an audit or a jump of the clock has stopped the pass.
+	// paused is set if an audit, a jump of the clock or a node that has not read a file has stopped the pass.
 	paused bool
 	// dueSince is when the oldest entry that may be left became due: the start of the pass, or earlier if an entry has to
 	// stay, as for a slow sink.

@@ -151,12 +151,9 @@ func (a *Archiver) checkNotPaused(tx kv.Tx) error {
 	return nil
 }
 
-// Cut atomically deletes a written file's blocks from the store. The file's CHECKPOINT must already be in the ledger.
-// Cut first verifies the file's checksum again, because the file may have been written long ago. If the file is
-// missing, Cut resets its step to PLANNED and returns an error.
-//
-// The blocks of a shared file do not fit into one transaction, so Cut only commits to the file, and Clear deletes them.
-func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
+// CheckWritten verifies the checksum of a written file. If the file is missing, CheckWritten resets its step to PLANNED
+// and returns an error.
+func (a *Archiver) CheckWritten(ctx context.Context, f *schema.ArchiveFile) error {
 	sealed, err := a.Archive().Sum(ctx, f.Name())
 	if err == nil && sealed != f.Sealed {
 		err = errors.New("the file has changed since it was written; restore it, or move it away so that it is rewritten")
@@ -169,6 +166,18 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 	if err != nil {
 		return fmt.Errorf("file %d of the archive (%s): %w; nothing was deleted", f.Number, f.Name(), err)
 	}
+	return nil
+}
+
+// Cut atomically deletes a written file's blocks from the store. The file's CHECKPOINT must already be in the ledger.
+// Cut first calls [Archiver.CheckWritten], because the file may have been written long ago.
+//
+// The blocks of a shared file do not fit into one transaction, so Cut only commits to the file, and Clear deletes them.
+func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
+	if err := a.CheckWritten(ctx, f); err != nil {
+		return err
+	}
+
 	next := *f
 	next.Step = schema.ArchiveCut
 	checkpoint := ledger.Checkpoint(f.Budget, f.Number, f.Name(), f.Digest)

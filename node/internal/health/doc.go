@@ -17,5 +17,7 @@
 // A node returns once its measurements are good again. That is a trial, because some faults show only under load, so the
 // minimum absence doubles with each relapse.
 //
-// Nothing here affects safety, which rests on transactions and fences alone.
+// No verdict affects safety, which rests on transactions and fences alone.
+//
+// The same reports tell a node whether its peers can read its archive files; see [ArchiveReaders].
 package health

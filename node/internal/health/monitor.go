@@ -15,6 +15,8 @@ var errWithdrawn = errors.New("the node has withdrawn, because its commits fail 
 
 // Config describes a node's cluster.
 type Config struct {
+	// Node is the ID of this node.
+	Node string
 	// Heartbeat is the time between two heartbeats of a node.
 	Heartbeat time.Duration
 	// Sharded means that rows are spread over several servers. Heartbeats may then work while other rows are out of reach,
@@ -34,6 +36,9 @@ type Monitor struct {
 	samples   []sample        // the oldest first
 	absence   absence         // because of the store
 	receivers map[uint64]*Receiver
+
+	archive         archiveReport // its Answers are replaced, never changed
+	archiveWaitEnds time.Time     // when archive.Waits expires
 }
 
 // New returns the Monitor of a healthy node without peers.

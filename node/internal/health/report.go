@@ -21,6 +21,8 @@ type report struct {
 	CutOff    bool          `json:"cut_off,omitempty"`
 	// Pings has the receivers that any node doubts, by ID.
 	Pings map[uint64]pingReport `json:"pings,omitempty"`
+
+	Archive archiveReport `json:"archive,omitzero"`
 }
 
 // pingReport describes a node's latest ping of a receiver.
@@ -38,6 +40,7 @@ func (m *Monitor) Report(run uint64) string {
 	defer m.mu.Unlock()
 
 	r := report{Run: run, Latency: m.latency(), Withdrawn: m.absence.active, CutOff: m.cutOff(), Pings: map[uint64]pingReport{}}
+	r.Archive = m.archiveReport()
 	for _, id := range slices.Sorted(maps.Keys(m.receivers)) { // in order, so that all nodes omit the same ones
 		ping := m.receivers[id].report
 		if ping != (pingReport{}) && len(r.Pings) < maxReportedPings {
