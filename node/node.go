@@ -186,7 +186,10 @@ func (n *Node) run(ctx context.Context) (err error) {
 		return err
 	}
 	stopUploads := uploadCommits(ctx, commits)
-	defer stopUploads()
+	defer func() {
+		defer n.unfinished.begin("continuous backup")()
+		stopUploads()
+	}()
 	if err := n.claimNodeID(ctx, p); err != nil {
 		return err
 	}
