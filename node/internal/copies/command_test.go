@@ -262,7 +262,7 @@ func TestGrantIsForwarded(t *testing.T) {
 	})
 	skip := func(path string) bool {
 		users, listed := usedBy[path]
-		notInRequest := slices.Contains([]string{"Correlation", "Term", "Terms.Name", "Terms.Order", "Price", "CallerKey"}, path)
+		notInRequest := slices.Contains([]string{"Correlation", "Term", "NeedsLive", "Terms.Name", "Terms.Order", "Price", "CallerKey"}, path)
 		return notInRequest || listed && !slices.Contains(users, ledger.OpFund)
 	}
 

@@ -23,6 +23,9 @@ func startFaults(a *agent) {
 			pick(a, faults...)(a.at(pick(a, a.sites...)))
 		}
 	})
+	if a.has(standbyFeature, 25) {
+		a.spawn("standby", a.home, roleOperator, standBy)
+	}
 	if !a.has("long pauses", 60) {
 		return
 	}

@@ -12,7 +12,7 @@
 // the node's own retries, can still vary, so a rare failure may need several runs of its seed.
 //
 // The simulation does not cover Execute calls with several commands for one order, order files, final saga steps,
-// region recovery, raising the store format, restores, copies between engines, or the test clock. Elections have seeds
+// region recovery, raising the store format, resent calls, copies between engines, or the test clock. Elections have seeds
 // of their own, in [TestSimulationOfLeaders], and misdirected calls in [TestSimulationOfRegions].
 package simulation
 
@@ -72,7 +72,7 @@ var exercised = []string{
 	"successes for an older revision", "successes repeated during an edit", "refunds to a gift card", "rivals for a gift card",
 	"wrong amounts", "duplicate payments", "whole reversals", "partial reversals", "undone reversals", "accepted differences",
 	"refunds with a payment's amount", "edits with a total", "codes in the wrong field",
-	"renewals", "voided grants", "bulk commits", "restores", "rebuilt sums",
+	"renewals", "voided grants", "bulk commits", "restores", "standbys", "rebuilt sums",
 	"late successes after a grant expired", "second sagas", "redeemed codes", "refused codes", "codes of failed payments", "throttled guessers", "restarts", "leader changes", "archived orders", "files with several wallets", "cases", "repairs",
 }
 

@@ -85,7 +85,8 @@ type site struct {
 	*world
 	name, address string
 	engine        *embedded.Store
-	distance      time.Duration // the round trip between its nodes and its store
+	backup        *continuousBackup // nil in a seed without restores
+	distance      time.Duration     // the round trip between its nodes and its store
 	// overlapping makes every batch overlap with the sync of its predecessor, as large batches do on an embedded store.
 	overlapping bool
 	files       storetest.Files
@@ -113,9 +114,13 @@ func (w *world) addSite(name string) *site {
 		faults.BeforeSync = func() { time.Sleep(time.Millisecond) }
 	}
 	var err error
-	s.engine, err = embedded.Open(embedded.Options{Dir: "store", FS: vfs.NewMem(), CacheBytes: 1 << 20, MemTableBytes: 4 << 20, Faults: faults})
+	disk := vfs.NewMem()
+	s.engine, err = embedded.Open(embedded.Options{Dir: "store", FS: disk, CacheBytes: 1 << 20, MemTableBytes: 4 << 20, Faults: faults})
 	if err != nil {
 		panic(err)
+	}
+	if s.has("restores", 30) {
+		s.backup = backUp(s.engine, disk)
 	}
 	s.http = &http.Client{Transport: &http.Transport{DialContext: w.net.dial, MaxIdleConnsPerHost: 16, DisableCompression: true}}
 	for role, token := range w.keys.tokens {
@@ -177,6 +182,7 @@ func (s *site) config() node.Config {
 	c.NodeID, c.Listen = fmt.Sprint(s.name, "-", len(s.processes)), s.address
 	c.Tokens, c.Regions.Tokens = filepath.Join(s.keys.dir, "tokens.yaml"), s.keys.dir
 	c.Regions.TotalAlerts = true
+	c.Restore.Wait = s.has(standbyFeature, 25)
 	c.Expiry.Interval, c.Work.Interval, c.Reconcile.Interval = scanInterval, scanInterval, scanInterval
 	c.Lists.Interval, c.Regions.Interval, c.Archive.Interval = 2*scanInterval, 2*scanInterval, 2*scanInterval
 	c.Integrity.Interval, c.Rebalance.Interval, c.Spending.Interval = 30*time.Second, 20*time.Second, time.Minute

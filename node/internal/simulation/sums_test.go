@@ -5,8 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
@@ -90,15 +88,15 @@ func (a *agent) compareSums(st *store.Store, began time.Time) {
 	}
 }
 
-// checkRestore copies the store at one version, and continues the copy in a new incarnation.
+// checkRestore restores the continuous backup, and continues the copy in a new incarnation.
 func (a *agent) checkRestore(began time.Time) {
 	a.counts["restores"]++
-	restored, err := embedded.Open(embedded.Options{Dir: "store", FS: vfs.NewMem(), CacheBytes: 1 << 20, MemTableBytes: 4 << 20})
-	if err != nil {
-		panic(err)
-	}
+	var restored *embedded.Store
+	a.onStore(func(ctx context.Context) (err error) {
+		restored, err = a.site.backup.restore(ctx)
+		return err
+	})
 	defer a.onStore(func(context.Context) error { return restored.Close() })
-	a.onStore(func(ctx context.Context) error { return copyRows(ctx, a.site.engine, restored) })
 
 	st := a.openBeside(restored)
 	a.onStore(func(ctx context.Context) error {
@@ -118,21 +116,4 @@ func (a *agent) checkRestore(began time.Time) {
 	})
 	a.sleep(2 * time.Second)
 	a.compareSums(st, began)
-}
-
-func copyRows(ctx context.Context, from, to kv.Store) error {
-	return kv.Read(ctx, from, kv.Options{}, func(r kv.Reader) error {
-		rows, _, err := r.Range(kv.Range{Begin: []byte{}, End: []byte{0xFF}}, kv.RangeOptions{}).Wait()
-		if err != nil {
-			return err
-		}
-
-		_, err = kv.Transact(ctx, to, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
-			for _, row := range rows {
-				tx.Set(row.Key, row.Value)
-			}
-			return nil
-		})
-		return err
-	})
 }
