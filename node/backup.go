@@ -93,7 +93,7 @@ func (n *Node) scheduleBackups(ctx context.Context, p *components, stream *backu
 	p.backups = backup.Schedule{
 		Engine: engine, Files: n.deps.Backups, Store: id, Interval: cfg.Interval, Keep: cfg.Keep,
 		Staging: filepath.Join(cmp.Or(n.cfg.Snapshots, store+"-snapshots"), ".uploading-"+id),
-		Log:     n.log.With().Str("part", "backup").Logger(),
+		Log:     n.log.With().Str("part", "backup").Str("files", cfg.Files).Logger(),
 		Stream:  stream,
 	}
 	if !cfg.Continuous {

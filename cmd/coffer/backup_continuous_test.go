@@ -244,6 +244,9 @@ func TestRestoreToAMoment(t *testing.T) {
 		contains(t, serve(t, to).cli(t, "wallet", "get", "card"), balance)
 	}
 
+	_, _, warning := coffer(t, "store", "restore", snapshots[0], t.TempDir(), "--until", "2999-01-01T00:00:00Z")
+	contains(t, warning, "backup ends before --until")
+
 	to := t.TempDir()
 	fails(t, exitUsage, "restore an older snapshot", "store", "restore", snapshots[0], to, "--until", "2020-01-01T00:00:00Z")
 

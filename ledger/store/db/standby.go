@@ -36,8 +36,8 @@ func (s *DB) RequireLive(r kv.Reader) error {
 
 	return &ledger.Rejection{
 		Code:    ledger.Unavailable,
-		Message: "the store was restored, and refuses new spending until an operator runs coffer cluster live",
-		Instead: "send the request again later; if the restore has lost this call, mark it as resent",
+		Message: "the store was restored, and refuses new spending that is not marked as resent",
+		Instead: "send the request again once an operator has run coffer cluster live",
 	}
 }
 

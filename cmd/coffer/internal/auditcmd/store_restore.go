@@ -1,6 +1,7 @@
 package auditcmd
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -17,7 +18,11 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
+
+// maxIdle exceeds the time between two commits of a running node.
+const maxIdle = 10 * time.Second
 
 type storeRestore struct {
 	Snapshot string    `arg:"" help:"The snapshot: a directory, or s3://BUCKET/PREFIX/NAME."`
@@ -74,8 +79,15 @@ func (s *storeRestore) Run(c *cli.Context) error {
 		return s.audit(c)
 	})
 	clearProgress()
+	if errors.Is(err, folder.ErrNoSnapshot) {
+		return fmt.Errorf("%w; list the snapshots of a location with coffer store snapshots", err)
+	}
 	if err != nil {
 		return loc.Explain(err)
+	}
+
+	if s.Until.Sub(reached) > maxIdle {
+		c.NoteWarnings([]string{"this store's backup ends before --until; a later snapshot may reach further"})
 	}
 
 	result := map[string]any{
@@ -87,10 +99,13 @@ func (s *storeRestore) Run(c *cli.Context) error {
 		c.Printf("restored %s to %s, as it was at %s\n", terminal.Bytes(r.Bytes), loc.Path, moment)
 		c.Printf("incarnation raised from %d to %d\n", r.Was, r.Now)
 		c.Printf("commits replayed after the snapshot: %d\n", replayed)
+		if s.Audit {
+			c.Printf("audit: ok\n")
+		}
 		c.Hintf(`
 Subscribers keep their cursors. They will miss no new events, and no event ID is reused.
 Events that they received after %s are not in this ledger: have
-callers resend the commands from that period with the same keys.
+callers resend the commands from that period with the same keys, marked as resent.
 
 The store is in standby and sends nothing. Once it has replaced the original, run
 "coffer cluster live".

@@ -99,7 +99,7 @@ func (s *storeSnapshot) takeSnapshot(c *cli.Context) (path string, size int64, e
 
 type storeSnapshots struct {
 	Dir    string `arg:"" help:"Directory with snapshots, or s3://BUCKET/PREFIX."`
-	Verify bool   `help:"Also verify the checksums of all files."`
+	Verify bool   `help:"Also verify the checksums of the snapshots' files."`
 }
 
 // Help returns the extended help text.
@@ -107,7 +107,8 @@ func (storeSnapshots) Help() string {
 	return `Lists the snapshots in a directory, newest first. A snapshot with a missing file cannot be
 restored; the command names the file and exits with code 1. --verify also detects modified
 files, as does "sha256sum -c SHA256SUMS" inside a snapshot. In a bucket, the list shows only
-whether each upload finished; a restore checks the files.
+whether each upload finished; a restore checks the files. Only a restore checks the commits
+of a continuous backup.
 
 The name of a scheduled snapshot ends in its store's ID. A new or restored store has a new
 ID, so after the loss of a disk, the newest snapshot may be that of an empty store.
