@@ -170,7 +170,7 @@ var settingDocs = map[string]string{
 	"log.format": "json, console, or auto: console on a terminal, else json.",
 
 	"shutdown.delay":   "How long the node reports \"not ready\" before it stops accepting requests (duration).",
-	"shutdown.timeout": "Timeout for finishing accepted commands after the delay (duration).",
+	"shutdown.timeout": "Timeout for finishing accepted commands after the delay. A second later, the node exits whatever still runs (duration).",
 
 	"cluster.peers":            "Raft addresses of the voting nodes: ID=HOST:PORT,… A node that is not listed serves without a vote. Empty: this node takes the lead when it starts, without an election.",
 	"cluster.raft_listen":      "Raft listen address, host:port; empty: this node's address in peers.",
