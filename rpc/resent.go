@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"slices"
 
 	"connectrpc.com/connect/v2"
 
@@ -19,6 +20,14 @@ type restoreGuard struct {
 	checksRoles bool
 }
 
+// indirectSpending lists the calls that spend without sending a command. A claim could hand out a code that a customer
+// already has, and a saga would spend as soon as the store is live.
+var indirectSpending = []string{
+	cofferv1connect.CouponServiceClaimCodeProcedure,
+	cofferv1connect.CouponServiceClaimCodesProcedure,
+	cofferv1connect.SagaServiceStartSagaProcedure,
+}
+
 func (g restoreGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		resent, err := g.isResent(ctx)
@@ -27,10 +36,7 @@ func (g restoreGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 		}
 		callerFrom(ctx).waitsForLive = !resent
 
-		// A claim is no command, but it could hand out a code that a customer already has.
-		isClaim := spec.Procedure == cofferv1connect.CouponServiceClaimCodeProcedure ||
-			spec.Procedure == cofferv1connect.CouponServiceClaimCodesProcedure
-		if isClaim && !resent {
+		if !resent && slices.Contains(indirectSpending, spec.Procedure) {
 			if err := g.requireLive(ctx); err != nil {
 				return err
 			}
@@ -57,6 +63,17 @@ func (g restoreGuard) isResent(ctx context.Context) (bool, error) {
 		return false, roleDenied(ctx, "may not mark a call as resent", permitted)
 	}
 	return true, nil
+}
+
+// waitingExecutor marks the commands that a store in standby must refuse, including those that the caller approves.
+type waitingExecutor struct{ Executor }
+
+func (e waitingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+	waits := callerFrom(ctx).waitsForLive
+	for i := range cmds {
+		cmds[i].NeedsLive = waits && isNewSpending(&cmds[i])
+	}
+	return e.Executor.DoAll(ctx, cmds)
 }
 
 // isNewSpending reports whether c asks for funds that are not held for it. Reports of what has already happened, such as

@@ -56,6 +56,9 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	s := &Server{cfg: cfg, ready: deps.Ready, gate: newGate(cfg, &deps), mux: http.NewServeMux(), draining: deps.Leaving}
 	s.rpc = connect.NewServer(newInterceptors(cfg, &deps, s.gate, m, rules)...)
 	s.carts = newCartGates(cfg, &deps)
+	if deps.RequireLive != nil {
+		deps.Executor = waitingExecutor{deps.Executor}
+	}
 	s.registerApprovalsAndWrapExecutor(&deps)
 	regions := locator{deps.Locator}
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, refreshShare: deps.Hear, sharing: sharing{deps.Sharing}})

@@ -52,17 +52,16 @@ func withAliases(ctx context.Context) context.Context {
 	return db.WithAliases(ctx, by.key.Aliases(by.Person))
 }
 
-// attributingExecutor is an Executor that sets the fields of each command that depend on its caller.
+// attributingExecutor is an Executor that sets each command's By field to the caller.
 type attributingExecutor struct{ Executor }
 
 // DoAll implements Executor.
 func (s attributingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
-	by := callerFrom(ctx)
+	by := callerFrom(ctx).Caller
 	for i := range cmds {
 		proposed := cmds[i].By.Proposes // see checkBatched
-		cmds[i].By = by.Caller
+		cmds[i].By = by
 		cmds[i].By.Proposes = by.Proposes || proposed
-		cmds[i].NeedsLive = by.waitsForLive && isNewSpending(&cmds[i])
 	}
 	return s.Executor.DoAll(ctx, cmds)
 }

@@ -3,7 +3,9 @@ package main
 import (
 	"io"
 	"net/http"
+	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -12,7 +14,9 @@ import (
 func TestRestoredStoreWaits(t *testing.T) {
 	t.Parallel()
 	file, tokens := filepath.Join(t.TempDir(), "tokens.yaml"), map[string]string{}
-	for id, roles := range map[string]string{"ops": "operator", "shop": "service", "again": "service,resender"} {
+	for id, roles := range map[string]string{
+		"ops": "operator", "shop": "service", "again": "service,resender", "ana": "proposer", "ben": "approver",
+	} {
 		tokens[id] = strings.TrimSpace(must(t, "token", "new", "--id", id, "--tenant", "*", "--role", roles, "--file", file))
 	}
 
@@ -34,6 +38,8 @@ func TestRestoredStoreWaits(t *testing.T) {
 	}
 	send("shop", "order hold paid --benefit gift,wallet=other,amount=10", true)
 	send("shop", "order hold cancelled --benefit gift,wallet=other,amount=10", true)
+	send("ana", "wallet void card card --key void", false, "approval")
+	approval := regexp.MustCompile(`[0-9a-f]{16}`).FindString(send("ben", "approval list", true))
 	snapshot, _, _ := strings.Cut(send("ops", "store snapshot", true), "\n")
 
 	const lost = "order hold lost --revision 1 --benefit gift,wallet=card,amount=50"
@@ -49,10 +55,13 @@ func TestRestoredStoreWaits(t *testing.T) {
 		"CreditService/MergeWallets":    `"wallet":"card","into":"other","idempotencyKey":"k"`,
 		"CreditService/TransferCredits": `"wallet":"card","into":"other","idempotencyKey":"k","amountMinor":1,"currency":"USD"`,
 		"CreditService/VoidGrant":       `"wallet":"card","grant":"card","idempotencyKey":"k"`,
+		"SagaService/StartSaga":         ``,
 		"CouponService/ClaimCode":       `"budget":"SPRING","customer":"c","idempotencyKey":"k"`,
 	} {
 		contains(t, postOnce(t, s.url+"/coffer.v1."+procedure, tokens["again"], "{"+request+"}"), `"unavailable"`, "refuses new spending")
 	}
+	approve := `{"approvalId":"` + approval + `","version":1}`
+	contains(t, postOnce(t, s.url+"/coffer.v1.ApprovalService/Approve", tokens["ben"], approve), "refuses new spending")
 	send("ops", "cluster status", true, "new spending is refused")
 
 	send("shop", "wallet get card", true, "50.00")
@@ -63,9 +72,16 @@ func TestRestoredStoreWaits(t *testing.T) {
 	send("shop", lost+" --resent", false, "may not mark a call as resent")
 	send("again", lost+" --resent", true)
 
+	// A lost saga's charge is resent by itself, and the saga does not repeat it.
+	saga := filepath.Join(t.TempDir(), "saga.yaml")
+	os.WriteFile(saga, []byte("{name: s, steps: [{name: b, command: charge, with: {wallet: other, currency: USD, amount_minor: 500}}]}"), 0o600)
+	send("again", "job charge saga-1 --wallet other --amount 5 --resent", true)
+	send("again", "saga start "+saga+" --id saga-1 --resent", true)
+
 	send("ops", "cluster live", true)
+	until(t, "the saga", func() bool { return strings.Contains(send("shop", "saga get saga-1", true), "COMPLETED") })
 	send("shop", "order hold second --benefit gift,wallet=card,amount=50", false, "INSUFFICIENT")
-	send("shop", "order hold new --benefit gift,wallet=other,amount=40", true)
+	send("shop", "order hold new --benefit gift,wallet=other,amount=35", true)
 	checkAudit(t, send("ops", "audit", true)+"\n")
 }
 
