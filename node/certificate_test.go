@@ -5,9 +5,12 @@ import (
 	"crypto/x509"
 	"net/http"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/rs/zerolog"
+
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 func TestRenewedCertificateIsUsed(t *testing.T) {
@@ -47,4 +50,25 @@ func TestRenewedCertificateIsUsed(t *testing.T) {
 		t.Fatal(err)
 	}
 	uses("after the renewal", renewed)
+}
+
+func TestClusterNamesAWrongCertificate(t *testing.T) {
+	t.Parallel()
+	_, urls, pool := pair(t, func(c *Config) {
+		if c.NodeID == "n2" {
+			c.TLS.CertFile, c.TLS.KeyFile, _ = certificate(t)
+		}
+	})
+	n1 := client.New(urls[0], client.WithTLS(&tls.Config{RootCAs: pool}))
+	defer n1.Close()
+
+	var warnings []string
+	until(t, "a warning", func() bool {
+		res, _ := n1.GetCluster(t.Context())
+		warnings = res.GetWarnings()
+		return len(warnings) > 0
+	})
+	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "the certificate (tls.cert_file) of node n2 is rejected at") {
+		t.Errorf("the warnings are %q", warnings)
+	}
 }

@@ -207,6 +207,12 @@ func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
 		}
 		st.Nodes = append(st.Nodes, node)
 	}
+
+	st.Warnings = v.p.certificates.Problems()
+	if err := v.p.health.ArchiveErr(); err != nil {
+		st.Warnings = append(st.Warnings, err.Error())
+	}
+
 	st.Quiet, err = v.p.ledger.Outbox.Quiet(ctx)
 	st.RefusesSpending = st.Quiet && v.n.cfg.Restore.Wait
 	return st, err

@@ -88,6 +88,7 @@ var settingDocs = map[string]string{
 	"relay.max_parked":       "Maximum parked events per sink and partition; at the limit, delivery of that partition stops (events).",
 	"relay.max_backoff":      "Maximum backoff for a sink that accepts no events (duration).",
 	"relay.retention":        "How long events stay readable after delivery to every sink (duration).",
+	"relay.private_hosts":    "Private destinations that sinks, payment channels and saga steps may call, on any port: comma-separated host names, *.DOMAIN, IP addresses and networks.",
 	"relay.private_webhooks": "Allow loopback, private and link-local addresses for webhooks, payment channels and saga steps.",
 
 	"events.source": "URI that identifies this installation in events; the CloudEvents source is URI/TENANT. Must be the same on all nodes of a store.",

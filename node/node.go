@@ -23,6 +23,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/faults"
 	"github.com/coffer-ledger/coffer/node/internal/assign"
 	"github.com/coffer-ledger/coffer/node/internal/backup"
+	"github.com/coffer-ledger/coffer/node/internal/certs"
 	"github.com/coffer-ledger/coffer/node/internal/health"
 	"github.com/coffer-ledger/coffer/node/internal/locate"
 	"github.com/coffer-ledger/coffer/node/internal/oidc"
@@ -156,6 +157,8 @@ type components struct {
 	followers *assign.Runner
 	// health compares the node with its peers. It measures nothing if members is nil.
 	health *health.Monitor
+	// certificates has the problems of all nodes' certificates.
+	certificates certs.Checker
 }
 
 // run starts the node, serves, and waits for all of its parts to stop.
@@ -322,7 +325,11 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 		return nil, err
 	}
 	p.http, err = n.server(handler, newLimitListener("listen", maxConnections(n.cfg.HTTP.MaxConnections), reg))
-	if err == nil && n.cfg.OperatorListen != "" {
+	if err != nil {
+		return nil, err
+	}
+	reg.MustRegister(certificateExpiry(p.http.TLSConfig))
+	if n.cfg.OperatorListen != "" {
 		p.operatorServer, err = n.server(handler, newLimitListener("operator_listen", operatorConnections, reg))
 	}
 	return p, err
@@ -347,7 +354,7 @@ func (n *Node) registry(p *components, m *meteredExecutor) *prometheus.Registry 
 		m, collector{p}, budgetCollector{p.spendingScanner}, shareCollector{p.shares}, reconcileCollector{p.reconciler}, archiveCollector{p.archive}, relayCollector{p}, clockCollector{p.clock}, sagaCollector{p.sagas, p.ledger}, codeCollector{&p.ledger.Coupons.Totals},
 		scannerCollector{p}, paymentCollector{p.ledger}, redemptionCollector{p.ledger}, callersCollector{p.callers}, caseCollector{p.ledger.Cases, p.notes, p.ledger.Now},
 	)
-	reg.MustRegister(backupCollector{&p.backups}, healthCollector{p.health})
+	reg.MustRegister(backupCollector{&p.backups}, healthCollector{p.health}, storeUnreachable(p), absentVoters(p, n.cfg.Cluster.voters()))
 	if n.deps.Collector != nil {
 		if c := n.deps.Collector(p.engine); c != nil {
 			reg.MustRegister(c)
@@ -362,8 +369,9 @@ func (n *Node) registry(p *components, m *meteredExecutor) *prometheus.Registry 
 // outboundDeps returns the dependencies for calls to sinks, payment channels and saga participants.
 func (n *Node) outboundDeps(p *components) sink.Deps {
 	d := sink.Deps{Private: n.cfg.Relay.PrivateWebhooks, Source: n.cfg.Events.Source, Now: p.clock.Now, Dial: n.deps.Dial}
+	d.PrivateHosts = n.cfg.Relay.PrivateHosts
 	if d.Dial == nil {
-		d.Proxy = http.ProxyFromEnvironment
+		d.Proxy, d.Lookup = http.ProxyFromEnvironment, net.DefaultResolver.LookupNetIP
 	}
 	return d
 }

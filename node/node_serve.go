@@ -86,6 +86,7 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *components) error 
 			return nil
 		})
 		start("archive readers", func() error { p.answerAboutArchive(memberCtx); return nil })
+		start("certificates", func() error { return n.checkCertificates(scanCtx, p) })
 		start("health", func() error { p.health.Run(memberCtx); return nil })
 	}
 	start("drain", func() error {

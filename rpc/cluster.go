@@ -39,6 +39,8 @@ type ClusterStatus struct {
 	FormatSteps string
 	// Voters are the ids in this node's cluster.peers.
 	Voters []string
+	// Warnings describe faults that the other fields do not show.
+	Warnings []string
 }
 
 // ClusterNode is the status of one node, as seen by the reporting node.
@@ -71,6 +73,7 @@ func (s *operatorService) GetCluster(ctx context.Context, _ *cofferv1.GetCluster
 	res := &cofferv1.GetClusterResponse{
 		NodeId: st.NodeID, Term: st.Term, Leader: st.Leader, OldestOverdueSeconds: st.OldestOverdue.Seconds(), Quiet: st.Quiet,
 		Format: uint32(st.Format), FormatSteps: st.FormatSteps, Voters: st.Voters, RefusesSpending: st.RefusesSpending,
+		Warnings: st.Warnings,
 	}
 	for i := range st.Nodes {
 		res.Nodes = append(res.Nodes, nodeOf(&st.Nodes[i]))

@@ -105,6 +105,19 @@ func (s *sinkService) parse(m *cofferv1.SinkConfig, old []byte) ([]byte, error) 
 	return s.drivers.Parse(raw, old)
 }
 
+// sinkWarner is an optional method of SinkDrivers.
+type sinkWarner interface {
+	Warning(ctx context.Context, s *schema.Sink) string
+}
+
+func (s *sinkService) sinkWithWarning(ctx context.Context, k *schema.Sink) (*cofferv1.Sink, error) {
+	out, err := s.sinkOf(k)
+	if warner, ok := s.drivers.(sinkWarner); ok && err == nil {
+		out.Warning = warner.Warning(ctx, k)
+	}
+	return out, err
+}
+
 func (s *sinkService) CreateSink(ctx context.Context, m *cofferv1.CreateSinkRequest) (*cofferv1.CreateSinkResponse, error) {
 	f, r := filterOf(ctx, m.GetFilter())
 	if r != nil {
@@ -122,7 +135,7 @@ func (s *sinkService) CreateSink(ctx context.Context, m *cofferv1.CreateSinkRequ
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.sinkOf(&k)
+	out, err := s.sinkWithWarning(ctx, &k)
 	return &cofferv1.CreateSinkResponse{Sink: out, Replayed: replayed}, err
 }
 
@@ -154,7 +167,7 @@ func (s *sinkService) UpdateSink(ctx context.Context, m *cofferv1.UpdateSinkRequ
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.sinkOf(&k)
+	out, err := s.sinkWithWarning(ctx, &k)
 	return &cofferv1.UpdateSinkResponse{Sink: out}, err
 }
 

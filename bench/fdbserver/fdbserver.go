@@ -48,6 +48,9 @@ func start(ctx context.Context, parent string, direct bool) (*Server, error) {
 	if err != nil {
 		program, err = exec.LookPath("/usr/sbin/fdbserver")
 	}
+	if err != nil {
+		program, err = exec.LookPath("/usr/local/libexec/fdbserver") // on macOS
+	}
 	if _, cliErr := exec.LookPath("fdbcli"); err != nil || cliErr != nil {
 		return nil, ErrMissing
 	}

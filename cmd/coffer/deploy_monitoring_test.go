@@ -127,6 +127,7 @@ func TestDeployQueries(t *testing.T) {
 	s.cli(t, "region", "add", "us", "--address", "http://"+nowhere())
 	s.cli(t, "payment", "start", "p-1", "--order", "o-1", "--amount", "1.00", "--currency", "BRL", "--channel", "acme")
 	s.cli(t, "events", "sinks", "create", "shop", "--webhook", "http://"+nowhere()+"/")
+	fails(t, exitFailed, "SINK_NOT_FOUND", "events", "sinks", "get", "other", "--server", s.url)
 	var metrics map[string]map[string]bool
 	until(t, "the node tells of its sink and the other region", func() bool {
 		metrics = exposed(t, s.url)
@@ -204,7 +205,7 @@ func TestDeployAlertsAreExplained(t *testing.T) {
 	}
 }
 
-// promtool accepts the rules and the dashboard's queries.
+// promtool accepts the rules and the dashboard's queries, and the rules pass their tests.
 func TestDeployRulesWithPromtool(t *testing.T) {
 	t.Parallel()
 	promtool, err := exec.LookPath("promtool")
@@ -225,6 +226,11 @@ func TestDeployRulesWithPromtool(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := exec.CommandContext(t.Context(), promtool, "check", "rules", "--lint=none", dashboard, filepath.Join(deployDir, "monitoring", "alerts.yaml")).CombinedOutput()
+	if err != nil {
+		t.Errorf("promtool: %v\n%s", err, out)
+	}
+
+	out, err = exec.CommandContext(t.Context(), promtool, "test", "rules", filepath.Join(deployDir, "monitoring", "alerts_test.yaml")).CombinedOutput()
 	if err != nil {
 		t.Errorf("promtool: %v\n%s", err, out)
 	}

@@ -142,14 +142,14 @@ func TestWebhookSecret(t *testing.T) {
 			t.Errorf("%s: the answer has the secret %q, and %s", verb, made.WebhookKey.Secret, errs)
 		}
 	}
-	secret(false, "events", "sinks", "create", "far", "--webhook", "https://coffer.example/hook")
-	for url, want := range map[string]bool{
-		"http://localhost:80/": true, "http://10.1.2.3/": true, "http://[::1]:7/": true, "http://169.254.1.1/": true, "https://192.0.2.1/": false, "https://example.com": false,
-	} {
-		if eventcmd.IsPrivateURL(url) != want {
-			t.Errorf("%s is not public: %v, want %v", url, !want, want)
-		}
-	}
+
+	// The server resolves a name, and knows which hosts it allows.
+	named := strings.Replace(hook, "127.0.0.1", "localhost", 1)
+	secret(true, "events", "sinks", "create", "named", "--webhook", named)
+
+	s = serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_HOSTS=localhost"})
+	secret(false, "events", "sinks", "create", "named", "--webhook", named)
+	secret(true, "events", "sinks", "create", "other", "--webhook", hook)
 }
 
 // After a receiver recovers, one command redelivers all parked events.

@@ -11,8 +11,56 @@ groups:
           summary: Prometheus cannot scrape any Coffer node.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffersilent
 
+      - alert: CofferNodeDown
+        expr: up == 0 and on (job, instance) max_over_time(coffer_build_info[1d])
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: Prometheus cannot scrape the node {{ $labels.instance }}.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffernodedown
+
+      - alert: CofferVoterAbsent
+        expr: min by (job) (coffer_cluster_absent_voters) > 0 unless min by (job) (coffer_store_unreachable) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: The cluster lacks {{ $value }} of its voting nodes.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffervoterabsent
+
+      - alert: CofferStoreDown
+        expr: min by (job) (coffer_store_unreachable) == 1
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: No node reaches the database, so all commands fail.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferstoredown
+
+      - alert: CofferCallsFail
+        expr: sum by (job) (rate(coffer_rpc_rejections_total{reason=~"UNAVAILABLE|OUTCOME_UNKNOWN|INTERNAL|CORRUPT"}[2m])) / sum by (job) (rate(coffer_rpc_requests_total[2m])) > 0.05
+        for: 3m
+        labels: {severity: page}
+        annotations:
+          summary: More than one call in twenty fails because of a node or the store.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffercallsfail
+
+      - alert: CofferDiskFilling
+        expr: max by (job) (coffer_kv_disk_used_ratio) > 0.85
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: A disk of the store is {{ $value | humanizePercentage }} full.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferdiskfilling
+
+      - alert: CofferCertificateExpires
+        expr: coffer_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: The certificate of {{ $labels.instance }}, or its CA, has less than 14 days left.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffercertificateexpires
+
       - alert: CofferNoLeader
-        expr: sum by (job) (coffer_leader) == 0
+        expr: sum by (job) (coffer_leader) == 0 unless min by (job) (coffer_store_unreachable) == 1
         for: 1m
         labels: {severity: page}
         annotations:

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 // Config configures a node's relay.
@@ -36,6 +37,8 @@ type Config struct {
 	// PrivateWebhooks allows webhooks to loopback, private and link-local
 	// addresses.
 	PrivateWebhooks bool `yaml:"private_webhooks"`
+	// PrivateHosts allows only the listed ones: comma-separated host names, *.DOMAIN, IP addresses and networks.
+	PrivateHosts string `yaml:"private_hosts"`
 }
 
 // Compile-time assertions about related constants: converting a negative difference to uint does not compile.
@@ -66,6 +69,7 @@ func (c Config) Validate() error {
 		bounds.Check("max_parked", c.MaxParked, maxBatch, outbox.MaxParked),
 		bounds.Check("max_backoff", c.MaxBackoff, firstBackoff, time.Hour),
 		bounds.Check("retention", c.Retention, 0, 10*365*24*time.Hour),
+		outbound.CheckHosts("private_hosts", c.PrivateHosts),
 	)
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/url"
 	"regexp"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/redact"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
@@ -96,4 +98,38 @@ func (d *Drivers) Ping(ctx context.Context, s *schema.Sink) error {
 		return err
 	}
 	return errors.Join(driver.Ping(ctx), driver.Close())
+}
+
+// warningTimeout keeps a slow resolver from failing the call that has stored a sink.
+const warningTimeout = time.Second
+
+// Warning says why this node would deliver nothing to a sink, or returns "". It contacts no receiver.
+func (d *Drivers) Warning(ctx context.Context, s *schema.Sink) string {
+	c, err := sink.Decode(s.Config)
+	if err != nil {
+		return ""
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
+	defer cancel()
+	for _, receiver := range receiverURLs(&c) {
+		if u, err := url.Parse(receiver); err == nil && outbound.Refuses(ctx, d.deps, u.Hostname()) {
+			return u.Hostname() + " has no public address, so no event is delivered there until an operator adds it to relay.private_hosts or sets relay.private_webhooks"
+		}
+	}
+	return ""
+}
+
+func receiverURLs(c *sink.Config) (urls []string) {
+	switch {
+	case c.Webhook != nil:
+		urls = []string{c.Webhook.URL}
+	case c.NATS != nil:
+		urls = c.NATS.Servers
+	case c.Kafka != nil:
+		for _, broker := range c.Kafka.Brokers {
+			urls = append(urls, "//"+broker)
+		}
+	}
+	return urls
 }

@@ -38,6 +38,7 @@ var (
 	kvRecent       = kvStat(kvGauge, "recent_writes", "Keys tracked for conflict detection.")
 	kvWatches      = kvStat(kvGauge, "watches", "Open watches.")
 	kvDiskBytes    = kvStat(kvGauge, "disk_bytes", "Size of the store's files.")
+	kvDiskUsed     = kvStat(kvGauge, "disk_used_ratio", "Share in use of the embedded store's disk, or of FoundationDB's fullest disk. Absent on PostgreSQL.")
 
 	kvStandbyBlocked = kvStat(kvGauge, "standby_blocked", "1 while commits are blocked because the synchronous standby does not confirm them.")
 
@@ -50,7 +51,7 @@ func embeddedMetrics(s embedded.Stats) engineMetrics {
 	return engineMetrics{
 		kvCommits: float64(s.Commits), kvConflicts: float64(s.Conflicts), kvTooOld: float64(s.TooOld), kvUnknown: float64(s.Unknown),
 		kvReadFaults: float64(s.ReadFaults), kvGroups: float64(s.Groups), kvWrittenBytes: float64(s.Bytes), kvLive: float64(s.LiveVersions), kvRecent: float64(s.RecentWrites),
-		kvWatches: float64(s.Watches), kvDiskBytes: float64(s.DiskBytes),
+		kvWatches: float64(s.Watches), kvDiskBytes: float64(s.DiskBytes), kvDiskUsed: s.DiskUsed,
 	}
 }
 
@@ -117,6 +118,7 @@ func healthCollector(h *fdbkv.Health) engineCollector {
 	return func() engineMetrics {
 		return engineMetrics{
 			kvFaultTolerance: float64(h.FaultTolerance), kvBackupAge: h.BackupAgeSeconds, kvRegionLag: h.RegionLagSeconds,
+			kvDiskUsed: h.DiskUsed,
 		}
 	}
 }

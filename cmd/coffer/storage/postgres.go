@@ -50,15 +50,6 @@ func parsePostgres(url string) (Location, error) {
 	return l, nil
 }
 
-// Await opens the engine for writing, as Open does, but waits until ctx is done for a PostgreSQL server that is not
-// ready. onWait receives the error of each attempt.
-func (l Location) Await(ctx context.Context, onWait func(error)) (kv.Store, error) {
-	if l.Kind == "postgres" {
-		return l.openPostgres(ctx, false, onWait)
-	}
-	return l.Open(ctx, false)
-}
-
 func (l Location) openPostgres(ctx context.Context, readOnly bool, onWait func(error)) (kv.Store, error) {
 	engine, err := pgkv.Open(ctx, pgkv.Options{
 		URL: l.url, Name: l.Prefix, Connections: l.connections, MustExist: readOnly, AllowReplica: readOnly, OnWait: onWait,

@@ -27,6 +27,8 @@ type Stats struct {
 	Watches      int
 	// DiskBytes is the size of the store's files, as reported by Pebble.
 	DiskBytes uint64
+	// DiskUsed is the share of the store's file system that is in use, as df shows it, or 0 if that is unknown.
+	DiskUsed float64
 }
 
 // counters holds the atomic values behind Stats.
@@ -75,6 +77,10 @@ func (s *Store) Stats() Stats {
 		LargestGroup: c.largest.Load(), RecentWrites: int(c.recent.Load()),
 		LiveVersions: s.versions.count(), Watches: s.watches.count(),
 	}
+	if disk, err := s.opt.FS.GetDiskUsage(s.opt.Dir); err == nil && disk.UsedBytes > 0 {
+		st.DiskUsed = float64(disk.UsedBytes) / float64(disk.UsedBytes+disk.AvailBytes)
+	}
+
 	s.closing.RLock()
 	defer s.closing.RUnlock()
 	if !s.closed && s.Failure() == nil {

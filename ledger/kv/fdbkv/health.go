@@ -15,6 +15,8 @@ type Health struct {
 	BackupAgeSeconds float64
 	// RegionLagSeconds is how far the second region is behind. It is 0 with one region, and +Inf while one is down.
 	RegionLagSeconds float64
+	// DiskUsed is the share that is in use of the fullest disk of any process.
+	DiskUsed float64
 }
 
 // healthStatus holds the fields of the cluster's status document that Health is made of.
@@ -23,6 +25,12 @@ type healthStatus struct {
 		Availability int `json:"max_zone_failures_without_losing_availability"`
 		Data         int `json:"max_zone_failures_without_losing_data"`
 	} `json:"fault_tolerance"`
+	Processes map[string]struct {
+		Disk struct {
+			Free  float64 `json:"free_bytes"`
+			Total float64 `json:"total_bytes"`
+		}
+	}
 	Configuration struct {
 		Regions int `json:"usable_regions"`
 	}
@@ -52,6 +60,11 @@ func parseHealth(status []byte) *Health {
 	for _, tag := range c.Layers.Backup.Tags {
 		if tag.Age != nil {
 			h.BackupAgeSeconds = min(h.BackupAgeSeconds, max(0, *tag.Age))
+		}
+	}
+	for _, p := range c.Processes {
+		if p.Disk.Total > 0 {
+			h.DiskUsed = max(h.DiskUsed, 1-p.Disk.Free/p.Disk.Total)
 		}
 	}
 	// Recovery stays in this state while the other region has no logs, and the cluster then stops updating the lag.

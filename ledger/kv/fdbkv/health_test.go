@@ -18,13 +18,16 @@ func TestParseHealth(t *testing.T) {
 	const recovering = `, "recovery_state": {"name": "accepting_commits"}`
 	const backups = `, "layers": {"_valid": true, "backup": {"tags": {
 		"old": {"last_restorable_seconds_behind": 9000}, "default": {"last_restorable_seconds_behind": 12}, "new": {}}}}`
+	const disks = `, "processes": {
+		"a": {"disk": {"free_bytes": 1, "total_bytes": 4}}, "b": {"disk": {"free_bytes": 4, "total_bytes": 8}}, "new": {}}`
 	never := math.Inf(1)
 	for fields, want := range map[string]Health{
-		"":                   {1, never, 0},
-		recovering:           {1, never, 0},
-		backups:              {1, 12, 0},
-		regions:              {1, never, 1.5},
-		regions + recovering: {1, never, never},
+		"":                   {1, never, 0, 0},
+		recovering:           {1, never, 0, 0},
+		disks:                {1, never, 0, 0.75},
+		backups:              {1, 12, 0, 0},
+		regions:              {1, never, 1.5, 0},
+		regions + recovering: {1, never, never, 0},
 	} {
 		if got := parseHealth(statusWith(fields)); got == nil || *got != want {
 			t.Errorf("%s: got %+v, want %+v", fields, got, want)

@@ -87,6 +87,9 @@ func (m *Monitor) Err() error {
 	return m.meter.silenceErr()
 }
 
+// StoreIsSilent reports whether the store has stopped answering this node altogether.
+func (m *Monitor) StoreIsSilent() bool { return m.meter.silenceErr() != nil }
+
 // LeavesEvents reports whether the node leaves the delivery of events to its peers.
 func (m *Monitor) LeavesEvents() bool {
 	m.mu.Lock()

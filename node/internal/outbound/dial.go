@@ -27,6 +27,9 @@ type Deps struct {
 	// Private allows loopback, private and link-local addresses. It lets anyone who can configure a webhook reach the
 	// node's own network.
 	Private bool
+	// PrivateHosts allows only some of those addresses. It is a comma-separated list of host names, *.DOMAIN, IP addresses
+	// and networks.
+	PrivateHosts string
 	// Source is the CloudEvents source of pings. It defaults to event.DefaultSource.
 	Source string
 	// Tenant is the tenant that owns the sink. NATS pings use it in their subject, as events do.
@@ -39,31 +42,33 @@ type Deps struct {
 	// http.ProxyFromEnvironment is such a function. If Proxy is nil, no proxy is used.
 	Proxy func(*http.Request) (*url.URL, error)
 
-	// Lookup, if set, replaces the DNS resolver in tests. It is used only to check the target of a request that goes
-	// through a proxy.
+	// Lookup resolves the target of a request that goes through a proxy, by default with the system's resolver. If it is
+	// set, it also resolves the hosts of a new sink, for a warning.
 	Lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
-// ErrPrivate is returned for a non-public address unless Deps.Private is set.
-var ErrPrivate = errors.New("the address is not public, and this node delivers only to public addresses (relay.private_webhooks allows others)")
+// ErrPrivate is returned for a non-public address that Deps does not allow.
+var ErrPrivate = errors.New("the address is not public, and this node delivers only to public addresses (relay.private_hosts allows some others, and relay.private_webhooks all)")
 
-// Dialer returns the dial function for outbound connections. Unless d.Private is set, the function refuses addresses
-// that are not public.
+// Dialer returns the dial function for outbound connections, which refuses the addresses that d does not allow.
 func (d Deps) Dialer() func(ctx context.Context, network, address string) (net.Conn, error) {
 	if d.Dial != nil {
 		return d.Dial
 	}
-	n := &net.Dialer{Timeout: DialTimeout, KeepAlive: keepAlive}
-	if !d.Private {
-		// Check the resolved address, not the name, which could later resolve differently.
-		n.Control = func(_, address string, _ syscall.RawConn) error {
-			if a, err := netip.ParseAddrPort(address); err != nil || !IsPublic(a.Addr()) {
-				return ErrPrivate
+
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		n := &net.Dialer{Timeout: DialTimeout, KeepAlive: keepAlive}
+		if host, _, _ := net.SplitHostPort(address); !d.allowsName(host) {
+			// Check the resolved address, not the name, which could later resolve differently.
+			n.Control = func(_, address string, _ syscall.RawConn) error {
+				if a, err := netip.ParseAddrPort(address); err != nil || !d.allowsAddress(a.Addr()) {
+					return ErrPrivate
+				}
+				return nil
 			}
-			return nil
 		}
+		return n.DialContext(ctx, network, address)
 	}
-	return n.DialContext
 }
 
 // specialRanges lists the IANA special-purpose ranges that netip does not classify but that may reach a private

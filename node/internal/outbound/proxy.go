@@ -68,15 +68,15 @@ func (d Deps) dialThrough(ctx context.Context, proxy *url.URL, address string) (
 }
 
 // allowedTargets returns the addresses that a proxy may be asked to connect to; there is at least one. Unless
-// private addresses are allowed, these are the host's public IP addresses, so that the proxy connects only to a
+// the host's name is allowed, these are the host's allowed IP addresses, so that the proxy connects only to a
 // checked address.
 func (d Deps) allowedTargets(ctx context.Context, address string) (targets []string, err error) {
-	if d.Private {
-		return []string{address}, nil
-	}
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
+	}
+	if d.allowsName(host) {
+		return []string{address}, nil
 	}
 	lookup := d.Lookup
 	if lookup == nil {
@@ -88,7 +88,7 @@ func (d Deps) allowedTargets(ctx context.Context, address string) (targets []str
 	if err != nil {
 		return nil, err
 	}
-	addrs = slices.DeleteFunc(addrs, func(a netip.Addr) bool { return !IsPublic(a) })
+	addrs = slices.DeleteFunc(addrs, func(a netip.Addr) bool { return !d.allowsAddress(a) })
 	if len(addrs) == 0 {
 		return nil, ErrPrivate
 	}

@@ -3445,6 +3445,11 @@ components:
           items:
             type: string
           type: array
+        warnings:
+          description: Faults that the other fields do not show, such as a certificate that the serving node rejects.
+          items:
+            type: string
+          type: array
       type: object
     GetCodeBatchRequest:
       properties:
@@ -8844,6 +8849,9 @@ components:
           description: Increases with every change.
           example: "42"
           pattern: ^[0-9]+$
+          type: string
+        warning:
+          description: Why no event can be delivered, such as a private address that the server does not allow. Only CreateSink and UpdateSink set it.
           type: string
       type: object
     SinkConfig:

@@ -124,7 +124,7 @@ func (k *sinkCreate) Run(c *cli.Context) error {
 			c.Printf("already created; showing the current sink\n\n")
 		}
 	}
-	return showSink(c, &k.sinkSettings, res, res.GetSink(), secret)
+	return showSink(c, res, res.GetSink(), secret)
 }
 
 type sinkUpdate struct {
@@ -175,7 +175,7 @@ func (k *sinkUpdate) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return showSink(c, &k.sinkSettings, sink, sink, secret)
+	return showSink(c, sink, sink, secret)
 }
 
 type sinkList struct {

@@ -3,8 +3,6 @@ package eventcmd
 import (
 	"errors"
 	"fmt"
-	"net/netip"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -18,7 +16,11 @@ import (
 
 // showSink prints a created or updated sink, and its webhook key if secret is set. resp is the response to print with
 // --json.
-func showSink(c *cli.Context, s *sinkSettings, resp proto.Message, sink *cofferv1.Sink, secret string) error {
+func showSink(c *cli.Context, resp proto.Message, sink *cofferv1.Sink, secret string) error {
+	if warning := sink.GetWarning(); warning != "" {
+		c.Notef("warning: %s\n", warning)
+	}
+
 	switch {
 	case !c.JSON:
 		sinkTable(c, []*cofferv1.Sink{sink})
@@ -33,24 +35,7 @@ func showSink(c *cli.Context, s *sinkSettings, resp proto.Message, sink *cofferv
 		return nil
 	}
 	c.Notef("key id %s, secret %s: the receiver requires both; the secret is shown only once\n", cli.WebhookKeyID, secret)
-	if IsPrivateURL(s.Webhook) {
-		c.Notef("the address is not public: the server delivers there only with relay.private_webhooks, as \"coffer dev\" does\n")
-	}
 	return nil
-}
-
-// IsPrivateURL reports whether the URL's host is localhost or a private IP address. It does not resolve other host
-// names; the server does that.
-func IsPrivateURL(webhook string) bool {
-	u, err := url.Parse(webhook)
-	if err != nil {
-		return false
-	}
-	a, err := netip.ParseAddr(u.Hostname())
-	if err != nil {
-		return strings.EqualFold(u.Hostname(), "localhost")
-	}
-	return a.IsLoopback() || a.IsPrivate() || a.IsLinkLocalUnicast()
 }
 
 // explainConflict rewrites an idempotency conflict caused by --webhook. The flag generates a new secret each time, so

@@ -56,6 +56,9 @@ func (clusterStatus) Run(c *cli.Context) error {
 		if res.GetRefusesSpending() {
 			c.Printf("waiting  new spending is refused until then, except in calls that are marked as resent\n")
 		}
+		for _, warning := range res.GetWarnings() {
+			c.Printf("warning  %s\n", warning)
+		}
 		c.Printf("leader   %s\n", leader)
 		if len(res.GetVoters()) > 0 {
 			c.Printf("voters   %s\n", Voters(res))

@@ -1428,9 +1428,12 @@ type Sink struct {
 	// Why the sink was paused.
 	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Increases with every change.
-	Version       uint64                 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"`
-	CreateTime    *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
-	ChangeTime    *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=change_time,json=changeTime,proto3" json:"change_time,omitempty"`
+	Version    uint64                 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"`
+	CreateTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
+	ChangeTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=change_time,json=changeTime,proto3" json:"change_time,omitempty"`
+	// Why no event can be delivered, such as a private address that the server does not allow. Only CreateSink and
+	// UpdateSink set it.
+	Warning       string `protobuf:"bytes,9,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1519,6 +1522,13 @@ func (x *Sink) GetChangeTime() *timestamppb.Timestamp {
 		return x.ChangeTime
 	}
 	return nil
+}
+
+func (x *Sink) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
 }
 
 // SinkCursor is a sink's progress in one partition.
@@ -3312,7 +3322,7 @@ const file_coffer_v1_event_proto_rawDesc = "" +
 	"\x04cert\x18\x02 \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\x04cert\x12\x1b\n" +
 	"\x03key\x18\x03 \x01(\tB\t\xbaH\x06r\x04(\x80\x80\x04R\x03key\x12)\n" +
 	"\vserver_name\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\xff\x01R\n" +
-	"serverName\"\xd1\x02\n" +
+	"serverName\"\xeb\x02\n" +
 	"\x04Sink\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12-\n" +
 	"\x06config\x18\x02 \x01(\v2\x15.coffer.v1.SinkConfigR\x06config\x12.\n" +
@@ -3323,7 +3333,8 @@ const file_coffer_v1_event_proto_rawDesc = "" +
 	"\vcreate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12;\n" +
 	"\vchange_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"changeTime\"\xb3\x02\n" +
+	"changeTime\x12\x18\n" +
+	"\awarning\x18\t \x01(\tR\awarning\"\xb3\x02\n" +
 	"\n" +
 	"SinkCursor\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x16\n" +

@@ -978,8 +978,10 @@ type GetClusterResponse struct {
 	Voters []string `protobuf:"bytes,9,rep,name=voters,proto3" json:"voters,omitempty"`
 	// True if the serving node refuses new spending, because the store is in standby and restore.wait is set.
 	RefusesSpending bool `protobuf:"varint,10,opt,name=refuses_spending,json=refusesSpending,proto3" json:"refuses_spending,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Faults that the other fields do not show, such as a certificate that the serving node rejects.
+	Warnings      []string `protobuf:"bytes,11,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetClusterResponse) Reset() {
@@ -1080,6 +1082,13 @@ func (x *GetClusterResponse) GetRefusesSpending() bool {
 		return x.RefusesSpending
 	}
 	return false
+}
+
+func (x *GetClusterResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // ClusterNode is the status of a node, as seen by the serving node.
@@ -2106,7 +2115,7 @@ const file_coffer_v1_operator_proto_rawDesc = "" +
 	"\bSnapshot\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\"\x13\n" +
-	"\x11GetClusterRequest\"\xd1\x02\n" +
+	"\x11GetClusterRequest\"\xed\x02\n" +
 	"\x12GetClusterResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
@@ -2118,7 +2127,8 @@ const file_coffer_v1_operator_proto_rawDesc = "" +
 	"\fformat_steps\x18\b \x01(\tR\vformatSteps\x12\x16\n" +
 	"\x06voters\x18\t \x03(\tR\x06voters\x12)\n" +
 	"\x10refuses_spending\x18\n" +
-	" \x01(\bR\x0frefusesSpending\"\x8b\x02\n" +
+	" \x01(\bR\x0frefusesSpending\x12\x1a\n" +
+	"\bwarnings\x18\v \x03(\tR\bwarnings\"\x8b\x02\n" +
 	"\vClusterNode\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +

@@ -1492,6 +1492,9 @@ class Sink(TypedDict):
     version: int
     create_time: NotRequired[str]
     change_time: NotRequired[str]
+    #: Why no event can be delivered, such as a private address that the server does not allow. Only CreateSink and
+    #: UpdateSink set it.
+    warning: str
 
 
 class CreateSinkResponse(TypedDict):
@@ -4566,6 +4569,8 @@ class GetClusterResponse(TypedDict):
     voters: List[str]
     #: True if the serving node refuses new spending, because the store is in standby and restore.wait is set.
     refuses_spending: bool
+    #: Faults that the other fields do not show, such as a certificate that the serving node rejects.
+    warnings: List[str]
 
 
 class DrainNodeResponse(TypedDict):

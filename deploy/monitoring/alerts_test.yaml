@@ -1,0 +1,97 @@
+# promtool test rules alerts_test.yaml
+# Each check lists all alerts that fire, so it also shows that a fault raises no other.
+rule_files: [alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - name: a node dies beside another program of the same job
+    interval: 1m
+    input_series:
+      - {series: 'up{job="j", instance="a"}', values: 1 0 1 0x20}
+      - {series: 'coffer_build_info{job="j", instance="a"}', values: 1 stale 1 stale}
+      - {series: 'up{job="j", instance="other"}', values: 0x23}
+    promql_expr_test:
+      - expr: &firing sum by (alertname, instance) (ALERTS{alertstate="firing", alertname!="CofferSilent"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="CofferNodeDown", instance="a"}', value: 1}]
+
+  - name: a pod restarts, and later disappears
+    interval: 1m
+    input_series:
+      - {series: 'coffer_cluster_absent_voters{job="j", instance="a"}', values: 0 1 1 0 1x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 8m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="CofferVoterAbsent"}', value: 1}]
+
+  - name: the database dies, and no leader follows its return
+    interval: 1m
+    input_series:
+      - {series: 'coffer_store_unreachable{job="j", instance="a"}', values: 0 1x9 0x5}
+      - {series: 'coffer_leader{job="j", instance="a"}', values: 1 0x15}
+      - {series: 'coffer_cluster_absent_voters{job="j", instance="a"}', values: 0 3x9 0x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="CofferStoreDown"}', value: 1}]
+      - expr: *firing
+        eval_time: 14m
+        exp_samples: [{labels: '{alertname="CofferNoLeader"}', value: 1}]
+
+  - name: one node loses the database
+    interval: 1m
+    input_series:
+      - {series: 'coffer_store_unreachable{job="j", instance="a"}', values: 1x10}
+      - {series: 'coffer_store_unreachable{job="j", instance="b"}', values: 0x10}
+      - {series: 'coffer_cluster_absent_voters{job="j", instance="a"}', values: 3x10}
+      - {series: 'coffer_cluster_absent_voters{job="j", instance="b"}', values: 1x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="CofferVoterAbsent"}', value: 1}]
+
+  - name: a campaign is sold out, and then calls fail
+    interval: 1m
+    input_series:
+      - {series: 'coffer_rpc_requests_total{job="j", instance="a"}', values: 0+100x20}
+      - {series: 'coffer_rpc_rejections_total{job="j", instance="a", reason="INSUFFICIENT_BUDGET"}', values: 0+80x20}
+      - {series: 'coffer_rpc_rejections_total{job="j", instance="a", reason="UNAVAILABLE"}', values: 0+1x10 20+10x9}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples: [{labels: '{alertname="CofferCallsFail"}', value: 1}]
+
+  - name: a disk fills
+    interval: 1m
+    input_series:
+      - {series: 'coffer_kv_disk_used_ratio{job="j", instance="a"}', values: 0.8x10 0.9x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 15m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 17m
+        exp_samples: [{labels: '{alertname="CofferDiskFilling"}', value: 1}]
+
+  - name: a certificate has 14 days and 10 minutes left, and is then renewed
+    interval: 1m
+    input_series:
+      - {series: 'coffer_certificate_expiry_timestamp_seconds{job="j", instance="a"}', values: 1210200x20 9000000}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="CofferCertificateExpires", instance="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 21m
+        exp_samples: []
