@@ -34,6 +34,32 @@ jobs:
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
 
+  foundationdb:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+      - name: Install FoundationDB, without starting its service
+        working-directory: ${{ runner.temp }}
+        run: |
+          "$GITHUB_WORKSPACE/deploy/fdb/download" clients server
+          sudo dpkg --install clients.deb
+          dpkg-deb --extract server.deb server
+          sudo install server/usr/sbin/fdbserver /usr/sbin/
+      - run: .ci/test-fdb
+      - run: deploy/local-cluster
+      - name: Start the Compose cluster, and audit it
+        working-directory: deploy/compose
+        run: |
+          docker compose up --wait
+          docker compose exec -T coffer1 coffer audit
+
   vulnerabilities:
     runs-on: ubuntu-24.04
     timeout-minutes: 15

@@ -73,3 +73,33 @@ func TestDeployRelease(t *testing.T) {
 		contains(t, string(sums), fmt.Sprintf("%x  %s\n", sha256.Sum256(asked), filepath.Base(found[0])))
 	}
 }
+
+// A release fails until it has every file that the manual lists.
+func TestDeployReleaseMustBeComplete(t *testing.T) {
+	dir, _ := fakeRelease(t, "cc-with-fdb")
+	check := func() ([]byte, error) {
+		return exec.CommandContext(t.Context(), filepath.Join(repoRoot, ".ci", "check-release"), dir, release).CombinedOutput()
+	}
+
+	for _, suffix := range []string{
+		".tgz", "-image-amd64.tar.gz", "-image-arm64.tar.gz", "-image-amd64-fdb.tar.gz", "-image-arm64-fdb.tar.gz", "-linux-arm64-fdb",
+	} {
+		name := "coffer-" + release + suffix
+		out, err := check()
+		if err == nil {
+			t.Errorf("the release passes without %s", name)
+		}
+		contains(t, string(out), "the release lacks "+name+"\n")
+
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("built"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if out, err := check(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	if got := strings.Count(readFile(t, filepath.Join(dir, "SHA256SUMS")), "\n"); got != 11 {
+		t.Errorf("%d checksums, want 11", got)
+	}
+}

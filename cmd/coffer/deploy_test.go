@@ -99,7 +99,7 @@ func TestDeployCompose(t *testing.T) {
 	}
 	coordinators := strings.TrimSpace(readDeploy(t, "compose/fdb.cluster"))
 	docker := readDeploy(t, "fdb/Dockerfile")
-	nodes, databases := 0, 0
+	nodes, databases, builds := 0, 0, 0
 	for name, s := range c.Services {
 		if where, ok := s.Environment["FDB_CLUSTER_FILE_CONTENTS"]; ok && where != coordinators {
 			t.Errorf("%s has the coordinators %s, the file fdb.cluster %s", name, where, coordinators)
@@ -118,6 +118,9 @@ func TestDeployCompose(t *testing.T) {
 			continue
 		}
 		nodes++
+		if s.Build.Dockerfile != "" {
+			builds++
+		}
 		for arg := range s.Build.Args {
 			if !strings.Contains(docker, "\nARG "+arg) {
 				t.Errorf("%s gives the build the argument %s, which the Dockerfile does not have", name, arg)
@@ -141,6 +144,9 @@ func TestDeployCompose(t *testing.T) {
 		if err := parses(strings.Join(s.Healthcheck.Test[1:], " ")); err != nil {
 			t.Errorf("%s: health check %q: %v", name, s.Healthcheck.Test, err)
 		}
+	}
+	if builds != 1 {
+		t.Errorf("%d services build the image, want 1", builds)
 	}
 	if nodes != 3 || databases != 3 || strings.Count(coordinators, ",") != 2 {
 		t.Errorf("%d nodes and %d databases, coordinators %s; want three of each", nodes, databases, coordinators)

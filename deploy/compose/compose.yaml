@@ -2,7 +2,7 @@
 # one machine. For evaluation only: the processes share a disk and a kernel.
 # See deploy/fdb for production configurations.
 #
-#   FDB_SHA256=… docker compose -f deploy/compose/compose.yaml up --build
+#   docker compose -f deploy/compose/compose.yaml up
 #
 # The nodes listen on 127.0.0.1:7421, 7422 and 7423.
 name: coffer
@@ -17,12 +17,7 @@ x-fdb: &fdb
 
 x-coffer: &coffer
   image: coffer:fdb
-  build:
-    context: ../..
-    dockerfile: deploy/fdb/Dockerfile
-    args:
-      FDB_VERSION: ${FDB_VERSION:-7.3.79}
-      FDB_SHA256: ${FDB_SHA256:?the checksum of the client package, see docs/operate/foundationdb.md}
+  pull_policy: never # coffer1 builds the image for all three
   restart: unless-stopped
   stop_grace_period: 30s
   depends_on:
@@ -69,6 +64,13 @@ services:
 
   coffer1:
     <<: *coffer
+    pull_policy: build
+    build:
+      context: ../..
+      dockerfile: deploy/fdb/Dockerfile
+      args:
+        FDB_VERSION: ${FDB_VERSION:-7.3.79}
+        FDB_SHA256: ${FDB_SHA256:-}
     environment: {COFFER_NODE_ID: coffer1, COFFER_CLUSTER_ADVERTISE: "http://coffer1:7420"}
     volumes: ["coffer1:/var/lib/coffer", "./fdb.cluster:/etc/coffer/fdb.cluster:ro", "./coffer.yaml:/etc/coffer/coffer.yaml:ro"]
     ports: ["127.0.0.1:7421:7420"]

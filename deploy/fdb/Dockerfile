@@ -1,19 +1,22 @@
-# Coffer with the FoundationDB engine. Build from the repository's root:
+# Coffer with the FoundationDB engine, for amd64 or arm64. Build from the repository's root:
 #
-#   docker build -f deploy/fdb/Dockerfile --build-arg FDB_SHA256=… -t coffer:fdb .
-#
-# FDB_SHA256 is the checksum of foundationdb-clients_${FDB_VERSION}-1_amd64.deb
-# at https://github.com/apple/foundationdb/releases, published next to the
-# package. It has no default, so that you choose which package to trust.
+#   docker build -f deploy/fdb/Dockerfile -t coffer:fdb .
 ARG GO_VERSION=1.26
 ARG DEBIAN=bookworm
-
-FROM debian:${DEBIAN}-slim AS fdb
 ARG FDB_VERSION=7.3.79
-ARG FDB_SHA256
-ADD https://github.com/apple/foundationdb/releases/download/${FDB_VERSION}/foundationdb-clients_${FDB_VERSION}-1_amd64.deb /clients.deb
-RUN test -n "${FDB_SHA256}" || { echo "give --build-arg FDB_SHA256=…, the checksum of the client package; see docs/operate/foundationdb.md" >&2; exit 1; }
-RUN echo "${FDB_SHA256}  /clients.deb" | sha256sum --check --strict && dpkg-deb --extract /clients.deb /client
+
+FROM foundationdb/foundationdb:${FDB_VERSION} AS upstream
+
+# The client library comes from FoundationDB's image. That image has no headers, so those come from the client package.
+# With FDB_SHA256, the checksum of a package that you trust, everything comes from that package.
+FROM golang:${GO_VERSION}-${DEBIAN} AS fdb
+ARG FDB_VERSION
+ARG FDB_SHA256=""
+COPY deploy/fdb/download /
+RUN bash /download clients && dpkg-deb --extract clients.deb /client
+COPY --from=upstream /usr/lib/libfdb_c.so /client/usr/lib/
+COPY --from=upstream /usr/bin/fdbcli /client/usr/bin/
+RUN if [ -n "${FDB_SHA256}" ]; then echo "${FDB_SHA256}  clients.deb" | sha256sum --check --strict && dpkg-deb --extract clients.deb /client; fi
 
 FROM golang:${GO_VERSION}-${DEBIAN} AS build
 COPY --from=fdb /client/usr/include/foundationdb /usr/include/foundationdb

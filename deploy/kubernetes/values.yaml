@@ -1,7 +1,7 @@
 # embedded, postgres or fdb. Changing it moves no data: see "coffer store copy --help".
 engine: embedded
 
-# Required. Build it from deploy/Dockerfile, or from deploy/fdb/Dockerfile for fdb.
+# Required. Use a release's image, or build deploy/Dockerfile; fdb needs that of deploy/fdb/Dockerfile.
 image: ""
 imagePullSecrets: []
 
@@ -18,15 +18,49 @@ requireZones: true
 tlsSecret: coffer-tls
 # Has tokens.yaml.
 tokensSecret: coffer-tokens
+# Whether Helm makes those two secrets if they do not exist. It never changes or deletes them, and makes none where it
+# only renders, as under Argo CD.
+generateSecrets: true
+certManager:
+  # Whether cert-manager makes and renews tlsSecret, with a CA that signs nothing else.
+  enabled: false
+# Further host names for a certificate that Helm or cert-manager makes, such as that of a load balancer.
+tlsNames: []
 
 postgres:
+  # postgres://USER:PASSWORD@HOST/DATABASE, for a secret that the chart makes. Empty selects your own secret below.
+  uri: ""
   # The secret, and its key, that holds postgres://USER:PASSWORD@HOST/DATABASE.
   secret: coffer-postgres
   key: uri
 
 fdb:
+  # The content of the cluster file, for a cluster outside Kubernetes. Empty selects configMap.
+  connectionString: ""
   # Has the key cluster-file. FoundationDB's operator maintains it.
   configMap: coffer-fdb-config
+
+# The Service for callers.
+service:
+  type: ClusterIP
+  port: 7420
+  annotations: {}
+
+# The nodes speak only HTTPS, so tell your controller to use that for the backend.
+ingress:
+  enabled: false
+  className: ""
+  annotations: {}
+  # For example [{host: ledger.example.com, paths: [{path: /, pathType: Prefix}]}]. That path is the default.
+  hosts: []
+  tls: []
+
+maintenance:
+  # Stops all nodes, and keeps their volumes.
+  enabled: false
+  # Once they have stopped, a command for "helm upgrade" to run as a Job with the first node's volume and variables,
+  # such as [store, copy, /var/lib/coffer/store, $(COFFER_STORE)].
+  args: []
 
 # A PodMonitor for the Prometheus Operator. It replaces the pods' prometheus.io annotations, which cannot
 # supply the token that /metrics requires.
@@ -54,7 +88,15 @@ env: []
 volumes: []
 volumeMounts: []
 
-# Fields to merge into the container, such as resources, and into the pod's spec, such as nodeSelector,
-# tolerations or topologySpreadConstraints. Lists are replaced.
+podAnnotations: {}
+podLabels: {}
+# Merged into the resources of base/node.yaml.
+resources: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+
+# Other fields to merge into the container, such as envFrom, and into the pod's spec, such as
+# topologySpreadConstraints. Lists are replaced.
 container: {}
 pod: {}

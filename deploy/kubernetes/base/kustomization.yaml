@@ -1,4 +1,4 @@
-# One node with the embedded store. docs/operate/node.md lists the secrets that it needs.
+# One node with the embedded store. docs/operate/kubernetes.md lists the secrets that it needs.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 labels:

@@ -1,3 +1,5 @@
+{{/* An upgrade with --reuse-values lacks the values that are newer than the installed chart, so templates allow their absence. */}}
+
 {{- define "coffer.labels" -}}
 app.kubernetes.io/name: coffer
 app.kubernetes.io/instance: {{ quote .Release.Name }}
@@ -39,4 +41,20 @@ app.kubernetes.io/instance: {{ quote .Release.Name }}
     {{- $_ := unset $config "store" }}
   {{- end }}
   {{- mergeOverwrite $config .Values.config | toYaml }}
+{{- end }}
+
+{{/* The names by which callers, peers and "kubectl port-forward" reach a node. */}}
+{{- define "coffer.tlsNames" }}
+  {{- $name := .Release.Name }}
+  {{- $service := print $name "." .Release.Namespace }}
+  {{- $names := list $name $service (print $service ".svc") (print $service ".svc.cluster.local") (print "*." $name "-nodes") "localhost" }}
+  {{- concat $names (.Values.tlsNames | default list) | toJson }}
+{{- end }}
+
+{{/* A hook is no part of the release, so no upgrade, rollback or uninstall touches what it has made. */}}
+{{- define "coffer.generated" -}}
+labels: {{- include "coffer.labels" . | nindent 2 }}
+annotations:
+  helm.sh/hook: pre-install,pre-upgrade
+  coffer/generated-for: {{ quote .Release.Name }}
 {{- end }}
