@@ -151,7 +151,13 @@ func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprov
 	if !visible {
 		return nil, roleDenied(ctx, "may see only requests about campaigns", readerRoles|orderStaff|access.Operator)
 	}
-	return &cofferv1.GetApprovalResponse{Approval: convert.ApprovalOf(s.reads.Now(), r)}, nil
+
+	by, now := callerFrom(ctx), s.reads.Now()
+	denies := func(rejects bool) bool {
+		_, refusal := r.Vote(now, &approval.Vote{Version: r.Version, Person: by.Person, Roles: by.roles.Names(), Rejects: rejects})
+		return refusal != nil && refusal.Code == ledger.PermissionDenied
+	}
+	return &cofferv1.GetApprovalResponse{Approval: convert.ApprovalOf(now, r), ApproveDenied: denies(false), RejectDenied: denies(true)}, nil
 }
 
 // vote records the caller's vote on a request.

@@ -102,9 +102,10 @@ func (s *Server) storeSession(ctx context.Context, secret string, session schema
 	return s.gate.sessions.OpenSession(ctx, sha256.Sum256([]byte(secret)), session)
 }
 
-// sessionEnd returns when a session that begins now expires.
+// sessionEnd returns when a session that begins now expires. The store compares that with the ledger's time, which
+// a test clock advances.
 func (s *Server) sessionEnd() time.Time {
-	return time.Now().Add(cmp.Or(s.cfg.SessionLifetime, sessionLifetime))
+	return s.Now().Add(cmp.Or(s.cfg.SessionLifetime, sessionLifetime))
 }
 
 // recordSession records a login or logout in each of the user's tenants.

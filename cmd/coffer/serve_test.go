@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/cookiejar"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -164,8 +165,35 @@ func TestDevWelcome(t *testing.T) {
 	if err := errors.Join(err, res.Body.Close()); err != nil {
 		t.Fatal(err)
 	}
-	contains(t, string(raw), "RESERVATION_STATE_COMMITTED", `"1250"`)
+	contains(t, string(raw), "RESERVATION_STATE_COMMITTED", `"1250"`, `"10000"`, "ORDER_VERDICT_SHIP")
 	http.DefaultClient.CloseIdleConnections()
+}
+
+func TestDevLoginAfterTheClockAdvances(t *testing.T) {
+	t.Parallel()
+	tokens := filepath.Join(t.TempDir(), "tokens.yaml")
+	token := strings.TrimSpace(must(t, "token", "new", "--id", "ops", "--tenant", "*", "--role", "operator", "--file", tokens))
+	s := dev(t, io.Discard, "--temp", "--tokens", tokens)
+	if code, _, errs := cofferEnv(t, []string{"COFFER_TOKEN=" + token}, "clock", "advance", "31d", "--server", s.url); code != exitOK {
+		t.Fatal(errs)
+	}
+
+	jar, _ := cookiejar.New(nil)
+	browser := &http.Client{Jar: jar, Transport: &http.Transport{DisableKeepAlives: true}}
+	open := func(method, path string) string {
+		req, _ := http.NewRequestWithContext(t.Context(), method, s.url+path, nil)
+		res, err := browser.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer res.Body.Close()
+		body, _ := io.ReadAll(res.Body)
+		return string(body)
+	}
+
+	_, form, _ := strings.Cut(open(http.MethodGet, "/login"), `name="form" value="`)
+	form, _, _ = strings.Cut(form, `"`)
+	contains(t, open(http.MethodPost, "/login?form="+form+"&token="+token), `action="logout"`)
 }
 
 // CLI commands succeed despite --faults, and the faults are reported. A seed produces the same faults in every

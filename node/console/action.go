@@ -91,7 +91,7 @@ var actions = map[string]action{
 
 	returnPath:      {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmReturn, (*visit).enterReturn, "The return was recorded."},
 	payoutPath:      {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmPayout, (*visit).recordPayout, "The payout was recorded."},
-	"store-credit":  {cofferv1connect.CreditServiceGrantProcedure, (*visit).confirmStoreCredit, (*visit).giveStoreCredit, "The store credit was given."},
+	"store-credit":  {cofferv1connect.CreditServiceCreateWalletProcedure, (*visit).confirmStoreCredit, (*visit).giveStoreCredit, "The store credit was given."},
 	refundOrderPath: {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmRefundOrder, (*visit).refundOrder, "The refund was recorded."},
 
 	"refund-job":  {cofferv1connect.CreditServiceRefundProcedure, (*visit).confirmRefundJob, (*visit).refundJob, "The charge was refunded."},

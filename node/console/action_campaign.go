@@ -44,7 +44,7 @@ func (v *visit) confirmCampaign() (*confirmation, error) {
 			{Name: "currency", Label: "Currency", Hint: "Such as USD", Max: 12},
 			{Group: "Limits", Name: "uses", Label: "Total uses", Hint: "Empty: until the budget runs out", Kind: "number", Optional: true},
 			{Name: "each", Label: "Uses per customer", Hint: "1 for once per customer. Empty: no limit", Kind: "number", Optional: true},
-		}, codeFields(), []field{
+		}, codeFields(), v.discountFields("", ""), []field{
 			{Group: "Dates", Name: "from", Label: "Starts", Hint: "Empty: now", Kind: "datetime-local", Optional: true},
 			{Name: "until", Label: "Ends", Hint: "Empty: never", Kind: "datetime-local", Optional: true},
 			v.zoneField("For the start and the end"),
@@ -102,7 +102,7 @@ func (v *visit) parseCampaign() (c campaign, err error) {
 	if err := v.checkCampaign(c); err != nil {
 		return c, err
 	}
-	c.codes, err = v.parseCodeRequests(id, id+"-launch")
+	c.codes, err = v.parseCodeRequests(id, id+"-launch", currency)
 	return c, err
 }
 
@@ -151,7 +151,7 @@ func (v *visit) campaignSummary(c campaign) []labeledText {
 		{"Codes", cmp.Or(c.codes.String(), "none; checkout applies the campaign by its ID")},
 		{"Starts", cmp.Or(displayTime(c.budget.GetStartTime(), zone), "now")},
 		{"Ends", cmp.Or(displayTime(c.budget.GetEndTime(), zone), "never")},
-		{"Discount data", v.arg("payload")},
+		{"Discount", c.codes.discount},
 	}
 	if v.arg("each") != "" {
 		summary = append(summary, labeledText{"Checkout must send", "the customer's ID, as the attribute " + customerAttribute})

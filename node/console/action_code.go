@@ -61,9 +61,10 @@ func (v *visit) confirmChangeCode() (*confirmation, error) {
 		form.Text += " The form shows this region's part of the uses; a new number is the total of all regions."
 	}
 	form.CLI += " --uses USES --ends TIME"
-	form.Fields = append(v.withShownValues(v.termFields(c)), v.zoneField("For the end"))
+	currency := res.GetBudget().GetCurrency()
+	form.Fields = append(v.withShownValues(v.termFields(c, currency)), v.zoneField("For the end"))
 	return v.withTwoSteps(form, func() (err error) {
-		_, form.Changes, err = v.codeChange(c)
+		_, form.Changes, err = v.codeChange(c, currency)
 		if err == nil {
 			form.Summary = []labeledText{{"Campaign", c.GetBudget()}, {"Uses so far", fmt.Sprint(c.GetUsed())}}
 		}
@@ -72,11 +73,11 @@ func (v *visit) confirmChangeCode() (*confirmation, error) {
 }
 
 // termFields returns the fields of the terms that can change, with the values of c.
-func (v *visit) termFields(c *cofferv1.Coupon) []field {
+func (v *visit) termFields(c *cofferv1.Coupon, currency string) []field {
 	uses := field{Name: "uses", Label: "Total uses", Hint: "Empty: no limit", Kind: "number", Optional: true}
 	each := field{Name: "each", Label: "Uses per customer", Hint: "Empty: no limit", Kind: "number", Optional: true}
 	until := field{Name: "until", Label: "Ends", Hint: "Empty: never", Kind: "datetime-local", Optional: true}
-	t, payload := c.GetTerms(), codeFields()[2]
+	t := c.GetTerms()
 	if t.GetUses() != coupon.Unlimited {
 		uses.Value = fmt.Sprint(t.GetUses())
 	}
@@ -86,12 +87,11 @@ func (v *visit) termFields(c *cofferv1.Coupon) []field {
 	if end := c.GetExpireTime(); end != nil {
 		until.Value = end.AsTime().In(v.zone).Format("2006-01-02T15:04")
 	}
-	payload.Value = strings.NewReplacer("\r", "", "\n", "").Replace(t.GetPayload()) // as an input does
-	return []field{uses, each, until, payload}
+	return append([]field{uses, each, until}, v.discountFields(t.GetPayload(), currency)...)
 }
 
 // codeChange builds the request from the edited fields, and describes it. c is used only for the description.
-func (v *visit) codeChange(c *cofferv1.Coupon) (m *cofferv1.UpdateCodeRequest, changes []change, _ error) {
+func (v *visit) codeChange(c *cofferv1.Coupon, currency string) (m *cofferv1.UpdateCodeRequest, changes []change, _ error) {
 	m = &cofferv1.UpdateCodeRequest{}
 	var errs []error
 	describe := func(name, label, empty string, err error) {
@@ -115,10 +115,12 @@ func (v *visit) codeChange(c *cofferv1.Coupon) (m *cofferv1.UpdateCodeRequest, c
 		changes = append(changes, change{"Ends", cmp.Or(before, "never"), cmp.Or(after, "never")})
 		errs = append(errs, err)
 	}
-	if v.edited("payload") {
-		payload, err := v.payloadArg()
+	if v.editedDiscount() {
+		payload, err := v.payloadArg(currency)
 		m.Payload = &payload
-		describe("payload", "Discount data", "none", err)
+		before, after := discountText(c.GetTerms().GetPayload(), currency), discountText(payload, currency)
+		changes = append(changes, change{"Discount", cmp.Or(before, "none"), cmp.Or(after, "none")})
+		errs = append(errs, err)
 	}
 	if len(changes) == 0 {
 		return nil, nil, formError("Change at least one value.")
@@ -130,7 +132,16 @@ func (v *visit) codeChange(c *cofferv1.Coupon) (m *cofferv1.UpdateCodeRequest, c
 }
 
 func (v *visit) changeCode() (string, error) {
-	m, _, err := v.codeChange(nil)
+	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: v.arg("id")})
+	if err != nil {
+		return "", err
+	}
+	currency, err := v.campaignCurrency(res.GetCoupon().GetBudget())
+	if err != nil {
+		return "", err
+	}
+
+	m, _, err := v.codeChange(res.GetCoupon(), currency)
 	if err != nil {
 		return "", err
 	}

@@ -65,6 +65,8 @@ type approvalData struct {
 	approvalRow
 	// Open is true if the request is open, or is approved but not yet carried out.
 	Open bool
+	// MayApprove and MayReject consider both the user's roles and the request's rule.
+	MayApprove, MayReject bool
 	// Terms lists the request's details.
 	Terms []labeledText
 }
@@ -75,12 +77,15 @@ func (v *visit) loadApproval() (*cofferv1.Approval, error) {
 }
 
 func (v *visit) approval() (*page, error) {
-	r, err := v.loadApproval()
+	res, err := v.approvals.GetApproval(v.ctx, &cofferv1.GetApprovalRequest{ApprovalId: v.arg("id")})
 	if err != nil {
 		return nil, err
 	}
+	r := res.GetApproval()
 	s := r.GetState()
 	d := &approvalData{approvalRow: approvalRow{r, approvalSummary(r)}, Open: s == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || s == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED}
+	d.MayApprove = v.Can("approve") && !res.GetApproveDenied()
+	d.MayReject = v.Can("reject") && !res.GetRejectDenied()
 	if r.GetTotalMinor() != r.GetAmountMinor() {
 		d.Terms = append(d.Terms, labeledText{"Including earlier amounts", money.Text(r.GetTotalMinor(), r.GetCurrency())})
 	}

@@ -114,13 +114,13 @@ func (v *visit) casePage() (*page, error) {
 	}
 	d.Timeline = timelineRows(res.GetTimeline(), res.GetReservations())
 	switch kind := c.GetKind(); {
-	case kind == "SAGA_STUCK":
+	case kind == "SAGA_STUCK" && v.CanSee("saga"):
 		d.SubjectLink = link{To: v.To("saga", "id", c.GetOrderId()), Name: "Open the saga"}
-	case kind == "DEAD_LETTERS":
+	case kind == "DEAD_LETTERS" && v.CanSee("queue"):
 		d.SubjectLink = link{To: v.To("queue", "id", c.GetSubject()), Name: "Open the queue"}
-	case kind == "APPROVAL_ASKED":
+	case kind == "APPROVAL_ASKED" && v.CanSee("approval"):
 		d.SubjectLink = link{To: v.To("approval", "id", c.GetSubject()), Name: "Open the request"}
-	case kind == "EVENTS_PARKED":
+	case kind == "EVENTS_PARKED" && v.CanSee("sink"):
 		d.SubjectLink = link{To: v.To("sink", "id", c.GetSubject()), Name: "Open the sink"}
 	case kind == factException, kind == "PAID_TWICE":
 		d.Source, d.Event = v.factOf(c)

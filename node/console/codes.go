@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -72,15 +71,6 @@ func maskedCode(c *cofferv1.Coupon) string {
 	return coupon.Mask(c.GetCode())
 }
 
-// payloadArg returns the form's discount data, which must be JSON.
-func (v *visit) payloadArg() (string, error) {
-	payload := v.arg("payload")
-	if payload != "" && !json.Valid([]byte(payload)) {
-		return "", formError(`The discount data is not valid JSON. Write it like {"percent": 20}, with straight quotes.`)
-	}
-	return payload, nil
-}
-
 func (v *visit) codeList() (*page, error) {
 	id := v.arg("id")
 	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: id, PageSize: pageSize, PageToken: v.arg("page")})
@@ -103,6 +93,8 @@ type codeData struct {
 	PerCustomer string
 	Orders      *listPage[orderRow]
 	Archived    bool
+	// Discount describes the payload, if that is a discount of the forms.
+	Discount string
 }
 
 func (v *visit) code() (*page, error) {
@@ -127,6 +119,13 @@ func (v *visit) code() (*page, error) {
 		p.Area, d.Wallet, d.Lifetime = "Wallets", got.GetWallet(), got.GetLifetime()
 		return p, err
 	}
+
+	payload := d.GetTerms().GetPayload()
+	if _, ok := discountOf(payload); ok && payload != "" {
+		currency, err := v.campaignCurrency(d.GetBudget())
+		d.Discount = discountText(payload, currency)
+		return p, err
+	}
 	return p, nil
 }
 
@@ -134,6 +133,7 @@ func (v *visit) code() (*page, error) {
 type codeRequests struct {
 	shared    *cofferv1.CreateCodeRequest
 	generated *cofferv1.GenerateCodesRequest
+	discount  string // in words
 }
 
 // String describes the codes, or returns "" if there are none.
@@ -148,32 +148,32 @@ func (c codeRequests) String() string {
 	return strings.Join(parts, "; ")
 }
 
-// codeFields returns the form fields for parseCodeRequests.
+// codeFields returns the form fields that parseCodeRequests reads beside the discount.
 func codeFields() []field {
 	return []field{
 		{Group: "Codes", Name: "code", Label: "Shared code", Hint: "One code for everyone, such as SAVE20", Optional: true, Max: 64},
 		{Name: "codes", Label: "Single-use codes", Hint: "The number of random codes to generate", Kind: "number", Optional: true},
-		{Name: "payload", Label: "Discount data", Hint: `JSON that checkout gets with each code, such as {"percent": 20}. Checkout calculates the discount`, Optional: true, Max: 1024, Wide: true},
 	}
 }
 
 // parseCodeRequests builds the requests from the form, and checks that no other budget has the shared code.
-func (v *visit) parseCodeRequests(budget, batch string) (c codeRequests, err error) {
+func (v *visit) parseCodeRequests(budget, batch, currency string) (c codeRequests, err error) {
 	n, err := v.countArg("codes", "The number of single-use codes", maxGeneratedCodes)
 	if err != nil {
 		return c, err
 	}
-	payload, err := v.payloadArg()
+	payload, err := v.payloadArg(currency)
 	if err != nil {
 		return c, err
 	}
+	c.discount = discountText(payload, currency)
 	terms, text := &cofferv1.CodeTerms{Payload: payload}, v.arg("code")
 	if n > 0 {
 		c.generated = &cofferv1.GenerateCodesRequest{Budget: budget, BatchId: batch, Count: n, Terms: terms}
 	}
 	if text == "" {
 		if n == 0 && terms.GetPayload() != "" {
-			return c, formError("Discount data belongs to a code. Enter a shared code or a number of single-use codes.")
+			return c, formError("A discount belongs to a code. Enter a shared code or a number of single-use codes.")
 		}
 		return c, nil
 	}
@@ -207,18 +207,40 @@ func (v *visit) createCodes(c codeRequests) (err error) {
 }
 
 func (v *visit) confirmAddCodes() (*confirmation, error) {
-	form, _, err := v.budgetForm("Add codes to", "")
+	form, budget, err := v.budgetForm("Add codes to", "")
 	if err != nil {
 		return nil, err
 	}
 	form.Button, form.Text, form.Fields = "Add codes", "The codes draw on the campaign's budget, and its limits and dates apply to them.", codeFields()
 	form.CLI = "coffer code create " + shellQuote(v.arg("id")) + " CODE"
+
+	suggested, err := v.suggestedDiscount(budget)
+	form.Fields = append(form.Fields, suggested...)
 	v.restoreValues(form.Fields)
-	return form, nil
+	return form, err
+}
+
+// suggestedDiscount returns the discount fields, with the values of one of the campaign's codes.
+func (v *visit) suggestedDiscount(budget *cofferv1.Budget) ([]field, error) {
+	var payload string
+	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: budget.GetBudget(), PageSize: 1})
+	for _, c := range res.GetCoupons() {
+		payload = c.GetTerms().GetPayload()
+	}
+	return v.discountFields(payload, budget.GetCurrency()), err
+}
+
+func (v *visit) campaignCurrency(budget string) (string, error) {
+	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: budget})
+	return res.GetBudget().GetCurrency(), err
 }
 
 func (v *visit) addCodes() (string, error) {
-	c, err := v.parseCodeRequests(v.arg("id"), "console-"+v.key)
+	currency, err := v.campaignCurrency(v.arg("id"))
+	if err != nil {
+		return "", err
+	}
+	c, err := v.parseCodeRequests(v.arg("id"), "console-"+v.key, currency)
 	switch {
 	case err != nil:
 		return "", err
@@ -229,19 +251,15 @@ func (v *visit) addCodes() (string, error) {
 }
 
 func (v *visit) confirmIssueCode() (*confirmation, error) {
-	form, _, err := v.budgetForm("Issue a code of", "")
+	form, budget, err := v.budgetForm("Issue a code of", "")
 	if err != nil {
 		return nil, err
 	}
 	customer := v.arg("customer")
 	form.Area, form.Button, form.Back = "Customers", "Issue code", v.To("customer", "id", customer)
 	form.Text = "Customer " + customer + " gets a new single-use code that only they can redeem. The campaign's limits and dates still apply."
-	discountField := codeFields()[2:]
-	form.Fields, form.CLI = discountField, "coffer code create "+shellQuote(v.arg("id"))+" --customer "+shellQuote(customer)+" --key KEY"
-	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: v.arg("id"), PageSize: 1})
-	for _, c := range res.GetCoupons() { // suggest the discount of the campaign's other codes
-		form.Fields[0].Value = c.GetTerms().GetPayload()
-	}
+	form.CLI = "coffer code create " + shellQuote(v.arg("id")) + " --customer " + shellQuote(customer) + " --key KEY"
+	form.Fields, err = v.suggestedDiscount(budget)
 	v.restoreValues(form.Fields)
 	return form, err
 }
@@ -250,7 +268,11 @@ func (v *visit) issueCode() (string, error) {
 	if v.arg("customer") == "" {
 		return "", formError("The form names no customer. Open it from the customer's page.")
 	}
-	payload, err := v.payloadArg()
+	currency, err := v.campaignCurrency(v.arg("id"))
+	if err != nil {
+		return "", err
+	}
+	payload, err := v.payloadArg(currency)
 	if err != nil {
 		return "", err
 	}

@@ -71,9 +71,14 @@ func (v *visit) exportForm() (*page, error) {
 }
 
 func (v *visit) exportPage(problem *userError) *page {
+	offered := datasets
+	if !v.CanSee("report") { // marketing may export only codes
+		offered = slices.DeleteFunc(slices.Clone(datasets), func(o option[cofferv1.ExportDataset]) bool { return o.Key != "codes" })
+	}
+
 	d := &exportData{
-		Dataset: v.argOr("dataset", datasets[0].Key), Format: v.arg("format"), Budget: v.arg("budget"), From: v.arg("from"), To: v.arg("to"),
-		Datasets: datasets, Formats: formats, Error: problem,
+		Dataset: v.argOr("dataset", offered[0].Key), Format: v.arg("format"), Budget: v.arg("budget"), From: v.arg("from"), To: v.arg("to"),
+		Datasets: offered, Formats: formats, Error: problem,
 	}
 	p := &page{Title: "Export", Area: "Export", Name: "export", Data: d, CLI: "coffer export " + shellQuote(d.Dataset)}
 	if problem != nil {

@@ -77,7 +77,7 @@ func budgetSettings(b *cofferv1.Budget, zone *time.Location) []labeledText {
 }
 
 // percent formats a percentage, or returns "" for 0.
-func percent[T int32 | uint32](n T) string {
+func percent[T int32 | uint32 | int64](n T) string {
 	if n == 0 {
 		return ""
 	}

@@ -3297,6 +3297,12 @@ components:
       properties:
         approval:
           $ref: '#/components/schemas/Approval'
+        approve_denied:
+          description: True if the request's rule does not let the caller approve it, for example because the caller has proposed it.
+          type: boolean
+        reject_denied:
+          description: True if the rule does not let the caller reject it.
+          type: boolean
       type: object
     GetBucketsRequest:
       properties:

@@ -17,7 +17,7 @@ var synonyms = []commandline.Synonym{
 	{Words: []string{"balance"}, Commands: []string{"budget get", "wallet get"}},
 	{Words: []string{"top-up", "topup", "deposit"}, Commands: []string{"budget fund", "wallet grant"}},
 	{Words: []string{"withdraw"}, Commands: []string{"budget defund"}},
-	{Words: []string{"chargeback", "dispute"}, Commands: []string{"payment refund"}},
+	{Words: []string{"chargeback", "dispute"}, Commands: []string{"order reverse-payment"}},
 	{Words: []string{"compare", "match"}, Commands: []string{"reconcile", "statement import"}},
 	{Words: []string{"stop", "delete"}, Commands: []string{"budget freeze", "budget close"}},
 	{Words: []string{"confirm", "four-eyes"}, Commands: []string{"approval approve"}},

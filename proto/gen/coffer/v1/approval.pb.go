@@ -1097,8 +1097,12 @@ func (x *GetApprovalRequest) GetApprovalId() string {
 }
 
 type GetApprovalResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Approval      *Approval              `protobuf:"bytes,1,opt,name=approval,proto3" json:"approval,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Approval *Approval              `protobuf:"bytes,1,opt,name=approval,proto3" json:"approval,omitempty"`
+	// True if the request's rule does not let the caller approve it, for example because the caller has proposed it.
+	ApproveDenied bool `protobuf:"varint,2,opt,name=approve_denied,json=approveDenied,proto3" json:"approve_denied,omitempty"`
+	// True if the rule does not let the caller reject it.
+	RejectDenied  bool `protobuf:"varint,3,opt,name=reject_denied,json=rejectDenied,proto3" json:"reject_denied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1138,6 +1142,20 @@ func (x *GetApprovalResponse) GetApproval() *Approval {
 		return x.Approval
 	}
 	return nil
+}
+
+func (x *GetApprovalResponse) GetApproveDenied() bool {
+	if x != nil {
+		return x.ApproveDenied
+	}
+	return false
+}
+
+func (x *GetApprovalResponse) GetRejectDenied() bool {
+	if x != nil {
+		return x.RejectDenied
+	}
+	return false
 }
 
 type ApproveRequest struct {
@@ -1464,9 +1482,11 @@ const file_coffer_v1_approval_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"@\n" +
 	"\x12GetApprovalRequest\x12*\n" +
 	"\vapproval_id\x18\x01 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\n" +
-	"approvalId\"F\n" +
+	"approvalId\"\x92\x01\n" +
 	"\x13GetApprovalResponse\x12/\n" +
-	"\bapproval\x18\x01 \x01(\v2\x13.coffer.v1.ApprovalR\bapproval\"x\n" +
+	"\bapproval\x18\x01 \x01(\v2\x13.coffer.v1.ApprovalR\bapproval\x12%\n" +
+	"\x0eapprove_denied\x18\x02 \x01(\bR\rapproveDenied\x12#\n" +
+	"\rreject_denied\x18\x03 \x01(\bR\frejectDenied\"x\n" +
 	"\x0eApproveRequest\x12*\n" +
 	"\vapproval_id\x18\x01 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\n" +
 	"approvalId\x12\x18\n" +

@@ -3056,6 +3056,11 @@ class ListApprovalsResponse(TypedDict):
 
 class GetApprovalResponse(TypedDict):
     approval: NotRequired[Approval]
+    #: True if the request's rule does not let the caller approve it, for example because the caller has proposed
+    #: it.
+    approve_denied: bool
+    #: True if the rule does not let the caller reject it.
+    reject_denied: bool
 
 
 class ApproveResponse(TypedDict):

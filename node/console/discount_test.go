@@ -1,0 +1,61 @@
+package console_test
+
+import (
+	"context"
+	"testing"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+func (o *office) wantPayload(code, want string) {
+	o.Helper()
+	res, err := o.client(o.at, "operator").GetCode(context.Background(), &cofferv1.GetCodeRequest{Code: code})
+	if got := res.GetCoupon().GetTerms().GetPayload(); err != nil || got != want {
+		o.Errorf("%s has the payload %s (%v), want %s", code, got, err, want)
+	}
+}
+
+func TestDiscountForms(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b := o.browserOf(t, "marketing")
+
+	for query, want := range map[string]string{
+		"percent=20&cap=30&minimum=50": "20 % off, up to 30.00 BRL, on goods of at least 50.00 BRL",
+		"off=7.5":                      "7.50 BRL off",
+		"percent=200":                  "a whole number from 1 to 100",
+		"percent=20&off=5":             "not both",
+		"minimum=50":                   "Enter a percentage or an amount off.",
+		"off=5&cap=3":                  "Only a percentage can have a cap.",
+		"percent=20&cap=0":             "more than 0, or empty",
+		"off=7,5":                      "has a comma",
+		"payload=20%25":                "not valid JSON",
+	} {
+		b.open("create-campaign?id=SPRING&amount=100&currency=BRL&code=SAVE&"+query).has(t, want)
+	}
+	o.wantHidden("a new campaign", b.open("create-campaign").body, "JSON")
+
+	b.perform("budgets", "create-campaign", "id", "SPRING", "amount", "9000", "currency", "JPY", "code", "SAVE", "percent", "20", "cap", "3000")
+	o.wantPayload("SAVE", `{"percent":20,"cap_minor":3000}`)
+
+	b.perform("search?q=SAVE", "change-code", "minimum", "500").has(t, "20 % off, up to 3,000 JPY, on goods of at least 500 JPY")
+	o.wantPayload("SAVE", `{"percent":20,"minimum_minor":500,"cap_minor":3000}`)
+
+	b.perform("budget?id=SPRING", "add-codes", "code", "RADIO", "percent", "", "cap", "", "off", "50")
+	o.wantPayload("RADIO", `{"amount_minor":50,"minimum_minor":500}`)
+}
+
+func TestFormsKeepAShopsOwnPayload(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b := o.browserOf(t, "marketing")
+	const own = `{"percent":20,"category":7}`
+
+	b.perform("budgets", "create-campaign", "id", "SPRING", "amount", "100", "currency", "BRL", "code", "SAVE", "payload", own)
+	b.perform("search?q=SAVE", "change-code", "uses", "9")
+	b.perform("budget?id=SPRING", "add-codes", "code", "RADIO")
+	b.perform("search?q=SAVE", "change-code", "payload", `{"category":8}`)
+
+	o.wantPayload("RADIO", own)
+	o.wantPayload("SAVE", `{"category":8}`)
+}
