@@ -19,9 +19,9 @@ var settingDocs = map[string]string{
 	"listen":          "Address to serve on, host:port. A non-loopback address requires tls or insecure.",
 	"operator_listen": "Second address for health checks, metrics and operators, host:port. It has a separate connection limit, so it stays reachable when listen is saturated. Empty: none.",
 	"insecure":        "Allow a non-loopback address without TLS. Use only if the network is already encrypted.",
-	"store":           "Data location: embedded:DIR, DIR, postgres://USER@HOST/DATABASE, or fdb:FILE. PostgreSQL takes the options and variables of libpq, such as PGPASSWORD, and also prefix=NAME, for a ledger in the schema coffer_NAME, and connections=N (default 20). FoundationDB takes options: fdb:FILE?prefix=NAME&datacenter=ID&threads=N, where N is the number of client threads (default 1).",
+	"store":           "Data location: embedded:DIR, DIR, postgres://USER@HOST/DATABASE, or fdb:FILE. PostgreSQL takes the options and variables of libpq, such as PGPASSWORD, and also prefix=NAME, for a ledger in the schema coffer_NAME, and connections=N (default 20). FoundationDB takes options: fdb:FILE?prefix=NAME&datacenter=ID&threads=N, where N is the number of client threads (default 1). A node waits for a database that is not up yet, but exits if PostgreSQL rejects its password or lacks the database. For PostgreSQL, keepalives_idle, keepalives_interval and keepalives_count default to 2, 1 and 3, which drops a silent connection after 5 seconds; keepalives=0 turns that off.",
 	"snapshots":       "Directory for snapshots of an embedded store (coffer store snapshot). Empty: the store's directory with the suffix -snapshots.",
-	"tokens":          "Tokens file (coffer token new), reloaded when it changes. Empty: no authentication; anyone can act for any tenant.",
+	"tokens":          "Tokens file (coffer token new), reloaded when it changes. Empty: no authentication; anyone can act for any tenant. An invalid file is logged and ignored. Replace the file atomically; in a container, mount its directory.",
 
 	"tls.cert_file": "Certificate file (PEM). Set both files or neither.",
 	"tls.key_file":  "Key file of the certificate (PEM).",
@@ -30,9 +30,9 @@ var settingDocs = map[string]string{
 	"oidc.client_id":          "Coffer's client ID at the provider.",
 	"oidc.client_secret_file": "File with the client secret, read at startup. Empty: a public client.",
 	"oidc.console_url":        "URL of the console in browsers. Register URL/callback as the redirect URI.",
-	"oidc.audience":           "Audience of the provider's JWTs that the API accepts. Empty: the API accepts none.",
+	"oidc.audience":           "Audience of the provider's JWTs that the API accepts. Empty: the API accepts none. A JWT from the client credentials grant that lacks person_claim acts as service:CLIENT_ID, and can neither approve nor change keys.",
 	"oidc.scopes":             "Scopes requested at login; some providers also need groups. With offline_access, coffer login is refreshed (space-separated names).",
-	"oidc.person_claim":       "Claim that names the person in approvals, entries and the activity log. Users must not be able to change it; email must be verified.",
+	"oidc.person_claim":       "Claim that names the person in approvals, entries and the activity log. Users must not be able to change it; email must be verified. Claims come from the ID token and the userinfo endpoint. Logins with the same subject, verified address or user name are one person in approvals, whatever this setting is.",
 	"oidc.groups_claim":       "Claims that list the groups, separated by commas. Each may be a path such as realm_access.roles. With email, a verified address counts as a group.",
 	"oidc.groups":             "Roles of each group: GROUP=TENANT:ROLE+ROLE,… such as care=shop:support,sre=*:operator. Put double quotes around a GROUP with a comma or an equals sign. People in none of them have no access.",
 	"oidc.clients":            "IDs of the clients whose JWTs the API accepts (azp, client_id, cid or appid), separated by commas. Empty: every client that gets a token for the audience.",
@@ -88,7 +88,7 @@ var settingDocs = map[string]string{
 	"relay.max_parked":       "Maximum parked events per sink and partition; at the limit, delivery of that partition stops (events).",
 	"relay.max_backoff":      "Maximum backoff for a sink that accepts no events (duration).",
 	"relay.retention":        "How long events stay readable after delivery to every sink (duration).",
-	"relay.private_hosts":    "Private destinations that sinks, payment channels and saga steps may call, on any port: comma-separated host names, *.DOMAIN, IP addresses and networks.",
+	"relay.private_hosts":    "Private destinations that sinks, payment channels and saga steps may call, on any port: comma-separated host names, *.DOMAIN, IP addresses and networks. HTTPS calls honor HTTPS_PROXY and NO_PROXY, without SOCKS. The proxy gets the checked IP address, except for these hosts, or all hosts with private_webhooks: it then gets the name, and must protect your network itself.",
 	"relay.private_webhooks": "Allow loopback, private and link-local addresses for webhooks, payment channels and saga steps.",
 
 	"events.source": "URI that identifies this installation in events; the CloudEvents source is URI/TENANT. Must be the same on all nodes of a store.",
@@ -164,7 +164,7 @@ var settingDocs = map[string]string{
 	"api.session_lifetime":   "How long a session of the console or of coffer login lasts, and with it the groups that the person had (duration).",
 	"api.reflection":         "Serve gRPC reflection, which describes the API to tools.",
 
-	"tracing.endpoint": "URL of an OTLP/HTTP trace collector, such as http://127.0.0.1:4318. Empty: tracing is off.",
+	"tracing.endpoint": "URL of an OTLP/HTTP trace collector, such as http://127.0.0.1:4318. Empty: tracing is off. The OTEL_EXPORTER_OTLP variables also apply. A call's transactions are child spans, and the gap before them is the wait for the bucket.",
 	"tracing.one_in":   "Sample one in this many calls that have no parent trace; other calls follow the caller's decision (calls).",
 
 	"log.level":  "debug, info, warn or error.",

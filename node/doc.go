@@ -23,4 +23,21 @@
 // The operator_listen setting adds a second address with the same endpoints and a separate connection limit. It stays
 // open until the drain ends. See limitListener for how connections are evicted, and connection.throttle for how
 // unauthenticated clients are slowed down.
+//
+// # Readiness
+//
+// /readyz and gRPC health fail while a node shuts down or has withdrawn from the store, and while PostgreSQL's standby
+// blocks commits. They fail when an embedded store does not answer a read within two seconds, or another store has
+// answered nothing for a heartbeat plus three seconds. On the leader, they also fail when the expiry, work, payment or
+// transfer scanner has stalled, or another scanner has failed for scanners.fail_after. A missing leader, a store that
+// is slow for all nodes, a throttled scanner, or an unreachable channel, region or archive does not affect readiness.
+//
+// A node that is not ready asks callers to reconnect, each after a random delay of up to a second. If its store keeps
+// it unready for 3 seconds, it closes all connections once, which also frees stuck calls and streams. A node that is
+// not ready still answers, and leaves the connections of operator_listen alone. A single node on the embedded store
+// sends nobody away. A client's stream to a silent node fails after about 10 seconds without an answer to its TCP
+// probes or HTTP/2 pings.
+//
+// A node whose shutdown takes too long logs "shutdown timed out" and exits with code 1. The log entry names the parts
+// that still run in waiting_for, and has their stacks in goroutines.
 package node

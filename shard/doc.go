@@ -76,4 +76,13 @@
 //
 // Batching happens at three levels: the client combines commands into one HTTP request, the executor combines them into
 // one transaction and one block of entries, and the engine combines the transactions of all buckets into one log sync.
+//
+// # Contention between nodes
+//
+// When a campaign's buckets are about to run out, one node serves all of them, because buckets on different nodes would
+// conflict as they take each other's funds. They spread again 5 seconds after an order last drew on a nearly empty
+// bucket. Meanwhile, a cart that also uses another campaign may change in steps.
+//
+// A top-up or cart that races a metered call on the same wallet through another node causes a conflict. If that happens
+// constantly, it slows the calls on other wallets too.
 package shard

@@ -212,7 +212,7 @@ func TestDeployImages(t *testing.T) {
 // All docs and deployment files use the same path for the embedded store.
 func TestDeployPlace(t *testing.T) {
 	place := regexp.MustCompile(`(?:store[":,]* "?|embedded:)(/var/lib/[\w/.-]*)`)
-	for _, name := range []string{"../docs/operate/node.md", "../docs/operate/backup.md", "container.yaml", "kubernetes/base/coffer.yaml"} {
+	for _, name := range []string{"../docs/operate/node.md", "../docs/operate/embedded-backup.md", "container.yaml", "kubernetes/base/coffer.yaml"} {
 		found := place.FindAllStringSubmatch(readDeploy(t, name), -1)
 		for _, m := range found {
 			if m[1] != "/var/lib/coffer/store" {

@@ -20,4 +20,8 @@
 //
 // Takeovers put the stored term ahead of Raft's. A node of a release up to 0.5.0 claims only Raft's term. When the store
 // rejects that, it restarts Raft at the stored term, so the next election succeeds whichever node wins.
+//
+// The leader writes its heartbeat every 3 seconds. It hands over at once when it shuts down, and after 10 seconds if
+// its writes to the store fail. Each node measures the silence itself, so clocks need not agree. It counts from its own
+// start, and starts over whenever the store fails, so a failover of the store adds to the delay.
 package election

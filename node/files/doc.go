@@ -28,4 +28,6 @@
 // # Determinism
 //
 // The same content produces the same bytes, given the same version of the compression library.
+//
+// An upload to S3 is staged in the temporary directory, and has the checksum that Object Lock requires.
 package files

@@ -26,4 +26,7 @@
 // A restart after a crash therefore waits for DeadAfter, while a clean shutdown deletes the heartbeat and causes no
 // wait. A new process never takes the ID from a live one. If it did, two processes that are restarted automatically
 // would take the ID from each other forever.
+//
+// A slow store delays everybody's heartbeats. So a node adds twice the duration of its own heartbeat to
+// cluster.dead_after, up to three times that setting in all, before it treats a peer as dead.
 package members

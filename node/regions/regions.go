@@ -1,6 +1,11 @@
 // Package regions calls the ledgers of other regions to transfer funds of shared budgets and to fetch their shares.
 // Regions authenticate to each other with tokens of the role "region". It imports ledger, ledger/region, rpc/client
 // and rpc/convert.
+//
+// Funds, each code's uses and each global limit are divided separately. A refused order or check of a code counts as
+// demand for five minutes. An order counts once, however often it tries, and only if the regions together could pay for
+// it. Another region's floor yields only as far as is needed to pay for one order. If the last funds cannot serve every
+// region that is refusing orders, they gather in the one that has the most.
 package regions
 
 import (

@@ -34,4 +34,11 @@
 //
 // If a pass times out or its transaction is too large, the scanner halves its batch size (db.BatchSize). The size grows
 // back once passes succeed again.
+//
+// # Integrity
+//
+// The integrity scanner replays new entries every integrity.interval, and whole ledgers daily. It finds a difference in
+// new entries within one interval, or two while load is rising. It then replays that bucket from its first stored entry
+// and freezes the budget. A wallet is checked once the order index has seen its new entries, so damage to an idle
+// wallet is found by the daily replay. Idle cost grows with archived and shared budgets.
 package scan

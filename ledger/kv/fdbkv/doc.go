@@ -22,4 +22,13 @@
 //
 // The adapter deliberately does not use automatic idempotency (which is experimental and does not cover 1031),
 // tenants, tag throttling or the read version cache.
+//
+// # Under overload
+//
+// The audit, the archive, reconciliation, the order index and the daily replay run at batch priority, which a saturated
+// cluster serves last. Such a transaction waits for up to a minute and then fails with throttled (1051); scanners retry
+// later. Work that returns or moves funds, checks new entries, delivers events or keeps a lease has normal priority.
+//
+// A timeout (1031) says whether FoundationDB was responding. If it was not, the cluster is down, recovering or
+// unreachable; otherwise it is slow.
 package fdbkv

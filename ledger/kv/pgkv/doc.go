@@ -43,4 +43,19 @@
 // the commits that the standby lacks. So [Store.AnnounceSwitchover] records a deadline, before which the old primary
 // commits nothing more. A standby that has this record before the deadline has every commit. The record cannot be
 // withdrawn, because the standby could miss the withdrawal.
+//
+// # Operation
+//
+// While attempts to connect fail, a node slows them to one or two a second. While PgBouncer is paused, calls time out
+// and can be retried. A connection that has timed out counts toward the node's limit until PgBouncer closes it. If the
+// pause lasts, the node replaces one such connection every 30 seconds, in case the old connections lead to a dead
+// server.
+//
+// Deleted rows stay during any transaction in the same database, a transaction that has written in another database, or
+// a transaction on a standby with hot_standby_feedback.
+//
+// Nodes may keep running during pg_restore --clean. Calls fail or time out until the rows and primary keys are in
+// place, and store check reports RESTORING. Start no node until the restore has finished. Restart the nodes after
+// restoring a dump that has no ledger. Stop them before you empty the tables with DELETE: they notice dropped and
+// truncated tables, but may commit into emptied ones.
 package pgkv

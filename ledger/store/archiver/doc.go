@@ -48,4 +48,15 @@
 // archived entry, and the amounts that archived orders committed and reversed. Replay, verification and audit start
 // there. A running audit pauses deletion. Two audit checks need every order and are skipped once any is archived:
 // limit usage and the remaining balance of each wallet grant.
+//
+// # Sizes and pace
+//
+// A shared file is in TENANT/wallets/, and takes about 130,000 entries. Its wallets reach archive.min_entries together,
+// and each node needs only its share of that minimum. A wallet is visited at most once an hour, or 16 times within a
+// shorter retention. A wallet gets files of its own if one visit finds 1,000 old entries or a parked event. A node runs
+// at most four of the archive's transactions at a time, or one on the embedded engine. A file is written only if its
+// predecessor is readable, so an unmounted directory or a lost file stops archiving.
+//
+// Redemptions that wait for approval stay in the store. So do the account of a paid order with a total, and a key for
+// each of its payments.
 package archiver

@@ -34,4 +34,11 @@
 // Some mismatches can be caused by races: a move between budgets that were read in different transactions, a budget
 // command during the audit, or a hold settled between two reads. Before it reports such a mismatch, the audit rereads
 // the rows involved in an order that excludes the race.
+//
+// "coffer audit" rereads reservations, receipts and the outbox for every 1,048,576 wallets, and reads the outbox rows
+// that wallets share once for each partition. Its memory grows with the grants of the largest wallet, and with the
+// damage that it finds.
+//
+// The audit recomputes the sums of reports, but not the usage totals. It leaves the spans of time that change while it
+// runs to the next audit, and checks archived periods only against their own parts.
 package audit

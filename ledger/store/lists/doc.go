@@ -19,4 +19,8 @@
 // exceed schema.MaxPointerBytes, they belong to a wallet's only new attempt, or the store has format 2.
 //
 // Package internal/hints adds what exports and erasures need beyond that: rejected and archived orders.
+//
+// A list with a filter reads on until it has found something. It returns an empty page with a token only if half of the
+// call's deadline has passed. An export of orders reads all orders unless it names a budget with at most 260,000 stored
+// orders in the period.
 package lists

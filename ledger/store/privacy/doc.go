@@ -26,4 +26,15 @@
 //
 // Every change is idempotent, and commits together with the task's row. An erasure that meets unfinished work starts
 // again later from its first stage. Commands know nothing of erasures, so an order that arrives behind the scan stays.
+//
+// # What is read
+//
+// The index has the attributes of archived orders only as hashes, which an erasure deletes. Tables with free text are
+// searched in full, as are the exceptions of limits that count by several attributes.
+//
+// The daily sweep for privacy.attribute_retention reads the orders that have reached that age since its last run, and
+// deletes the exceptions of limits that ended that long ago. It reads all orders the first time, and after
+// privacy.keep_attributes changes. The first sweep also has the index file all orders by day, and exports and erasures
+// read all orders until that is done. If a sweep is interrupted in an archive file, hashes of dropped values can stay
+// in the order index.
 package privacy

@@ -15,4 +15,14 @@
 //
 // Commits wait for their upload in memory. The chain breaks if the node crashes or the backlog passes its bound, and the
 // next snapshot that begins afterwards starts it again. A restored store has another ID, and so a chain of its own.
+//
+// # Falling behind
+//
+// Commits never wait for the destination, but they are slower while a snapshot's checksums are computed. There are up
+// to 86,400 pieces a day, which are kept back to the oldest snapshot. The backlog's bound is 128 MiB.
+//
+// A node uploads its last commits as it stops, and needs no new snapshot when it starts. If that upload fails, it logs
+// a warning, and only its directory has those commits. After a crash, or a command that has changed the stopped store,
+// the lag is +Inf until a new snapshot is complete. If the destination is emptied or replaced, the node notices within
+// a minute, and uploads a new snapshot. Until it notices, it reports too low a lag.
 package backup

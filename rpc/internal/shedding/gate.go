@@ -6,6 +6,20 @@
 //
 // Work is refused if it cannot start in time. Holds enter before checks, so a cart is refused at its first call and not
 // half way.
+//
+// A gate runs at least 64 of a tenant's checks and holds at once, and more for as long as they take under 50 ms or stay
+// near their best latency: within twice that, and within 50 ms and four round trips to the store above it. Reserve,
+// Charge, Hold and bulk loads of more than 64 holds wait behind commits in the executor's queues instead.
+//
+// A call with a timeout keeps at least a fifth of it for its work. From when one wait runs out until the queue is
+// empty, the node refuses at once the calls that it expects to start too late. The retry delay is the time that the
+// queue needs, from 1 to 5 seconds.
+//
+// A waiting call is dropped when its caller disconnects, unless it shares a request with others. Over HTTP/1 it
+// occupies one of http.max_connections. Waiting checks may take three eighths of api.max_calls, by default 1,536
+// requests. More are refused, so that the tenant's reads and reports of payments still get in. While a busy node or
+// database slows checks down, concurrent ones wait up to 250 ms longer, so that more of them share a transaction. A
+// lone caller does not wait.
 package shedding
 
 import (

@@ -27,6 +27,12 @@ func (archivePlan) Help() string {
 archive file. Entries are kept for at least relay.retention so that events can be reread.
 The command changes nothing, and also works when archive.files is not set.
 
+For a shared file, plan stops counting at about 10,000 entries. While small wallets stay, the
+archive scanner and plan read every wallet.
+
+To watch the archive work within minutes, set archive.retention and relay.retention to 1m,
+archive.min_entries to 10, and reconcile.grace to 10s.
+
 Example:
   coffer archive plan`
 }

@@ -51,6 +51,9 @@ func (archiveList) Help() string {
 	return `Reads the metadata of each file, without a server. All entries in a file were created before
 the time shown.
 
+In a directory, files are group-readable. Files named .new-* are incomplete and can be deleted
+after a day.
+
 Examples:
   coffer archive list --files /var/lib/coffer/archive
   coffer archive list --files s3://ledger/archive --json`
@@ -104,6 +107,10 @@ starts where the previous one ends and matches the digest recorded in a later fi
 Only the ledger records the digest of a budget's last file: in "coffer ledger entries
 BUDGET" it follows the last colon in the cause of the last CHECKPOINT. Pass it as --digest
 to detect any changed byte.
+
+This command does not notice that the last file is missing, but "coffer ledger verify" does.
+In a file that wallets share, one wallet gets the CHECKPOINT entry, and "coffer archive list
+--json" names that wallet as checkpoint.
 
 Examples:
   coffer archive verify --files /var/lib/coffer/archive
@@ -175,6 +182,14 @@ type archiveRead struct {
 func (archiveRead) Help() string {
 	return `Shows an archived order in the format of "coffer order explain", without a server. A server
 with archive.files set also finds archived orders.
+
+An order forgets its revisions and payment IDs once all of its benefits are archived. The
+commands "order find", "budget spending" and "ledger verify", and replays to an earlier
+cutoff, also read the files, and report missing files.
+
+A wallet's statement reads the files with --newest, --by-day, --total-by or --archive. Any
+other statement opens with the balance after the archived period, and is rejected with GONE if
+it names a time in that period.
 
 Examples:
   coffer archive read o-1001 --files /var/lib/coffer/archive

@@ -36,6 +36,9 @@ facts. It does not check parked events, stale entries in the indexes of cases, o
 that regions share. After archiving, it does not check limit usage or the remainders of
 grants, and only "coffer ledger verify" notices a missing file.
 
+--store also accepts a read replica of PostgreSQL, and checks the ledger as far as it is
+replicated.
+
 Examples:
   coffer audit
   coffer audit --store embedded:/var/lib/coffer/store`

@@ -81,6 +81,14 @@ A binary built with -tags fdb cannot start without the client library. It exits 
 127 and "error while loading shared libraries: libfdb_c.so". Install the FoundationDB client
 package to fix this.
 
+A managed PostgreSQL service may deny functions. Without pg_current_wal_lsn, pg_walfile_name
+or pg_control_system, the check warns: a failover can look like a restart, so only a running
+node notices lost commits. Aurora may deny them unless wal_level is logical. Without
+pg_stat_activity or pg_stat_replication, a stopped standby may appear only as timeouts. No
+node starts without pg_postmaster_start_time, pg_relation_filenode, set_config,
+pg_advisory_xact_lock and PL/pgSQL. Aurora and Cloud SQL replicate their storage. With their
+high availability enabled, the warning about a missing synchronous standby does not apply.
+
 Examples:
   coffer store check --store /var/lib/coffer/store
   coffer store check --store fdb:/etc/foundationdb/fdb.cluster --timeout 5s --json`
@@ -262,6 +270,9 @@ ones.
 --next picks such a value. A node does this automatically when it starts on an embedded
 store that was copied file by file. The store is then in standby until you promote it: see
 "coffer cluster live --help".
+
+On FoundationDB, also raise the incarnation after force_recovery_with_data_loss or
+"fdbdr switch". The audit's outbox_order check detects events that are out of order.
 
 Examples:
   coffer store incarnation --store fdb:/etc/foundationdb/fdb.cluster

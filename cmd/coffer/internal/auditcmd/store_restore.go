@@ -48,6 +48,10 @@ Because the original store may still be running, the restored one stays in stand
 
 Restore a FoundationDB backup with fdbrestore, then run "coffer store incarnation --next".
 
+To go back to a moment before a mistake, choose the newest snapshot from before that moment,
+and add --until. If a file is damaged, use another snapshot, or give up the later commits with
+the --until that the error suggests. To test a backup, restore it into a spare directory.
+
 Examples:
   coffer store restore /var/lib/coffer/store-snapshots/2026-11-29T16-33-41.120Z /var/lib/coffer/restored
   coffer store restore /mnt/backup/2026-11-29T16-33-41.120Z /var/lib/coffer/store --audit

@@ -60,6 +60,9 @@ instead, because the store's files may still hold the erased ones.
 
 To back up a FoundationDB store, use fdbbackup.
 
+The directory holds at most 100 snapshots. A full copy needs up to the store's size in free
+space.
+
 Examples:
   coffer store snapshot
   coffer store snapshot --store /var/lib/coffer/store --to /mnt/backup`

@@ -26,6 +26,8 @@ as soon as they reach the new primary.
 An announcement cannot be withdrawn. If no standby is promoted, the nodes continue on the
 old primary 5 seconds after --within has passed.
 
+The clocks of the two servers must agree within 5 seconds.
+
 Examples:
   coffer store switchover --store postgres://coffer@db1,db2/coffer
   coffer store switchover --store postgres://coffer@db1,db2/coffer --within 30s`

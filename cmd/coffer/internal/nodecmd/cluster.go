@@ -31,6 +31,15 @@ is the time since its last heartbeat, and FORMAT is the highest store format it 
 The "format" line shows the store's format and anything that blocks an upgrade. The "voters"
 line shows cluster.peers; any other node serves without a vote.
 
+A node counts as live once its heartbeat has been seen to change. So for its first two
+seconds, a new node shows all nodes as absent and unreachable. A misspelled node_id makes a
+node a non-voter, and the voter shows as absent. Each non-voter therefore logs a warning when
+it starts, and refuses to start if its cluster.raft_listen is a voter's address.
+
+A binary refuses a store whose format is higher than its own. Commands that open a store
+directly never raise the format. A backup keeps its format, so the old release can open it
+until a newer node raises that.
+
 Examples:
   coffer cluster status
   coffer cluster status --server http://127.0.0.1:7422 --json`
@@ -179,6 +188,20 @@ messages are then sent.
 
 With the setting restore.wait, the store also refuses new spending until this command. Resend
 the lost calls first.
+
+A waiting store answers UNAVAILABLE to holds with benefits, charges, claims and redemptions of
+codes, reclaims, new sagas, transfers, merges and voids, and to defunding or closing a budget.
+It serves reads, carts without benefits, commits, settlements, releases, refunds, grants,
+payments, facts and resent calls. Archiving and erasures wait in any standby.
+
+A settlement or refund whose hold was lost gets RESERVATION_NOT_FOUND; repeat it after the
+hold. The clients' meter forgets a charge once it is settled, so keep your own record. A gift
+card that is sold again gets another code if the credential differs, or if the backup is from
+before the store's first card.
+
+Resend a saga's holds and charges as calls of their own, with the IDs and values of its steps,
+and then the saga. A step without an order_id or job_id uses the ID of the saga. The saga runs
+only once the store is live, and then finds those steps done.
 
 Example:
   coffer cluster live`

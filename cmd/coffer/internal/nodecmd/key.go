@@ -41,6 +41,9 @@ requests. A key belongs to one tenant, and can neither approve nor change keys.
 A restricted key makes only calls that name its budgets: none on orders, charges, payments,
 limits or events. The rate allows bursts of two seconds, and counts each item of a batch.
 
+Idempotency keys belong to the tenant, also for restricted API keys. If two brands each fund a
+campaign under the key june, the second gets IDEMPOTENCY_CONFLICT. Give each brand a prefix.
+
 Examples:
   coffer key create web --role checkout --rate 500 --expires 90d >web.token
   coffer key create acme --role marketing,finance --funder acme >acme.token`
@@ -115,6 +118,9 @@ type keyRotate struct {
 func (keyRotate) Help() string {
 	return `The key keeps its roles, limits and expiry. The new token acts as YOU/NAME.
 
+A key can repeat its calls after a rotation. For sales, replacements and generated codes, it
+remembers the last 16 people who have held it.
+
 Example:
   coffer key rotate web --overlap 1h >web.token`
 }
@@ -140,6 +146,8 @@ type keyRevoke struct {
 func (keyRevoke) Help() string {
 	return `Its calls, streams and console sessions end within five seconds on every node that reaches
 the store. Restoring an older backup brings the key back.
+
+A node that cannot read the store keeps accepting the keys that it knows.
 
 Example:
   coffer key revoke web --reason leaked`

@@ -41,6 +41,13 @@ func (Login) Help() string {
 act as you, unless they are given a token. The login is stored in a private file under
 ~/.config/coffer, and refreshed for as long as the server and the provider allow.
 
+The result arrives on a loopback port, with PKCE. With offline_access in oidc.scopes, a
+command that starts after half of the session renews it with the person's current groups, for
+as long as the provider honors its refresh token. Without that scope, people log in again
+after each session. "coffer logout" ends the session, and revokes the refresh token if the
+provider has an endpoint for that; Entra ID has none. Logout leaves the provider's session
+open. Sessions and keys work while the provider is down.
+
 Examples:
   coffer login --server https://coffer.shop.example
   coffer login --no-browser --port 7499`

@@ -44,6 +44,11 @@ services, prefer coffer key create.
 A node reloads its token file when it changes (coffer serve --tokens). To revoke a token,
 remove its entry.
 
+With single sign-on, --person may be the person's subject, Entra ID's oid, verified address or
+user name. Case, accents and Unicode forms are ignored. Coffer learns a person's names when
+they log in or send a JWT. Give all of a person's tokens the value of person_claim: two tokens
+are compared only by name, and daily caps and thresholds add up by name.
+
 Examples:
   coffer token new --id checkout --tenant shop --role service --expires 90d --file tokens.yaml >checkout.token
   coffer token new --id ana-laptop --person ana --tenant shop --role operator,approver

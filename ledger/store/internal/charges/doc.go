@@ -28,4 +28,9 @@
 //
 // Only an erasure or a sweep changes the attributes of a charge. Both call [Forget], which deletes the spans that have
 // the charge and queues their leaves again.
+//
+// # Size
+//
+// The totals stay in the store when the charges are archived. They take a few bytes for each charge in a team of 20,
+// and more if the attributes have many or long values. A statement ignores totals whose checksum is wrong.
 package charges
