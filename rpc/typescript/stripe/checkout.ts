@@ -4,6 +4,28 @@
  * It keeps no state: the intent's metadata says what it buys, and Stripe repeats a webhook that fails. Webhooks may
  * repeat, overlap and come in any order. It requires Stripe's API version 2025-03-31 or later, because earlier ones
  * report a partial capture as a refund.
+ *
+ * Carts: setCart throws once the intent is processing, paid or cancelled. A new intent pays what earlier intents leave.
+ * If a dropped discount changes your tax, set the cart again. A refused token counts as an outage. If an outage
+ * outlasts Stripe's retries, resend the failed events from Stripe.
+ *
+ * Bank debits: while a debit is processing, the holds are extended to 20 days, or to 6 if their max_lifetime is
+ * shorter. A session's failed debit frees the holds. After an intent's failed debit, they stay until you cancel the
+ * intent.
+ *
+ * Captures: capture before you ship, because an expired authorization returns the gift cards. What a partial capture
+ * leaves out is a payout, so return the missing goods, and capture `owedMinor` less.
+ *
+ * Refunds: every refund is a payout, so a refund without a return or an overpayment leaves the order underpaid. A
+ * failed refund is owed again, and goes to `review`. Give store credit or finish an exchange before payOut, which calls
+ * `review` if the order is disputed, overpaid or not captured. Stripe may repeat an error for 24 hours. A lost dispute
+ * is a reversal that keeps gift cards spent.
+ *
+ * An order that was paid without priced lines cannot be edited or paid out, and its refunds count as reversals. A
+ * refund with the metadata `coffer_lines` or `coffer_uncaptured` goes to `review` until you call RefundOrder with its
+ * ID, payment, units and amount.
+ *
+ * To run the tests, use `npm run test:stripe` in rpc/typescript.
  */
 import { isDeepStrictEqual } from "node:util";
 

@@ -21,7 +21,7 @@ type Payment struct {
 
 	Start   paymentStart   `cmd:"" help:"Register a payment before sending it to its channel."`
 	Report  paymentReport  `cmd:"" help:"Report a channel's result for a payment, or a lost response."`
-	Refund  paymentRefund  `cmd:"" help:"Register a refund before sending it to its channel, or a chargeback."`
+	Refund  paymentRefund  `cmd:"" help:"Track a refund of a registered payment only. For an ordinary chargeback, see: coffer order reverse-payment."`
 	Settle  paymentSettle  `cmd:"" help:"Set a payment's outcome after manual review."`
 	Get     paymentGet     `cmd:"" help:"Show a payment, its reports, its customer-facing status and its next query."`
 	List    paymentList    `cmd:"" help:"List payments of an order, or in a state."`
@@ -158,12 +158,16 @@ type paymentRefund struct {
 	Benefit         []string `help:"Benefit to refund with the payment, as BENEFIT=AMOUNT (3.00, or 300 in minor units); repeatable. By default no benefit is refunded." sep:"none" placeholder:"BENEFIT=AMOUNT"`
 	lineFlag        `embed:""`
 	Currency        string `help:"Currency of --amount. Required only if the payment is not registered yet." placeholder:"BRL"`
-	Chargeback      bool   `help:"The channel has already taken the money back."`
+	Chargeback      bool   `help:"The channel has already taken back the registered payment's money."`
 }
 
 // Help returns the extended help text.
 func (paymentRefund) Help() string {
-	return `The default amount is everything paid and not yet refunded. Report the result with "coffer
+	return `This command is only for payments that you register with "coffer payment start". For any
+other payment, it leaves the order's verdict at SHIP. Report an ordinary chargeback with
+"coffer order reverse-payment", and an ordinary refund with "coffer order refund".
+
+The default amount is everything paid and not yet refunded. Report the result with "coffer
 payment report --refund". While the result is unknown, the same money cannot be refunded
 under another ID.
 

@@ -24,7 +24,7 @@ var errorDetails = map[ledger.Code]string{
 		"rejection is not recorded, so repeat it later or resolve it.",
 	ledger.OperationLimit: "A cart's benefit takes a new attempt after its hold has ended, and when its budget, " +
 		"its code or an attribute that a limit or code reads changes. Very long IDs, attributes and grants leave " +
-		"room for fewer attempts.",
+		"room for fewer attempts. Once a benefit has used all its attempts, hold it under a new benefit key.",
 	ledger.OutcomeUnknown: "In a cluster, a forwarded command that times out may run on two nodes. It takes effect " +
 		"once, but its first response may say `replayed`.",
 	ledger.QuoteMissing: "After a refund, a benefit cannot get its first quote or other funders; the late commit " +
@@ -35,7 +35,9 @@ var errorDetails = map[ledger.Code]string{
 		"another revision.",
 	ledger.TooManyGuesses: "The wait cannot be lifted. This error is not recorded, so a delayed duplicate can " +
 		"succeed afterwards. Concurrent guesses are decided in any order, so a valid code can overtake those that " +
-		"would have blocked it.",
+		"would have blocked it. Checks and previews count as guesses too, and all nodes of a region share the counts. " +
+		"An address never locks out a customer who has made no wrong guess. A guesser who can change the attributes " +
+		"starts from zero.",
 	ledger.Unavailable: "The policy `SKIP_BENEFIT` replaces this error only for a `Reserve` that names its budget, " +
 		"and never for `HoldOrder`.",
 	ledger.WrongRegion: "The error's `region` and `address` say where to send the call, and the " +

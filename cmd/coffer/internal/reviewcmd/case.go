@@ -40,6 +40,40 @@ type caseList struct {
 func (caseList) Help() string {
 	return `A case stays open until its cause disappears or an operator resolves it.
 
+Kinds of differences:
+
+  PAID_NOT_COMMITTED     The customer has paid, but the order is not committed.
+  COMMITTED_NOT_PAID     A benefit is spent, but the order is cancelled or unpaid.
+  UNDERPAID              The benefits and payments are less than the total.
+  OVERPAID               The benefits and payments are more than the total.
+  ORDER_UNCLEAR          The order's verdict is REVIEW.
+  REFUND_OWED            A return has no payout after facts.payout_deadline.
+  LATE_COMMIT            A commit came after its hold had expired.
+  PAID_TWICE             Two payments have paid for a cart without a total.
+  HELD_TWICE             Two equal benefits share a quote, or only one was paid.
+  ORPHAN_HOLD            A cancelled, completed or unpaid order has a hold.
+  REFUND_NOT_REVERSED    The customer was refunded, but the benefit is spent.
+  REVERSED_NOT_REFUNDED  The benefit is back, but the customer got no refund.
+  PAYMENT_DIFFERS        The order file has other amounts than Coffer.
+  NOT_IN_STATEMENT       The channel's statements lack a committed payment.
+  BALANCE_DRIFT          A balance differs from the sum of its entries.
+  CHAIN_BREAK            Entries were altered.
+  EVENT_GAP              Entries lack events. Run "coffer events restore".
+  WALLET_HISTORY         A refund or late success is older than its wallet
+                         remembers. Grant or take back any difference.
+  CARD_SOLD_TWICE        Two regions have sold a gift card with the same code.
+  REGION_OVERSPENT       A region spent funds that another had taken over.
+  TERMS_DIFFER           A code or limit differs by region, or cannot be copied.
+  STORE_RESTORED         PostgreSQL may have lost commands.
+
+The list also has the cases of facts, registered payments, sagas, parked events and approval
+requests. An order opens UNDERPAID, OVERPAID and ORDER_UNCLEAR itself, so "coffer reconcile"
+does not count them. If a REVIEW order has no case, get the order again.
+
+To accept an underpayment or overpayment, or to record that you paid a debt in cash, run the
+"coffer fact resolve" command that the case shows. An accepted order has the verdict SHIP
+until the difference changes.
+
 --budget omits the case of a payment that could not spend its revision. The cases of payment
 a/b and of refund b of payment a share a name.
 

@@ -25,6 +25,8 @@ disappears, and reopens if the cause returns.
 For an order with a total, the repair is the call that the order has missed. Coffer moves
 no money at the bank, so first make sure that the customer has really paid, or has the money
 back. The repair is refused if the order has changed since its case was computed.
+Compare a current file, and repair again. A repair also closes the order's other cases about
+the same call. The role finance can send any repair, which then waits for approval.
 
 Any other order is repaired one benefit at a time, so a rejected repair, as for a revoked
 code, holds up the others. A repair that adds to a partly spent benefit is a commit, and
