@@ -9,4 +9,8 @@
 //   - [File.Import] sends the rows. The server recognizes each by its content, so an import that stopped is repeated.
 //
 // Headings are data: layouts/default.yaml has the common ones, and the other layouts add those of one product.
+//
+// NULL and \N are empty cells. Masked codes, IDs such as 17.0, lists of customers, and e-mail addresses as wallets need
+// --keep-ids. An end that a workbook shows as a month, such as 06/33, is the end of that month, unless the cell stores
+// another day than the first. The cart rules in a product's export become a JSON payload.
 package importer

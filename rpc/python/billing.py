@@ -69,11 +69,22 @@ class Billing:
         self._provider = provider
 
     def sync(self, payment_id: str) -> None:
-        """Call this for every webhook about a payment, its refunds or its disputes."""
+        """Call this for every webhook about a payment, its refunds or its disputes.
+
+        It raises APPROVAL_REQUIRED while a grant or void waits, and the payment's later steps wait too. It also raises
+        for a new payment to a wallet that was closed without a merge: refund that payment, and cancel the subscription.
+
+        Never change the valid_for of a payment that was granted. Look at the payment before you undo a void by hand,
+        because the undo returns the credits even if the money is gone.
+        """
         self._apply(self._provider.payment(payment_id))
 
     def top_up(self, wallet: str) -> None:
-        """Buys a pack if the wallet is below its alert. Call this for every alert, and when work lacks credits."""
+        """Buys a pack if the wallet is below its alert. Call this for every alert, and when work lacks credits.
+
+        To resume after a declined top-up, have the customer pay a top-up themselves, and return that payment from
+        last_top_up. A frozen wallet gets no top-up, and neither does a wallet that a void has left below its alert.
+        """
         last = self._provider.last_top_up(wallet)
         if last is not None:
             self._apply(last)  # its webhook may be late, and the balance must include it

@@ -16,7 +16,7 @@ from typing import AsyncIterator
 
 from coffer import AsyncClient, CofferError
 
-CURRENCY = "CREDIT"
+CURRENCY = "CREDIT"  # the unit of your wallets
 HOLD_TTL = "15m"  # longer than your longest call
 RETRY_SECONDS = 30
 BATCH = 50  # concurrent settlements
@@ -48,7 +48,11 @@ class Meter:
 
     @contextlib.asynccontextmanager
     async def charge(self, wallet: str, at_most: int, attributes: dict[str, str] | None = None) -> AsyncIterator[str]:
-        """Holds the most that a call can cost, and yields the charge's ID. Raises CofferError if the call must not start."""
+        """Holds the most that a call can cost, and yields the charge's ID. Raises CofferError if the call must not start.
+
+        If you bill the prompt, include it in at_most, and add it once the provider has accepted the request. Do not
+        await a settlement of your own in a finally block: a second cancellation or an outage would lose it.
+        """
         # The ID is never the caller's: repeating one would replay its hold, and the second call would be free.
         charge_id = str(uuid.uuid4())
         self._db.execute("INSERT INTO charges VALUES (?, 0, NULL)", [charge_id])
@@ -97,7 +101,11 @@ class Meter:
         return dict(self._db.execute(f"SELECT id, SUM(cost) FROM ({owed}) GROUP BY id"))
 
     def overruns(self) -> list[tuple[str, str, int]]:
-        """Returns the charge ID, wallet and amount of each cost beyond a hold that Coffer has rejected."""
+        """Returns the charge ID, wallet and amount of each cost beyond a hold that Coffer has rejected.
+
+        The meter does not retry an overrun. Bill it with credits.charge under a new ID once the wallet has room, or
+        write it off. Then call close_overrun.
+        """
         return self._db.execute("SELECT id, wallet, cost FROM overruns ORDER BY rowid").fetchall()
 
     def close_overrun(self, charge_id: str) -> None:

@@ -14,4 +14,12 @@
 //
 // The package has its own record parser because encoding/csv does not limit line length, does not end lines at a lone
 // CR, and cannot resume after an unclosed quote.
+//
+// PDF, MT940, OFX, ods and xls files are rejected. A file may have 99 lines above its header, and compressed content
+// beyond 16 MiB may expand 250-fold. A workbook may unpack to 512 MiB, or to 16 MiB in the console, and may have
+// 262,144 styles and 96 MiB of distinct text.
+//
+// In a workbook, the date order and the decimal mark apply only to cells that hold text. A cell merged over several
+// rows is the value of each row, and a cell merged over several columns is the value of the first column. An amount is
+// rejected if it is merged over several rows, or shown as a date, a percentage or another currency.
 package table

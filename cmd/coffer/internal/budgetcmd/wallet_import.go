@@ -24,6 +24,17 @@ Nothing is imported if any row has a problem. Repeating the command resumes it, 
 nothing after a complete run. With --update, a changed row replaces its opening balance, and a
 wallet that has other funds gets the balance on top. Approval rules apply to each grant.
 
+An update changes a wallet by the difference, so spending in Coffer still counts. It undoes
+a partial void, with a warning. If an approval rule covers defunding, or the credits are
+restricted to kinds, an update takes what was spent from the wallet's other grants. While a
+raise waits for approval, the wallet keeps its old balance. A row that is active again can
+be spent, unless it was paused, frozen or revoked in Coffer.
+
+If a customer has several balances, give each an ID in the column grant. One inactive
+balance freezes the whole wallet. To free the others, import that balance as 0 and unfreeze
+the wallet. If you remove columns from Coffer's own export, pass --layout=coffer to keep its
+prices. An end without a time includes its day in --time-zone.
+
 Examples:
   coffer wallet import cards.csv --time-zone Europe/Berlin --dry-run
   coffer wallet import credit.csv --currency EUR --column wallet=Account`

@@ -58,6 +58,13 @@ The exit code is 1 if there are discrepancies.
 Zero-cost benefits are not compared. Eight budgets or wallets are replayed at a time, which
 takes minutes for thousands of them on a distant store.
 
+An order file has both of the columns paid and refunded, or neither. If they include gift
+cards and store credit, pass --includes-gift-cards, or set includes_gift_cards in the
+layout. The benefits need not list gift cards and store credit. Map a discount's amount with
+--column amount=HEADING, and its key with --column benefit=HEADING. A discount listed under
+another key counts as unpaid. Orders in unlisted states, or changed within --grace, are
+skipped. With --open or a layout, an unlisted state is an error.
+
 Examples:
   coffer reconcile
   coffer reconcile --cutoff 2026-05-01T00:00:00Z --json

@@ -91,7 +91,24 @@ type statementLayout struct {
 
 // Help returns the extended help text.
 func (statementLayout) Help() string {
-	return "A layout is a YAML file that names a report's columns and row types. --layout takes its path.\n\nExample:\n  coffer statement layout stripe >mine.yaml"
+	return `A layout is a YAML file that names a report's columns and row types. --layout takes its path.
+It may also have these keys:
+
+  optional      Columns that may be absent.
+  statuses      The values of the status column, under booked, review and ignored.
+  purchases     Row types that the provider also uses for what the shop itself buys.
+  minor_units   If true, 1250 is 12.50 EUR or 1,250 JPY.
+  hundredths    If true, amounts in every currency are divided by 100.
+  skip_rows     The first cells of section footers.
+  zip_skip      Names of archive members to skip.
+
+The column payment_fallback gives the ID of a booking whose payment is empty. The column
+modification is the provider's ID of a refund or chargeback. A payment in the
+original_currency is compared with the original_amount, or in camt.053 with the instructed
+amount.
+
+Example:
+  coffer statement layout stripe >mine.yaml`
 }
 
 // Run executes "coffer statement layout".

@@ -55,6 +55,16 @@ A booking dated long before its payment opens an AMOUNT_DIFFERS case, because th
 probably reused. The threshold is a year or, for a channel with statements, its booking
 window but at least 7 days. More than 48 bookings for one payment open that case too.
 
+A row that --ignore skips is unclear if it has text in its payment column. The statement
+then cannot show that a payment is missing. To skip fees entirely, list them under "ignored"
+in a layout. An order records up to 96 rows. Stripe's source_id becomes the booking's
+reference. The shop's own purchases at PayPal are counted and not booked.
+
+In camt.053, the payment ID is EndToEndId or the structured creditor reference. Bank charges
+and pending entries are only counted. An empty statement covers its days, but one page of
+several does not, so join the pages in order into one file. The entries must lead from the
+opening to the closing balance.
+
 Examples:
   coffer statement import march.xml --channel bank --dry-run
   coffer statement import settled.csv --channel acme --layout adyen

@@ -30,6 +30,13 @@ its own time, and moves no money. In a file of codes, a row without one is skipp
 Nothing is imported if any row has a problem. Repeating the command changes nothing: a use is
 recognized by its order, or else by its customer and time.
 
+Past uses are part of the count that their code was imported with. Uses of unknown codes are
+left out, with a warning. If a row has no order, correcting its customer adds a second use.
+
+A later row that refunds or cancels an order takes its use back. A rollback cancels the
+order in its column cancels, or else the customer's latest use of the code in the same file.
+To take back a use from an earlier import, pass --update.
+
 Example:
   coffer usage import redemptions.csv --limit monthly --column customer=Email`
 }

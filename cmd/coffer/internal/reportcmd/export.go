@@ -87,6 +87,25 @@ format also escapes a formula after a semicolon, at which some locales split lin
 A new cutoff rewrites the row of every budget and wallet that it covers. An interrupted
 export starts again from the beginning. A missing archive file fails it with GONE.
 
+In your other books, credit the clearing account of postings with the money received for
+credits and gift cards, and with returns paid as store credit. Debit it with what they pay
+of orders, and with money given back for voided credits. Free credits that pay an order are
+a discount in full. Xero imports up to 300 lines a file. For QuickBooks Online, write a
+subaccount as Parent:Child, and map each column to the field of the same name.
+
+The datasets shares and spending leave out store credit for returns, whose entries have the
+correlation_id $return. The dataset spending shows each charge as it was first paid. In
+balances, last_entry_time also counts automatic entries, such as an expiry. In a journal, a
+wallet that becomes a gift card passes its balance through the two merged accounts.
+
+In sales, the column sales is the price before discounts, total is what is left of it after
+returns, and difference is what the customer has overpaid. In every row, total + owed +
+difference = discounts + wallets + payments - store_credit.
+
+Join entries to orders on order_id, benefit_key and attempt. An order can be older than its
+entries, so export the orders without --from. If you export to standard output, check the
+exit code.
+
 Examples:
   coffer export entries --month 2026-04 --output entries.parquet
   coffer export orders --budget SPRING --from 2026-04-15 --format spreadsheet --output orders.csv

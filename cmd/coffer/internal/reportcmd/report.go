@@ -34,8 +34,13 @@ balance that customers can still spend. The default period is the current month.
 budget's. A later quote with other funders moves an order's shares in its own month.
 --by origin splits wallets into bought credits, free credits and overdrafts.
 --revenue rolls the deferred revenue forward instead: the price of the unspent credits.
-Expired credits count as outstanding until they are written off. A wallet counts as a gift
-card from its first code on.
+Expired credits count as outstanding until they are written off.
+
+A wallet counts as a gift card from its first code on, and earlier months keep their
+figures. Its balance moves to the gift cards in the column funded. A wallet that gets its
+code within an hour of its creation is a gift card from the start, unless a report or a
+statement with a cutoff has already covered it. Before store format 6, the first code also
+changes earlier months.
 
 Without --all-regions, a shared budget has only this region's share.
 
