@@ -4,7 +4,7 @@
 // doubled, and for how long callers, events and expiry stalled. It exits with status 1 if anything was lost or doubled,
 // or did not recover while the fault lasted.
 //
-// Run it as root in the repository's root. docs/operate/faults.md has the method and the results.
+// Run it as root in the repository's root. bench/README.md has the method and the results.
 //
 //	go run ./bench/drill -binary ./coffer -store postgres
 package main

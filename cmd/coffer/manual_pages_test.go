@@ -101,7 +101,7 @@ func TestManualNamesExistingCommands(t *testing.T) {
 	}
 }
 
-// Every relative link leads to an existing file and heading, and the README links to every page of the manual.
+// Every relative link leads to an existing file and heading, and the manual's index links to every page.
 func TestManualLinks(t *testing.T) {
 	t.Parallel()
 	pages, links := markdownPages(t), 0
@@ -120,8 +120,9 @@ func TestManualLinks(t *testing.T) {
 				t.Errorf("%s has a broken link to %s%s", path, m[1], m[2])
 			}
 		}
-		if strings.HasPrefix(path, "docs/") && !strings.Contains(pages["README.md"], "("+path+")") {
-			t.Errorf("README.md does not link to %s", path)
+		name, inManual := strings.CutPrefix(path, "docs/")
+		if inManual && name != "README.md" && !strings.Contains(pages["docs/README.md"], "("+name+")") {
+			t.Errorf("docs/README.md does not link to %s", path)
 		}
 	}
 	if links < 100 {

@@ -28,6 +28,10 @@ type searchData struct {
 // search finds what [search.Services.Find] does, and orders and charges by any related ID or
 // by an attribute such as email=a@example.com. If there is exactly one result, search redirects to it. The query may be
 // a secret code, so the form posts it.
+//
+// An unregistered payment that spent nothing is found only among the first 1,000 that await review. A refund or reversal
+// that returned no benefit may not be found. The payment of an archived order, or of one without benefits, is found only if
+// it is registered.
 func (v *visit) search() (*page, error) {
 	q := v.arg("q")
 	d := &searchData{Query: q}

@@ -945,6 +945,7 @@ components:
           maxLength: 257
           type: string
         risk:
+          description: Which cases freeze the budget. The freeze follows shortly after the case opens, even if the case has closed meanwhile. After UnfreezeBudget, the same open case does not freeze the budget again. A case that a statement opens freezes no budget.
           enum:
             - RISK_CLASS_UNSPECIFIED
             - RISK_CLASS_DEFAULT
@@ -982,7 +983,10 @@ components:
           maxLength: 128
           type: string
         budget:
-          description: The budget that pays. Required unless wallet or code is set.
+          description: |-
+            The budget that pays. Required unless wallet or code is set.
+
+            A wallet's name is rejected here, so a name that a shopper types cannot spend someone's credit.
           maxLength: 257
           type: string
         code:
@@ -1008,7 +1012,10 @@ components:
         quote:
           allOf:
             - $ref: '#/components/schemas/Quote'
-          description: The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If unset, an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name funders, or to divide a discount itself.
+          description: |-
+            The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If unset, an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name funders, or to divide a discount itself.
+
+            Without priced lines, send a quote with every revision, and quote a gift card at the prices after discounts.
         up_to:
           description: 'If true, amount_minor is a maximum: the benefit takes as much of it as the budget and its limits allow. A new benefit is rejected if nothing is left.'
           type: boolean
@@ -1126,7 +1133,10 @@ components:
           maxLength: 64
           type: string
         ladder:
-          description: The schedule of status queries for an unresolved payment, measured from its start or from the loss of its response. After the last step, the channel is queried daily. Defaults to 30s, 1m, 5m, 30m, 4h.
+          description: |-
+            The schedule of status queries for an unresolved payment, measured from its start or from the loss of its response. After the last step, the channel is queried daily. Defaults to 30s, 1m, 5m, 30m, 4h.
+
+            Coffer backs off after five inconclusive responses in a row.
           items:
             example: 900s
             pattern: ^-?[0-9]+(\.[0-9]+)?s$
@@ -1656,7 +1666,10 @@ components:
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         payload:
-          description: 'Opaque data for the pricing engine, such as {"percent": 20}.'
+          description: |-
+            Opaque data for the pricing engine, such as {"percent": 20}.
+
+            The console writes a JSON object with either percent (1 to 100) or amount_minor, and optionally minimum_minor and cap_minor. The API accepts any payload, and Coffer applies none.
           maxLength: 1024
           type: string
         start_time:
@@ -1788,7 +1801,12 @@ components:
           description: New quotes by benefit key. The lines of each must add up to the benefit's amount.
           type: object
         revision:
-          description: The revision that was paid. 0 means the one that the payment is already bound to, or else the current one. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
+          description: |-
+            The revision that was paid. 0 means the one that the payment is already bound to, or else the current one. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
+
+            If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the later revision lowers or removes anything, the payment discards it, and takes the freed money again as late_commit allows. With REJECT, the order is then underpaid although no hold has expired.
+
+            An order remembers its last eight revisions, and those of its known payments. A payment for an older or skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and opens a case after facts.deadline.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -1912,7 +1930,10 @@ components:
           description: The code as created or, if masked is true, its last characters.
           type: string
         code_id:
-          description: Identifies the code in reservations, entries and events without revealing it.
+          description: |-
+            Identifies the code in reservations, entries and events without revealing it.
+
+            The id ends in up to four of the code's last characters. If you send a code in the wrong field, Coffer masks it in logs and errors only if it looks like a generated code.
           type: string
         copied:
           type: boolean
@@ -3360,7 +3381,14 @@ components:
         repair:
           allOf:
             - $ref: '#/components/schemas/Command'
-          description: 'A command that repairs the case, described in repair_text. Unset if there is none. It is an ordinary command: pass it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once its cause is gone. You may change the revision of a commit_order. In a reverse_payment, set wallets once you have made sure that the money has gone back.'
+          description: |-
+            A command that repairs the case, described in repair_text. Unset if there is none. It is an ordinary command: pass it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once its cause is gone. You may change the revision of a commit_order. In a reverse_payment, set wallets once you have made sure that the money has gone back.
+
+            If the missed call arrives later, it takes the repair's place. A repair that reversed more than the real call is undone first.
+
+            An order file changes no verdict. Its money is compared after refunds, and its discount may agree before or after refunds. A dispute that only the order knows is no difference. If the file has other amounts than the order, the case has no repair. If the file has no payment for a cancelled order, wallets return by default.
+
+            For an order with priced lines, a file's state refunded with a refunded amount of 0 means that the payout is still to come. If Coffer has missed that return, there is no repair: call RefundOrder with everything. An empty amount means that all the money is back, and so does 0 without priced lines.
         repair_text:
           type: string
         reservations:
@@ -4128,10 +4156,16 @@ components:
         attributes:
           additionalProperties:
             type: string
-          description: 'The attributes by which limits are counted, such as customer: c-17. If one that a hold''s limits or code read changes, the hold is replaced by a new one and checked again. Other changes are only recorded.'
+          description: |-
+            The attributes by which limits are counted, such as customer: c-17. If one that a hold's limits or code read changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
+
+            If a new revision names another customer, as when a guest logs in, a code's use counts for that customer, even if an earlier revision is then paid. Swapping two coupons under one limit counts only the difference.
           type: object
         benefits:
-          description: All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
+          description: |-
+            All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
+
+            As an exception, one gift card may pay for several benefits. Send an empty list when the customer removes the last benefit.
           items:
             $ref: '#/components/schemas/CartBenefit'
           type: array
@@ -4144,12 +4178,18 @@ components:
           maxLength: 12
           type: string
         lines:
-          description: The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+          description: |-
+            The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+
+            In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note. If nothing is due, commit with an amount of 0.
           items:
             $ref: '#/components/schemas/PricedLine'
           type: array
         net:
-          description: Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another benefit and has no new quote for this one. The benefit then stays as it is.
+          description: |-
+            Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another benefit and has no new quote for this one. The benefit then stays as it is.
+
+            To let a benefit pay for the new goods of an exchange, set net and list the benefit's new total: a coupon of 8.50 keeps 6.00 for the old goods and pays 2.50 for the new goods. That counts no second use of its code.
           type: boolean
         order_id:
           maxLength: 128
@@ -4165,7 +4205,10 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         ttl:
-          description: How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required unless there are no benefits.
+          description: |-
+            How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required unless there are no benefits.
+
+            An expired hold returns within a second, or within a hundredth of its ttl if that is longer.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -4590,7 +4633,10 @@ components:
     Limit:
       properties:
         alert_percents:
-          description: Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
+          description: |-
+            Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
+
+            An alert does not fire again if the usage falls and rises, or if the maximum is raised.
           items:
             type: integer
           type: array
@@ -4635,7 +4681,10 @@ components:
         limit:
           type: string
         max:
-          description: The maximum per subject and period, in uses or minor units.
+          description: |-
+            The maximum per subject and period, in uses or minor units.
+
+            A settlement within its hold passes the limit even if it is late, and counts in the period of its hold, so usage can exceed the maximum.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4652,7 +4701,10 @@ components:
             - LIMIT_PERIOD_YEAR
           type: string
         per_count:
-          description: If above 1, a period lasts that many times "per", such as 5 hours, up to a year. It requires anchor_time.
+          description: |-
+            If above 1, a period lasts that many times "per", such as 5 hours, up to a year. It requires anchor_time.
+
+            Periods are the same for all subjects, and do not slide. Hours always have 60 minutes, and days keep the anchor's local time when the clocks change.
           type: integer
         skip_missing:
           description: If true, the limit does not apply to orders that lack an attribute in "by", such as those of guests. Otherwise such orders are rejected.
@@ -4721,7 +4773,10 @@ components:
           description: 'The subject: a value for each attribute in the limit''s "by" list.'
           type: object
         end_time:
-          description: When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
+          description: |-
+            When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
+
+            An ended exception stays listed until you remove it, or attribute retention does. In Python, pass a datetime with a time zone.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -6081,7 +6136,10 @@ components:
           description: Set if the command has moved nothing, because the order or charge is in this other region. Send the call there.
           type: string
         replayed:
-          description: True if the command had already taken effect. This is its original result, and nothing was written.
+          description: |-
+            True if the command had already taken effect. This is its original result, and nothing was written.
+
+            If you send the same command twice at once, at most one of the two responses has replayed set to false.
           type: boolean
         reversed_minor:
           example: "1250"
@@ -7012,6 +7070,8 @@ components:
             What the payment gives back; it requires payment_id, unless it is 0. The order's total falls by this amount and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial capture. It excludes everything. After a refund of lines without it, Coffer cannot say what is due for an edit; a repeat of the refund may add it.
 
             On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back an overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone alone.
+
+            A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -7543,7 +7603,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         kind:
-          description: PROMOTION, WALLET or GIFT_CARD.
+          description: PROMOTION, WALLET or GIFT_CARD. A wallet is a gift card from its first code on, and earlier months keep their figures. Its balance then moves between the two kinds in funded_minor.
           type: string
         month:
           description: The month, such as 2026-04. The first and last month of a report may be partial.
@@ -7983,7 +8043,12 @@ components:
           type: boolean
       type: object
     RevenueRow:
-      description: 'RevenueRow is the roll-forward of deferred revenue over one month: opening + sold + imported + issued + transferred - taken_back - revenue - redeemed - breakage = closing.'
+      description: |-
+        RevenueRow is the roll-forward of deferred revenue over one month: opening + sold + imported + issued + transferred - taken_back - revenue - redeemed - breakage = closing.
+
+        A grant's deferred revenue is its price times its unspent part, rounded up, so 3 credits for 1.00 earn 0.33, 0.33 and 0.34. Beyond 1,000 unspent grants without terms, a wallet's further grants share one average price. Credits that repay a debt count as spent at once, even if the debt is that of an open hold; its release reverses that.
+
+        Scheduled grants and a plan's periods count as sold when they start. Credits are written off just after their end, so those that last through 31 January are February's breakage. A void of spent or expired credits reverses their revenue or breakage. Every correction counts in its own month, where a figure can therefore be negative. Each region reports its own wallets.
       properties:
         breakage_minor:
           description: The price of the credits that have expired.
@@ -8990,6 +9055,8 @@ components:
             Only for orders that do not use HoldOrder, and usually omitted. The payment covers the current attempt of each benefit when the payment started, and any holds that arrive later. Benefits that the caller had already released or replaced are not covered.
 
             Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt of each benefit that has it; the other benefits are selected as usual.
+
+            To leave out an ended hold, release it first, even if the release is rejected. Replacing a benefit after the start opens a case: commit or release the new hold, and then call ResolveFact.
           type: integer
         channel:
           description: The payment channel. A channel that is not configured uses the default settings and cannot be queried.
@@ -9009,7 +9076,10 @@ components:
           maxLength: 128
           type: string
         part:
-          description: For an order that is paid in parts, such as card and store balance, the name of this part. The parts field is the number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
+          description: |-
+            For an order that is paid in parts, such as card and store balance, the name of this part. The parts field is the number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
+
+            If the other parts never arrive, the order stays UNPAID without a case, and its holds expire. Refund the paid part when you cancel such an order.
           maxLength: 128
           type: string
         parts:
@@ -9024,7 +9094,10 @@ components:
           pattern: ^[0-9]+$
           type: string
         supersedes:
-          description: The id of an earlier payment that this payment replaces. It must be for the same part and have an unknown outcome.
+          description: |-
+            The id of an earlier payment that this payment replaces. It must be for the same part and have an unknown outcome.
+
+            Without it, a second payment of an undecided part is rejected with PAYMENT_UNKNOWN.
           maxLength: 128
           type: string
       required:
@@ -9059,7 +9132,10 @@ components:
         signing_key:
           allOf:
             - $ref: '#/components/schemas/WebhookKey'
-          description: The key that signs requests to HTTP participants, which need it to verify them. It is never returned, and is deleted when the saga ends.
+          description: |-
+            The key that signs requests to HTTP participants, which need it to verify them. It is never returned, and is deleted when the saga ends.
+
+            A participant should answer a bad signature with status 401.
       required:
         - saga_id
         - definition
@@ -9412,7 +9488,10 @@ components:
       description: StoreCredit is a payout into a wallet.
       properties:
         amount_minor:
-          description: The granted amount, less what was voided.
+          description: |-
+            The granted amount, less what was voided.
+
+            A grant above what the order owes is rejected, and its wallet must be in the order's region. It needs the role and approvals of any grant, and reports count it as refunded. A void makes the order owe the amount again, and is impossible once the order is archived.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10376,7 +10455,10 @@ openapi: 3.0.3
 paths:
   /coffer.v1.ApprovalService/Approve:
     post:
-      description: Approve approves a request. The last required approval executes the command, and the response contains its result. Approving a request that has already taken effect sets replayed.
+      description: |-
+        Approve approves a request. The last required approval executes the command, and the response contains its result. Approving a request that has already taken effect sets replayed.
+
+        Earlier approvals are void if the amount, the benefit or the budget's definition changes. Another proposal for the same limit replaces the open request. The same command reopens an expired request. A request is rejected if Resolve voids its command, or if at its last approval the budget is closed, the order archived or the benefit spent.
       operationId: ApprovalApprove
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -10400,6 +10482,7 @@ paths:
         - ApprovalService
   /coffer.v1.ApprovalService/GetApproval:
     post:
+      description: GetApproval returns a request with the last 64 steps of its history.
       operationId: ApprovalGetApproval
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -10924,7 +11007,10 @@ paths:
         - BudgetService
   /coffer.v1.CaseService/CloseCase:
     post:
-      description: CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a settle_command cannot be dismissed; run that command instead.
+      description: |-
+        CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a settle_command cannot be dismissed; run that command instead.
+
+        An altered ledger is never repaired. Once its case is closed, the audit lists the fault as known, and any other fault opens a new case. The approval rule for APPROVAL_OPERATION_ACKNOWLEDGE applies to closing such a case.
       operationId: CaseCloseCase
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11044,7 +11130,10 @@ paths:
         - CouponService
   /coffer.v1.CouponService/CheckCode:
     post:
-      description: CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
+      description: |-
+        CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
+
+        CODE_REFUSED is the same for unknown, used, expired and other customers' codes, and for a missing customer. This call and ExplainOrder tell the true reason to every role but service and checkout. ListRefusals omits refused codes for the role service.
       operationId: CouponCheckCode
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11092,7 +11181,10 @@ paths:
         - CouponService
   /coffer.v1.CouponService/ClaimCode:
     post:
-      description: ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A rejected claim is not recorded, so its key can be sent again.
+      description: |-
+        ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A rejected claim is not recorded, so its key can be sent again.
+
+        Claims take from all batches of the budget, and skip used codes. Fund the budget for the share of claimed codes that you expect to be redeemed.
       operationId: CouponClaimCode
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11188,7 +11280,10 @@ paths:
         - CouponService
   /coffer.v1.CouponService/GenerateCodes:
     post:
-      description: GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+      description: |-
+        GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+
+        While orders or claims arrive, batches slow down to at most 2,000 codes per second.
       operationId: CouponGenerateCodes
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11428,7 +11523,10 @@ paths:
         - CouponService
   /coffer.v1.CouponService/RevokeCode:
     post:
-      description: RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can commit it. A shared code of a shared budget is revoked in all regions.
+      description: |-
+        RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can commit it. A shared code of a shared budget is revoked in all regions.
+
+        A usable code is never deleted.
       operationId: CouponRevokeCode
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11476,7 +11574,10 @@ paths:
         - CouponService
   /coffer.v1.CouponService/UpdateCodeBatch:
     post:
-      description: UpdateCodeBatch pauses or resumes the codes of a finished batch, or excludes them from claims. The batch is RUNNING until the change has reached every code. Approval rules for LIMIT apply, except to a pause or an exclusion.
+      description: |-
+        UpdateCodeBatch pauses or resumes the codes of a finished batch, or excludes them from claims. The batch is RUNNING until the change has reached every code. Approval rules for LIMIT apply, except to a pause or an exclusion.
+
+        To change other terms, such as the end, call UpdateCode for each code.
       operationId: CouponUpdateCodeBatch
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11500,7 +11601,10 @@ paths:
         - CouponService
   /coffer.v1.CreditService/Charge:
     post:
-      description: Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next attempt number to try again.
+      description: |-
+        Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next attempt number to try again.
+
+        Pass the same attempt to Refund and Reclaim. A charge takes its whole amount or nothing.
       operationId: CreditCharge
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11666,7 +11770,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Hold:
     post:
-      description: Hold reserves an estimated amount for work whose cost is known only afterwards.
+      description: |-
+        Hold reserves an estimated amount for work whose cost is known only afterwards.
+
+        To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
       operationId: CreditHold
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11737,7 +11844,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Reclaim:
     post:
-      description: Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
+      description: |-
+        Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
+
+        A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt cap, it is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
       operationId: CreditReclaim
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11761,7 +11871,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/RedeemCode:
     post:
-      description: RedeemCode uses a coupon code once, has its budget spend an amount, and grants that amount to a wallet as free credits, in one transaction. After APPROVAL_REQUIRED the budget has paid, and the credits follow with the approval. To take a redemption back, void its grant and refund its order.
+      description: |-
+        RedeemCode uses a coupon code once, has its budget spend an amount, and grants that amount to a wallet as free credits, in one transaction. After APPROVAL_REQUIRED the budget has paid, and the credits follow with the approval. If the request is rejected or expires, the money and the code's use return.
+
+        To take a redemption back, refund its order. The wallet loses as many credits, and spent credits become debt. Voiding the grant alone returns nothing to the budget. After both a refund and a void, the wallet has lost the larger amount, and the void cannot be undone while the refund stands.
       operationId: CreditRedeemCode
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11881,7 +11994,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/SetPlan:
     post:
-      description: SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change applies from the next period, unless it is immediate.
+      description: |-
+        SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change applies from the next period, unless it is immediate.
+
+        Credits that have rolled over are spent first, and the oldest credits expire beyond the rollover cap. A charge just after a renewal already has the new credits, and periods missed in an outage are caught up.
       operationId: CreditSetPlan
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11905,7 +12021,12 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Settle:
     post:
-      description: Settle charges the actual cost of a job against its hold.
+      description: |-
+        Settle charges the actual cost of a job against its hold.
+
+        A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held credits still pay if their grant has expired meanwhile.
+
+        A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
       operationId: CreditSettle
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11953,7 +12074,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/TransferCredits:
     post:
-      description: TransferCredits moves unspent credits to another wallet. They keep their name, terms and origin, but those of a plan no longer roll over. Voiding their grant takes them back from the other wallet too.
+      description: |-
+        TransferCredits moves unspent credits to another wallet. They keep their name, terms and origin, but those of a plan no longer roll over. Voiding their grant takes them back from the other wallet too.
+
+        Approval rules for both funding and defunding apply. Credits cannot move to a wallet whose prices are in another currency.
       operationId: CreditTransferCredits
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11977,7 +12101,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/UndoVoid:
     post:
-      description: UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the void's debt is cancelled, and credits that have repaid it return too. What would have expired in the meantime expires at once.
+      description: |-
+        UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the void's debt is cancelled, and credits that have repaid it return too. What would have expired in the meantime expires at once.
+
+        Charges made during the void keep the credits that paid for them. A partial undo cancels debts first, and serves other wallets before the grant's own. Approval rules for funding apply. The void of an import has no undo; grant the amount again.
       operationId: CreditUndoVoid
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12001,7 +12128,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/UpdateGrant:
     post:
-      description: UpdateGrant changes the expiry of a grant that has not expired.
+      description: |-
+        UpdateGrant changes the expiry of a grant that has not expired.
+
+        Spent credits return with the new expiry if they are refunded. Credits that were transferred to another wallet keep the old expiry. The grant "$card" stands for all of the wallet's grants.
       operationId: CreditUpdateGrant
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12049,7 +12179,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/VoidGrant:
     post:
-      description: VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to. What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired ones no longer count as breakage.
+      description: |-
+        VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to. What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired ones no longer count as breakage.
+
+        A void also takes held credits. After a transfer, each wallet owes what it has spent itself. Voided credits pay for nothing later, so a late settlement takes other credits or becomes debt.
       operationId: CreditVoidGrant
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12073,7 +12206,20 @@ paths:
         - CreditService
   /coffer.v1.CustomerService/EraseCustomer:
     post:
-      description: EraseCustomer starts a task that removes a customer's personal data, and cannot be undone. If the customer has an unfinished erasure, it returns that one, which then checks again what it waits for.
+      description: |-
+        EraseCustomer starts a task that removes a customer's personal data, and cannot be undone. If the customer has an unfinished erasure, it returns that one, which then checks again what it waits for.
+
+        The value must match exactly, except in orders that a limit with --fold has counted by that attribute: there, every spelling that the limit treats as the same is erased.
+
+        An erasure is WAITING while the customer has holds. Unless it ignores balances, it also waits for money in the wallets and gift cards that they hold or have used, and for open requests to change those. It lists what it could not reach, and publishes coffer.customer.erased.v1. Balances do not change, and refunds still work.
+
+        It erases the attributes of the customer's orders, including benefits that left the cart before the customer logged in, and the usage totals that include the customer's charges. It erases the customer's counters, exceptions and failed guesses, and the holder of their codes. It erases the values of those attributes in reasons, messages, tasks and sagas, unless another order has the same value. A value of under 8 bytes is recognized only after its attribute's name, as in "customer 42". Regions keep the subject of a removed exception among the latest changes that they exchange, and the result says so.
+
+        It erases the customer's imported uses, also under limits that count by another attribute. The use's ID links those, so give each use an ID of its own in all files. A use is not found if neither its code nor a limit counts by the attribute that you erase. If usage import --update replaces an attribute such as an e-mail address, the earlier value stays in its emptied counter, and no longer belongs to the customer. Erase it with --by.
+
+        A reason typed into the console stays out of the hash chain. The entry holds a reference such as reason:K7PA3C5VW2ZQM, and the API, exports and events show the text in its place. Archive files that you read directly, and the entries of a case's evidence, show the reference.
+
+        An erasure replaces the whole text with "erased" if it mentions the customer, or was given for one of their orders or wallets, including a shared wallet that paid for them and one into which they redeemed a code. The author's name stays. The digest of an entry or event covers the text as shown, so it changes then. The hash chain does not.
       operationId: CustomerEraseCustomer
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12192,7 +12338,10 @@ paths:
         - FactService
   /coffer.v1.FactService/RetryFact:
     post:
-      description: RetryFact tries to apply a pending fact or an exception immediately.
+      description: |-
+        RetryFact tries to apply a pending fact or an exception immediately.
+
+        Repairing the order also retries the fact: at once, or with the order's next reconciliation if the node fails in between.
       operationId: FactRetryFact
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12481,7 +12630,20 @@ paths:
         - LedgerService
   /coffer.v1.LedgerService/Locate:
     post:
-      description: Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call it after they have missed one. Questions about unknown codes are limited, and are left unanswered beyond that.
+      description: |-
+        Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call it after they have missed one. Questions about unknown codes are limited, and are left unanswered beyond that.
+
+        A region waits up to a second for the answer. Without an answer, the misdirected call gets the response that it would get without regions, such as RESERVATION_NOT_FOUND.
+
+        A cart whose home names another region gets WRONG_REGION without a question. But a cart with no benefits, or only with this region's own, succeeds and is a separate order here. An order without benefits whose first revision is 1 counts as local, so its payment asks nobody, and no case opens if another region has the same order. That is why each cart must go to its home.
+
+        A commit, refund, settlement or read of another region's order or charge gets WRONG_REGION. So does a call with another region's wallet or code, unless the order's home is this region or the order already has benefits here. A release, a Resolve or a later revision without benefits succeeds and changes no benefit, and a fact is stored. Their results name the region. GetCode, UpdateCode and RevokeCode get CODE_NOT_FOUND with the region. Clients do not follow that error, because the same text may belong to another campaign there.
+
+        Paid commits and facts are recorded before anyone is asked, and the question is repeated for as long as they are open. If your client has meanwhile reached the right region, they count as applied. Otherwise a FACT_EXCEPTION case opens, once the regions can reach each other. A provider's refund, which names its payment, a ReversePayment and an undo are recorded once another region says that it has the order, and then open the same case.
+
+        An unknown code counts as a failed guess, also if another region has it. Each node asks about at most 10 wrong codes of a tenant a second, and the others are just refused. The question has the code's text, so connect regions with TLS.
+
+        The sale of a card with a given code asks first, and gets WRONG_REGION if another region has that code. A retry of the sale therefore sells one card. If the two calls overlap, or the regions are apart, both sell one, and a CARD_SOLD_TWICE case opens once they can reach each other.
       operationId: LedgerLocate
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12505,7 +12667,10 @@ paths:
         - LedgerService
   /coffer.v1.LedgerService/Reconcile:
     post:
-      description: Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
+      description: |-
+        Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
+
+        "coffer reconcile" replays each wallet in a call of its own, and writes its cutoff to it unless a report has made that time final.
       operationId: LedgerReconcile
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12719,7 +12884,10 @@ paths:
         - LimitService
   /coffer.v1.LimitService/UpdateLimit:
     post:
-      description: UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit without attributes is the total across regions.
+      description: |-
+        UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit without attributes is the total across regions.
+
+        Each call makes the transactions that are reading the limit run again, so combine many exceptions in one call. The number of exceptions adds no round trips to a hold.
       operationId: LimitUpdateLimit
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12791,7 +12959,10 @@ paths:
         - OperatorService
   /coffer.v1.OperatorService/DrainRegion:
     post:
-      description: DrainRegion stops transfers of shared budget funds to another region, or resumes them.
+      description: |-
+        DrainRegion stops transfers of shared budget funds to another region, or resumes them.
+
+        Only one region may take over a lost region's share, and any others must name that region. What a periodic limit had used in its last period stays behind. A payment for a lost order opens a case after facts.deadline.
       operationId: OperatorDrainRegion
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12959,7 +13130,16 @@ paths:
         - OperatorService
   /coffer.v1.OperatorService/SetRegion:
     post:
-      description: SetRegion registers another region with which budgets are shared, or changes its address.
+      description: |-
+        SetRegion registers another region with which budgets are shared, or changes its address.
+
+        A code or limit for all regions is copied once a region can reach the region of the original, and a limit once a shared budget lists it. Copies follow each region's approval rules. To share an existing code or limit, create it in the other region too, with the same terms and 0 uses. Such a code receives its part of the uses, or becomes unlimited if the original is. If another code or limit has the name of a copy, a TERMS_DIFFER case opens: revoke that code, or delete that limit. The case also opens if the whole maximum was created in two regions: set the total again. Regions exchange the uses of up to 64 valid codes of a budget, and know up to 1,000 of its shared codes. Further codes for all regions are rejected. To remove a limit from a budget, begin in the region where you created it, or the others list it again.
+
+        A change of a shared setting waits up to three seconds, and then names the unconfirmed regions. The later change wins, except that closing and revoking always win. A global limit's maximum is the total of all regions. A decrease applies as each region learns of it; an increase waits for all undrained regions. An automatic freeze stays in its region, and must be lifted there. Deleting a limit and changing its alerts apply to one region. A budget's region cannot change.
+
+        If a limit has more than 256 exceptions, or one that ends, the regions together may have 500 unconfirmed changes of its exceptions, in equal parts: 250 each of two, or fewer with long subjects. A call beyond a region's part is rejected with OPERATION_LIMIT, so all changes arrive after a partition. Other limits reject nothing, so make fewer than 500 changes to their exceptions during one. A region that is added later, or that is drained and cut off, gets only the latest 500 changes of a limit's exceptions, and a copy starts with the first 256 of them. Set the others there yourself, from "coffer limit exceptions". An erasure likewise withdraws only the latest 500 from other regions, so erase in each.
+
+        Each region sends the alerts that were set in it, with the scope "share" or "all_regions". In a total, an unreachable region counts with its last report, and is listed in missing_regions. A report on all regions leaves such a region out. Funds that are in transit for ten minutes open a TRANSFER_LATE case.
       operationId: OperatorSetRegion
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12983,7 +13163,14 @@ paths:
         - OperatorService
   /coffer.v1.PaymentService/BookStatement:
     post:
-      description: BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that was already imported, even from an overlapping statement, has no effect.
+      description: |-
+        BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that was already imported, even from an overlapping statement, has no effect.
+
+        A booking for an unregistered payment can change its order's verdict, but never moves a benefit. Use the provider's ids for refunds and disputes, because bookings are otherwise matched by amount.
+
+        An unreported refund of what the order owes counts as the payout, and its failure makes the money owed again. Any other unreported refund or dispute opens UNDERPAID. If it takes all that is left of the payment, the repair is ReversePayment. For a part, send the return or goodwill yourself. The repair of another failed refund, or of a won dispute, is the undo, if the call had the provider's id. A different amount has no repair.
+
+        A payment that was never committed opens PAID_NOT_COMMITTED if the booking names its order. A booking counts as MISSING_HERE if no order or several orders have its payment, or if the order is archived or already has 96 bookings. Import it again later, or call ResolveStatement.
       operationId: PaymentBookStatement
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13011,6 +13198,8 @@ paths:
         CloseStatement marks a statement as fully imported and records the days that it covers. It then searches for payments that are missing from the statements covering their booking window. Repeat the call until next_page_token is empty.
 
         Do not close a statement if any of its bookings was rejected, because that booking's payment could be reported as missing.
+
+        A booking window starts on the day before the payment. Days without bookings, such as a weekend, must be covered too: include them with from_date (--from on the command line).
       operationId: PaymentCloseStatement
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13175,7 +13364,14 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/RefundPayment:
     post:
-      description: RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
+      description: |-
+        RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
+
+        It is only for payments registered with StartPayment. For the chargeback of any other payment, call ReservationService.ReversePayment. The refund of a failed payment is rejected.
+
+        A refund or chargeback can arrive before the payment's success. If the order has a total and is not cancelled, the payment still spends its benefits, and the refund applies afterwards. Any other order stays unpaid if all the money is back, and its holds return.
+
+        If you refund a duplicate payment, use the same id here and in ReversePayment, and report the result, so that statements match the refund. The case PART_PAID_TWICE closes with the order's next reconciliation.
       operationId: PaymentRefundPayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13199,7 +13395,10 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/ReportPayment:
     post:
-      description: 'ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost response. Reports may be duplicated, late or out of order. The standing field of the response shows how the report was handled.'
+      description: |-
+        ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost response. Reports may be duplicated, late or out of order. The standing field of the response shows how the report was handled.
+
+        A case opens for a success after a failure, a part paid twice, a different amount, a contradicting report, or refunds above the payment. After a failure, hold the cart again before the next payment.
       operationId: PaymentReportPayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13271,7 +13470,10 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/SettlePayment:
     post:
-      description: SettlePayment records an outcome that an operator determined manually, and closes the cases that this resolves.
+      description: |-
+        SettlePayment records an outcome that an operator determined manually, and closes the cases that this resolves.
+
+        It accepts all current discrepancies of the payment.
       operationId: PaymentSettlePayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13299,6 +13501,8 @@ paths:
         StartPayment registers a payment for one revision of an order. Call it before sending the payment to its channel. While the payment is in flight, that revision stays held. Repeating the call returns the payment's current state.
 
         A call with a higher revision moves a payment that has no outcome yet. If the payment waits for the customer, that call may also change amount_minor and not_sent.
+
+        Nothing stays held for a payment until it is registered, so repeat an unanswered call.
       operationId: PaymentStartPayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13657,7 +13861,10 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/CommitOrder:
     post:
-      description: CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again, if their budget's late_commit policy allows it. With paid, it reports a successful payment and is not rejected.
+      description: |-
+        CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again, if their budget's late_commit policy allows it. With paid, it reports a successful payment and is not rejected.
+
+        The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order can spend a gift card or code that has since expired, or a code that was revoked.
       operationId: ReservationCommitOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13705,7 +13912,10 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/ExecuteBulk:
     post:
-      description: ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common fields once and a column for each field that varies. The response has a status per row, and details only for rejected rows.
+      description: |-
+        ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common fields once and a column for each field that varies. The response has a status per row, and details only for rejected rows.
+
+        Only the Go client retries single rows.
       operationId: ReservationExecuteBulk
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13824,7 +14034,12 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/HoldOrder:
     post:
-      description: 'HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the order keeps what it held before, and the error lists each benefit that failed. What a payment in flight needs stays held, and a revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.'
+      description: |-
+        HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the order keeps what it held before, and the error lists each benefit that failed. What a payment in flight needs stays held, and a revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
+
+        A rejected revision stays rejected, even if its budget is funded later. Each revision renews the holds, and takes expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked.
+
+        The cart changes in one transaction if its budgets meet on one node, whatever its wallets. They always meet if each budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or if another transaction is using one of the budgets, the cart changes in steps, increases first, each with its own entry and event. Meanwhile, other orders cannot use what is about to return. After a crash, the order's next command completes the change, or the leader does after five seconds.
       operationId: ReservationHoldOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13920,7 +14135,12 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Reclaim:
     post:
-      description: Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it when an order is paid after its hold has ended.
+      description: |-
+        Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it when an order is paid after its hold has ended.
+
+        Report the payment first. On an unpaid order, operation_id counts as the payment's id, so a payment with another id would look like a second payment.
+
+        If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an id, counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under another id leaves the case open while a part of the hold is left. If it was for the same payment, reclaim any rest and close the case without a repair.
       operationId: ReservationReclaim
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13968,7 +14188,10 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/RefundOrder:
     post:
-      description: RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines, a return says what the customer is owed, and a payment's amount alone reports a payout.
+      description: |-
+        RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines, a return says what the customer is owed, and a payment's amount alone reports a payout.
+
+        An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
       operationId: ReservationRefundOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14040,7 +14263,10 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/ReleaseOrder:
     post:
-      description: ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+      description: |-
+        ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+
+        The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with RefundOrder instead.
       operationId: ReservationReleaseOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14064,7 +14290,12 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Reserve:
     post:
-      description: Reserve holds an amount of a budget for one benefit of one order.
+      description: |-
+        Reserve holds an amount of a budget for one benefit of one order.
+
+        If the order has never had a HoldOrder, a reserve that arrives after the payment's success opens a case when it expires. On such an order, only a limit per customer stops one code under two benefit keys, and a zero-cost use returns only with its own refund or a cancellation fact.
+
+        On a cart, the commands for one benefit amend the current revision. A registered payment in flight still buys a benefit that you release.
       operationId: ReservationReserve
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14112,7 +14343,10 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Reverse:
     post:
-      description: Reverse refunds all or part of the committed amount.
+      description: |-
+        Reverse refunds all or part of the committed amount.
+
+        It is rejected while an edit of the benefit is held.
       operationId: ReservationReverse
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14136,7 +14370,14 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/ReversePayment:
     post:
-      description: 'ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return, unless the other payments cover the order. A reversal that arrives before its payment waits for it.'
+      description: |-
+        ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return, unless the other payments cover the order. A reversal that arrives before its payment waits for it.
+
+        If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict is UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then pays for an older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid first.
+
+        If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid out in full opens a case, because the customer has the money twice.
+
+        If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while the request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case shows what the order lacks.
       operationId: ReservationReversePayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14302,7 +14543,20 @@ paths:
         - SagaService
   /coffer.v1.SagaService/StartSaga:
     post:
-      description: StartSaga starts a saga and returns immediately; the steps run in the background. Repeating the call with the same values returns the saga's current state.
+      description: |-
+        StartSaga starts a saga and returns immediately; the steps run in the background. Repeating the call with the same values returns the saga's current state.
+
+        A saga keeps the definition that it started with. Steps run in order, unless "after" lists other dependencies. "timeout" and "retry" bound each try, and "final" marks a step that cannot be undone. "with" can refer to the saga's id, its input and the results of earlier steps. In YAML, 01310 and 2026-03-04 are strings, and numbers keep their digits.
+
+        The commands hold_order and reserve commit on confirm, and release on cancel. Their ttl must outlast the saga, unless the budget accepts late commits. The commands commit_order, commit and charge refund on cancel. The command release_order must be final.
+
+        hold_order takes the fields of HoldOrder, with revision 1 by default, but no lines, total or codes, because a saga stores its inputs. Hold such a cart before the saga starts. The result has the sum in amount_minor, and each amount in benefits. reserve also takes wallet, up_to and zero_cost, but no code. A quote may come from an earlier step, as in ${price.quote}.
+
+        commit_order takes revision. With paid, commit_order or the confirm of hold_order reports a payment, and is never rejected. A step cannot state an amount. If the order has a total, the step counts as the payment of what was due, so do not report that payment again. Its cancel reverses the payment.
+
+        If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds is cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.
+
+        A step that repeats a refunded, released or expired charge or hold is rejected, so use another job_id or attempt. A step that repeats another saga's charge or hold is rejected unless that saga is COMPLETED, and its cancel leaves the original in place. A saga takes over a charge or hold that was made outside any saga, and its cancel undoes it, so start only one saga for it. If another caller has committed, released or refunded a benefit, the saga does only what remains.
       operationId: SagaStartSaga
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14326,7 +14580,10 @@ paths:
         - SagaService
   /coffer.v1.SagaService/StopSaga:
     post:
-      description: StopSaga stops sending a saga's messages. Responses to messages in flight are still recorded.
+      description: |-
+        StopSaga stops sending a saga's messages. Responses to messages in flight are still recorded.
+
+        The saga's timeout keeps running.
       operationId: SagaStopSaga
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14700,16 +14957,31 @@ tags:
 
       A wallet is a budget of kind WALLET; use BudgetService to freeze, close or defund it. In ReservationService.Resolve and Extend, in events and in ListEntries, a job appears as an order with the benefit key "$job".
     name: CreditService
-  - description: EventService streams an event for each committed ledger entry of the tenant. Subscribers store their own cursors. For delivery that the server tracks, see SinkService.
+  - description: |-
+      EventService streams an event for each committed ledger entry of the tenant. Subscribers store their own cursors. For delivery that the server tracks, see SinkService.
+
+      Cursors stay valid across restarts, nodes and restores. Events can arrive out of order when a benefit changes its budget, across a reshard, and for a refund into another budget. Commands on single benefits produce no coffer.order.* events. An event's digest does not cover the order's attributes, code_id or actor.
     name: EventService
-  - description: SinkService manages sinks, which deliver a tenant's events to webhooks, NATS JetStream or Kafka. Delivery is at least once and ordered per key. A redelivered event keeps its id.
+  - description: |-
+      SinkService manages sinks, which deliver a tenant's events to webhooks, NATS JetStream or Kafka. Delivery is at least once and ordered per key. A redelivered event keeps its id.
+
+      A sink that accepts nothing backs off and catches up later. While deliveries fail or take seconds, the nodes of a cluster also send a webhook signed coffer.sink.ping.v1 events without data, to learn whether another node should deliver.
+
+      If damage to the store removes a ledger entry, its partition stops there, even after an operator has acknowledged the damage. An unreadable outbox row of a batch with many wallets stops all 16 partitions.
     name: SinkService
   - description: |-
       ReservationService spends budgets on the benefits of orders, such as coupons. HoldOrder holds the benefits of a cart, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve, Commit, Release and Reverse do the same for one benefit.
 
       Every command is idempotent. The commands on a whole order are keyed by its revision. The key of any other command consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or operation id; a retry with the same key and values takes effect once and returns the original response.
     name: ReservationService
-  - description: ApprovalService manages approval of sensitive commands by other users. A command that requires approval fails with APPROVAL_REQUIRED and the id of an approval request, regardless of how it was submitted. The command takes effect when the request receives its last required approval. The server must be configured with tokens, which identify the users.
+  - description: |-
+      ApprovalService manages approval of sensitive commands by other users. A command that requires approval fails with APPROVAL_REQUIRED and the id of an approval request, regardless of how it was submitted. The command takes effect when the request receives its last required approval. The server must be configured with tokens, which identify the users.
+
+      Holds, commits and releases wait only if a proposer sends them. Freezing needs no approval, nor does an import that only lowers a balance. Refunds, unfreezing and resuming a code create no value, so the rule for funding does not cover them. The refunds of an order are added up, including undone refunds.
+
+      Facts and sagas wait indefinitely, and continue once approved. Their sender counts as the requester. If there is no sender, as when a channel reports a refund, one more person must approve.
+
+      Sending funds to another region counts as defunding, and recovering a lost region's funds as funding. Automatic and incoming transfers need no approval, nor does adding, readdressing or draining a region. The copy of a limit for all regions falls under the receiving region's rules "limit" and "update". Such a limit or code cannot be changed in a region whose rule "limit" asks for fewer people than another region's, except to pause or revoke a code.
     name: ApprovalService
   - description: 'FactService ingests facts, which are events reported by other systems: payments, refunds, cancellations and job results. Facts may be duplicated, late or out of order. Each fact is stored first and then translated into commands. A fact that cannot be applied yet stays pending, and becomes an exception if it is still pending at its deadline.'
     name: FactService
@@ -14721,7 +14993,7 @@ tags:
     name: CouponService
   - description: LedgerService reads and verifies the ledger.
     name: LedgerService
-  - description: CustomerService exports and erases the personal data of one customer. Both read all of the tenant's orders, including the archive.
+  - description: CustomerService exports and erases the personal data of one customer. Both cover all of the tenant's orders, including the archive.
     name: CustomerService
   - description: ImportService takes over codes, balances and past usage from another system.
     name: ImportService
@@ -14729,7 +15001,10 @@ tags:
     name: KeyService
   - description: OperatorService administers the cluster. It spans all tenants, so a server with authentication requires a token that is valid for all tenants.
     name: OperatorService
-  - description: QueueService provides durable task queues. Tasks (called jobs in field and method names) are delivered at least once and retried with capped backoff. A task that fails too often becomes a dead letter for manual review. A queue belongs to a tenant and is created when its first task is enqueued.
+  - description: |-
+      QueueService provides durable task queues. Tasks (called jobs in field and method names) are delivered at least once and retried with capped backoff. A task that fails too often becomes a dead letter for manual review. A queue belongs to a tenant and is created when its first task is enqueued.
+
+      Each queue is one key range, which bounds its rate on FoundationDB.
     name: QueueService
   - description: ReportService produces reports and data files for a period, from the store and the archive. All figures of one call have the same cutoff and are final. If the cutoff is in the current second, the call waits for up to two seconds.
     name: ReportService

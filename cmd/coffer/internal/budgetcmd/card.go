@@ -125,7 +125,8 @@ func (cardExtend) Check(given map[string]bool) error { return walletExtend{}.Che
 // Help returns the extended help text.
 func (cardExtend) Help() string {
 	return `The card's grants get the new end, except those that last longer. If all of them last longer,
-the card is shortened to that end.
+the card is shortened to that end. A top-up has its own expiry or none, and the card ends when
+its last credits expire. A voided grant counts as ended.
 
 Expired credits return, and reduce what this month's report shows as expired. That excludes a
 card that was imported after its end, or ended below store format 4; grant its amount again.

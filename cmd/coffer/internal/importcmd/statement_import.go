@@ -39,6 +39,7 @@ func (statementImport) Help() string {
 	return `The whole file is validated first. Nothing is booked if it is truncated or contains an
 ambiguous amount. Each row is booked or counted according to its type, and an unknown type
 stops the import. Importing the same or an overlapping file again has no further effect.
+A row counts as settled if its order did not know of it and yet needs no case.
 
 A booking settles a payment whose outcome was unknown. A booking that contradicts its
 payment opens a case (coffer case list). So does a succeeded payment that is missing after

@@ -232,7 +232,8 @@ func (p *paymentRefund) Run(c *cli.Context) error {
 		}
 		warnOfUnknownBenefits(ctx, c, s, res.GetPayment().GetOrderId(), req.GetLines())
 		if res.GetDeferred() && !c.JSON {
-			c.Printf("stored: it will be applied once the payment has succeeded; a case is open until then (coffer case list)\n\n")
+			c.Printf("stored: it will be applied once the payment has succeeded; a case is open until then (coffer case list)\n" +
+				"if you reported the payment with \"coffer order commit\", use \"coffer order reverse-payment\" instead\n\n")
 		}
 		return printPayment(c, res, res.GetPayment(), res.GetReplayed() && !res.GetDeferred())
 	})

@@ -24,6 +24,7 @@ func writeCommands(p *page) {
 	for _, n := range visibleSubcommands(root) {
 		p.row("["+n.Name+"](#coffer-"+n.Name+")", escape(n.Help))
 	}
+	p.paragraph("Numbers are decimal, so `010` is ten. Durations accept days, as in `1d12h`.")
 	p.paragraph("## Global flags")
 	writeArguments(p, root, nil, root.Flags)
 	p.paragraph("## Server flags")

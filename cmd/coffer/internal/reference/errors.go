@@ -24,6 +24,7 @@ func writeErrors(p *page) {
 	p.row("later", "A temporary limit was reached. The same request can succeed once there is room.")
 	p.row("next attempt", "The rejection of a reserve, charge or hold is recorded, so a retry returns it again. To try again, increase `attempt`.")
 	p.row("no", "The request fails until you change it or remove the cause.")
+	p.paragraph("gRPC and Connect carry an error's fields in `ErrorDetail`. HTTP 429 and 503 are used only where a retry can help, because proxies retry them.")
 	p.paragraph("## Codes")
 	p.table("Code", "Status", "Retry", "Meaning", "What to do")
 	for _, c := range slices.SortedFunc(slices.Values(ledger.Codes()), func(a, b ledger.CodeInfo) int { return cmp.Compare(a.Code, b.Code) }) {

@@ -1,4 +1,4 @@
-// Package model is the reference model of one order: the rules of docs/recipes/checkout.md, written a second time for a
+// Package model is the reference model of one order: the rules of docs/recipes/checkout-problems.md, written a second time for a
 // very small world. It imports nothing of the product, and only the explorer's tests import it.
 //
 // A [State] is a comparable value, and [State.Step] is a pure function of it. All amounts are net of refunds: a refund

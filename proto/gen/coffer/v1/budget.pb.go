@@ -409,7 +409,10 @@ type BudgetPolicy struct {
 	ReversalSink string `protobuf:"bytes,5,opt,name=reversal_sink,json=reversalSink,proto3" json:"reversal_sink,omitempty"`
 	// The maximum lifetime of a hold, including extensions. Defaults to 7 days.
 	MaxLifetime *durationpb.Duration `protobuf:"bytes,6,opt,name=max_lifetime,json=maxLifetime,proto3" json:"max_lifetime,omitempty"`
-	Risk        RiskClass            `protobuf:"varint,7,opt,name=risk,proto3,enum=coffer.v1.RiskClass" json:"risk,omitempty"`
+	// Which cases freeze the budget. The freeze follows shortly after the case opens, even if the case has closed
+	// meanwhile. After UnfreezeBudget, the same open case does not freeze the budget again. A case that a statement opens
+	// freezes no budget.
+	Risk RiskClass `protobuf:"varint,7,opt,name=risk,proto3,enum=coffer.v1.RiskClass" json:"risk,omitempty"`
 	// How long entries and settled orders stay in the store before they are archived. If 0s, the server's
 	// archive.retention setting applies.
 	Retention *durationpb.Duration `protobuf:"bytes,8,opt,name=retention,proto3" json:"retention,omitempty"`

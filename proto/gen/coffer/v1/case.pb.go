@@ -591,6 +591,17 @@ type GetCaseResponse struct {
 	// it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once its cause
 	// is gone. You may change the revision of a commit_order. In a reverse_payment, set wallets once you have made sure
 	// that the money has gone back.
+	//
+	// If the missed call arrives later, it takes the repair's place. A repair that reversed more than the real call is
+	// undone first.
+	//
+	// An order file changes no verdict. Its money is compared after refunds, and its discount may agree before or after
+	// refunds. A dispute that only the order knows is no difference. If the file has other amounts than the order, the
+	// case has no repair. If the file has no payment for a cancelled order, wallets return by default.
+	//
+	// For an order with priced lines, a file's state refunded with a refunded amount of 0 means that the payout is still
+	// to come. If Coffer has missed that return, there is no repair: call RefundOrder with everything. An empty amount
+	// means that all the money is back, and so does 0 without priced lines.
 	Repair     *Command `protobuf:"bytes,3,opt,name=repair,proto3" json:"repair,omitempty"`
 	RepairText string   `protobuf:"bytes,4,opt,name=repair_text,json=repairText,proto3" json:"repair_text,omitempty"`
 	// The affected order's reservations and timeline, as returned by ExplainOrder, followed by its payments.

@@ -281,6 +281,9 @@ type CodeTerms struct {
 	// Publishes a note whenever a code of a batch is claimed, is issued or expires.
 	Events bool `protobuf:"varint,8,opt,name=events,proto3" json:"events,omitempty"`
 	// Opaque data for the pricing engine, such as {"percent": 20}.
+	//
+	// The console writes a JSON object with either percent (1 to 100) or amount_minor, and optionally minimum_minor and
+	// cap_minor. The API accepts any payload, and Coffer applies none.
 	Payload string `protobuf:"bytes,9,opt,name=payload,proto3" json:"payload,omitempty"`
 	// Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a limit.
 	Fold bool `protobuf:"varint,10,opt,name=fold,proto3" json:"fold,omitempty"`
@@ -455,6 +458,9 @@ func (x *Eligibility) GetInputs() string {
 type Coupon struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Identifies the code in reservations, entries and events without revealing it.
+	//
+	// The id ends in up to four of the code's last characters. If you send a code in the wrong field, Coffer masks it in
+	// logs and errors only if it looks like a generated code.
 	CodeId string `protobuf:"bytes,1,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
 	// The code as created or, if masked is true, its last characters.
 	Code   string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`

@@ -42,6 +42,12 @@ const (
 	// Refunds the amounts in the fact's lines.
 	FactKind_FACT_KIND_REFUND_SUCCEEDED FactKind = 4
 	// Undoes the refund identified by reference_id.
+	//
+	// Report each failed refund that you do not send again. A registered refund that fails after a fact has returned its
+	// benefit normally opens REVERSED_NOT_REFUNDED, whose repair undoes that refund. No case opens if another refund has
+	// since returned the rest of the benefit, or if later registered refunds that name no benefit add up to the failed
+	// amount, because they look like the same refund. If a repair has already undone the failed refund, those refunds
+	// open REFUND_NOT_REVERSED. If they were for something else, report the failure instead of repairing that case.
 	FactKind_FACT_KIND_REFUND_CANCELLED FactKind = 5
 	// Marks a job as delivered, and reclaims its refunded charge or released hold. While credits are held, the fact waits
 	// for the settlement.

@@ -93,6 +93,9 @@ type Limit struct {
 	// limit is global.
 	By []string `protobuf:"bytes,3,rep,name=by,proto3" json:"by,omitempty"`
 	// The maximum per subject and period, in uses or minor units.
+	//
+	// A settlement within its hold passes the limit even if it is late, and counts in the period of its hold, so usage
+	// can exceed the maximum.
 	Max int64 `protobuf:"varint,4,opt,name=max,proto3" json:"max,omitempty"`
 	// The subjects with a maximum of their own. CreateLimit takes up to 1000, and UpdateLimit adds any number. A response
 	// has at most 256; see exceptions_truncated.
@@ -120,9 +123,14 @@ type Limit struct {
 	// If true, the limit has more exceptions than this response. ListLimitExceptions returns them all.
 	ExceptionsTruncated bool `protobuf:"varint,16,opt,name=exceptions_truncated,json=exceptionsTruncated,proto3" json:"exceptions_truncated,omitempty"`
 	// If above 1, a period lasts that many times "per", such as 5 hours, up to a year. It requires anchor_time.
+	//
+	// Periods are the same for all subjects, and do not slide. Hours always have 60 minutes, and days keep the anchor's
+	// local time when the clocks change.
 	PerCount uint32 `protobuf:"varint,17,opt,name=per_count,json=perCount,proto3" json:"per_count,omitempty"`
 	// Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event
 	// coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
+	//
+	// An alert does not fire again if the usage falls and rises, or if the maximum is raised.
 	AlertPercents []uint32 `protobuf:"varint,18,rep,packed,name=alert_percents,json=alertPercents,proto3" json:"alert_percents,omitempty"`
 	// If true, once a shared budget lists the limit, its other regions create a copy and list that, under their own
 	// approval rules. The maximum of a global limit is then the total of all regions. It cannot be set later.
@@ -311,6 +319,9 @@ type LimitException struct {
 	// The subject's maximum. Always state it: if it is omitted, it is 0, which blocks the subject.
 	Max int64 `protobuf:"varint,2,opt,name=max,proto3" json:"max,omitempty"`
 	// When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
+	//
+	// An ended exception stays listed until you remove it, or attribute retention does. In Python, pass a datetime with a
+	// time zone.
 	EndTime       *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

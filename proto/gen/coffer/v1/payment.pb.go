@@ -379,12 +379,20 @@ type StartPaymentRequest struct {
 	//
 	// Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt of each
 	// benefit that has it; the other benefits are selected as usual.
+	//
+	// To leave out an ended hold, release it first, even if the release is rejected. Replacing a benefit after the start
+	// opens a case: commit or release the new hold, and then call ResolveFact.
 	Attempt uint32 `protobuf:"varint,6,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// For an order that is paid in parts, such as card and store balance, the name of this part. The parts field is the
 	// number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
+	//
+	// If the other parts never arrive, the order stays UNPAID without a case, and its holds expire. Refund the paid part
+	// when you cancel such an order.
 	Part  string `protobuf:"bytes,7,opt,name=part,proto3" json:"part,omitempty"`
 	Parts uint32 `protobuf:"varint,8,opt,name=parts,proto3" json:"parts,omitempty"`
 	// The id of an earlier payment that this payment replaces. It must be for the same part and have an unknown outcome.
+	//
+	// Without it, a second payment of an undecided part is rejected with PAYMENT_UNKNOWN.
 	Supersedes string `protobuf:"bytes,9,opt,name=supersedes,proto3" json:"supersedes,omitempty"`
 	// True if the payment is not being sent yet because the customer must act first.
 	NotSent bool `protobuf:"varint,10,opt,name=not_sent,json=notSent,proto3" json:"not_sent,omitempty"`
@@ -1721,6 +1729,8 @@ type Channel struct {
 	Statements bool `protobuf:"varint,3,opt,name=statements,proto3" json:"statements,omitempty"`
 	// The schedule of status queries for an unresolved payment, measured from its start or from the loss of its response.
 	// After the last step, the channel is queried daily. Defaults to 30s, 1m, 5m, 30m, 4h.
+	//
+	// Coffer backs off after five inconclusive responses in a row.
 	Ladder []*durationpb.Duration `protobuf:"bytes,4,rep,name=ladder,proto3" json:"ladder,omitempty"`
 	// The time after a payment's start from which a NOT_FOUND result is final. If unset, NOT_FOUND is never final.
 	NotFoundWindow *durationpb.Duration `protobuf:"bytes,5,opt,name=not_found_window,json=notFoundWindow,proto3" json:"not_found_window,omitempty"`

@@ -376,7 +376,8 @@ type ReportRow struct {
 	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
 	// Empty for the tenant's own budgets, and in liabilities.
 	Funder string `protobuf:"bytes,5,opt,name=funder,proto3" json:"funder,omitempty"`
-	// PROMOTION, WALLET or GIFT_CARD.
+	// PROMOTION, WALLET or GIFT_CARD. A wallet is a gift card from its first code on, and earlier months keep their
+	// figures. Its balance then moves between the two kinds in funded_minor.
 	Kind     string `protobuf:"bytes,6,opt,name=kind,proto3" json:"kind,omitempty"`
 	Currency string `protobuf:"bytes,7,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The number of decimal places of the currency.
@@ -598,6 +599,15 @@ func (x *ReportRow) GetInTransitMinor() int64 {
 
 // RevenueRow is the roll-forward of deferred revenue over one month:
 // opening + sold + imported + issued + transferred - taken_back - revenue - redeemed - breakage = closing.
+//
+// A grant's deferred revenue is its price times its unspent part, rounded up, so 3 credits for 1.00 earn 0.33, 0.33 and
+// 0.34. Beyond 1,000 unspent grants without terms, a wallet's further grants share one average price. Credits that
+// repay a debt count as spent at once, even if the debt is that of an open hold; its release reverses that.
+//
+// Scheduled grants and a plan's periods count as sold when they start. Credits are written off just after their end, so
+// those that last through 31 January are February's breakage. A void of spent or expired credits reverses their revenue
+// or breakage. Every correction counts in its own month, where a figure can therefore be negative. Each region reports
+// its own wallets.
 type RevenueRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Month string                 `protobuf:"bytes,1,opt,name=month,proto3" json:"month,omitempty"`

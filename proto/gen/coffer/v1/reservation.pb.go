@@ -340,18 +340,29 @@ type HoldOrderRequest struct {
 	// is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it arrives.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
+	//
+	// As an exception, one gift card may pay for several benefits. Send an empty list when the customer removes the last
+	// benefit.
 	Benefits []*CartBenefit `protobuf:"bytes,3,rep,name=benefits,proto3" json:"benefits,omitempty"`
 	// How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required unless
 	// there are no benefits.
+	//
+	// An expired hold returns within a second, or within a hundredth of its ttl if that is longer.
 	Ttl *durationpb.Duration `protobuf:"bytes,4,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	// The currency of the benefits that name none.
 	Currency string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The attributes by which limits are counted, such as customer: c-17. If one that a hold's limits or code read
 	// changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
+	//
+	// If a new revision names another customer, as when a guest logs in, a code's use counts for that customer, even if
+	// an earlier revision is then paid. Swapping two coupons under one limit counts only the difference.
 	Attributes map[string]string `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded
 	// benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another benefit
 	// and has no new quote for this one. The benefit then stays as it is.
+	//
+	// To let a benefit pay for the new goods of an exchange, set net and list the benefit's new total: a coupon of 8.50
+	// keeps 6.00 for the old goods and pays 2.50 for the new goods. That counts no second use of its code.
 	Net bool `protobuf:"varint,7,opt,name=net,proto3" json:"net,omitempty"`
 	// If positive, the most that the up_to benefits take together, in the order listed. One whose share is 0 is left out.
 	UpToTotalMinor int64 `protobuf:"varint,8,opt,name=up_to_total_minor,json=upToTotalMinor,proto3" json:"up_to_total_minor,omitempty"`
@@ -362,6 +373,9 @@ type HoldOrderRequest struct {
 	// The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their
 	// sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and
 	// only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+	//
+	// In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note. If
+	// nothing is due, commit with an amount of 0.
 	Lines []*PricedLine `protobuf:"bytes,10,rep,name=lines,proto3" json:"lines,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
@@ -554,6 +568,8 @@ type CartBenefit struct {
 	// The benefit's name within the order, such as coupon:SPRING.
 	BenefitKey string `protobuf:"bytes,1,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
 	// The budget that pays. Required unless wallet or code is set.
+	//
+	// A wallet's name is rejected here, so a name that a shopper types cannot spend someone's credit.
 	Budget string `protobuf:"bytes,2,opt,name=budget,proto3" json:"budget,omitempty"`
 	// The wallet that pays, such as store credit or a gift card, as an alternative to budget.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -570,6 +586,8 @@ type CartBenefit struct {
 	// The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If unset,
 	// an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name funders, or
 	// to divide a discount itself.
+	//
+	// Without priced lines, send a quote with every revision, and quote a gift card at the prices after discounts.
 	Quote *Quote `protobuf:"bytes,8,opt,name=quote,proto3" json:"quote,omitempty"`
 	// The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the benefit; it
 	// counts as one use. A different code replaces the hold.
@@ -740,6 +758,14 @@ type CommitOrderRequest struct {
 	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// The revision that was paid. 0 means the one that the payment is already bound to, or else the current one. Without
 	// paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
+	//
+	// If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the
+	// later revision lowers or removes anything, the payment discards it, and takes the freed money again as late_commit
+	// allows. With REJECT, the order is then underpaid although no hold has expired.
+	//
+	// An order remembers its last eight revisions, and those of its known payments. A payment for an older or skipped
+	// revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and opens a case
+	// after facts.deadline.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// The payment's id. A payment buys one revision: repeating the commit spends nothing that was added since. Only
 	// a commit without paid that names the current, higher revision lets the same payment buy an edit.
@@ -1041,6 +1067,8 @@ type RefundOrderRequest struct {
 	//
 	// On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back an
 	// overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone alone.
+	//
+	// A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
 	PaymentAmountMinor *int64 `protobuf:"varint,9,opt,name=payment_amount_minor,json=paymentAmountMinor,proto3,oneof" json:"payment_amount_minor,omitempty"`
 	// What the shop keeps of the returned lines' price. It comes from their money share, and then from the shares of
 	// wallets, and stays in the total. It requires priced lines.
@@ -1893,6 +1921,10 @@ type StoreCredit struct {
 	// The idempotency key of the grant.
 	Grant string `protobuf:"bytes,2,opt,name=grant,proto3" json:"grant,omitempty"`
 	// The granted amount, less what was voided.
+	//
+	// A grant above what the order owes is rejected, and its wallet must be in the order's region. It needs the role and
+	// approvals of any grant, and reports count it as refunded. A void makes the order owe the amount again, and is
+	// impossible once the order is archived.
 	AmountMinor   int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

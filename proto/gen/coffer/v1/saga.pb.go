@@ -444,6 +444,8 @@ type StartSagaRequest struct {
 	Input map[string]string `protobuf:"bytes,3,rep,name=input,proto3" json:"input,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The key that signs requests to HTTP participants, which need it to verify them. It is never returned, and is
 	// deleted when the saga ends.
+	//
+	// A participant should answer a bad signature with status 401.
 	SigningKey    *WebhookKey `protobuf:"bytes,4,opt,name=signing_key,json=signingKey,proto3" json:"signing_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

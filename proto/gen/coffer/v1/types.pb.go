@@ -636,6 +636,8 @@ type Outcome struct {
 	// True if a commit was accepted after the hold had expired.
 	Late bool `protobuf:"varint,14,opt,name=late,proto3" json:"late,omitempty"`
 	// True if the command had already taken effect. This is its original result, and nothing was written.
+	//
+	// If you send the same command twice at once, at most one of the two responses has replayed set to false.
 	Replayed bool `protobuf:"varint,15,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// True if Reserve was skipped under the SKIP_BENEFIT policy because the store was unavailable. Nothing was reserved;
 	// continue without the benefit.

@@ -19,6 +19,9 @@ class LimitException(TypedDict, total=False):
     max: int
     #: When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no
     #: end.
+    #:
+    #: An ended exception stays listed until you remove it, or attribute retention does. In Python, pass a datetime
+    #: with a time zone.
     end_time: Timestamp
 
 
@@ -43,6 +46,9 @@ class Limit(TypedDict, total=False):
     #: the limit is global.
     by: List[str]
     #: The maximum per subject and period, in uses or minor units.
+    #:
+    #: A settlement within its hold passes the limit even if it is late, and counts in the period of its hold, so
+    #: usage can exceed the maximum.
     max: int
     #: The subjects with a maximum of their own. CreateLimit takes up to 1000, and UpdateLimit adds any number. A
     #: response has at most 256; see exceptions_truncated.
@@ -70,9 +76,14 @@ class Limit(TypedDict, total=False):
     #: If true, the limit has more exceptions than this response. ListLimitExceptions returns them all.
     exceptions_truncated: bool
     #: If above 1, a period lasts that many times "per", such as 5 hours, up to a year. It requires anchor_time.
+    #:
+    #: Periods are the same for all subjects, and do not slide. Hours always have 60 minutes, and days keep the
+    #: anchor's local time when the clocks change.
     per_count: int
     #: Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event
     #: coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
+    #:
+    #: An alert does not fire again if the usage falls and rises, or if the maximum is raised.
     alert_percents: List[int]
     #: If true, once a shared budget lists the limit, its other regions create a copy and list that, under their own
     #: approval rules. The maximum of a global limit is then the total of all regions. It cannot be set later.
@@ -207,6 +218,9 @@ class BudgetPolicy(TypedDict, total=False):
     reversal_sink: str
     #: The maximum lifetime of a hold, including extensions. Defaults to 7 days.
     max_lifetime: Duration
+    #: Which cases freeze the budget. The freeze follows shortly after the case opens, even if the case has closed
+    #: meanwhile. After UnfreezeBudget, the same open case does not freeze the budget again. A case that a statement
+    #: opens freezes no budget.
     risk: RiskClass
     #: How long entries and settled orders stay in the store before they are archived. If 0s, the server's
     #: archive.retention setting applies.
@@ -1082,6 +1096,8 @@ class Outcome(TypedDict):
     #: True if a commit was accepted after the hold had expired.
     late: bool
     #: True if the command had already taken effect. This is its original result, and nothing was written.
+    #:
+    #: If you send the same command twice at once, at most one of the two responses has replayed set to false.
     replayed: bool
     #: True if Reserve was skipped under the SKIP_BENEFIT policy because the store was unavailable. Nothing was
     #: reserved; continue without the benefit.
@@ -1659,6 +1675,8 @@ class CartBenefit(TypedDict, total=False):
     #: The benefit's name within the order, such as coupon:SPRING.
     benefit_key: str
     #: The budget that pays. Required unless wallet or code is set.
+    #:
+    #: A wallet's name is rejected here, so a name that a shopper types cannot spend someone's credit.
     budget: str
     #: The wallet that pays, such as store credit or a gift card, as an alternative to budget.
     wallet: str
@@ -1675,6 +1693,8 @@ class CartBenefit(TypedDict, total=False):
     #: The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If
     #: unset, an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name
     #: funders, or to divide a discount itself.
+    #:
+    #: Without priced lines, send a quote with every revision, and quote a gift card at the prices after discounts.
     quote: Quote
     #: The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the
     #: benefit; it counts as one use. A different code replaces the hold.
@@ -1926,6 +1946,10 @@ class StoreCredit(TypedDict):
     #: The idempotency key of the grant.
     grant: str
     #: The granted amount, less what was voided.
+    #:
+    #: A grant above what the order owes is rejected, and its wallet must be in the order's region. It needs the
+    #: role and approvals of any grant, and reports count it as refunded. A void makes the order owe the amount
+    #: again, and is impossible once the order is archived.
     amount_minor: int
 
 
@@ -2346,18 +2370,29 @@ class HoldOrderRequest(TypedDict, total=False):
     #: arrives.
     revision: int
     #: All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
+    #:
+    #: As an exception, one gift card may pay for several benefits. Send an empty list when the customer removes the
+    #: last benefit.
     benefits: List[CartBenefit]
     #: How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required
     #: unless there are no benefits.
+    #:
+    #: An expired hold returns within a second, or within a hundredth of its ttl if that is longer.
     ttl: Duration
     #: The currency of the benefits that name none.
     currency: str
     #: The attributes by which limits are counted, such as customer: c-17. If one that a hold's limits or code read
     #: changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
+    #:
+    #: If a new revision names another customer, as when a guest logs in, a code's use counts for that customer,
+    #: even if an earlier revision is then paid. Swapping two coupons under one limit counts only the difference.
     attributes: Dict[str, str]
     #: Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded
     #: benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another
     #: benefit and has no new quote for this one. The benefit then stays as it is.
+    #:
+    #: To let a benefit pay for the new goods of an exchange, set net and list the benefit's new total: a coupon of
+    #: 8.50 keeps 6.00 for the old goods and pays 2.50 for the new goods. That counts no second use of its code.
     net: bool
     #: If positive, the most that the up_to benefits take together, in the order listed. One whose share is 0 is
     #: left out.
@@ -2370,6 +2405,9 @@ class HoldOrderRequest(TypedDict, total=False):
     #: The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to
     #: their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has
     #: lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+    #:
+    #: In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note.
+    #: If nothing is due, commit with an amount of 0.
     lines: List[PricedLine]
     #: An id for tracing. It does not affect the result.
     correlation_id: str
@@ -2379,6 +2417,14 @@ class CommitOrderRequest(TypedDict, total=False):
     order_id: str
     #: The revision that was paid. 0 means the one that the payment is already bound to, or else the current one.
     #: Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
+    #:
+    #: If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If
+    #: the later revision lowers or removes anything, the payment discards it, and takes the freed money again as
+    #: late_commit allows. With REJECT, the order is then underpaid although no hold has expired.
+    #:
+    #: An order remembers its last eight revisions, and those of its known payments. A payment for an older or
+    #: skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
+    #: opens a case after facts.deadline.
     revision: int
     #: The payment's id. A payment buys one revision: repeating the commit spends nothing that was added since. Only
     #: a commit without paid that names the current, higher revision lets the same payment buy an edit.
@@ -2444,6 +2490,8 @@ class RefundOrderRequest(TypedDict, total=False):
     #:
     #: On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back an
     #: overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone alone.
+    #:
+    #: A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
     payment_amount_minor: int
     #: What the shop keeps of the returned lines' price. It comes from their money share, and then from the shares
     #: of wallets, and stays in the total. It requires priced lines.
@@ -3098,6 +3146,13 @@ FactKind = Literal[
     # Refunds the amounts in the fact's lines.
     "FACT_KIND_REFUND_SUCCEEDED",
     # Undoes the refund identified by reference_id.
+    #
+    # Report each failed refund that you do not send again. A registered refund that fails after a fact has returned
+    # its benefit normally opens REVERSED_NOT_REFUNDED, whose repair undoes that refund. No case opens if another
+    # refund has since returned the rest of the benefit, or if later registered refunds that name no benefit add up
+    # to the failed amount, because they look like the same refund. If a repair has already undone the failed
+    # refund, those refunds open REFUND_NOT_REVERSED. If they were for something else, report the failure instead of
+    # repairing that case.
     "FACT_KIND_REFUND_CANCELLED",
     # Marks a job as delivered, and reclaims its refunded charge or released hold. While credits are held, the fact
     # waits for the settlement.
@@ -3453,6 +3508,8 @@ class Channel(TypedDict, total=False):
     statements: bool
     #: The schedule of status queries for an unresolved payment, measured from its start or from the loss of its
     #: response. After the last step, the channel is queried daily. Defaults to 30s, 1m, 5m, 30m, 4h.
+    #:
+    #: Coffer backs off after five inconclusive responses in a row.
     ladder: List[Duration]
     #: The time after a payment's start from which a NOT_FOUND result is final. If unset, NOT_FOUND is never final.
     not_found_window: Duration
@@ -3655,6 +3712,17 @@ class GetCaseResponse(TypedDict):
     #: pass it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once
     #: its cause is gone. You may change the revision of a commit_order. In a reverse_payment, set wallets once you
     #: have made sure that the money has gone back.
+    #:
+    #: If the missed call arrives later, it takes the repair's place. A repair that reversed more than the real call
+    #: is undone first.
+    #:
+    #: An order file changes no verdict. Its money is compared after refunds, and its discount may agree before or
+    #: after refunds. A dispute that only the order knows is no difference. If the file has other amounts than the
+    #: order, the case has no repair. If the file has no payment for a cancelled order, wallets return by default.
+    #:
+    #: For an order with priced lines, a file's state refunded with a refunded amount of 0 means that the payout is
+    #: still to come. If Coffer has missed that return, there is no repair: call RefundOrder with everything. An
+    #: empty amount means that all the money is back, and so does 0 without priced lines.
     repair: NotRequired[Command]
     repair_text: str
     #: The affected order's reservations and timeline, as returned by ExplainOrder, followed by its payments.
@@ -3722,6 +3790,9 @@ class CodeTerms(TypedDict, total=False):
     #: Publishes a note whenever a code of a batch is claimed, is issued or expires.
     events: bool
     #: Opaque data for the pricing engine, such as {"percent": 20}.
+    #:
+    #: The console writes a JSON object with either percent (1 to 100) or amount_minor, and optionally minimum_minor
+    #: and cap_minor. The API accepts any payload, and Coffer applies none.
     payload: str
     #: Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a
     #: limit.
@@ -3758,6 +3829,9 @@ class Coupon(TypedDict):
     """Coupon is a code with its terms and state.
     """
     #: Identifies the code in reservations, entries and events without revealing it.
+    #:
+    #: The id ends in up to four of the code's last characters. If you send a code in the wrong field, Coffer masks
+    #: it in logs and errors only if it looks like a generated code.
     code_id: str
     #: The code as created or, if masked is true, its last characters.
     code: str
@@ -4867,7 +4941,8 @@ class ReportRow(TypedDict):
     budget: str
     #: Empty for the tenant's own budgets, and in liabilities.
     funder: str
-    #: PROMOTION, WALLET or GIFT_CARD.
+    #: PROMOTION, WALLET or GIFT_CARD. A wallet is a gift card from its first code on, and earlier months keep their
+    #: figures. Its balance then moves between the two kinds in funded_minor.
     kind: str
     currency: str
     #: The number of decimal places of the currency.
@@ -4906,6 +4981,16 @@ class ReportRow(TypedDict):
 class RevenueRow(TypedDict):
     """RevenueRow is the roll-forward of deferred revenue over one month: opening + sold + imported + issued +
     transferred - taken_back - revenue - redeemed - breakage = closing.
+
+    A grant's deferred revenue is its price times its unspent part, rounded up, so 3 credits for 1.00 earn 0.33,
+    0.33 and 0.34. Beyond 1,000 unspent grants without terms, a wallet's further grants share one average price.
+    Credits that repay a debt count as spent at once, even if the debt is that of an open hold; its release reverses
+    that.
+
+    Scheduled grants and a plan's periods count as sold when they start. Credits are written off just after their
+    end, so those that last through 31 January are February's breakage. A void of spent or expired credits reverses
+    their revenue or breakage. Every correction counts in its own month, where a figure can therefore be negative.
+    Each region reports its own wallets.
     """
     month: str
     #: WALLET or GIFT_CARD.

@@ -223,6 +223,9 @@ class LimitService(Service):
         lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the
         maximum of a limit without attributes is the total across regions.
 
+        Each call makes the transactions that are reading the limit run again, so combine many exceptions in one
+        call. The number of exceptions adds no round trips to a hold.
+
         max: The new maximum. Like all fields of this request, it is left unchanged if unset.
 
         exceptions: Exceptions to add. Each replaces any existing exception for the same subject. A max of -1
@@ -758,6 +761,9 @@ class CreditService(Service):
         the debt cap. Credits that expired or were defunded are not collected, but the expired ones no longer count
         as breakage.
 
+        A void also takes held credits. After a transfer, each wallet owes what it has spent itself. Voided credits
+        pay for nothing later, so a late settlement takes other credits or becomes debt.
+
         idempotency_key: Makes retries safe: requests with the same key take effect only once.
 
         grant: The idempotency key of the request that created the grant, or WalletPlan.grant.
@@ -797,6 +803,10 @@ class CreditService(Service):
         void's debt is cancelled, and credits that have repaid it return too. What would have expired in the
         meantime expires at once.
 
+        Charges made during the void keep the credits that paid for them. A partial undo cancels debts first, and
+        serves other wallets before the grant's own. Approval rules for funding apply. The void of an import has no
+        undo; grant the amount again.
+
         idempotency_key: Makes retries safe: requests with the same key take effect only once.
 
         grant: The grant that was voided; see VoidGrantRequest.grant.
@@ -825,6 +835,9 @@ class CreditService(Service):
         never_expires: bool | None = None,
     ) -> messages.UpdateGrantResponse:
         """UpdateGrant changes the expiry of a grant that has not expired.
+
+        Spent credits return with the new expiry if they are refunded. Credits that were transferred to another
+        wallet keep the old expiry. The grant "$card" stands for all of the wallet's grants.
 
         idempotency_key: Makes retries safe: requests with the same key take effect only once.
 
@@ -862,6 +875,9 @@ class CreditService(Service):
     ) -> messages.SetPlanResponse:
         """SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A
         change applies from the next period, unless it is immediate.
+
+        Credits that have rolled over are spent first, and the oldest credits expire beyond the rollover cap. A
+        charge just after a renewal already has the new credits, and periods missed in an outage are caught up.
 
         idempotency_key: Makes retries safe: requests with the same key take effect only once.
 
@@ -1001,6 +1017,9 @@ class CreditService(Service):
         """TransferCredits moves unspent credits to another wallet. They keep their name, terms and origin, but
         those of a plan no longer roll over. Voiding their grant takes them back from the other wallet too.
 
+        Approval rules for both funding and defunding apply. Credits cannot move to a wallet whose prices are in
+        another currency.
+
         wallet: The wallet that gives. It must be open and have no debt.
 
         idempotency_key: Makes retries safe: requests with the same key take effect only once.
@@ -1035,7 +1054,11 @@ class CreditService(Service):
     ) -> messages.RedeemCodeResponse:
         """RedeemCode uses a coupon code once, has its budget spend an amount, and grants that amount to a wallet as
         free credits, in one transaction. After APPROVAL_REQUIRED the budget has paid, and the credits follow with
-        the approval. To take a redemption back, void its grant and refund its order.
+        the approval. If the request is rejected or expires, the money and the code's use return.
+
+        To take a redemption back, refund its order. The wallet loses as many credits, and spent credits become
+        debt. Voiding the grant alone returns nothing to the budget. After both a refund and a void, the wallet has
+        lost the larger amount, and the void cannot be undone while the refund stands.
 
         idempotency_key: Identifies the redemption, and names its grant. A refusal of the code, or for lack of
         funds, is final for the key.
@@ -1271,6 +1294,8 @@ class CreditService(Service):
         """Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the
         next attempt number to try again.
 
+        Pass the same attempt to Refund and Reclaim. A charge takes its whole amount or nothing.
+
         attempt: The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the
         previous one was rejected, voided or abandoned.
 
@@ -1334,6 +1359,9 @@ class CreditService(Service):
         again, even if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are
         not refunded.
 
+        A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt
+        cap, it is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
+
         wallet: Optional. Saves the server a lookup. Must match the job's wallet.
 
         correlation_id: An id for tracing. It does not affect the result.
@@ -1358,6 +1386,9 @@ class CreditService(Service):
         correlation_id: str | None = None,
     ) -> messages.HoldResponse:
         """Hold reserves an estimated amount for work whose cost is known only afterwards.
+
+        To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the
+        benefit key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
 
         amount_minor: The estimated cost.
 
@@ -1390,6 +1421,15 @@ class CreditService(Service):
         correlation_id: str | None = None,
     ) -> messages.SettleResponse:
         """Settle charges the actual cost of a job against its hold.
+
+        A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must
+        also fit the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default,
+        a settlement after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held
+        credits still pay if their grant has expired meanwhile.
+
+        A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less.
+        If the hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the
+        recorded cost.
 
         wallet: Optional. Saves the server a lookup. Must match the job's wallet.
 
@@ -1449,6 +1489,10 @@ class CreditService(Service):
 class EventService(Service):
     """EventService streams an event for each committed ledger entry of the tenant. Subscribers store their own
     cursors. For delivery that the server tracks, see SinkService.
+
+    Cursors stay valid across restarts, nodes and restores. Events can arrive out of order when a benefit changes
+    its budget, across a reshard, and for a refund into another budget. Commands on single benefits produce no
+    coffer.order.* events. An event's digest does not cover the order's attributes, code_id or actor.
     """
 
     def subscribe(
@@ -1470,6 +1514,13 @@ class EventService(Service):
 class SinkService(Service):
     """SinkService manages sinks, which deliver a tenant's events to webhooks, NATS JetStream or Kafka. Delivery is
     at least once and ordered per key. A redelivered event keeps its id.
+
+    A sink that accepts nothing backs off and catches up later. While deliveries fail or take seconds, the nodes of
+    a cluster also send a webhook signed coffer.sink.ping.v1 events without data, to learn whether another node
+    should deliver.
+
+    If damage to the store removes a ledger entry, its partition stops there, even after an operator has
+    acknowledged the damage. An unreadable outbox row of a batch with many wallets stops all 16 partitions.
     """
 
     def create_sink(
@@ -1700,6 +1751,15 @@ class ReservationService(Service):
         order keeps what it held before, and the error lists each benefit that failed. What a payment in flight
         needs stays held, and a revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
 
+        A rejected revision stays rejected, even if its budget is funded later. Each revision renews the holds, and
+        takes expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked.
+
+        The cart changes in one transaction if its budgets meet on one node, whatever its wallets. They always meet
+        if each budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or
+        if another transaction is using one of the budgets, the cart changes in steps, increases first, each with
+        its own entry and event. Meanwhile, other orders cannot use what is about to return. After a crash, the
+        order's next command completes the change, or the leader does after five seconds.
+
         revision: The version of the cart, which must increase with each change. The same revision again is a retry,
         and a lower one is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever
         it arrives.
@@ -1707,17 +1767,28 @@ class ReservationService(Service):
         benefits: All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only
         once.
 
+        As an exception, one gift card may pay for several benefits. Send an empty list when the customer removes
+        the last benefit.
+
         ttl: How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required
         unless there are no benefits.
+
+        An expired hold returns within a second, or within a hundredth of its ttl if that is longer.
 
         currency: The currency of the benefits that name none.
 
         attributes: The attributes by which limits are counted, such as customer: c-17. If one that a hold's limits
         or code read changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
 
+        If a new revision names another customer, as when a guest logs in, a code's use counts for that customer,
+        even if an earlier revision is then paid. Swapping two coupons under one limit counts only the difference.
+
         net: Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly
         refunded benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises
         another benefit and has no new quote for this one. The benefit then stays as it is.
+
+        To let a benefit pay for the new goods of an exchange, set net and list the benefit's new total: a coupon of
+        8.50 keeps 6.00 for the old goods and pays 2.50 for the new goods. That counts no second use of its code.
 
         up_to_total_minor: If positive, the most that the up_to benefits take together, in the order listed. One
         whose share is 0 is left out.
@@ -1731,6 +1802,9 @@ class ReservationService(Service):
         defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what.
         An edit has lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its
         total.
+
+        In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note.
+        If nothing is due, commit with an amount of 0.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -1765,9 +1839,20 @@ class ReservationService(Service):
         if their budget's late_commit policy allows it. With paid, it reports a successful payment and is not
         rejected.
 
+        The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order
+        can spend a gift card or code that has since expired, or a code that was revoked.
+
         revision: The revision that was paid. 0 means the one that the payment is already bound to, or else the
         current one. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in
         flight for it.
+
+        If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If
+        the later revision lowers or removes anything, the payment discards it, and takes the freed money again as
+        late_commit allows. With REJECT, the order is then underpaid although no hold has expired.
+
+        An order remembers its last eight revisions, and those of its known payments. A payment for an older or
+        skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
+        opens a case after facts.deadline.
 
         payment_id: The payment's id. A payment buys one revision: repeating the commit spends nothing that was
         added since. Only a commit without paid that names the current, higher revision lets the same payment buy an
@@ -1812,6 +1897,9 @@ class ReservationService(Service):
     ) -> messages.ReleaseOrderResponse:
         """ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
 
+        The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with
+        RefundOrder instead.
+
         revision: The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives
         later, and an order that holds a higher revision is not released. 0 means the order's current revision.
 
@@ -1842,6 +1930,10 @@ class ReservationService(Service):
         """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
         each benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has
         priced lines, a return says what the customer is owed, and a payment's amount alone reports a payout.
+
+        An approval rule for refunds counts the whole value of a return, except money that the same call reports as
+        paid out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived
+        order answers GONE, and also gets a case if the call names a payment or is an undo.
 
         refund_id: The refund's id within the order. The same id with other lines or amounts is an
         IDEMPOTENCY_CONFLICT.
@@ -1881,6 +1973,8 @@ class ReservationService(Service):
         an overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone
         alone.
 
+        A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
+
         fee_minor: What the shop keeps of the returned lines' price. It comes from their money share, and then from
         the shares of wallets, and stays in the total. It requires priced lines.
 
@@ -1919,6 +2013,19 @@ class ReservationService(Service):
         failed capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it
         bought return, unless the other payments cover the order. A reversal that arrives before its payment waits
         for it.
+
+        If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict
+        is UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then
+        pays for an older revision, that revision's benefits are not spent: the payment is compared with the
+        revision that was paid first.
+
+        If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you
+        have paid out in full opens a case, because the customer has the money twice.
+
+        If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens
+        by facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while
+        the request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case
+        shows what the order lacks.
 
         reversal_id: The reversal's id within the order, such as that of the dispute. It must differ from the ids of
         the order's refunds.
@@ -1990,6 +2097,13 @@ class ReservationService(Service):
         correlation_id: str | None = None,
     ) -> messages.ReserveResponse:
         """Reserve holds an amount of a budget for one benefit of one order.
+
+        If the order has never had a HoldOrder, a reserve that arrives after the payment's success opens a case when
+        it expires. On such an order, only a limit per customer stops one code under two benefit keys, and a
+        zero-cost use returns only with its own refund or a cancellation fact.
+
+        On a cart, the commands for one benefit amend the current revision. A registered payment in flight still
+        buys a benefit that you release.
 
         attempt: The attempt number for this benefit. Defaults to 1.
 
@@ -2166,6 +2280,14 @@ class ReservationService(Service):
         """Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed
         one. Use it when an order is paid after its hold has ended.
 
+        Report the payment first. On an unpaid order, operation_id counts as the payment's id, so a payment with
+        another id would look like a second payment.
+
+        If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an
+        id, counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under
+        another id leaves the case open while a part of the hold is left. If it was for the same payment, reclaim
+        any rest and close the case without a repair.
+
         attempt: The attempt number for this benefit. Defaults to 1.
 
         budget: Optional. Saves the server a lookup. Must match the reservation's budget.
@@ -2202,6 +2324,8 @@ class ReservationService(Service):
         correlation_id: str | None = None,
     ) -> messages.ReverseResponse:
         """Reverse refunds all or part of the committed amount.
+
+        It is rejected while an edit of the benefit is held.
 
         attempt: The attempt number for this benefit. Defaults to 1.
 
@@ -2498,6 +2622,8 @@ class ReservationService(Service):
         the common fields once and a column for each field that varies. The response has a status per row, and
         details only for rejected rows.
 
+        Only the Go client retries single rows.
+
         template: A reserve, commit or release with the fields that all rows share. It has no order_id and no quote.
 
         amounts_minor: The amount_minor of each reserve or commit.
@@ -2521,6 +2647,19 @@ class ApprovalService(Service):
     with APPROVAL_REQUIRED and the id of an approval request, regardless of how it was submitted. The command takes
     effect when the request receives its last required approval. The server must be configured with tokens, which
     identify the users.
+
+    Holds, commits and releases wait only if a proposer sends them. Freezing needs no approval, nor does an import
+    that only lowers a balance. Refunds, unfreezing and resuming a code create no value, so the rule for funding
+    does not cover them. The refunds of an order are added up, including undone refunds.
+
+    Facts and sagas wait indefinitely, and continue once approved. Their sender counts as the requester. If there is
+    no sender, as when a channel reports a refund, one more person must approve.
+
+    Sending funds to another region counts as defunding, and recovering a lost region's funds as funding. Automatic
+    and incoming transfers need no approval, nor does adding, readdressing or draining a region. The copy of a limit
+    for all regions falls under the receiving region's rules "limit" and "update". Such a limit or code cannot be
+    changed in a region whose rule "limit" asks for fewer people than another region's, except to pause or revoke a
+    code.
     """
 
     def get_approval_policy(
@@ -2568,6 +2707,8 @@ class ApprovalService(Service):
         *,
         approval_id: str,
     ) -> messages.GetApprovalResponse:
+        """GetApproval returns a request with the last 64 steps of its history.
+        """
         return self._unary("ApprovalService/GetApproval", messages.GetApprovalResponse, {
             "approval_id": approval_id,
         })
@@ -2581,6 +2722,11 @@ class ApprovalService(Service):
     ) -> messages.ApproveResponse:
         """Approve approves a request. The last required approval executes the command, and the response contains
         its result. Approving a request that has already taken effect sets replayed.
+
+        Earlier approvals are void if the amount, the benefit or the budget's definition changes. Another proposal
+        for the same limit replaces the open request. The same command reopens an expired request. A request is
+        rejected if Resolve voids its command, or if at its last approval the budget is closed, the order archived
+        or the benefit spent.
 
         version: The version of the request that you reviewed. If the request has changed since, the call fails and
         you must review it again.
@@ -2665,6 +2811,9 @@ class FactService(Service):
         event_id: str,
     ) -> messages.RetryFactResponse:
         """RetryFact tries to apply a pending fact or an exception immediately.
+
+        Repairing the order also retries the fact: at once, or with the order's next reconciliation if the node
+        fails in between.
         """
         return self._unary("FactService/RetryFact", messages.RetryFactResponse, {
             "source": source,
@@ -2718,6 +2867,8 @@ class PaymentService(Service):
         A call with a higher revision moves a payment that has no outcome yet. If the payment waits for the
         customer, that call may also change amount_minor and not_sent.
 
+        Nothing stays held for a payment until it is registered, so repeat an unanswered call.
+
         payment_id: The merchant's reference. Send it to the channel with every try, because status queries identify
         the payment by this id.
 
@@ -2731,11 +2882,19 @@ class PaymentService(Service):
         Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt
         of each benefit that has it; the other benefits are selected as usual.
 
+        To leave out an ended hold, release it first, even if the release is rejected. Replacing a benefit after the
+        start opens a case: commit or release the new hold, and then call ResolveFact.
+
         part: For an order that is paid in parts, such as card and store balance, the name of this part. The parts
         field is the number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
 
+        If the other parts never arrive, the order stays UNPAID without a case, and its holds expire. Refund the
+        paid part when you cancel such an order.
+
         supersedes: The id of an earlier payment that this payment replaces. It must be for the same part and have
         an unknown outcome.
+
+        Without it, a second payment of an undecided part is rejected with PAYMENT_UNKNOWN.
 
         not_sent: True if the payment is not being sent yet because the customer must act first.
 
@@ -2775,6 +2934,9 @@ class PaymentService(Service):
         response. Reports may be duplicated, late or out of order. The standing field of the response shows how the
         report was handled.
 
+        A case opens for a success after a failure, a part paid twice, a different amount, a contradicting report,
+        or refunds above the payment. After a failure, hold the cart again before the next payment.
+
         refund_id: If set, the report is about this refund instead of the payment.
 
         code: The channel's reason code, such as TIMEOUT. It is an input to PaymentAdvice.
@@ -2805,6 +2967,16 @@ class PaymentService(Service):
     ) -> messages.RefundPaymentResponse:
         """RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
 
+        It is only for payments registered with StartPayment. For the chargeback of any other payment, call
+        ReservationService.ReversePayment. The refund of a failed payment is rejected.
+
+        A refund or chargeback can arrive before the payment's success. If the order has a total and is not
+        cancelled, the payment still spends its benefits, and the refund applies afterwards. Any other order stays
+        unpaid if all the money is back, and its holds return.
+
+        If you refund a duplicate payment, use the same id here and in ReversePayment, and report the result, so
+        that statements match the refund. The case PART_PAID_TWICE closes with the order's next reconciliation.
+
         amount_minor: The amount to refund. 0 refunds the entire remaining amount.
 
         lines: The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
@@ -2829,6 +3001,8 @@ class PaymentService(Service):
     ) -> messages.SettlePaymentResponse:
         """SettlePayment records an outcome that an operator determined manually, and closes the cases that this
         resolves.
+
+        It accepts all current discrepancies of the payment.
 
         refund_id: If set, this refund is settled instead of the payment.
 
@@ -2931,6 +3105,19 @@ class PaymentService(Service):
         """BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that
         was already imported, even from an overlapping statement, has no effect.
 
+        A booking for an unregistered payment can change its order's verdict, but never moves a benefit. Use the
+        provider's ids for refunds and disputes, because bookings are otherwise matched by amount.
+
+        An unreported refund of what the order owes counts as the payout, and its failure makes the money owed
+        again. Any other unreported refund or dispute opens UNDERPAID. If it takes all that is left of the payment,
+        the repair is ReversePayment. For a part, send the return or goodwill yourself. The repair of another failed
+        refund, or of a won dispute, is the undo, if the call had the provider's id. A different amount has no
+        repair.
+
+        A payment that was never committed opens PAID_NOT_COMMITTED if the booking names its order. A booking counts
+        as MISSING_HERE if no order or several orders have its payment, or if the order is archived or already has
+        96 bookings. Import it again later, or call ResolveStatement.
+
         bookings: The bookings to import. Each is validated independently.
 
         dry_run: If true, the results are computed but nothing is written.
@@ -2953,6 +3140,9 @@ class PaymentService(Service):
 
         Do not close a statement if any of its bookings was rejected, because that booking's payment could be
         reported as missing.
+
+        A booking window starts on the day before the payment. Days without bookings, such as a weekend, must be
+        covered too: include them with from_date (--from on the command line).
         """
         return self._unary("PaymentService/CloseStatement", messages.CloseStatementResponse, {
             "statement": statement,
@@ -3070,6 +3260,10 @@ class CaseService(Service):
         """CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with
         a settle_command cannot be dismissed; run that command instead.
 
+        An altered ledger is never repaired. Once its case is closed, the audit lists the fault as known, and any
+        other fault opens a new case. The approval rule for APPROVAL_OPERATION_ACKNOWLEDGE applies to closing such a
+        case.
+
         reason: Why the case requires no action.
 
         digest: The digest of the case as you reviewed it. If the case has changed since, it stays open. Required
@@ -3155,6 +3349,10 @@ class CouponService(Service):
         """CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It
         writes nothing but a failed guess. It answers as the order's next revision would, so what the order holds is
         available.
+
+        CODE_REFUSED is the same for unknown, used, expired and other customers' codes, and for a missing customer.
+        This call and ExplainOrder tell the true reason to every role but service and checkout. ListRefusals omits
+        refused codes for the role service.
 
         code: The code as the customer typed it.
 
@@ -3265,6 +3463,9 @@ class CouponService(Service):
         """ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A
         rejected claim is not recorded, so its key can be sent again.
 
+        Claims take from all batches of the budget, and skip used codes. Fund the budget for the share of claimed
+        codes that you expect to be redeemed.
+
         idempotency_key: Scoped to budget and customer. A repeated key returns the same code.
         """
         return self._unary("CouponService/ClaimCode", messages.ClaimCodeResponse, {
@@ -3305,6 +3506,8 @@ class CouponService(Service):
     ) -> messages.RevokeCodeResponse:
         """RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can
         commit it. A shared code of a shared budget is revoked in all regions.
+
+        A usable code is never deleted.
 
         code_id: Set either code_id or code.
         """
@@ -3400,6 +3603,8 @@ class CouponService(Service):
         pattern: str | None = None,
     ) -> messages.GenerateCodesResponse:
         """GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+
+        While orders or claims arrive, batches slow down to at most 2,000 codes per second.
 
         batch_id: Identifies the batch within the tenant, and is its idempotency key.
 
@@ -3514,6 +3719,8 @@ class CouponService(Service):
         """UpdateCodeBatch pauses or resumes the codes of a finished batch, or excludes them from claims. The batch
         is RUNNING until the change has reached every code. Approval rules for LIMIT apply, except to a pause or an
         exclusion.
+
+        To change other terms, such as the end, call UpdateCode for each code.
 
         paused: Each is left unchanged if unset.
         """
@@ -3640,6 +3847,9 @@ class LedgerService(Service):
         until next_page_token is empty. Each discrepancy opens a case, which closes automatically once the
         discrepancy is gone.
 
+        "coffer reconcile" replays each wallet in a call of its own, and writes its cutoff to it unless a report has
+        made that time final.
+
         cutoff_time: The time at which both sides are compared, such as when the order file was exported. Defaults
         to now. Pass the cutoff_time of the first response in the requests for later pages.
 
@@ -3666,6 +3876,35 @@ class LedgerService(Service):
         """Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call
         it after they have missed one. Questions about unknown codes are limited, and are left unanswered beyond
         that.
+
+        A region waits up to a second for the answer. Without an answer, the misdirected call gets the response that
+        it would get without regions, such as RESERVATION_NOT_FOUND.
+
+        A cart whose home names another region gets WRONG_REGION without a question. But a cart with no benefits, or
+        only with this region's own, succeeds and is a separate order here. An order without benefits whose first
+        revision is 1 counts as local, so its payment asks nobody, and no case opens if another region has the same
+        order. That is why each cart must go to its home.
+
+        A commit, refund, settlement or read of another region's order or charge gets WRONG_REGION. So does a call
+        with another region's wallet or code, unless the order's home is this region or the order already has
+        benefits here. A release, a Resolve or a later revision without benefits succeeds and changes no benefit,
+        and a fact is stored. Their results name the region. GetCode, UpdateCode and RevokeCode get CODE_NOT_FOUND
+        with the region. Clients do not follow that error, because the same text may belong to another campaign
+        there.
+
+        Paid commits and facts are recorded before anyone is asked, and the question is repeated for as long as they
+        are open. If your client has meanwhile reached the right region, they count as applied. Otherwise a
+        FACT_EXCEPTION case opens, once the regions can reach each other. A provider's refund, which names its
+        payment, a ReversePayment and an undo are recorded once another region says that it has the order, and then
+        open the same case.
+
+        An unknown code counts as a failed guess, also if another region has it. Each node asks about at most 10
+        wrong codes of a tenant a second, and the others are just refused. The question has the code's text, so
+        connect regions with TLS.
+
+        The sale of a card with a given code asks first, and gets WRONG_REGION if another region has that code. A
+        retry of the sale therefore sells one card. If the two calls overlap, or the regions are apart, both sell
+        one, and a CARD_SOLD_TWICE case opens once they can reach each other.
         """
         return self._unary("LedgerService/Locate", messages.LocateResponse, {
             "orders": orders,
@@ -3675,7 +3914,7 @@ class LedgerService(Service):
 
 
 class CustomerService(Service):
-    """CustomerService exports and erases the personal data of one customer. Both read all of the tenant's orders,
+    """CustomerService exports and erases the personal data of one customer. Both cover all of the tenant's orders,
     including the archive.
     """
 
@@ -3704,6 +3943,35 @@ class CustomerService(Service):
     ) -> messages.EraseCustomerResponse:
         """EraseCustomer starts a task that removes a customer's personal data, and cannot be undone. If the
         customer has an unfinished erasure, it returns that one, which then checks again what it waits for.
+
+        The value must match exactly, except in orders that a limit with --fold has counted by that attribute:
+        there, every spelling that the limit treats as the same is erased.
+
+        An erasure is WAITING while the customer has holds. Unless it ignores balances, it also waits for money in
+        the wallets and gift cards that they hold or have used, and for open requests to change those. It lists what
+        it could not reach, and publishes coffer.customer.erased.v1. Balances do not change, and refunds still work.
+
+        It erases the attributes of the customer's orders, including benefits that left the cart before the customer
+        logged in, and the usage totals that include the customer's charges. It erases the customer's counters,
+        exceptions and failed guesses, and the holder of their codes. It erases the values of those attributes in
+        reasons, messages, tasks and sagas, unless another order has the same value. A value of under 8 bytes is
+        recognized only after its attribute's name, as in "customer 42". Regions keep the subject of a removed
+        exception among the latest changes that they exchange, and the result says so.
+
+        It erases the customer's imported uses, also under limits that count by another attribute. The use's ID
+        links those, so give each use an ID of its own in all files. A use is not found if neither its code nor a
+        limit counts by the attribute that you erase. If usage import --update replaces an attribute such as an
+        e-mail address, the earlier value stays in its emptied counter, and no longer belongs to the customer. Erase
+        it with --by.
+
+        A reason typed into the console stays out of the hash chain. The entry holds a reference such as
+        reason:K7PA3C5VW2ZQM, and the API, exports and events show the text in its place. Archive files that you
+        read directly, and the entries of a case's evidence, show the reference.
+
+        An erasure replaces the whole text with "erased" if it mentions the customer, or was given for one of their
+        orders or wallets, including a shared wallet that paid for them and one into which they redeemed a code. The
+        author's name stays. The digest of an entry or event covers the text as shown, so it changes then. The hash
+        chain does not.
 
         erasure_id: Your reference for the request, such as a ticket number. It stays for good, so it must not name
         the customer.
@@ -3891,6 +4159,11 @@ class OperatorService(Service):
         self,
     ) -> Iterator[messages.AuditResponse]:
         """Audit checks every invariant on the live store. It streams progress messages followed by the report.
+
+        Full scans share half of the node's Go memory limit, which makes 256 MiB on a node with 1 GiB. An audit
+        reserves 128 MiB, and an export or "coffer ledger verify" 32 MiB. A tenant may use half of what the others
+        leave. A scan that does not fit waits until it does, or until its caller gives up.
+        coffer_rpc_memory_bytes{kind="scan"} shows what is reserved.
         """
         return self._stream("OperatorService/Audit", messages.AuditResponse, {
         })
@@ -3968,6 +4241,33 @@ class OperatorService(Service):
         address: str,
     ) -> messages.SetRegionResponse:
         """SetRegion registers another region with which budgets are shared, or changes its address.
+
+        A code or limit for all regions is copied once a region can reach the region of the original, and a limit
+        once a shared budget lists it. Copies follow each region's approval rules. To share an existing code or
+        limit, create it in the other region too, with the same terms and 0 uses. Such a code receives its part of
+        the uses, or becomes unlimited if the original is. If another code or limit has the name of a copy, a
+        TERMS_DIFFER case opens: revoke that code, or delete that limit. The case also opens if the whole maximum
+        was created in two regions: set the total again. Regions exchange the uses of up to 64 valid codes of a
+        budget, and know up to 1,000 of its shared codes. Further codes for all regions are rejected. To remove a
+        limit from a budget, begin in the region where you created it, or the others list it again.
+
+        A change of a shared setting waits up to three seconds, and then names the unconfirmed regions. The later
+        change wins, except that closing and revoking always win. A global limit's maximum is the total of all
+        regions. A decrease applies as each region learns of it; an increase waits for all undrained regions. An
+        automatic freeze stays in its region, and must be lifted there. Deleting a limit and changing its alerts
+        apply to one region. A budget's region cannot change.
+
+        If a limit has more than 256 exceptions, or one that ends, the regions together may have 500 unconfirmed
+        changes of its exceptions, in equal parts: 250 each of two, or fewer with long subjects. A call beyond a
+        region's part is rejected with OPERATION_LIMIT, so all changes arrive after a partition. Other limits reject
+        nothing, so make fewer than 500 changes to their exceptions during one. A region that is added later, or
+        that is drained and cut off, gets only the latest 500 changes of a limit's exceptions, and a copy starts
+        with the first 256 of them. Set the others there yourself, from "coffer limit exceptions". An erasure
+        likewise withdraws only the latest 500 from other regions, so erase in each.
+
+        Each region sends the alerts that were set in it, with the scope "share" or "all_regions". In a total, an
+        unreachable region counts with its last report, and is listed in missing_regions. A report on all regions
+        leaves such a region out. Funds that are in transit for ten minutes open a TRANSFER_LATE case.
         """
         return self._unary("OperatorService/SetRegion", messages.SetRegionResponse, {
             "region": region,
@@ -3989,6 +4289,10 @@ class OperatorService(Service):
         undo: bool | None = None,
     ) -> messages.DrainRegionResponse:
         """DrainRegion stops transfers of shared budget funds to another region, or resumes them.
+
+        Only one region may take over a lost region's share, and any others must name that region. What a periodic
+        limit had used in its last period stays behind. A payment for a lost order opens a case after
+        facts.deadline.
 
         undo: If true, cancels an earlier drain request.
         """
@@ -4029,6 +4333,8 @@ class QueueService(Service):
     """QueueService provides durable task queues. Tasks (called jobs in field and method names) are delivered at
     least once and retried with capped backoff. A task that fails too often becomes a dead letter for manual review.
     A queue belongs to a tenant and is created when its first task is enqueued.
+
+    Each queue is one key range, which bounds its rate on FoundationDB.
     """
 
     def enqueue(
@@ -4336,6 +4642,33 @@ class SagaService(Service):
         """StartSaga starts a saga and returns immediately; the steps run in the background. Repeating the call with
         the same values returns the saga's current state.
 
+        A saga keeps the definition that it started with. Steps run in order, unless "after" lists other
+        dependencies. "timeout" and "retry" bound each try, and "final" marks a step that cannot be undone. "with"
+        can refer to the saga's id, its input and the results of earlier steps. In YAML, 01310 and 2026-03-04 are
+        strings, and numbers keep their digits.
+
+        The commands hold_order and reserve commit on confirm, and release on cancel. Their ttl must outlast the
+        saga, unless the budget accepts late commits. The commands commit_order, commit and charge refund on cancel.
+        The command release_order must be final.
+
+        hold_order takes the fields of HoldOrder, with revision 1 by default, but no lines, total or codes, because
+        a saga stores its inputs. Hold such a cart before the saga starts. The result has the sum in amount_minor,
+        and each amount in benefits. reserve also takes wallet, up_to and zero_cost, but no code. A quote may come
+        from an earlier step, as in ${price.quote}.
+
+        commit_order takes revision. With paid, commit_order or the confirm of hold_order reports a payment, and is
+        never rejected. A step cannot state an amount. If the order has a total, the step counts as the payment of
+        what was due, so do not report that payment again. Its cancel reverses the payment.
+
+        If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds
+        is cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.
+
+        A step that repeats a refunded, released or expired charge or hold is rejected, so use another job_id or
+        attempt. A step that repeats another saga's charge or hold is rejected unless that saga is COMPLETED, and
+        its cancel leaves the original in place. A saga takes over a charge or hold that was made outside any saga,
+        and its cancel undoes it, so start only one saga for it. If another caller has committed, released or
+        refunded a benefit, the saga does only what remains.
+
         saga_id: The saga's id, which is also its idempotency key. The order id is a good choice.
 
         definition: The saga's definition as JSON. "coffer saga schema" prints its JSON schema.
@@ -4344,6 +4677,8 @@ class SagaService(Service):
 
         signing_key: The key that signs requests to HTTP participants, which need it to verify them. It is never
         returned, and is deleted when the saga ends.
+
+        A participant should answer a bad signature with status 401.
         """
         return self._unary("SagaService/StartSaga", messages.StartSagaResponse, {
             "saga_id": saga_id,
@@ -4411,6 +4746,8 @@ class SagaService(Service):
         reason: str,
     ) -> messages.StopSagaResponse:
         """StopSaga stops sending a saga's messages. Responses to messages in flight are still recorded.
+
+        The saga's timeout keeps running.
 
         reason: The reason, which is recorded in the saga's history.
         """

@@ -97,9 +97,14 @@ type ApprovalServiceClient interface {
 	// SetApprovalPolicy replaces all rules. If the current policy has any rules, the change itself requires approval.
 	SetApprovalPolicy(context.Context, *v1.SetApprovalPolicyRequest) (*v1.SetApprovalPolicyResponse, error)
 	ListApprovals(context.Context, *v1.ListApprovalsRequest) (*v1.ListApprovalsResponse, error)
+	// GetApproval returns a request with the last 64 steps of its history.
 	GetApproval(context.Context, *v1.GetApprovalRequest) (*v1.GetApprovalResponse, error)
 	// Approve approves a request. The last required approval executes the command, and the response contains its result.
 	// Approving a request that has already taken effect sets replayed.
+	//
+	// Earlier approvals are void if the amount, the benefit or the budget's definition changes. Another proposal for the
+	// same limit replaces the open request. The same command reopens an expired request. A request is rejected if Resolve
+	// voids its command, or if at its last approval the budget is closed, the order archived or the benefit spent.
 	Approve(context.Context, *v1.ApproveRequest) (*v1.ApproveResponse, error)
 	// Reject rejects a request. Proposers may reject their own request.
 	Reject(context.Context, *v1.RejectRequest) (*v1.RejectResponse, error)
@@ -118,9 +123,14 @@ type ApprovalServiceHandler interface {
 	// SetApprovalPolicy replaces all rules. If the current policy has any rules, the change itself requires approval.
 	SetApprovalPolicy(context.Context, *v1.SetApprovalPolicyRequest) (*v1.SetApprovalPolicyResponse, error)
 	ListApprovals(context.Context, *v1.ListApprovalsRequest) (*v1.ListApprovalsResponse, error)
+	// GetApproval returns a request with the last 64 steps of its history.
 	GetApproval(context.Context, *v1.GetApprovalRequest) (*v1.GetApprovalResponse, error)
 	// Approve approves a request. The last required approval executes the command, and the response contains its result.
 	// Approving a request that has already taken effect sets replayed.
+	//
+	// Earlier approvals are void if the amount, the benefit or the budget's definition changes. Another proposal for the
+	// same limit replaces the open request. The same command reopens an expired request. A request is rejected if Resolve
+	// voids its command, or if at its last approval the budget is closed, the order archived or the benefit spent.
 	Approve(context.Context, *v1.ApproveRequest) (*v1.ApproveResponse, error)
 	// Reject rejects a request. Proposers may reject their own request.
 	Reject(context.Context, *v1.RejectRequest) (*v1.RejectResponse, error)

@@ -89,6 +89,9 @@ type CaseServiceClient interface {
 	ExportCase(context.Context, *v1.ExportCaseRequest) (CaseServiceExportCaseClientStream, error)
 	// CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a
 	// settle_command cannot be dismissed; run that command instead.
+	//
+	// An altered ledger is never repaired. Once its case is closed, the audit lists the fault as known, and any other
+	// fault opens a new case. The approval rule for APPROVAL_OPERATION_ACKNOWLEDGE applies to closing such a case.
 	CloseCase(context.Context, *v1.CloseCaseRequest) (*v1.CloseCaseResponse, error)
 	// RestoreEvents recreates the missing events of an EVENT_GAP case at their original positions, delivers them to sinks
 	// that have already passed the gap, and closes the case. It is subject to the approval rule for
@@ -134,6 +137,9 @@ type CaseServiceHandler interface {
 	ExportCase(context.Context, *v1.ExportCaseRequest, CaseServiceExportCaseServerStream) error
 	// CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a
 	// settle_command cannot be dismissed; run that command instead.
+	//
+	// An altered ledger is never repaired. Once its case is closed, the audit lists the fault as known, and any other
+	// fault opens a new case. The approval rule for APPROVAL_OPERATION_ACKNOWLEDGE applies to closing such a case.
 	CloseCase(context.Context, *v1.CloseCaseRequest) (*v1.CloseCaseResponse, error)
 	// RestoreEvents recreates the missing events of an EVENT_GAP case at their original positions, delivers them to sinks
 	// that have already passed the gap, and closes the case. It is subject to the approval rule for

@@ -235,6 +235,10 @@ type CouponServiceClient interface {
 	CreateCode(context.Context, *v1.CreateCodeRequest) (*v1.CreateCodeResponse, error)
 	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
 	// nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
+	//
+	// CODE_REFUSED is the same for unknown, used, expired and other customers' codes, and for a missing customer. This
+	// call and ExplainOrder tell the true reason to every role but service and checkout. ListRefusals omits refused codes
+	// for the role service.
 	CheckCode(context.Context, *v1.CheckCodeRequest) (*v1.CheckCodeResponse, error)
 	// CheckCodes makes several checks in one call. Each succeeds or fails on its own, and their guesses count in order.
 	CheckCodes(context.Context, *v1.CheckCodesRequest) (*v1.CheckCodesResponse, error)
@@ -246,6 +250,9 @@ type CouponServiceClient interface {
 	ListCustomerCodes(context.Context, *v1.ListCustomerCodesRequest) (*v1.ListCustomerCodesResponse, error)
 	// ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A rejected claim
 	// is not recorded, so its key can be sent again.
+	//
+	// Claims take from all batches of the budget, and skip used codes. Fund the budget for the share of claimed codes
+	// that you expect to be redeemed.
 	ClaimCode(context.Context, *v1.ClaimCodeRequest) (*v1.ClaimCodeResponse, error)
 	// ClaimCodes makes several claims in one call. Each succeeds or is rejected on its own.
 	ClaimCodes(context.Context, *v1.ClaimCodesRequest) (*v1.ClaimCodesResponse, error)
@@ -253,6 +260,8 @@ type CouponServiceClient interface {
 	GetCodeStock(context.Context, *v1.GetCodeStockRequest) (*v1.GetCodeStockResponse, error)
 	// RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can commit
 	// it. A shared code of a shared budget is revoked in all regions.
+	//
+	// A usable code is never deleted.
 	RevokeCode(context.Context, *v1.RevokeCodeRequest) (*v1.RevokeCodeResponse, error)
 	// UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code. Approval
 	// rules for LIMIT apply, except to a pause. A shared code of a shared budget changes in all regions.
@@ -262,6 +271,8 @@ type CouponServiceClient interface {
 	// GetCodeRedemptions counts the uses of all codes of a budget in this region.
 	GetCodeRedemptions(context.Context, *v1.GetCodeRedemptionsRequest) (*v1.GetCodeRedemptionsResponse, error)
 	// GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+	//
+	// While orders or claims arrive, batches slow down to at most 2,000 codes per second.
 	GenerateCodes(context.Context, *v1.GenerateCodesRequest) (*v1.GenerateCodesResponse, error)
 	// ImportCodes uploads unique codes. Send a long list in several calls that differ only in offset and rows. A call with
 	// a bad or duplicate row is rejected whole, and no code is usable until all rows have arrived.
@@ -275,6 +286,8 @@ type CouponServiceClient interface {
 	ListCodeBatches(context.Context, *v1.ListCodeBatchesRequest) (*v1.ListCodeBatchesResponse, error)
 	// UpdateCodeBatch pauses or resumes the codes of a finished batch, or excludes them from claims. The batch is RUNNING
 	// until the change has reached every code. Approval rules for LIMIT apply, except to a pause or an exclusion.
+	//
+	// To change other terms, such as the end, call UpdateCode for each code.
 	UpdateCodeBatch(context.Context, *v1.UpdateCodeBatchRequest) (*v1.UpdateCodeBatchResponse, error)
 	// CancelCodeBatch stops a batch, even a completed one, and revokes its codes, used or not, in the background.
 	// Uploaded codes that never became usable are deleted.
@@ -296,6 +309,10 @@ type CouponServiceHandler interface {
 	CreateCode(context.Context, *v1.CreateCodeRequest) (*v1.CreateCodeResponse, error)
 	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
 	// nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
+	//
+	// CODE_REFUSED is the same for unknown, used, expired and other customers' codes, and for a missing customer. This
+	// call and ExplainOrder tell the true reason to every role but service and checkout. ListRefusals omits refused codes
+	// for the role service.
 	CheckCode(context.Context, *v1.CheckCodeRequest) (*v1.CheckCodeResponse, error)
 	// CheckCodes makes several checks in one call. Each succeeds or fails on its own, and their guesses count in order.
 	CheckCodes(context.Context, *v1.CheckCodesRequest) (*v1.CheckCodesResponse, error)
@@ -307,6 +324,9 @@ type CouponServiceHandler interface {
 	ListCustomerCodes(context.Context, *v1.ListCustomerCodesRequest) (*v1.ListCustomerCodesResponse, error)
 	// ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A rejected claim
 	// is not recorded, so its key can be sent again.
+	//
+	// Claims take from all batches of the budget, and skip used codes. Fund the budget for the share of claimed codes
+	// that you expect to be redeemed.
 	ClaimCode(context.Context, *v1.ClaimCodeRequest) (*v1.ClaimCodeResponse, error)
 	// ClaimCodes makes several claims in one call. Each succeeds or is rejected on its own.
 	ClaimCodes(context.Context, *v1.ClaimCodesRequest) (*v1.ClaimCodesResponse, error)
@@ -314,6 +334,8 @@ type CouponServiceHandler interface {
 	GetCodeStock(context.Context, *v1.GetCodeStockRequest) (*v1.GetCodeStockResponse, error)
 	// RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can commit
 	// it. A shared code of a shared budget is revoked in all regions.
+	//
+	// A usable code is never deleted.
 	RevokeCode(context.Context, *v1.RevokeCodeRequest) (*v1.RevokeCodeResponse, error)
 	// UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code. Approval
 	// rules for LIMIT apply, except to a pause. A shared code of a shared budget changes in all regions.
@@ -323,6 +345,8 @@ type CouponServiceHandler interface {
 	// GetCodeRedemptions counts the uses of all codes of a budget in this region.
 	GetCodeRedemptions(context.Context, *v1.GetCodeRedemptionsRequest) (*v1.GetCodeRedemptionsResponse, error)
 	// GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+	//
+	// While orders or claims arrive, batches slow down to at most 2,000 codes per second.
 	GenerateCodes(context.Context, *v1.GenerateCodesRequest) (*v1.GenerateCodesResponse, error)
 	// ImportCodes uploads unique codes. Send a long list in several calls that differ only in offset and rows. A call with
 	// a bad or duplicate row is rejected whole, and no code is usable until all rows have arrived.
@@ -336,6 +360,8 @@ type CouponServiceHandler interface {
 	ListCodeBatches(context.Context, *v1.ListCodeBatchesRequest) (*v1.ListCodeBatchesResponse, error)
 	// UpdateCodeBatch pauses or resumes the codes of a finished batch, or excludes them from claims. The batch is RUNNING
 	// until the change has reached every code. Approval rules for LIMIT apply, except to a pause or an exclusion.
+	//
+	// To change other terms, such as the end, call UpdateCode for each code.
 	UpdateCodeBatch(context.Context, *v1.UpdateCodeBatchRequest) (*v1.UpdateCodeBatchResponse, error)
 	// CancelCodeBatch stops a batch, even a completed one, and revokes its codes, used or not, in the background.
 	// Uploaded codes that never became usable are deleted.

@@ -265,14 +265,27 @@ type CreditServiceClient interface {
 	// What was spent of it is collected from the wallet's other credits, and the rest
 	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired
 	// ones no longer count as breakage.
+	//
+	// A void also takes held credits. After a transfer, each wallet owes what it has spent itself. Voided credits pay for
+	// nothing later, so a late settlement takes other credits or becomes debt.
 	VoidGrant(context.Context, *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error)
 	// UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the void's debt is
 	// cancelled, and credits that have repaid it return too. What would have expired in the meantime expires at once.
+	//
+	// Charges made during the void keep the credits that paid for them. A partial undo cancels debts first, and serves
+	// other wallets before the grant's own. Approval rules for funding apply. The void of an import has no undo; grant
+	// the amount again.
 	UndoVoid(context.Context, *v1.UndoVoidRequest) (*v1.UndoVoidResponse, error)
 	// UpdateGrant changes the expiry of a grant that has not expired.
+	//
+	// Spent credits return with the new expiry if they are refunded. Credits that were transferred to another wallet keep
+	// the old expiry. The grant "$card" stands for all of the wallet's grants.
 	UpdateGrant(context.Context, *v1.UpdateGrantRequest) (*v1.UpdateGrantResponse, error)
 	// SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change
 	// applies from the next period, unless it is immediate.
+	//
+	// Credits that have rolled over are spent first, and the oldest credits expire beyond the rollover cap. A charge just
+	// after a renewal already has the new credits, and periods missed in an outage are caught up.
 	SetPlan(context.Context, *v1.SetPlanRequest) (*v1.SetPlanResponse, error)
 	// EndPlan stops a recurring grant. The credits of the current period remain spendable until it ends.
 	EndPlan(context.Context, *v1.EndPlanRequest) (*v1.EndPlanResponse, error)
@@ -282,10 +295,17 @@ type CreditServiceClient interface {
 	MergeWallets(context.Context, *v1.MergeWalletsRequest) (*v1.MergeWalletsResponse, error)
 	// TransferCredits moves unspent credits to another wallet. They keep their name, terms and origin, but those of a plan
 	// no longer roll over. Voiding their grant takes them back from the other wallet too.
+	//
+	// Approval rules for both funding and defunding apply. Credits cannot move to a wallet whose prices are in another
+	// currency.
 	TransferCredits(context.Context, *v1.TransferCreditsRequest) (*v1.TransferCreditsResponse, error)
 	// RedeemCode uses a coupon code once, has its budget spend an amount, and grants that amount to a wallet as free
 	// credits, in one transaction. After APPROVAL_REQUIRED the budget has paid, and the credits follow with the approval.
-	// To take a redemption back, void its grant and refund its order.
+	// If the request is rejected or expires, the money and the code's use return.
+	//
+	// To take a redemption back, refund its order. The wallet loses as many credits, and spent credits become debt.
+	// Voiding the grant alone returns nothing to the budget. After both a refund and a void, the wallet has lost the
+	// larger amount, and the void cannot be undone while the refund stands.
 	RedeemCode(context.Context, *v1.RedeemCodeRequest) (*v1.RedeemCodeResponse, error)
 	// SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
@@ -302,6 +322,8 @@ type CreditServiceClient interface {
 	Statement(context.Context, *v1.StatementRequest) (*v1.StatementResponse, error)
 	// Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next
 	// attempt number to try again.
+	//
+	// Pass the same attempt to Refund and Reclaim. A charge takes its whole amount or nothing.
 	Charge(context.Context, *v1.ChargeRequest) (*v1.ChargeResponse, error)
 	// Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
 	// JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a partial
@@ -309,10 +331,24 @@ type CreditServiceClient interface {
 	Refund(context.Context, *v1.RefundRequest) (*v1.RefundResponse, error)
 	// Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even
 	// if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
+	//
+	// A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt cap, it
+	// is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
 	Reclaim(context.Context, *v1.CreditServiceReclaimRequest) (*v1.CreditServiceReclaimResponse, error)
 	// Hold reserves an estimated amount for work whose cost is known only afterwards.
+	//
+	// To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit
+	// key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
 	Hold(context.Context, *v1.HoldRequest) (*v1.HoldResponse, error)
 	// Settle charges the actual cost of a job against its hold.
+	//
+	// A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit
+	// the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement
+	// after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held credits still pay if
+	// their grant has expired meanwhile.
+	//
+	// A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the
+	// hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
 	Settle(context.Context, *v1.SettleRequest) (*v1.SettleResponse, error)
 	// ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is rejected.
 	ReleaseHold(context.Context, *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error)
@@ -338,14 +374,27 @@ type CreditServiceHandler interface {
 	// What was spent of it is collected from the wallet's other credits, and the rest
 	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired
 	// ones no longer count as breakage.
+	//
+	// A void also takes held credits. After a transfer, each wallet owes what it has spent itself. Voided credits pay for
+	// nothing later, so a late settlement takes other credits or becomes debt.
 	VoidGrant(context.Context, *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error)
 	// UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the void's debt is
 	// cancelled, and credits that have repaid it return too. What would have expired in the meantime expires at once.
+	//
+	// Charges made during the void keep the credits that paid for them. A partial undo cancels debts first, and serves
+	// other wallets before the grant's own. Approval rules for funding apply. The void of an import has no undo; grant
+	// the amount again.
 	UndoVoid(context.Context, *v1.UndoVoidRequest) (*v1.UndoVoidResponse, error)
 	// UpdateGrant changes the expiry of a grant that has not expired.
+	//
+	// Spent credits return with the new expiry if they are refunded. Credits that were transferred to another wallet keep
+	// the old expiry. The grant "$card" stands for all of the wallet's grants.
 	UpdateGrant(context.Context, *v1.UpdateGrantRequest) (*v1.UpdateGrantResponse, error)
 	// SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change
 	// applies from the next period, unless it is immediate.
+	//
+	// Credits that have rolled over are spent first, and the oldest credits expire beyond the rollover cap. A charge just
+	// after a renewal already has the new credits, and periods missed in an outage are caught up.
 	SetPlan(context.Context, *v1.SetPlanRequest) (*v1.SetPlanResponse, error)
 	// EndPlan stops a recurring grant. The credits of the current period remain spendable until it ends.
 	EndPlan(context.Context, *v1.EndPlanRequest) (*v1.EndPlanResponse, error)
@@ -355,10 +404,17 @@ type CreditServiceHandler interface {
 	MergeWallets(context.Context, *v1.MergeWalletsRequest) (*v1.MergeWalletsResponse, error)
 	// TransferCredits moves unspent credits to another wallet. They keep their name, terms and origin, but those of a plan
 	// no longer roll over. Voiding their grant takes them back from the other wallet too.
+	//
+	// Approval rules for both funding and defunding apply. Credits cannot move to a wallet whose prices are in another
+	// currency.
 	TransferCredits(context.Context, *v1.TransferCreditsRequest) (*v1.TransferCreditsResponse, error)
 	// RedeemCode uses a coupon code once, has its budget spend an amount, and grants that amount to a wallet as free
 	// credits, in one transaction. After APPROVAL_REQUIRED the budget has paid, and the credits follow with the approval.
-	// To take a redemption back, void its grant and refund its order.
+	// If the request is rejected or expires, the money and the code's use return.
+	//
+	// To take a redemption back, refund its order. The wallet loses as many credits, and spent credits become debt.
+	// Voiding the grant alone returns nothing to the budget. After both a refund and a void, the wallet has lost the
+	// larger amount, and the void cannot be undone while the refund stands.
 	RedeemCode(context.Context, *v1.RedeemCodeRequest) (*v1.RedeemCodeResponse, error)
 	// SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
@@ -375,6 +431,8 @@ type CreditServiceHandler interface {
 	Statement(context.Context, *v1.StatementRequest) (*v1.StatementResponse, error)
 	// Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next
 	// attempt number to try again.
+	//
+	// Pass the same attempt to Refund and Reclaim. A charge takes its whole amount or nothing.
 	Charge(context.Context, *v1.ChargeRequest) (*v1.ChargeResponse, error)
 	// Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
 	// JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a partial
@@ -382,10 +440,24 @@ type CreditServiceHandler interface {
 	Refund(context.Context, *v1.RefundRequest) (*v1.RefundResponse, error)
 	// Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even
 	// if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
+	//
+	// A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt cap, it
+	// is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
 	Reclaim(context.Context, *v1.CreditServiceReclaimRequest) (*v1.CreditServiceReclaimResponse, error)
 	// Hold reserves an estimated amount for work whose cost is known only afterwards.
+	//
+	// To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit
+	// key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
 	Hold(context.Context, *v1.HoldRequest) (*v1.HoldResponse, error)
 	// Settle charges the actual cost of a job against its hold.
+	//
+	// A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit
+	// the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement
+	// after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held credits still pay if
+	// their grant has expired meanwhile.
+	//
+	// A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the
+	// hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
 	Settle(context.Context, *v1.SettleRequest) (*v1.SettleResponse, error)
 	// ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is rejected.
 	ReleaseHold(context.Context, *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error)

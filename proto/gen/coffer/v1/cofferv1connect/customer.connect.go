@@ -67,6 +67,34 @@ type CustomerServiceClient interface {
 	ExportCustomer(context.Context, *v1.ExportCustomerRequest) (CustomerServiceExportCustomerClientStream, error)
 	// EraseCustomer starts a task that removes a customer's personal data, and cannot be undone. If the customer has an
 	// unfinished erasure, it returns that one, which then checks again what it waits for.
+	//
+	// The value must match exactly, except in orders that a limit with --fold has counted by that attribute: there,
+	// every spelling that the limit treats as the same is erased.
+	//
+	// An erasure is WAITING while the customer has holds. Unless it ignores balances, it also waits for money in the
+	// wallets and gift cards that they hold or have used, and for open requests to change those. It lists what it could
+	// not reach, and publishes coffer.customer.erased.v1. Balances do not change, and refunds still work.
+	//
+	// It erases the attributes of the customer's orders, including benefits that left the cart before the customer
+	// logged in, and the usage totals that include the customer's charges. It erases the customer's counters,
+	// exceptions and failed guesses, and the holder of their codes. It erases the values of those attributes in
+	// reasons, messages, tasks and sagas, unless another order has the same value. A value of under 8 bytes is
+	// recognized only after its attribute's name, as in "customer 42". Regions keep the subject of a removed exception
+	// among the latest changes that they exchange, and the result says so.
+	//
+	// It erases the customer's imported uses, also under limits that count by another attribute. The use's ID links
+	// those, so give each use an ID of its own in all files. A use is not found if neither its code nor a limit counts
+	// by the attribute that you erase. If usage import --update replaces an attribute such as an e-mail address, the
+	// earlier value stays in its emptied counter, and no longer belongs to the customer. Erase it with --by.
+	//
+	// A reason typed into the console stays out of the hash chain. The entry holds a reference such as
+	// reason:K7PA3C5VW2ZQM, and the API, exports and events show the text in its place. Archive files that you read
+	// directly, and the entries of a case's evidence, show the reference.
+	//
+	// An erasure replaces the whole text with "erased" if it mentions the customer, or was given for one of their orders
+	// or wallets, including a shared wallet that paid for them and one into which they redeemed a code. The author's
+	// name stays. The digest of an entry or event covers the text as shown, so it changes then. The hash chain does
+	// not.
 	EraseCustomer(context.Context, *v1.EraseCustomerRequest) (*v1.EraseCustomerResponse, error)
 	// GetErasure returns the progress of an erasure.
 	GetErasure(context.Context, *v1.GetErasureRequest) (*v1.GetErasureResponse, error)
@@ -105,6 +133,34 @@ type CustomerServiceHandler interface {
 	ExportCustomer(context.Context, *v1.ExportCustomerRequest, CustomerServiceExportCustomerServerStream) error
 	// EraseCustomer starts a task that removes a customer's personal data, and cannot be undone. If the customer has an
 	// unfinished erasure, it returns that one, which then checks again what it waits for.
+	//
+	// The value must match exactly, except in orders that a limit with --fold has counted by that attribute: there,
+	// every spelling that the limit treats as the same is erased.
+	//
+	// An erasure is WAITING while the customer has holds. Unless it ignores balances, it also waits for money in the
+	// wallets and gift cards that they hold or have used, and for open requests to change those. It lists what it could
+	// not reach, and publishes coffer.customer.erased.v1. Balances do not change, and refunds still work.
+	//
+	// It erases the attributes of the customer's orders, including benefits that left the cart before the customer
+	// logged in, and the usage totals that include the customer's charges. It erases the customer's counters,
+	// exceptions and failed guesses, and the holder of their codes. It erases the values of those attributes in
+	// reasons, messages, tasks and sagas, unless another order has the same value. A value of under 8 bytes is
+	// recognized only after its attribute's name, as in "customer 42". Regions keep the subject of a removed exception
+	// among the latest changes that they exchange, and the result says so.
+	//
+	// It erases the customer's imported uses, also under limits that count by another attribute. The use's ID links
+	// those, so give each use an ID of its own in all files. A use is not found if neither its code nor a limit counts
+	// by the attribute that you erase. If usage import --update replaces an attribute such as an e-mail address, the
+	// earlier value stays in its emptied counter, and no longer belongs to the customer. Erase it with --by.
+	//
+	// A reason typed into the console stays out of the hash chain. The entry holds a reference such as
+	// reason:K7PA3C5VW2ZQM, and the API, exports and events show the text in its place. Archive files that you read
+	// directly, and the entries of a case's evidence, show the reference.
+	//
+	// An erasure replaces the whole text with "erased" if it mentions the customer, or was given for one of their orders
+	// or wallets, including a shared wallet that paid for them and one into which they redeemed a code. The author's
+	// name stays. The digest of an entry or event covers the text as shown, so it changes then. The hash chain does
+	// not.
 	EraseCustomer(context.Context, *v1.EraseCustomerRequest) (*v1.EraseCustomerResponse, error)
 	// GetErasure returns the progress of an erasure.
 	GetErasure(context.Context, *v1.GetErasureRequest) (*v1.GetErasureResponse, error)

@@ -85,6 +85,9 @@ type FactServiceClient interface {
 	// ListFacts lists the facts in one state, oldest first, or all facts, sorted by order id.
 	ListFacts(context.Context, *v1.ListFactsRequest) (*v1.ListFactsResponse, error)
 	// RetryFact tries to apply a pending fact or an exception immediately.
+	//
+	// Repairing the order also retries the fact: at once, or with the order's next reconciliation if the node fails in
+	// between.
 	RetryFact(context.Context, *v1.RetryFactRequest) (*v1.RetryFactResponse, error)
 	// ResolveFact closes an exception that an operator has handled manually.
 	ResolveFact(context.Context, *v1.ResolveFactRequest) (*v1.ResolveFactResponse, error)
@@ -105,6 +108,9 @@ type FactServiceHandler interface {
 	// ListFacts lists the facts in one state, oldest first, or all facts, sorted by order id.
 	ListFacts(context.Context, *v1.ListFactsRequest) (*v1.ListFactsResponse, error)
 	// RetryFact tries to apply a pending fact or an exception immediately.
+	//
+	// Repairing the order also retries the fact: at once, or with the order's next reconciliation if the node fails in
+	// between.
 	RetryFact(context.Context, *v1.RetryFactRequest) (*v1.RetryFactResponse, error)
 	// ResolveFact closes an exception that an operator has handled manually.
 	ResolveFact(context.Context, *v1.ResolveFactRequest) (*v1.ResolveFactResponse, error)

@@ -125,9 +125,40 @@ type LedgerServiceClient interface {
 	VerifyChain(context.Context, *v1.VerifyChainRequest) (*v1.VerifyChainResponse, error)
 	// Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until
 	// next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
+	//
+	// "coffer reconcile" replays each wallet in a call of its own, and writes its cutoff to it unless a report has made
+	// that time final.
 	Reconcile(context.Context, *v1.ReconcileRequest) (*v1.ReconcileResponse, error)
 	// Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call it after
 	// they have missed one. Questions about unknown codes are limited, and are left unanswered beyond that.
+	//
+	// A region waits up to a second for the answer. Without an answer, the misdirected call gets the response that it
+	// would get without regions, such as RESERVATION_NOT_FOUND.
+	//
+	// A cart whose home names another region gets WRONG_REGION without a question. But a cart with no benefits, or only
+	// with this region's own, succeeds and is a separate order here. An order without benefits whose first revision is
+	// 1 counts as local, so its payment asks nobody, and no case opens if another region has the same order. That is
+	// why each cart must go to its home.
+	//
+	// A commit, refund, settlement or read of another region's order or charge gets WRONG_REGION. So does a call with
+	// another region's wallet or code, unless the order's home is this region or the order already has benefits here. A
+	// release, a Resolve or a later revision without benefits succeeds and changes no benefit, and a fact is stored.
+	// Their results name the region. GetCode, UpdateCode and RevokeCode get CODE_NOT_FOUND with the region. Clients do
+	// not follow that error, because the same text may belong to another campaign there.
+	//
+	// Paid commits and facts are recorded before anyone is asked, and the question is repeated for as long as
+	// they are open. If your client has meanwhile reached the right region, they count as applied. Otherwise a
+	// FACT_EXCEPTION case opens, once the regions can reach each other. A provider's refund, which names its payment, a
+	// ReversePayment and an undo are recorded once another region says that it has the order, and then open the same
+	// case.
+	//
+	// An unknown code counts as a failed guess, also if another region has it. Each node asks about at most 10 wrong
+	// codes of a tenant a second, and the others are just refused. The question has the code's text, so connect regions
+	// with TLS.
+	//
+	// The sale of a card with a given code asks first, and gets WRONG_REGION if another region has that code. A retry
+	// of the sale therefore sells one card. If the two calls overlap, or the regions are apart, both sell one, and a
+	// CARD_SOLD_TWICE case opens once they can reach each other.
 	Locate(context.Context, *v1.LocateRequest) (*v1.LocateResponse, error)
 	// ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.
 	//
@@ -158,9 +189,40 @@ type LedgerServiceHandler interface {
 	VerifyChain(context.Context, *v1.VerifyChainRequest) (*v1.VerifyChainResponse, error)
 	// Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until
 	// next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
+	//
+	// "coffer reconcile" replays each wallet in a call of its own, and writes its cutoff to it unless a report has made
+	// that time final.
 	Reconcile(context.Context, *v1.ReconcileRequest) (*v1.ReconcileResponse, error)
 	// Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call it after
 	// they have missed one. Questions about unknown codes are limited, and are left unanswered beyond that.
+	//
+	// A region waits up to a second for the answer. Without an answer, the misdirected call gets the response that it
+	// would get without regions, such as RESERVATION_NOT_FOUND.
+	//
+	// A cart whose home names another region gets WRONG_REGION without a question. But a cart with no benefits, or only
+	// with this region's own, succeeds and is a separate order here. An order without benefits whose first revision is
+	// 1 counts as local, so its payment asks nobody, and no case opens if another region has the same order. That is
+	// why each cart must go to its home.
+	//
+	// A commit, refund, settlement or read of another region's order or charge gets WRONG_REGION. So does a call with
+	// another region's wallet or code, unless the order's home is this region or the order already has benefits here. A
+	// release, a Resolve or a later revision without benefits succeeds and changes no benefit, and a fact is stored.
+	// Their results name the region. GetCode, UpdateCode and RevokeCode get CODE_NOT_FOUND with the region. Clients do
+	// not follow that error, because the same text may belong to another campaign there.
+	//
+	// Paid commits and facts are recorded before anyone is asked, and the question is repeated for as long as
+	// they are open. If your client has meanwhile reached the right region, they count as applied. Otherwise a
+	// FACT_EXCEPTION case opens, once the regions can reach each other. A provider's refund, which names its payment, a
+	// ReversePayment and an undo are recorded once another region says that it has the order, and then open the same
+	// case.
+	//
+	// An unknown code counts as a failed guess, also if another region has it. Each node asks about at most 10 wrong
+	// codes of a tenant a second, and the others are just refused. The question has the code's text, so connect regions
+	// with TLS.
+	//
+	// The sale of a card with a given code asks first, and gets WRONG_REGION if another region has that code. A retry
+	// of the sale therefore sells one card. If the two calls overlap, or the regions are apart, both sell one, and a
+	// CARD_SOLD_TWICE case opens once they can reach each other.
 	Locate(context.Context, *v1.LocateRequest) (*v1.LocateResponse, error)
 	// ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.
 	//

@@ -104,6 +104,9 @@ type LimitServiceClient interface {
 	// UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a lowered
 	// maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit
 	// without attributes is the total across regions.
+	//
+	// Each call makes the transactions that are reading the limit run again, so combine many exceptions in one call. The
+	// number of exceptions adds no round trips to a hold.
 	UpdateLimit(context.Context, *v1.UpdateLimitRequest) (*v1.UpdateLimitResponse, error)
 	// DeleteLimit deletes a limit. No budget or wallet may still list it.
 	DeleteLimit(context.Context, *v1.DeleteLimitRequest) (*v1.DeleteLimitResponse, error)
@@ -128,6 +131,9 @@ type LimitServiceHandler interface {
 	// UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a lowered
 	// maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit
 	// without attributes is the total across regions.
+	//
+	// Each call makes the transactions that are reading the limit run again, so combine many exceptions in one call. The
+	// number of exceptions adds no round trips to a hold.
 	UpdateLimit(context.Context, *v1.UpdateLimitRequest) (*v1.UpdateLimitResponse, error)
 	// DeleteLimit deletes a limit. No budget or wallet may still list it.
 	DeleteLimit(context.Context, *v1.DeleteLimitRequest) (*v1.DeleteLimitResponse, error)

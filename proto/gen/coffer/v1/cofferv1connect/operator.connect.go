@@ -160,6 +160,11 @@ var (
 // OperatorServiceClient is a client for the coffer.v1.OperatorService service.
 type OperatorServiceClient interface {
 	// Audit checks every invariant on the live store. It streams progress messages followed by the report.
+	//
+	// Full scans share half of the node's Go memory limit, which makes 256 MiB on a node with 1 GiB. An audit reserves
+	// 128 MiB, and an export or "coffer ledger verify" 32 MiB. A tenant may use half of what the others leave. A scan
+	// that does not fit waits until it does, or until its caller gives up. coffer_rpc_memory_bytes{kind="scan"} shows
+	// what is reserved.
 	Audit(context.Context, *v1.AuditRequest) (OperatorServiceAuditClientStream, error)
 	// RebuildExpiry drops the expiry index and rebuilds it from the reservations.
 	RebuildExpiry(context.Context, *v1.RebuildExpiryRequest) (OperatorServiceRebuildExpiryClientStream, error)
@@ -179,10 +184,40 @@ type OperatorServiceClient interface {
 	// PlanArchive reports which entries would be archived now. It changes nothing.
 	PlanArchive(context.Context, *v1.PlanArchiveRequest) (*v1.PlanArchiveResponse, error)
 	// SetRegion registers another region with which budgets are shared, or changes its address.
+	//
+	// A code or limit for all regions is copied once a region can reach the region of the original, and a limit once a
+	// shared budget lists it. Copies follow each region's approval rules. To share an existing code or limit, create it
+	// in the other region too, with the same terms and 0 uses. Such a code receives its part of the uses, or becomes
+	// unlimited if the original is. If another code or limit has the name of a copy, a TERMS_DIFFER case opens: revoke
+	// that code, or delete that limit. The case also opens if the whole maximum was created in two regions: set the
+	// total again. Regions exchange the uses of up to 64 valid codes of a budget, and know up to 1,000 of its shared
+	// codes. Further codes for all regions are rejected. To remove a limit from a budget, begin in the region where you
+	// created it, or the others list it again.
+	//
+	// A change of a shared setting waits up to three seconds, and then names the unconfirmed regions. The later change
+	// wins, except that closing and revoking always win. A global limit's maximum is the total of all regions. A
+	// decrease applies as each region learns of it; an increase waits for all undrained regions. An automatic freeze
+	// stays in its region, and must be lifted there. Deleting a limit and changing its alerts apply to one region. A
+	// budget's region cannot change.
+	//
+	// If a limit has more than 256 exceptions, or one that ends, the regions together may have 500 unconfirmed changes
+	// of its exceptions, in equal parts: 250 each of two, or fewer with long subjects. A call beyond a region's part is
+	// rejected with OPERATION_LIMIT, so all changes arrive after a partition. Other limits reject nothing, so make
+	// fewer than 500 changes to their exceptions during one. A region that is added later, or that is drained and cut
+	// off, gets only the latest 500 changes of a limit's exceptions, and a copy starts with the first 256 of them. Set
+	// the others there yourself, from "coffer limit exceptions". An erasure likewise withdraws only the latest 500 from
+	// other regions, so erase in each.
+	//
+	// Each region sends the alerts that were set in it, with the scope "share" or "all_regions". In a total, an
+	// unreachable region counts with its last report, and is listed in missing_regions. A report on all regions leaves
+	// such a region out. Funds that are in transit for ten minutes open a TRANSFER_LATE case.
 	SetRegion(context.Context, *v1.SetRegionRequest) (*v1.SetRegionResponse, error)
 	// ListRegions lists the other regions.
 	ListRegions(context.Context, *v1.ListRegionsRequest) (*v1.ListRegionsResponse, error)
 	// DrainRegion stops transfers of shared budget funds to another region, or resumes them.
+	//
+	// Only one region may take over a lost region's share, and any others must name that region. What a periodic limit
+	// had used in its last period stays behind. A payment for a lost order opens a case after facts.deadline.
 	DrainRegion(context.Context, *v1.DrainRegionRequest) (*v1.DrainRegionResponse, error)
 	// GetClock returns the ledger's time.
 	GetClock(context.Context, *v1.GetClockRequest) (*v1.GetClockResponse, error)
@@ -263,6 +298,11 @@ func (s OperatorServiceTakeSnapshotClientStream) Close() error {
 // OperatorServiceHandler is an implementation of the coffer.v1.OperatorService service.
 type OperatorServiceHandler interface {
 	// Audit checks every invariant on the live store. It streams progress messages followed by the report.
+	//
+	// Full scans share half of the node's Go memory limit, which makes 256 MiB on a node with 1 GiB. An audit reserves
+	// 128 MiB, and an export or "coffer ledger verify" 32 MiB. A tenant may use half of what the others leave. A scan
+	// that does not fit waits until it does, or until its caller gives up. coffer_rpc_memory_bytes{kind="scan"} shows
+	// what is reserved.
 	Audit(context.Context, *v1.AuditRequest, OperatorServiceAuditServerStream) error
 	// RebuildExpiry drops the expiry index and rebuilds it from the reservations.
 	RebuildExpiry(context.Context, *v1.RebuildExpiryRequest, OperatorServiceRebuildExpiryServerStream) error
@@ -282,10 +322,40 @@ type OperatorServiceHandler interface {
 	// PlanArchive reports which entries would be archived now. It changes nothing.
 	PlanArchive(context.Context, *v1.PlanArchiveRequest) (*v1.PlanArchiveResponse, error)
 	// SetRegion registers another region with which budgets are shared, or changes its address.
+	//
+	// A code or limit for all regions is copied once a region can reach the region of the original, and a limit once a
+	// shared budget lists it. Copies follow each region's approval rules. To share an existing code or limit, create it
+	// in the other region too, with the same terms and 0 uses. Such a code receives its part of the uses, or becomes
+	// unlimited if the original is. If another code or limit has the name of a copy, a TERMS_DIFFER case opens: revoke
+	// that code, or delete that limit. The case also opens if the whole maximum was created in two regions: set the
+	// total again. Regions exchange the uses of up to 64 valid codes of a budget, and know up to 1,000 of its shared
+	// codes. Further codes for all regions are rejected. To remove a limit from a budget, begin in the region where you
+	// created it, or the others list it again.
+	//
+	// A change of a shared setting waits up to three seconds, and then names the unconfirmed regions. The later change
+	// wins, except that closing and revoking always win. A global limit's maximum is the total of all regions. A
+	// decrease applies as each region learns of it; an increase waits for all undrained regions. An automatic freeze
+	// stays in its region, and must be lifted there. Deleting a limit and changing its alerts apply to one region. A
+	// budget's region cannot change.
+	//
+	// If a limit has more than 256 exceptions, or one that ends, the regions together may have 500 unconfirmed changes
+	// of its exceptions, in equal parts: 250 each of two, or fewer with long subjects. A call beyond a region's part is
+	// rejected with OPERATION_LIMIT, so all changes arrive after a partition. Other limits reject nothing, so make
+	// fewer than 500 changes to their exceptions during one. A region that is added later, or that is drained and cut
+	// off, gets only the latest 500 changes of a limit's exceptions, and a copy starts with the first 256 of them. Set
+	// the others there yourself, from "coffer limit exceptions". An erasure likewise withdraws only the latest 500 from
+	// other regions, so erase in each.
+	//
+	// Each region sends the alerts that were set in it, with the scope "share" or "all_regions". In a total, an
+	// unreachable region counts with its last report, and is listed in missing_regions. A report on all regions leaves
+	// such a region out. Funds that are in transit for ten minutes open a TRANSFER_LATE case.
 	SetRegion(context.Context, *v1.SetRegionRequest) (*v1.SetRegionResponse, error)
 	// ListRegions lists the other regions.
 	ListRegions(context.Context, *v1.ListRegionsRequest) (*v1.ListRegionsResponse, error)
 	// DrainRegion stops transfers of shared budget funds to another region, or resumes them.
+	//
+	// Only one region may take over a lost region's share, and any others must name that region. What a periodic limit
+	// had used in its last period stays behind. A payment for a lost order opens a case after facts.deadline.
 	DrainRegion(context.Context, *v1.DrainRegionRequest) (*v1.DrainRegionResponse, error)
 	// GetClock returns the ledger's time.
 	GetClock(context.Context, *v1.GetClockRequest) (*v1.GetClockResponse, error)

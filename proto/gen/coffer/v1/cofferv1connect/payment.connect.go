@@ -178,14 +178,31 @@ type PaymentServiceClient interface {
 	//
 	// A call with a higher revision moves a payment that has no outcome yet. If the payment waits for the customer, that
 	// call may also change amount_minor and not_sent.
+	//
+	// Nothing stays held for a payment until it is registered, so repeat an unanswered call.
 	StartPayment(context.Context, *v1.StartPaymentRequest) (*v1.StartPaymentResponse, error)
 	// ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost response.
 	// Reports may be duplicated, late or out of order. The standing field of the response shows how the report was
 	// handled.
+	//
+	// A case opens for a success after a failure, a part paid twice, a different amount, a contradicting report, or
+	// refunds above the payment. After a failure, hold the cart again before the next payment.
 	ReportPayment(context.Context, *v1.ReportPaymentRequest) (*v1.ReportPaymentResponse, error)
 	// RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
+	//
+	// It is only for payments registered with StartPayment. For the chargeback of any other payment, call
+	// ReservationService.ReversePayment. The refund of a failed payment is rejected.
+	//
+	// A refund or chargeback can arrive before the payment's success. If the order has a total and is not cancelled, the
+	// payment still spends its benefits, and the refund applies afterwards. Any other order stays unpaid if all the money
+	// is back, and its holds return.
+	//
+	// If you refund a duplicate payment, use the same id here and in ReversePayment, and report the result, so that
+	// statements match the refund. The case PART_PAID_TWICE closes with the order's next reconciliation.
 	RefundPayment(context.Context, *v1.RefundPaymentRequest) (*v1.RefundPaymentResponse, error)
 	// SettlePayment records an outcome that an operator determined manually, and closes the cases that this resolves.
+	//
+	// It accepts all current discrepancies of the payment.
 	SettlePayment(context.Context, *v1.SettlePaymentRequest) (*v1.SettlePaymentResponse, error)
 	GetPayment(context.Context, *v1.GetPaymentRequest) (*v1.GetPaymentResponse, error)
 	// ListPayments lists the payments of one order, the payments in one state (oldest first), or all payments sorted by
@@ -199,6 +216,18 @@ type PaymentServiceClient interface {
 	DeleteChannel(context.Context, *v1.DeleteChannelRequest) (*v1.DeleteChannelResponse, error)
 	// BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that was already
 	// imported, even from an overlapping statement, has no effect.
+	//
+	// A booking for an unregistered payment can change its order's verdict, but never moves a benefit. Use the provider's
+	// ids for refunds and disputes, because bookings are otherwise matched by amount.
+	//
+	// An unreported refund of what the order owes counts as the payout, and its failure makes the money owed again. Any
+	// other unreported refund or dispute opens UNDERPAID. If it takes all that is left of the payment, the repair is
+	// ReversePayment. For a part, send the return or goodwill yourself. The repair of another failed refund, or of a won
+	// dispute, is the undo, if the call had the provider's id. A different amount has no repair.
+	//
+	// A payment that was never committed opens PAID_NOT_COMMITTED if the booking names its order. A booking counts as
+	// MISSING_HERE if no order or several orders have its payment, or if the order is archived or already has 96
+	// bookings. Import it again later, or call ResolveStatement.
 	BookStatement(context.Context, *v1.BookStatementRequest) (*v1.BookStatementResponse, error)
 	// CloseStatement marks a statement as fully imported and records the days that it covers. It then searches for
 	// payments that are missing from the statements covering their booking window. Repeat the call until next_page_token
@@ -206,6 +235,9 @@ type PaymentServiceClient interface {
 	//
 	// Do not close a statement if any of its bookings was rejected, because that booking's payment could be reported as
 	// missing.
+	//
+	// A booking window starts on the day before the payment. Days without bookings, such as a weekend, must be covered
+	// too: include them with from_date (--from on the command line).
 	CloseStatement(context.Context, *v1.CloseStatementRequest) (*v1.CloseStatementResponse, error)
 	// ListStatements lists a channel's statements, newest first.
 	ListStatements(context.Context, *v1.ListStatementsRequest) (*v1.ListStatementsResponse, error)
@@ -228,14 +260,31 @@ type PaymentServiceHandler interface {
 	//
 	// A call with a higher revision moves a payment that has no outcome yet. If the payment waits for the customer, that
 	// call may also change amount_minor and not_sent.
+	//
+	// Nothing stays held for a payment until it is registered, so repeat an unanswered call.
 	StartPayment(context.Context, *v1.StartPaymentRequest) (*v1.StartPaymentResponse, error)
 	// ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost response.
 	// Reports may be duplicated, late or out of order. The standing field of the response shows how the report was
 	// handled.
+	//
+	// A case opens for a success after a failure, a part paid twice, a different amount, a contradicting report, or
+	// refunds above the payment. After a failure, hold the cart again before the next payment.
 	ReportPayment(context.Context, *v1.ReportPaymentRequest) (*v1.ReportPaymentResponse, error)
 	// RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
+	//
+	// It is only for payments registered with StartPayment. For the chargeback of any other payment, call
+	// ReservationService.ReversePayment. The refund of a failed payment is rejected.
+	//
+	// A refund or chargeback can arrive before the payment's success. If the order has a total and is not cancelled, the
+	// payment still spends its benefits, and the refund applies afterwards. Any other order stays unpaid if all the money
+	// is back, and its holds return.
+	//
+	// If you refund a duplicate payment, use the same id here and in ReversePayment, and report the result, so that
+	// statements match the refund. The case PART_PAID_TWICE closes with the order's next reconciliation.
 	RefundPayment(context.Context, *v1.RefundPaymentRequest) (*v1.RefundPaymentResponse, error)
 	// SettlePayment records an outcome that an operator determined manually, and closes the cases that this resolves.
+	//
+	// It accepts all current discrepancies of the payment.
 	SettlePayment(context.Context, *v1.SettlePaymentRequest) (*v1.SettlePaymentResponse, error)
 	GetPayment(context.Context, *v1.GetPaymentRequest) (*v1.GetPaymentResponse, error)
 	// ListPayments lists the payments of one order, the payments in one state (oldest first), or all payments sorted by
@@ -249,6 +298,18 @@ type PaymentServiceHandler interface {
 	DeleteChannel(context.Context, *v1.DeleteChannelRequest) (*v1.DeleteChannelResponse, error)
 	// BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that was already
 	// imported, even from an overlapping statement, has no effect.
+	//
+	// A booking for an unregistered payment can change its order's verdict, but never moves a benefit. Use the provider's
+	// ids for refunds and disputes, because bookings are otherwise matched by amount.
+	//
+	// An unreported refund of what the order owes counts as the payout, and its failure makes the money owed again. Any
+	// other unreported refund or dispute opens UNDERPAID. If it takes all that is left of the payment, the repair is
+	// ReversePayment. For a part, send the return or goodwill yourself. The repair of another failed refund, or of a won
+	// dispute, is the undo, if the call had the provider's id. A different amount has no repair.
+	//
+	// A payment that was never committed opens PAID_NOT_COMMITTED if the booking names its order. A booking counts as
+	// MISSING_HERE if no order or several orders have its payment, or if the order is archived or already has 96
+	// bookings. Import it again later, or call ResolveStatement.
 	BookStatement(context.Context, *v1.BookStatementRequest) (*v1.BookStatementResponse, error)
 	// CloseStatement marks a statement as fully imported and records the days that it covers. It then searches for
 	// payments that are missing from the statements covering their booking window. Repeat the call until next_page_token
@@ -256,6 +317,9 @@ type PaymentServiceHandler interface {
 	//
 	// Do not close a statement if any of its bookings was rejected, because that booking's payment could be reported as
 	// missing.
+	//
+	// A booking window starts on the day before the payment. Days without bookings, such as a weekend, must be covered
+	// too: include them with from_date (--from on the command line).
 	CloseStatement(context.Context, *v1.CloseStatementRequest) (*v1.CloseStatementResponse, error)
 	// ListStatements lists a channel's statements, newest first.
 	ListStatements(context.Context, *v1.ListStatementsRequest) (*v1.ListStatementsResponse, error)

@@ -250,25 +250,64 @@ type ReservationServiceClient interface {
 	// HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the order keeps
 	// what it held before, and the error lists each benefit that failed. What a payment in flight needs stays held, and a
 	// revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
+	//
+	// A rejected revision stays rejected, even if its budget is funded later. Each revision renews the holds, and takes
+	// expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked.
+	//
+	// The cart changes in one transaction if its budgets meet on one node, whatever its wallets. They always meet if each
+	// budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or if another
+	// transaction is using one of the budgets, the cart changes in steps, increases first, each with its own entry and
+	// event. Meanwhile, other orders cannot use what is about to return. After a crash, the order's next command
+	// completes the change, or the leader does after five seconds.
 	HoldOrder(context.Context, *v1.HoldOrderRequest) (*v1.HoldOrderResponse, error)
 	// CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again, if their
 	// budget's late_commit policy allows it. With paid, it reports a successful payment and is not rejected.
+	//
+	// The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order can spend
+	// a gift card or code that has since expired, or a code that was revoked.
 	CommitOrder(context.Context, *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error)
 	// ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+	//
+	// The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with RefundOrder
+	// instead.
 	ReleaseOrder(context.Context, *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error)
 	// RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each
 	// benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines,
 	// a return says what the customer is owed, and a payment's amount alone reports a payout.
+	//
+	// An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid
+	// out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived order answers
+	// GONE, and also gets a case if the call names a payment or is an undo.
 	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
 	// ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed
 	// capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return,
 	// unless the other payments cover the order. A reversal that arrives before its payment waits for it.
+	//
+	// If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict is
+	// UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then pays for an
+	// older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid
+	// first.
+	//
+	// If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid
+	// out in full opens a case, because the customer has the money twice.
+	//
+	// If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by
+	// facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while the
+	// request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case shows what
+	// the order lacks.
 	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
 	// GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
 	// ListOwingOrders lists the orders that owe their customers money, oldest debt first.
 	ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
+	//
+	// If the order has never had a HoldOrder, a reserve that arrives after the payment's success opens a case when it
+	// expires. On such an order, only a limit per customer stops one code under two benefit keys, and a zero-cost use
+	// returns only with its own refund or a cancellation fact.
+	//
+	// On a cart, the commands for one benefit amend the current revision. A registered payment in flight still buys a
+	// benefit that you release.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
 	// Commit spends all or part of a hold.
 	Commit(context.Context, *v1.CommitRequest) (*v1.CommitResponse, error)
@@ -278,8 +317,18 @@ type ReservationServiceClient interface {
 	Release(context.Context, *v1.ReleaseRequest) (*v1.ReleaseResponse, error)
 	// Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it
 	// when an order is paid after its hold has ended.
+	//
+	// Report the payment first. On an unpaid order, operation_id counts as the payment's id, so a payment with another id
+	// would look like a second payment.
+	//
+	// If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an id,
+	// counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under another id
+	// leaves the case open while a part of the hold is left. If it was for the same payment, reclaim any rest and close
+	// the case without a repair.
 	Reclaim(context.Context, *v1.ReclaimRequest) (*v1.ReclaimResponse, error)
 	// Reverse refunds all or part of the committed amount.
+	//
+	// It is rejected while an edit of the benefit is held.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
 	// Refund is an alias for Reverse.
 	Refund(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
@@ -306,6 +355,8 @@ type ReservationServiceClient interface {
 	// ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common
 	// fields once and a column for each field that varies. The response has a status per row, and details only for
 	// rejected rows.
+	//
+	// Only the Go client retries single rows.
 	ExecuteBulk(context.Context, *v1.ExecuteBulkRequest) (*v1.ExecuteBulkResponse, error)
 }
 
@@ -320,25 +371,64 @@ type ReservationServiceHandler interface {
 	// HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the order keeps
 	// what it held before, and the error lists each benefit that failed. What a payment in flight needs stays held, and a
 	// revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
+	//
+	// A rejected revision stays rejected, even if its budget is funded later. Each revision renews the holds, and takes
+	// expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked.
+	//
+	// The cart changes in one transaction if its budgets meet on one node, whatever its wallets. They always meet if each
+	// budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or if another
+	// transaction is using one of the budgets, the cart changes in steps, increases first, each with its own entry and
+	// event. Meanwhile, other orders cannot use what is about to return. After a crash, the order's next command
+	// completes the change, or the leader does after five seconds.
 	HoldOrder(context.Context, *v1.HoldOrderRequest) (*v1.HoldOrderResponse, error)
 	// CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again, if their
 	// budget's late_commit policy allows it. With paid, it reports a successful payment and is not rejected.
+	//
+	// The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order can spend
+	// a gift card or code that has since expired, or a code that was revoked.
 	CommitOrder(context.Context, *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error)
 	// ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+	//
+	// The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with RefundOrder
+	// instead.
 	ReleaseOrder(context.Context, *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error)
 	// RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each
 	// benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines,
 	// a return says what the customer is owed, and a payment's amount alone reports a payout.
+	//
+	// An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid
+	// out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived order answers
+	// GONE, and also gets a case if the call names a payment or is an undo.
 	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
 	// ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed
 	// capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return,
 	// unless the other payments cover the order. A reversal that arrives before its payment waits for it.
+	//
+	// If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict is
+	// UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then pays for an
+	// older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid
+	// first.
+	//
+	// If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid
+	// out in full opens a case, because the customer has the money twice.
+	//
+	// If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by
+	// facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while the
+	// request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case shows what
+	// the order lacks.
 	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
 	// GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
 	// ListOwingOrders lists the orders that owe their customers money, oldest debt first.
 	ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
+	//
+	// If the order has never had a HoldOrder, a reserve that arrives after the payment's success opens a case when it
+	// expires. On such an order, only a limit per customer stops one code under two benefit keys, and a zero-cost use
+	// returns only with its own refund or a cancellation fact.
+	//
+	// On a cart, the commands for one benefit amend the current revision. A registered payment in flight still buys a
+	// benefit that you release.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
 	// Commit spends all or part of a hold.
 	Commit(context.Context, *v1.CommitRequest) (*v1.CommitResponse, error)
@@ -348,8 +438,18 @@ type ReservationServiceHandler interface {
 	Release(context.Context, *v1.ReleaseRequest) (*v1.ReleaseResponse, error)
 	// Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it
 	// when an order is paid after its hold has ended.
+	//
+	// Report the payment first. On an unpaid order, operation_id counts as the payment's id, so a payment with another id
+	// would look like a second payment.
+	//
+	// If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an id,
+	// counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under another id
+	// leaves the case open while a part of the hold is left. If it was for the same payment, reclaim any rest and close
+	// the case without a repair.
 	Reclaim(context.Context, *v1.ReclaimRequest) (*v1.ReclaimResponse, error)
 	// Reverse refunds all or part of the committed amount.
+	//
+	// It is rejected while an edit of the benefit is held.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
 	// Refund is an alias for Reverse.
 	Refund(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
@@ -376,6 +476,8 @@ type ReservationServiceHandler interface {
 	// ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common
 	// fields once and a column for each field that varies. The response has a status per row, and details only for
 	// rejected rows.
+	//
+	// Only the Go client retries single rows.
 	ExecuteBulk(context.Context, *v1.ExecuteBulkRequest) (*v1.ExecuteBulkResponse, error)
 }
 

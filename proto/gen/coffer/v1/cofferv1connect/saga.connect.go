@@ -107,6 +107,33 @@ var (
 type SagaServiceClient interface {
 	// StartSaga starts a saga and returns immediately; the steps run in the background. Repeating the call with the same
 	// values returns the saga's current state.
+	//
+	// A saga keeps the definition that it started with. Steps run in order, unless "after" lists other dependencies.
+	// "timeout" and "retry" bound each try, and "final" marks a step that cannot be undone. "with" can refer to the
+	// saga's id, its input and the results of earlier steps. In YAML, 01310 and 2026-03-04 are strings, and numbers keep
+	// their digits.
+	//
+	// The commands hold_order and reserve commit on confirm, and release on cancel. Their ttl must outlast the saga,
+	// unless the budget accepts late commits. The commands commit_order, commit and charge refund on cancel. The command
+	// release_order must be final.
+	//
+	// hold_order takes the fields of HoldOrder, with revision 1 by default, but no lines, total or codes, because a saga
+	// stores its inputs. Hold such a cart before the saga starts. The result has the sum in amount_minor, and each amount
+	// in benefits. reserve also takes wallet, up_to and zero_cost, but no code. A quote may come from an earlier step, as
+	// in ${price.quote}.
+	//
+	// commit_order takes revision. With paid, commit_order or the confirm of hold_order reports a payment, and is never
+	// rejected. A step cannot state an amount. If the order has a total, the step counts as the payment of what was due,
+	// so do not report that payment again. Its cancel reverses the payment.
+	//
+	// If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds is
+	// cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.
+	//
+	// A step that repeats a refunded, released or expired charge or hold is rejected, so use another job_id or attempt. A
+	// step that repeats another saga's charge or hold is rejected unless that saga is COMPLETED, and its cancel leaves
+	// the original in place. A saga takes over a charge or hold that was made outside any saga, and its cancel undoes it,
+	// so start only one saga for it. If another caller has committed, released or refunded a benefit, the saga does only
+	// what remains.
 	StartSaga(context.Context, *v1.StartSagaRequest) (*v1.StartSagaResponse, error)
 	GetSaga(context.Context, *v1.GetSagaRequest) (*v1.GetSagaResponse, error)
 	ListSagas(context.Context, *v1.ListSagasRequest) (*v1.ListSagasResponse, error)
@@ -115,6 +142,8 @@ type SagaServiceClient interface {
 	// RetrySaga immediately retries the steps that are stuck or waiting for a retry.
 	RetrySaga(context.Context, *v1.RetrySagaRequest) (*v1.RetrySagaResponse, error)
 	// StopSaga stops sending a saga's messages. Responses to messages in flight are still recorded.
+	//
+	// The saga's timeout keeps running.
 	StopSaga(context.Context, *v1.StopSagaRequest) (*v1.StopSagaResponse, error)
 	// ResumeSaga resumes a stopped saga.
 	ResumeSaga(context.Context, *v1.ResumeSagaRequest) (*v1.ResumeSagaResponse, error)
@@ -132,6 +161,33 @@ func NewSagaServiceClient(client *connect.Client) SagaServiceClient {
 type SagaServiceHandler interface {
 	// StartSaga starts a saga and returns immediately; the steps run in the background. Repeating the call with the same
 	// values returns the saga's current state.
+	//
+	// A saga keeps the definition that it started with. Steps run in order, unless "after" lists other dependencies.
+	// "timeout" and "retry" bound each try, and "final" marks a step that cannot be undone. "with" can refer to the
+	// saga's id, its input and the results of earlier steps. In YAML, 01310 and 2026-03-04 are strings, and numbers keep
+	// their digits.
+	//
+	// The commands hold_order and reserve commit on confirm, and release on cancel. Their ttl must outlast the saga,
+	// unless the budget accepts late commits. The commands commit_order, commit and charge refund on cancel. The command
+	// release_order must be final.
+	//
+	// hold_order takes the fields of HoldOrder, with revision 1 by default, but no lines, total or codes, because a saga
+	// stores its inputs. Hold such a cart before the saga starts. The result has the sum in amount_minor, and each amount
+	// in benefits. reserve also takes wallet, up_to and zero_cost, but no code. A quote may come from an earlier step, as
+	// in ${price.quote}.
+	//
+	// commit_order takes revision. With paid, commit_order or the confirm of hold_order reports a payment, and is never
+	// rejected. A step cannot state an amount. If the order has a total, the step counts as the payment of what was due,
+	// so do not report that payment again. Its cancel reverses the payment.
+	//
+	// If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds is
+	// cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.
+	//
+	// A step that repeats a refunded, released or expired charge or hold is rejected, so use another job_id or attempt. A
+	// step that repeats another saga's charge or hold is rejected unless that saga is COMPLETED, and its cancel leaves
+	// the original in place. A saga takes over a charge or hold that was made outside any saga, and its cancel undoes it,
+	// so start only one saga for it. If another caller has committed, released or refunded a benefit, the saga does only
+	// what remains.
 	StartSaga(context.Context, *v1.StartSagaRequest) (*v1.StartSagaResponse, error)
 	GetSaga(context.Context, *v1.GetSagaRequest) (*v1.GetSagaResponse, error)
 	ListSagas(context.Context, *v1.ListSagasRequest) (*v1.ListSagasResponse, error)
@@ -140,6 +196,8 @@ type SagaServiceHandler interface {
 	// RetrySaga immediately retries the steps that are stuck or waiting for a retry.
 	RetrySaga(context.Context, *v1.RetrySagaRequest) (*v1.RetrySagaResponse, error)
 	// StopSaga stops sending a saga's messages. Responses to messages in flight are still recorded.
+	//
+	// The saga's timeout keeps running.
 	StopSaga(context.Context, *v1.StopSagaRequest) (*v1.StopSagaResponse, error)
 	// ResumeSaga resumes a stopped saga.
 	ResumeSaga(context.Context, *v1.ResumeSagaRequest) (*v1.ResumeSagaResponse, error)

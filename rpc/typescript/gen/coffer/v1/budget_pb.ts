@@ -83,6 +83,10 @@ export type BudgetPolicy = Message<"coffer.v1.BudgetPolicy"> & {
   maxLifetime?: Duration | undefined;
 
   /**
+   * Which cases freeze the budget. The freeze follows shortly after the case opens, even if the case has closed
+   * meanwhile. After UnfreezeBudget, the same open case does not freeze the budget again. A case that a statement opens
+   * freezes no budget.
+   *
    * @generated from field: coffer.v1.RiskClass risk = 7;
    */
   risk: RiskClass;

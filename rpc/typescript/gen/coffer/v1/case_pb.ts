@@ -299,6 +299,17 @@ export type GetCaseResponse = Message<"coffer.v1.GetCaseResponse"> & {
    * is gone. You may change the revision of a commit_order. In a reverse_payment, set wallets once you have made sure
    * that the money has gone back.
    *
+   * If the missed call arrives later, it takes the repair's place. A repair that reversed more than the real call is
+   * undone first.
+   *
+   * An order file changes no verdict. Its money is compared after refunds, and its discount may agree before or after
+   * refunds. A dispute that only the order knows is no difference. If the file has other amounts than the order, the
+   * case has no repair. If the file has no payment for a cancelled order, wallets return by default.
+   *
+   * For an order with priced lines, a file's state refunded with a refunded amount of 0 means that the payout is still
+   * to come. If Coffer has missed that return, there is no repair: call RefundOrder with everything. An empty amount
+   * means that all the money is back, and so does 0 without priced lines.
+   *
    * @generated from field: coffer.v1.Command repair = 3;
    */
   repair?: Command | undefined;
@@ -602,6 +613,9 @@ export const CaseService: GenService<{
   /**
    * CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a
    * settle_command cannot be dismissed; run that command instead.
+   *
+   * An altered ledger is never repaired. Once its case is closed, the audit lists the fault as known, and any other
+   * fault opens a new case. The approval rule for APPROVAL_OPERATION_ACKNOWLEDGE applies to closing such a case.
    *
    * @generated from rpc coffer.v1.CaseService.CloseCase
    */

@@ -84,6 +84,9 @@ export type CodeTerms = Message<"coffer.v1.CodeTerms"> & {
   /**
    * Opaque data for the pricing engine, such as {"percent": 20}.
    *
+   * The console writes a JSON object with either percent (1 to 100) or amount_minor, and optionally minimum_minor and
+   * cap_minor. The API accepts any payload, and Coffer applies none.
+   *
    * @generated from field: string payload = 9;
    */
   payload: string;
@@ -144,6 +147,9 @@ export const EligibilitySchema: GenMessage<Eligibility> = /*@__PURE__*/
 export type Coupon = Message<"coffer.v1.Coupon"> & {
   /**
    * Identifies the code in reservations, entries and events without revealing it.
+   *
+   * The id ends in up to four of the code's last characters. If you send a code in the wrong field, Coffer masks it in
+   * logs and errors only if it looks like a generated code.
    *
    * @generated from field: string code_id = 1;
    */
@@ -1965,6 +1971,10 @@ export const CouponService: GenService<{
    * CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
    * nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
    *
+   * CODE_REFUSED is the same for unknown, used, expired and other customers' codes, and for a missing customer. This
+   * call and ExplainOrder tell the true reason to every role but service and checkout. ListRefusals omits refused codes
+   * for the role service.
+   *
    * @generated from rpc coffer.v1.CouponService.CheckCode
    */
   checkCode: {
@@ -2016,6 +2026,9 @@ export const CouponService: GenService<{
    * ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A rejected claim
    * is not recorded, so its key can be sent again.
    *
+   * Claims take from all batches of the budget, and skip used codes. Fund the budget for the share of claimed codes
+   * that you expect to be redeemed.
+   *
    * @generated from rpc coffer.v1.CouponService.ClaimCode
    */
   claimCode: {
@@ -2046,6 +2059,8 @@ export const CouponService: GenService<{
   /**
    * RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can commit
    * it. A shared code of a shared budget is revoked in all regions.
+   *
+   * A usable code is never deleted.
    *
    * @generated from rpc coffer.v1.CouponService.RevokeCode
    */
@@ -2087,6 +2102,8 @@ export const CouponService: GenService<{
   },
   /**
    * GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+   *
+   * While orders or claims arrive, batches slow down to at most 2,000 codes per second.
    *
    * @generated from rpc coffer.v1.CouponService.GenerateCodes
    */
@@ -2140,6 +2157,8 @@ export const CouponService: GenService<{
   /**
    * UpdateCodeBatch pauses or resumes the codes of a finished batch, or excludes them from claims. The batch is RUNNING
    * until the change has reached every code. Approval rules for LIMIT apply, except to a pause or an exclusion.
+   *
+   * To change other terms, such as the end, call UpdateCode for each code.
    *
    * @generated from rpc coffer.v1.CouponService.UpdateCodeBatch
    */

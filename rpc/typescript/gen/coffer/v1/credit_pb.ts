@@ -3056,6 +3056,9 @@ export const CreditService: GenService<{
    * becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired
    * ones no longer count as breakage.
    *
+   * A void also takes held credits. After a transfer, each wallet owes what it has spent itself. Voided credits pay for
+   * nothing later, so a late settlement takes other credits or becomes debt.
+   *
    * @generated from rpc coffer.v1.CreditService.VoidGrant
    */
   voidGrant: {
@@ -3067,6 +3070,10 @@ export const CreditService: GenService<{
    * UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the void's debt is
    * cancelled, and credits that have repaid it return too. What would have expired in the meantime expires at once.
    *
+   * Charges made during the void keep the credits that paid for them. A partial undo cancels debts first, and serves
+   * other wallets before the grant's own. Approval rules for funding apply. The void of an import has no undo; grant
+   * the amount again.
+   *
    * @generated from rpc coffer.v1.CreditService.UndoVoid
    */
   undoVoid: {
@@ -3076,6 +3083,9 @@ export const CreditService: GenService<{
   },
   /**
    * UpdateGrant changes the expiry of a grant that has not expired.
+   *
+   * Spent credits return with the new expiry if they are refunded. Credits that were transferred to another wallet keep
+   * the old expiry. The grant "$card" stands for all of the wallet's grants.
    *
    * @generated from rpc coffer.v1.CreditService.UpdateGrant
    */
@@ -3087,6 +3097,9 @@ export const CreditService: GenService<{
   /**
    * SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change
    * applies from the next period, unless it is immediate.
+   *
+   * Credits that have rolled over are spent first, and the oldest credits expire beyond the rollover cap. A charge just
+   * after a renewal already has the new credits, and periods missed in an outage are caught up.
    *
    * @generated from rpc coffer.v1.CreditService.SetPlan
    */
@@ -3129,6 +3142,9 @@ export const CreditService: GenService<{
    * TransferCredits moves unspent credits to another wallet. They keep their name, terms and origin, but those of a plan
    * no longer roll over. Voiding their grant takes them back from the other wallet too.
    *
+   * Approval rules for both funding and defunding apply. Credits cannot move to a wallet whose prices are in another
+   * currency.
+   *
    * @generated from rpc coffer.v1.CreditService.TransferCredits
    */
   transferCredits: {
@@ -3139,7 +3155,11 @@ export const CreditService: GenService<{
   /**
    * RedeemCode uses a coupon code once, has its budget spend an amount, and grants that amount to a wallet as free
    * credits, in one transaction. After APPROVAL_REQUIRED the budget has paid, and the credits follow with the approval.
-   * To take a redemption back, void its grant and refund its order.
+   * If the request is rejected or expires, the money and the code's use return.
+   *
+   * To take a redemption back, refund its order. The wallet loses as many credits, and spent credits become debt.
+   * Voiding the grant alone returns nothing to the budget. After both a refund and a void, the wallet has lost the
+   * larger amount, and the void cannot be undone while the refund stands.
    *
    * @generated from rpc coffer.v1.CreditService.RedeemCode
    */
@@ -3211,6 +3231,8 @@ export const CreditService: GenService<{
    * Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next
    * attempt number to try again.
    *
+   * Pass the same attempt to Refund and Reclaim. A charge takes its whole amount or nothing.
+   *
    * @generated from rpc coffer.v1.CreditService.Charge
    */
   charge: {
@@ -3234,6 +3256,9 @@ export const CreditService: GenService<{
    * Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even
    * if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
    *
+   * A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt cap, it
+   * is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
+   *
    * @generated from rpc coffer.v1.CreditService.Reclaim
    */
   reclaim: {
@@ -3244,6 +3269,9 @@ export const CreditService: GenService<{
   /**
    * Hold reserves an estimated amount for work whose cost is known only afterwards.
    *
+   * To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit
+   * key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
+   *
    * @generated from rpc coffer.v1.CreditService.Hold
    */
   hold: {
@@ -3253,6 +3281,14 @@ export const CreditService: GenService<{
   },
   /**
    * Settle charges the actual cost of a job against its hold.
+   *
+   * A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit
+   * the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement
+   * after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held credits still pay if
+   * their grant has expired meanwhile.
+   *
+   * A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the
+   * hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
    *
    * @generated from rpc coffer.v1.CreditService.Settle
    */

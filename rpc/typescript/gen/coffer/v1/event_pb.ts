@@ -1570,6 +1570,10 @@ export const SinkStateSchema: GenEnum<SinkState> = /*@__PURE__*/
  * EventService streams an event for each committed ledger entry of the tenant. Subscribers store their own cursors. For
  * delivery that the server tracks, see SinkService.
  *
+ * Cursors stay valid across restarts, nodes and restores. Events can arrive out of order when a benefit changes its
+ * budget, across a reshard, and for a refund into another budget. Commands on single benefits produce no coffer.order.*
+ * events. An event's digest does not cover the order's attributes, code_id or actor.
+ *
  * @generated from service coffer.v1.EventService
  */
 export const EventService: GenService<{
@@ -1591,6 +1595,13 @@ export const EventService: GenService<{
 /**
  * SinkService manages sinks, which deliver a tenant's events to webhooks, NATS JetStream or Kafka. Delivery is at least
  * once and ordered per key. A redelivered event keeps its id.
+ *
+ * A sink that accepts nothing backs off and catches up later. While deliveries fail or take seconds, the nodes of a
+ * cluster also send a webhook signed coffer.sink.ping.v1 events without data, to learn whether another node should
+ * deliver.
+ *
+ * If damage to the store removes a ledger entry, its partition stops there, even after an operator has acknowledged the
+ * damage. An unreadable outbox row of a batch with many wallets stops all 16 partitions.
  *
  * @generated from service coffer.v1.SinkService
  */

@@ -579,6 +579,12 @@ export enum FactKind {
   /**
    * Undoes the refund identified by reference_id.
    *
+   * Report each failed refund that you do not send again. A registered refund that fails after a fact has returned its
+   * benefit normally opens REVERSED_NOT_REFUNDED, whose repair undoes that refund. No case opens if another refund has
+   * since returned the rest of the benefit, or if later registered refunds that name no benefit add up to the failed
+   * amount, because they look like the same refund. If a repair has already undone the failed refund, those refunds
+   * open REFUND_NOT_REVERSED. If they were for something else, report the failure instead of repairing that case.
+   *
    * @generated from enum value: FACT_KIND_REFUND_CANCELLED = 5;
    */
   REFUND_CANCELLED = 5,
@@ -725,6 +731,9 @@ export const FactService: GenService<{
   },
   /**
    * RetryFact tries to apply a pending fact or an exception immediately.
+   *
+   * Repairing the order also retries the fact: at once, or with the order's next reconciliation if the node fails in
+   * between.
    *
    * @generated from rpc coffer.v1.FactService.RetryFact
    */

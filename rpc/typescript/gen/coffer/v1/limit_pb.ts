@@ -43,6 +43,9 @@ export type Limit = Message<"coffer.v1.Limit"> & {
   /**
    * The maximum per subject and period, in uses or minor units.
    *
+   * A settlement within its hold passes the limit even if it is late, and counts in the period of its hold, so usage
+   * can exceed the maximum.
+   *
    * @generated from field: int64 max = 4;
    */
   max: bigint;
@@ -132,6 +135,9 @@ export type Limit = Message<"coffer.v1.Limit"> & {
   /**
    * If above 1, a period lasts that many times "per", such as 5 hours, up to a year. It requires anchor_time.
    *
+   * Periods are the same for all subjects, and do not slide. Hours always have 60 minutes, and days keep the anchor's
+   * local time when the clocks change.
+   *
    * @generated from field: uint32 per_count = 17;
    */
   perCount: number;
@@ -139,6 +145,8 @@ export type Limit = Message<"coffer.v1.Limit"> & {
   /**
    * Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event
    * coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
+   *
+   * An alert does not fire again if the usage falls and rises, or if the maximum is raised.
    *
    * @generated from field: repeated uint32 alert_percents = 18;
    */
@@ -189,6 +197,9 @@ export type LimitException = Message<"coffer.v1.LimitException"> & {
 
   /**
    * When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
+   *
+   * An ended exception stays listed until you remove it, or attribute retention does. In Python, pass a datetime with a
+   * time zone.
    *
    * @generated from field: google.protobuf.Timestamp end_time = 3;
    */
@@ -622,6 +633,9 @@ export const LimitService: GenService<{
    * UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a lowered
    * maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit
    * without attributes is the total across regions.
+   *
+   * Each call makes the transactions that are reading the limit run again, so combine many exceptions in one call. The
+   * number of exceptions adds no round trips to a hold.
    *
    * @generated from rpc coffer.v1.LimitService.UpdateLimit
    */

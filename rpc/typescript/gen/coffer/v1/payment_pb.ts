@@ -60,6 +60,9 @@ export type StartPaymentRequest = Message<"coffer.v1.StartPaymentRequest"> & {
    * Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt of each
    * benefit that has it; the other benefits are selected as usual.
    *
+   * To leave out an ended hold, release it first, even if the release is rejected. Replacing a benefit after the start
+   * opens a case: commit or release the new hold, and then call ResolveFact.
+   *
    * @generated from field: uint32 attempt = 6;
    */
   attempt: number;
@@ -67,6 +70,9 @@ export type StartPaymentRequest = Message<"coffer.v1.StartPaymentRequest"> & {
   /**
    * For an order that is paid in parts, such as card and store balance, the name of this part. The parts field is the
    * number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
+   *
+   * If the other parts never arrive, the order stays UNPAID without a case, and its holds expire. Refund the paid part
+   * when you cancel such an order.
    *
    * @generated from field: string part = 7;
    */
@@ -79,6 +85,8 @@ export type StartPaymentRequest = Message<"coffer.v1.StartPaymentRequest"> & {
 
   /**
    * The id of an earlier payment that this payment replaces. It must be for the same part and have an unknown outcome.
+   *
+   * Without it, a second payment of an undecided part is rejected with PAYMENT_UNKNOWN.
    *
    * @generated from field: string supersedes = 9;
    */
@@ -780,6 +788,8 @@ export type Channel = Message<"coffer.v1.Channel"> & {
   /**
    * The schedule of status queries for an unresolved payment, measured from its start or from the loss of its response.
    * After the last step, the channel is queried daily. Defaults to 30s, 1m, 5m, 30m, 4h.
+   *
+   * Coffer backs off after five inconclusive responses in a row.
    *
    * @generated from field: repeated google.protobuf.Duration ladder = 4;
    */
@@ -1740,6 +1750,8 @@ export const PaymentService: GenService<{
    * A call with a higher revision moves a payment that has no outcome yet. If the payment waits for the customer, that
    * call may also change amount_minor and not_sent.
    *
+   * Nothing stays held for a payment until it is registered, so repeat an unanswered call.
+   *
    * @generated from rpc coffer.v1.PaymentService.StartPayment
    */
   startPayment: {
@@ -1752,6 +1764,9 @@ export const PaymentService: GenService<{
    * Reports may be duplicated, late or out of order. The standing field of the response shows how the report was
    * handled.
    *
+   * A case opens for a success after a failure, a part paid twice, a different amount, a contradicting report, or
+   * refunds above the payment. After a failure, hold the cart again before the next payment.
+   *
    * @generated from rpc coffer.v1.PaymentService.ReportPayment
    */
   reportPayment: {
@@ -1762,6 +1777,16 @@ export const PaymentService: GenService<{
   /**
    * RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
    *
+   * It is only for payments registered with StartPayment. For the chargeback of any other payment, call
+   * ReservationService.ReversePayment. The refund of a failed payment is rejected.
+   *
+   * A refund or chargeback can arrive before the payment's success. If the order has a total and is not cancelled, the
+   * payment still spends its benefits, and the refund applies afterwards. Any other order stays unpaid if all the money
+   * is back, and its holds return.
+   *
+   * If you refund a duplicate payment, use the same id here and in ReversePayment, and report the result, so that
+   * statements match the refund. The case PART_PAID_TWICE closes with the order's next reconciliation.
+   *
    * @generated from rpc coffer.v1.PaymentService.RefundPayment
    */
   refundPayment: {
@@ -1771,6 +1796,8 @@ export const PaymentService: GenService<{
   },
   /**
    * SettlePayment records an outcome that an operator determined manually, and closes the cases that this resolves.
+   *
+   * It accepts all current discrepancies of the payment.
    *
    * @generated from rpc coffer.v1.PaymentService.SettlePayment
    */
@@ -1838,6 +1865,18 @@ export const PaymentService: GenService<{
    * BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that was already
    * imported, even from an overlapping statement, has no effect.
    *
+   * A booking for an unregistered payment can change its order's verdict, but never moves a benefit. Use the provider's
+   * ids for refunds and disputes, because bookings are otherwise matched by amount.
+   *
+   * An unreported refund of what the order owes counts as the payout, and its failure makes the money owed again. Any
+   * other unreported refund or dispute opens UNDERPAID. If it takes all that is left of the payment, the repair is
+   * ReversePayment. For a part, send the return or goodwill yourself. The repair of another failed refund, or of a won
+   * dispute, is the undo, if the call had the provider's id. A different amount has no repair.
+   *
+   * A payment that was never committed opens PAID_NOT_COMMITTED if the booking names its order. A booking counts as
+   * MISSING_HERE if no order or several orders have its payment, or if the order is archived or already has 96
+   * bookings. Import it again later, or call ResolveStatement.
+   *
    * @generated from rpc coffer.v1.PaymentService.BookStatement
    */
   bookStatement: {
@@ -1852,6 +1891,9 @@ export const PaymentService: GenService<{
    *
    * Do not close a statement if any of its bookings was rejected, because that booking's payment could be reported as
    * missing.
+   *
+   * A booking window starts on the day before the payment. Days without bookings, such as a weekend, must be covered
+   * too: include them with from_date (--from on the command line).
    *
    * @generated from rpc coffer.v1.PaymentService.CloseStatement
    */

@@ -1062,6 +1062,8 @@ export const QueueJobStateSchema: GenEnum<QueueJobState> = /*@__PURE__*/
  * and retried with capped backoff. A task that fails too often becomes a dead letter for manual review. A queue belongs
  * to a tenant and is created when its first task is enqueued.
  *
+ * Each queue is one key range, which bounds its rate on FoundationDB.
+ *
  * @generated from service coffer.v1.QueueService
  */
 export const QueueService: GenService<{

@@ -42,6 +42,9 @@ export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
   /**
    * All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
    *
+   * As an exception, one gift card may pay for several benefits. Send an empty list when the customer removes the last
+   * benefit.
+   *
    * @generated from field: repeated coffer.v1.CartBenefit benefits = 3;
    */
   benefits: CartBenefit[];
@@ -49,6 +52,8 @@ export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
   /**
    * How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required unless
    * there are no benefits.
+   *
+   * An expired hold returns within a second, or within a hundredth of its ttl if that is longer.
    *
    * @generated from field: google.protobuf.Duration ttl = 4;
    */
@@ -65,6 +70,9 @@ export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
    * The attributes by which limits are counted, such as customer: c-17. If one that a hold's limits or code read
    * changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
    *
+   * If a new revision names another customer, as when a guest logs in, a code's use counts for that customer, even if
+   * an earlier revision is then paid. Swapping two coupons under one limit counts only the difference.
+   *
    * @generated from field: map<string, string> attributes = 6;
    */
   attributes: { [key: string]: string };
@@ -73,6 +81,9 @@ export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
    * Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded
    * benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another benefit
    * and has no new quote for this one. The benefit then stays as it is.
+   *
+   * To let a benefit pay for the new goods of an exchange, set net and list the benefit's new total: a coupon of 8.50
+   * keeps 6.00 for the old goods and pays 2.50 for the new goods. That counts no second use of its code.
    *
    * @generated from field: bool net = 7;
    */
@@ -98,6 +109,9 @@ export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
    * The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their
    * sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and
    * only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+   *
+   * In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note. If
+   * nothing is due, commit with an amount of 0.
    *
    * @generated from field: repeated coffer.v1.PricedLine lines = 10;
    */
@@ -174,6 +188,8 @@ export type CartBenefit = Message<"coffer.v1.CartBenefit"> & {
   /**
    * The budget that pays. Required unless wallet or code is set.
    *
+   * A wallet's name is rejected here, so a name that a shopper types cannot spend someone's credit.
+   *
    * @generated from field: string budget = 2;
    */
   budget: string;
@@ -219,6 +235,8 @@ export type CartBenefit = Message<"coffer.v1.CartBenefit"> & {
    * The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If unset,
    * an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name funders, or
    * to divide a discount itself.
+   *
+   * Without priced lines, send a quote with every revision, and quote a gift card at the prices after discounts.
    *
    * @generated from field: coffer.v1.Quote quote = 8;
    */
@@ -285,6 +303,14 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
   /**
    * The revision that was paid. 0 means the one that the payment is already bound to, or else the current one. Without
    * paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
+   *
+   * If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the
+   * later revision lowers or removes anything, the payment discards it, and takes the freed money again as late_commit
+   * allows. With REJECT, the order is then underpaid although no hold has expired.
+   *
+   * An order remembers its last eight revisions, and those of its known payments. A payment for an older or skipped
+   * revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and opens a case
+   * after facts.deadline.
    *
    * @generated from field: uint64 revision = 2;
    */
@@ -493,6 +519,8 @@ export type RefundOrderRequest = Message<"coffer.v1.RefundOrderRequest"> & {
    *
    * On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back an
    * overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone alone.
+   *
+   * A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
    *
    * @generated from field: optional int64 payment_amount_minor = 9;
    */
@@ -955,6 +983,10 @@ export type StoreCredit = Message<"coffer.v1.StoreCredit"> & {
 
   /**
    * The granted amount, less what was voided.
+   *
+   * A grant above what the order owes is rejected, and its wallet must be in the order's region. It needs the role and
+   * approvals of any grant, and reports count it as refunded. A void makes the order owe the amount again, and is
+   * impossible once the order is archived.
    *
    * @generated from field: int64 amount_minor = 3;
    */
@@ -3231,6 +3263,15 @@ export const ReservationService: GenService<{
    * what it held before, and the error lists each benefit that failed. What a payment in flight needs stays held, and a
    * revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
    *
+   * A rejected revision stays rejected, even if its budget is funded later. Each revision renews the holds, and takes
+   * expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked.
+   *
+   * The cart changes in one transaction if its budgets meet on one node, whatever its wallets. They always meet if each
+   * budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or if another
+   * transaction is using one of the budgets, the cart changes in steps, increases first, each with its own entry and
+   * event. Meanwhile, other orders cannot use what is about to return. After a crash, the order's next command
+   * completes the change, or the leader does after five seconds.
+   *
    * @generated from rpc coffer.v1.ReservationService.HoldOrder
    */
   holdOrder: {
@@ -3242,6 +3283,9 @@ export const ReservationService: GenService<{
    * CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again, if their
    * budget's late_commit policy allows it. With paid, it reports a successful payment and is not rejected.
    *
+   * The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order can spend
+   * a gift card or code that has since expired, or a code that was revoked.
+   *
    * @generated from rpc coffer.v1.ReservationService.CommitOrder
    */
   commitOrder: {
@@ -3251,6 +3295,9 @@ export const ReservationService: GenService<{
   },
   /**
    * ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+   *
+   * The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with RefundOrder
+   * instead.
    *
    * @generated from rpc coffer.v1.ReservationService.ReleaseOrder
    */
@@ -3264,6 +3311,10 @@ export const ReservationService: GenService<{
    * benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines,
    * a return says what the customer is owed, and a payment's amount alone reports a payout.
    *
+   * An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid
+   * out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived order answers
+   * GONE, and also gets a case if the call names a payment or is an undo.
+   *
    * @generated from rpc coffer.v1.ReservationService.RefundOrder
    */
   refundOrder: {
@@ -3275,6 +3326,19 @@ export const ReservationService: GenService<{
    * ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed
    * capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return,
    * unless the other payments cover the order. A reversal that arrives before its payment waits for it.
+   *
+   * If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict is
+   * UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then pays for an
+   * older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid
+   * first.
+   *
+   * If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid
+   * out in full opens a case, because the customer has the money twice.
+   *
+   * If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by
+   * facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while the
+   * request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case shows what
+   * the order lacks.
    *
    * @generated from rpc coffer.v1.ReservationService.ReversePayment
    */
@@ -3305,6 +3369,13 @@ export const ReservationService: GenService<{
   },
   /**
    * Reserve holds an amount of a budget for one benefit of one order.
+   *
+   * If the order has never had a HoldOrder, a reserve that arrives after the payment's success opens a case when it
+   * expires. On such an order, only a limit per customer stops one code under two benefit keys, and a zero-cost use
+   * returns only with its own refund or a cancellation fact.
+   *
+   * On a cart, the commands for one benefit amend the current revision. A registered payment in flight still buys a
+   * benefit that you release.
    *
    * @generated from rpc coffer.v1.ReservationService.Reserve
    */
@@ -3347,6 +3418,14 @@ export const ReservationService: GenService<{
    * Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it
    * when an order is paid after its hold has ended.
    *
+   * Report the payment first. On an unpaid order, operation_id counts as the payment's id, so a payment with another id
+   * would look like a second payment.
+   *
+   * If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an id,
+   * counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under another id
+   * leaves the case open while a part of the hold is left. If it was for the same payment, reclaim any rest and close
+   * the case without a repair.
+   *
    * @generated from rpc coffer.v1.ReservationService.Reclaim
    */
   reclaim: {
@@ -3356,6 +3435,8 @@ export const ReservationService: GenService<{
   },
   /**
    * Reverse refunds all or part of the committed amount.
+   *
+   * It is rejected while an edit of the benefit is held.
    *
    * @generated from rpc coffer.v1.ReservationService.Reverse
    */
@@ -3453,6 +3534,8 @@ export const ReservationService: GenService<{
    * ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common
    * fields once and a column for each field that varies. The response has a status per row, and details only for
    * rejected rows.
+   *
+   * Only the Go client retries single rows.
    *
    * @generated from rpc coffer.v1.ReservationService.ExecuteBulk
    */

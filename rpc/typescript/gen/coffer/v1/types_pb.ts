@@ -142,6 +142,8 @@ export type Outcome = Message<"coffer.v1.Outcome"> & {
   /**
    * True if the command had already taken effect. This is its original result, and nothing was written.
    *
+   * If you send the same command twice at once, at most one of the two responses has replayed set to false.
+   *
    * @generated from field: bool replayed = 15;
    */
   replayed: boolean;
