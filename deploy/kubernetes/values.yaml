@@ -24,7 +24,7 @@ generateSecrets: true
 certManager:
   # Whether cert-manager makes and renews tlsSecret, with a CA that signs nothing else.
   enabled: false
-# Further host names for a certificate that Helm or cert-manager makes, such as that of a load balancer.
+# Further DNS names, not IP addresses, for a certificate that Helm or cert-manager makes, such as that of a load balancer.
 tlsNames: []
 
 postgres:
@@ -44,6 +44,8 @@ fdb:
 service:
   type: ClusterIP
   port: 7420
+  # 0 lets Kubernetes choose.
+  nodePort: 0
   annotations: {}
 
 # The nodes speak only HTTPS, so tell your controller to use that for the backend.
@@ -90,7 +92,7 @@ volumeMounts: []
 
 podAnnotations: {}
 podLabels: {}
-# Merged into the resources of base/node.yaml.
+# Replaces the default, which requests one core and 1Gi, and limits the memory to 1Gi.
 resources: {}
 nodeSelector: {}
 tolerations: []

@@ -70,9 +70,12 @@
 {{- $_ = set $node "image" $image }}
 {{- $_ = set $node "volumeMounts" (concat $node.volumeMounts .Values.volumeMounts) }}
 {{- $_ = set $pod "volumes" (concat $pod.volumes .Values.volumes) }}
-{{- range $key, $value := .Values.podAnnotations }}{{ $_ = set $metadata.annotations $key (toString $value) }}{{ end }}
+{{- range $key, $value := .Values.podAnnotations }}
+  {{- $_ = set $metadata.annotations $key (ternary $value (toJson $value) (kindIs "string" $value)) }}
+  {{- if kindIs "invalid" $value }}{{ $_ = unset $metadata.annotations $key }}{{ end }}
+{{- end }}
 {{- range $key, $value := .Values.podLabels }}{{ $_ = merge $metadata.labels (dict $key (toString $value)) }}{{ end }}
-{{- with .Values.resources }}{{ $_ = mergeOverwrite $node.resources . }}{{ end }}
+{{- with .Values.resources }}{{ $_ = set $node "resources" . }}{{ end }}
 {{- with .Values.nodeSelector }}{{ $_ = set $pod "nodeSelector" . }}{{ end }}
 {{- with .Values.tolerations }}{{ $_ = set $pod "tolerations" . }}{{ end }}
 {{- with .Values.affinity }}{{ $_ = set $pod "affinity" . }}{{ end }}

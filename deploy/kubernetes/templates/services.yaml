@@ -7,6 +7,7 @@
   {{- if eq $name $.Release.Name }}
     {{- with ($.Values.service).type }}{{ $_ = set $service.spec "type" . }}{{ end }}
     {{- with ($.Values.service).port }}{{ $_ = set (first $service.spec.ports) "port" . }}{{ end }}
+    {{- with ($.Values.service).nodePort }}{{ $_ = set (first $service.spec.ports) "nodePort" . }}{{ end }}
     {{- with ($.Values.service).annotations }}{{ $_ = set $service.metadata "annotations" . }}{{ end }}
   {{- end }}
 ---

@@ -5,6 +5,7 @@
 package certs
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -48,7 +49,7 @@ func (c *Checker) Check(ctx context.Context, config *tls.Config, addresses map[s
 		}
 
 		problems[node] = fmt.Sprintf("the certificate (tls.cert_file) of node %s %v", node, errs[i])
-		if c.problems[node] == "" {
+		if c.problems[node] != problems[node] {
 			log.Error().Str("problem", problems[node]).Msg("a wrong certificate keeps a node from voting and from sharing buckets")
 		}
 	}
@@ -77,7 +78,7 @@ func problemAt(ctx context.Context, config *tls.Config, address string) error {
 
 	conn, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", address)
 	if rejected, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return fmt.Errorf("is rejected at %s: %w", address, rejected.Err)
+		return fmt.Errorf("is rejected at %s: %w", address, explain(rejected.Err))
 	}
 	secured, connected := conn.(*tls.Conn)
 	if !connected {
@@ -86,18 +87,31 @@ func problemAt(ctx context.Context, config *tls.Config, address string) error {
 	defer secured.Close() //nolint:errcheck // nothing was sent
 
 	// The node presents the same certificate when it calls its peers.
-	if _, err := verify(secured.ConnectionState().PeerCertificates, config.ClientCAs, x509.ExtKeyUsageClientAuth); err != nil {
+	if _, err := verify(secured.ConnectionState().PeerCertificates, config.ClientCAs, x509.ExtKeyUsageClientAuth, time.Now()); err != nil {
 		return fmt.Errorf("does not allow client authentication: %w", err)
 	}
 	return nil
 }
 
-func verify(presented []*x509.Certificate, roots *x509.CertPool, usage x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
+// explain adds that the CA may be what is wrong. Its text has no current time, so that a problem is logged once.
+func explain(err error) error {
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
+		cert := invalid.Cert
+		return fmt.Errorf("it or its CA has expired or is not valid yet: %q is valid from %s to %s",
+			cert.Subject, cert.NotBefore.Format(time.RFC3339), cert.NotAfter.Format(time.RFC3339))
+	}
+	if errors.As(err, &x509.UnknownAuthorityError{}) {
+		return fmt.Errorf("either it or this node's cluster.ca_file is wrong: %w", err)
+	}
+	return err
+}
+
+func verify(presented []*x509.Certificate, roots *x509.CertPool, usage x509.ExtKeyUsage, at time.Time) ([][]*x509.Certificate, error) {
 	intermediates := x509.NewCertPool()
 	for _, cert := range presented[1:] {
 		intermediates.AddCert(cert)
 	}
-	return presented[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{usage}})
+	return presented[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: at})
 }
 
 // Expiry returns when a certificate stops being valid, which is earlier if its CA expires first. roots may be nil.
@@ -107,9 +121,11 @@ func Expiry(cert *tls.Certificate, roots *x509.CertPool) (time.Time, error) {
 		return time.Time{}, err
 	}
 
-	if roots != nil {
-		if verified, err := verify(chain, roots, x509.ExtKeyUsageAny); err == nil {
+	// A CA that has expired is found only by an earlier time.
+	for _, at := range []time.Time{time.Now(), chain[0].NotBefore} {
+		if verified, err := verify(chain, cmp.Or(roots, x509.NewCertPool()), x509.ExtKeyUsageAny, at); err == nil {
 			chain = verified[0]
+			break
 		}
 	}
 	return slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter, nil

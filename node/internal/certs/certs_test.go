@@ -42,17 +42,17 @@ func sign(t *testing.T, template *x509.Certificate, ca *tls.Certificate) *tls.Ce
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}
 }
 
-func authority(t *testing.T) (*tls.Certificate, *x509.CertPool) {
+func authority(t *testing.T, until int) (*tls.Certificate, *x509.CertPool) {
 	t.Helper()
-	ca := sign(t, &x509.Certificate{Subject: pkix.Name{CommonName: "CA"}, NotAfter: year(2200), IsCA: true, BasicConstraintsValid: true}, nil)
+	ca := sign(t, &x509.Certificate{Subject: pkix.Name{CommonName: "CA"}, NotAfter: year(until), IsCA: true, BasicConstraintsValid: true}, nil)
 	roots := x509.NewCertPool()
 	roots.AddCert(ca.Leaf)
 	return ca, roots
 }
 
 func TestCheck(t *testing.T) {
-	ca, roots := authority(t)
-	otherCA, _ := authority(t)
+	ca, roots := authority(t, 2200)
+	otherCA, _ := authority(t, 2200)
 	config := &tls.Config{RootCAs: roots, ClientCAs: roots}
 
 	for want, c := range map[string]struct {
@@ -60,7 +60,7 @@ func TestCheck(t *testing.T) {
 		change func(*x509.Certificate)
 	}{
 		"":                                     {ca, func(*x509.Certificate) {}},
-		"signed by unknown authority":          {otherCA, func(*x509.Certificate) {}},
+		"cluster.ca_file is wrong":             {otherCA, func(*x509.Certificate) {}},
 		"valid for 127.0.0.9, not 127.0.0.1":   {ca, func(c *x509.Certificate) { c.IPAddresses[0] = net.IPv4(127, 0, 0, 9) }},
 		"has expired":                          {ca, func(c *x509.Certificate) { c.NotAfter = year(2001) }},
 		"does not allow client authentication": {ca, func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }},
@@ -99,7 +99,7 @@ func TestCheck(t *testing.T) {
 }
 
 func TestExpiry(t *testing.T) {
-	ca, roots := authority(t)
+	ca, roots := authority(t, 2200)
 	for _, c := range []struct {
 		own   int
 		roots *x509.CertPool
@@ -109,5 +109,13 @@ func TestExpiry(t *testing.T) {
 		if err != nil || got.Year() != c.want {
 			t.Errorf("a certificate until %d expires in %d (%v), want %d", c.own, got.Year(), err, c.want)
 		}
+	}
+}
+
+func TestExpiryStaysInThePastWithTheCA(t *testing.T) {
+	ca, roots := authority(t, 2002)
+	got, err := Expiry(sign(t, &x509.Certificate{NotBefore: year(2001), NotAfter: year(2100)}, ca), roots)
+	if err != nil || got.Year() != 2002 {
+		t.Errorf("it expires in %d (%v), want 2002", got.Year(), err)
 	}
 }

@@ -48,7 +48,7 @@ type Deps struct {
 }
 
 // ErrPrivate is returned for a non-public address that Deps does not allow.
-var ErrPrivate = errors.New("the address is not public, and this node delivers only to public addresses (relay.private_hosts allows some others, and relay.private_webhooks all)")
+var ErrPrivate = errors.New("relay.private_hosts does not list this address, which is not public")
 
 // Dialer returns the dial function for outbound connections, which refuses the addresses that d does not allow.
 func (d Deps) Dialer() func(ctx context.Context, network, address string) (net.Conn, error) {
