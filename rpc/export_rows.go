@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// The row types define the columns of exported files, which docs/recipes/reports.md describes. Add new columns at the
+// The row types define the columns of exported files, which "coffer export --help" describes. Add new columns at the
 // end.
 
 type entryRow struct {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/node/console"
 	"github.com/coffer-ledger/coffer/rpc/access"
@@ -45,6 +46,20 @@ func TestOffersArePermitted(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOnlyApproversAreOfferedAVote(t *testing.T) {
+	t.Parallel()
+	o := newBusyOffice(t)
+	request := "approval?id=" + approval.IDOf(&closing)
+
+	marketing := o.browserOf(t, "marketing").open(request)
+	marketing.has(t, "Approved by")
+	o.wantHidden("marketing's page", marketing.body, "Approve…", "Reject…")
+
+	approver := o.browserOf(t, "approver")
+	approver.open(request).has(t, `href="approve?`)
+	approver.perform(request, "reject")
 }
 
 func TestExportOffersOnlyPermittedData(t *testing.T) {
