@@ -151,7 +151,7 @@ func (v *visit) campaignSummary(c campaign) []labeledText {
 		{"Codes", cmp.Or(c.codes.String(), "none; checkout applies the campaign by its ID")},
 		{"Starts", cmp.Or(displayTime(c.budget.GetStartTime(), zone), "now")},
 		{"Ends", cmp.Or(displayTime(c.budget.GetEndTime(), zone), "never")},
-		{"Discount", c.codes.discount},
+		{"Discount", cmp.Or(c.codes.discount, "none; checkout decides it")},
 	}
 	if v.arg("each") != "" {
 		summary = append(summary, labeledText{"Checkout must send", "the customer's ID, as the attribute " + customerAttribute})

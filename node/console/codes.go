@@ -223,9 +223,11 @@ func (v *visit) confirmAddCodes() (*confirmation, error) {
 // suggestedDiscount returns the discount fields, with the values of one of the campaign's codes.
 func (v *visit) suggestedDiscount(budget *cofferv1.Budget) ([]field, error) {
 	var payload string
-	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: budget.GetBudget(), PageSize: 1})
+	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: budget.GetBudget(), PageSize: pageSize})
 	for _, c := range res.GetCoupons() {
-		payload = c.GetTerms().GetPayload()
+		if c.GetState() != cofferv1.CodeState_CODE_STATE_REVOKED { // its discount may have been the mistake
+			payload = cmp.Or(payload, c.GetTerms().GetPayload())
+		}
 	}
 	return v.discountFields(payload, budget.GetCurrency()), err
 }

@@ -43,6 +43,10 @@ func TestDiscountForms(t *testing.T) {
 
 	b.perform("budget?id=SPRING", "add-codes", "code", "RADIO", "percent", "", "cap", "", "off", "50")
 	o.wantPayload("RADIO", `{"amount_minor":50,"minimum_minor":500}`)
+
+	b.perform("search?q=SAVE", "revoke-code")
+	b.perform("search?q=RADIO", "revoke-code")
+	b.open("add-codes?id=SPRING").has(t, `name="minimum" value=""`)
 }
 
 func TestFormsKeepAShopsOwnPayload(t *testing.T) {

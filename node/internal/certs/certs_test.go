@@ -7,8 +7,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"io"
-	"log"
 	"net"
 	"net/http/httptest"
 	"strings"
@@ -71,7 +69,6 @@ func TestCheck(t *testing.T) {
 
 			node := httptest.NewUnstartedServer(nil)
 			node.TLS = &tls.Config{Certificates: []tls.Certificate{*sign(t, template, c.ca)}}
-			node.Config.ErrorLog = log.New(io.Discard, "", 0)
 			node.StartTLS()
 			defer node.Close()
 
