@@ -127,6 +127,9 @@ func TestUsageTotalsAreBuiltFromHistory(t *testing.T) {
 	t.Parallel()
 	w := newLargeTeam(t, storetest.NewAtFormat(t, schema.Format6))
 	w.meter(525, time.Hour)
+	for i := range 9 { // more buckets before the wallet's than one step of the backfill visits
+		w.Must(storetest.Create(fmt.Sprint("campaign-", i), 32, ledger.Policy{}))
+	}
 
 	for i, step := range []struct {
 		name string
@@ -140,8 +143,11 @@ func TestUsageTotalsAreBuiltFromHistory(t *testing.T) {
 		}},
 	} {
 		step.run()
-		w.follow()
 		w.expect("spans right after "+step.name, len(w.spans()), 0)
+
+		w.total()
+		w.expect("spans of the idle wallet after "+step.name, len(w.spans()), 2+i)
+		w.expectTotalled("in the idle wallet after " + step.name)
 
 		w.meter(275, time.Hour)
 		w.total()

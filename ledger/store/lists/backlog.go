@@ -24,8 +24,7 @@ type backlog struct {
 	// budgets is the same for the indexes of budgets.
 	budgets bool
 	sums    sums.Backlog
-	// charges is set if entries of large wallets wait to be totalled.
-	charges bool
+	charges charges.Backlog
 	// cursors holds the index's position in each partition that has unread events.
 	cursors []event.Position
 }
@@ -53,7 +52,7 @@ func (x *Lists) readBuilds(r kv.Reader) func() (backlog, error) {
 	gate, awaitSums := x.db.AtLeast(r, schema.Format5), x.sums.ReadBacklog(r)
 	blocksRow, codesRow := r.Get(x.keys.IndexBackfill()), r.Get(x.keys.CodeBackfill())
 	catalogRow, hintsRow := r.Get(x.keys.CatalogBackfill()), r.Get(x.keys.HintBackfill())
-	awaitCharges := charges.ReadBacklog(r, x.keys)
+	awaitCharges := charges.ReadBacklog(r, x.db)
 
 	return func() (backlog, error) {
 		raised, gateErr := gate.Wait()
@@ -62,11 +61,11 @@ func (x *Lists) readBuilds(r kv.Reader) func() (backlog, error) {
 		cataloged, catalogErr := catalog.AwaitComplete(x.db, catalogRow)
 		lacksHints, hintsErr := x.lacksHints(hintsRow)
 		ofSums, sumsErr := awaitSums()
-		lacksTotals, chargesErr := awaitCharges()
+		ofCharges, chargesErr := awaitCharges()
 
 		lacksCodes := !codesStarted || len(nextCode) > 0
 		return backlog{
-			backfill: lacksBlocks, hints: lacksHints, sums: ofSums, charges: lacksTotals,
+			backfill: lacksBlocks, hints: lacksHints, sums: ofSums, charges: ofCharges,
 			codes:   lacksCodes && x.db.KnownFormat() >= schema.Format4,
 			budgets: raised && !cataloged,
 		}, cmp.Or(gateErr, blocksErr, codesErr, catalogErr, hintsErr, sumsErr, chargesErr)
@@ -78,6 +77,9 @@ func (x *Lists) buildSteps(b *backlog) (steps []func(context.Context) (bool, err
 	steps = append(steps, func(ctx context.Context) (bool, error) { return x.sums.Work(ctx, b.sums) })
 	if b.budgets {
 		steps = append(steps, func(ctx context.Context) (bool, error) { return catalog.Backfill(ctx, x.db) })
+	}
+	if b.charges.Backfill {
+		steps = append(steps, func(ctx context.Context) (bool, error) { return charges.Backfill(ctx, x.db) })
 	}
 	if b.hints {
 		steps = append(steps, x.backfillHints)

@@ -70,7 +70,7 @@ func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) 
 		return entries, false, err
 	}
 
-	if b.charges {
+	if b.charges.Queued {
 		if err := charges.Work(ctx, x.db, entries); err != nil {
 			return entries, false, err
 		}

@@ -1,7 +1,7 @@
 // Package charges keeps a large wallet's totals by attribute, so that usage by member or model is read without visiting
 // each charge. Totals are derived, cost a command nothing, and exist from store format 7 on.
 //
-//	the index follower ──▶ Follow ──▶ queue ──▶ Work ──▶ a row for each span ──▶ Reader
+//	the index follower ──▶ Follow, Backfill ──▶ queue ──▶ Work ──▶ a row for each span ──▶ Reader
 //
 // # Spans
 //

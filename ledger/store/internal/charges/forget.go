@@ -60,5 +60,8 @@ func Forget(tx kv.Tx, r kv.Reader, d *db.DB, leaves []Leaf) error {
 	return nil
 }
 
-// ForgetAll deletes the totals of all wallets. Each wallet is totalled again once it has filled another leaf.
-func ForgetAll(tx kv.Tx, k *schema.Keys) { tx.ClearRange(k.Sums().Uint(subSpans).All()) }
+// ForgetAll deletes the totals of all wallets. [Backfill] queues them again.
+func ForgetAll(tx kv.Tx, k *schema.Keys) {
+	tx.ClearRange(k.Sums().Uint(subSpans).All())
+	tx.Clear(backfillCursor(k))
+}

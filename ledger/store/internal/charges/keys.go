@@ -12,9 +12,11 @@ import (
 //
 //	16, partition, due, tenant, funder, key, index   a leaf to be totalled
 //	17, tenant, funder, key, level, index            the totals of a span
+//	18                                               the backfill's next bucket, or empty once it is complete
 const (
-	subQueue = 16
-	subSpans = 17
+	subQueue    = 16
+	subSpans    = 17
+	subBackfill = 18
 )
 
 const (
@@ -63,6 +65,8 @@ func (s span) siblings(k *schema.Keys, first, last uint64) kv.Range {
 	end := spanAt(s.wallet, s.level, last+1)
 	return kv.Range{Begin: begin.key(k), End: end.key(k)}
 }
+
+func backfillCursor(k *schema.Keys) schema.Key { return k.Sums().Uint(subBackfill) }
 
 func queueOf(k *schema.Keys, partition uint64) schema.Key {
 	return k.Sums().Uint(subQueue).Uint(partition)

@@ -1,6 +1,7 @@
 package charges
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -35,12 +36,20 @@ func Follow(tx kv.Tx, d *db.DB, blocks []*ledger.Block) {
 	}
 }
 
-// ReadBacklog issues a read, and returns a function that reports whether any leaf is queued.
-func ReadBacklog(r kv.Reader, k *schema.Keys) func() (bool, error) {
-	first := r.Range(k.Sums().Uint(subQueue).All(), kv.RangeOptions{Limit: 1})
-	return func() (bool, error) {
-		rows, _, err := first.Wait()
-		return len(rows) > 0, err
+// Backlog says whether [Work] and [Backfill] have something to do.
+type Backlog struct{ Queued, Backfill bool }
+
+// ReadBacklog issues the reads of the backlog, and returns a function that waits for them.
+func ReadBacklog(r kv.Reader, d *db.DB) func() (Backlog, error) {
+	first := r.Range(d.Keys.Sums().Uint(subQueue).All(), kv.RangeOptions{Limit: 1})
+	gate, cursor := d.AtLeast(r, schema.Format7), r.Get(backfillCursor(&d.Keys))
+
+	return func() (Backlog, error) {
+		rows, _, queueErr := first.Wait()
+		raised, gateErr := gate.Wait()
+		_, pending, cursorErr := awaitBackfill(cursor)
+
+		return Backlog{Queued: len(rows) > 0, Backfill: raised && pending}, cmp.Or(queueErr, gateErr, cursorErr)
 	}
 }
 
