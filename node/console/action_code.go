@@ -87,10 +87,10 @@ func (v *visit) termFields(c *cofferv1.Coupon, currency string) []field {
 	if end := c.GetExpireTime(); end != nil {
 		until.Value = end.AsTime().In(v.zone).Format("2006-01-02T15:04")
 	}
-	return append([]field{uses, each, until}, v.discountFields(t.GetPayload(), currency)...)
+	return append([]field{uses, each, until, discountVersion(t.GetPayload())}, v.discountFields(t.GetPayload(), currency)...)
 }
 
-// codeChange builds the request from the edited fields, and describes it. c is used only for the description.
+// codeChange builds the request from the edited fields, and describes it. c is the code as it is now.
 func (v *visit) codeChange(c *cofferv1.Coupon, currency string) (m *cofferv1.UpdateCodeRequest, changes []change, _ error) {
 	m = &cofferv1.UpdateCodeRequest{}
 	var errs []error
@@ -116,7 +116,7 @@ func (v *visit) codeChange(c *cofferv1.Coupon, currency string) (m *cofferv1.Upd
 		errs = append(errs, err)
 	}
 	if v.editedDiscount() {
-		payload, err := v.payloadArg(currency)
+		payload, err := v.changedPayload(c.GetTerms().GetPayload(), currency)
 		m.Payload = &payload
 		before, after := discountText(c.GetTerms().GetPayload(), currency), discountText(payload, currency)
 		changes = append(changes, change{"Discount", cmp.Or(before, "none"), cmp.Or(after, "none")})

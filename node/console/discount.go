@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -77,7 +78,7 @@ func (v *visit) discountFields(payload, currency string) []field {
 	amount := func(name, label, hint string, minor int64) field {
 		f := field{Name: name, Label: label, Hint: hint, Optional: true, Max: 30}
 		if minor > 0 {
-			f.Value = strings.ReplaceAll(money.Major(minor, currency), ",", "")
+			f.Value = inputAmount(minor, currency)
 		}
 		return f
 	}
@@ -130,4 +131,27 @@ func (v *visit) optionalAmountArg(name, label, currency string) (int64, error) {
 
 func (v *visit) editedDiscount() bool {
 	return slices.ContainsFunc(v.discountFields("", ""), func(f field) bool { return v.edited(f.Name) })
+}
+
+// discountVersion returns the hidden field that identifies the payload which a form has shown.
+func discountVersion(payload string) field {
+	return field{Name: "discount_version", Value: fmt.Sprintf("%.8x", sha256.Sum256([]byte(payload))), Hidden: true}
+}
+
+// changedPayload returns the payload that is to replace the current one.
+//
+// A discount is saved as a whole. If somebody has lowered the cap from 30 to 10 since the form was opened, a new minimum
+// would bring the 30 back, so the form is refused.
+func (v *visit) changedPayload(current, currency string) (string, error) {
+	payload, err := v.payloadArg(currency)
+	if err != nil || payload == current { // a form may be sent twice
+		return payload, err
+	}
+
+	version := discountVersion(current)
+	if stale := v.r.Form.Has(version.Name) && v.arg(version.Name) != version.Value; stale {
+		now := cmp.Or(discountText(current, currency), "none")
+		return "", formError("Somebody has changed the discount since you opened this form. It is now: " + now + ". Go back to the code, and choose Change again.")
+	}
+	return payload, nil
 }

@@ -63,3 +63,22 @@ func TestFormsKeepAShopsOwnPayload(t *testing.T) {
 	o.wantPayload("RADIO", own)
 	o.wantPayload("SAVE", `{"category":8}`)
 }
+
+func TestStaleFormKeepsANewerDiscount(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b := o.browserOf(t, "marketing")
+	const capped = `{"percent":20,"cap_minor":1000}`
+
+	b.perform("budgets", "create-campaign", "id", "SPRING", "amount", "100", "currency", "BRL", "code", "SAVE", "percent", "20", "cap", "30")
+	change := "change-code?" + b.open("search?q=SAVE").url.RawQuery
+	form, otherMinimum, lowerCap := b.open(change), b.open(change+"&percent=20&cap=30&minimum=50"), b.open(change+"&percent=20&cap=10")
+
+	b.fill(lowerCap)
+	b.fill(otherMinimum).has(t, "Somebody has changed the discount", "20 % off, up to 10.00 BRL")
+	o.wantPayload("SAVE", capped)
+
+	o.wantHidden("a form that is sent again", b.fill(lowerCap).body, "Somebody has changed")
+	b.fill(form, "uses", "9").has(t, "0 of 9")
+	o.wantPayload("SAVE", capped)
+}
