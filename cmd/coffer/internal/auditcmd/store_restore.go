@@ -26,7 +26,8 @@ const maxIdle = 10 * time.Second
 
 type storeRestore struct {
 	Snapshot string    `arg:"" help:"The snapshot: a directory, or s3://BUCKET/PREFIX/NAME."`
-	Dir      string    `arg:"" help:"Directory for the new store; must be empty or not exist."`
+	Dir      string    `arg:"" help:"Directory for the new store; must be empty or not exist, unless you add --replace."`
+	Replace  bool      `help:"Replace the store in the directory, and keep the old store beside it."`
 	Until    time.Time `help:"Replay the commits of a continuous backup only up to this time (RFC 3339)." placeholder:"TIME"`
 	Audit    bool      `help:"Check every invariant of the restored ledger, and create no store if one fails."`
 	KeyFile  string    `help:"The key file that --audit needs for an encrypted store (privacy.key_file)." placeholder:"FILE"`
@@ -46,6 +47,10 @@ so no ID is reused and no event is missed.
 Because the original store may still be running, the restored one stays in standby until
 "coffer cluster live": it sends no events, payment queries or saga steps.
 
+With --replace, the old store stays unchanged until the new store is complete, and is then
+renamed to DIR-replaced-TIME. Stop its node first. The disk needs room for both stores, and the
+directory must not be a mount point. If the command fails, repeat it before you start a node.
+
 Restore a FoundationDB backup with fdbrestore, then run "coffer store incarnation --next".
 
 To go back to a moment before a mistake, choose the newest snapshot from before that moment,
@@ -53,7 +58,7 @@ and add --until. If a file is damaged, use another snapshot, or give up the late
 the --until that the error suggests. To test a backup, restore it into a spare directory.
 
 Examples:
-  coffer store restore /var/lib/coffer/store-snapshots/2026-11-29T16-33-41.120Z /var/lib/coffer/restored
+  coffer store restore /var/lib/coffer/store-snapshots/2026-11-29T16-33-41.120Z /var/lib/coffer/store --replace
   coffer store restore /mnt/backup/2026-11-29T16-33-41.120Z /var/lib/coffer/store --audit
   coffer store restore /mnt/backup/2026-11-29T16-33-41.120Z-5f0c2a9be417 /var/lib/coffer/store --until 2026-11-29T17:05:00Z`
 }
@@ -64,25 +69,21 @@ func (s *storeRestore) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	snapshot := s.Snapshot
-	if isRemote(snapshot) {
-		if snapshot, err = download(c, s.Snapshot, loc.Path); err != nil {
-			return err
-		}
-		defer os.RemoveAll(snapshot) //nolint:errcheck // a temporary directory
+
+	var r restoredStore
+	build := func(dir string) (err error) {
+		target := loc
+		target.Path = dir
+		r, err = s.restore(c, target)
+		return err
 	}
 
-	var reached time.Time
-	var replayed uint64
-	progress, clearProgress := checksumProgress(c)
-	r, err := loc.RestoreWith(c.Ctx, snapshot, progress, func(copied storage.Snapshot) (err error) {
-		clearProgress()
-		if reached, replayed, err = s.replay(c, loc.Path, copied.Taken); err != nil {
-			return err
-		}
-		return s.audit(c)
-	})
-	clearProgress()
+	var old string
+	if s.Replace {
+		old, err = replaceStore(loc.Path, build)
+	} else {
+		err = build(loc.Path)
+	}
 	if errors.Is(err, folder.ErrNoSnapshot) {
 		return fmt.Errorf("%w; list the snapshots of a location with coffer store snapshots", err)
 	}
@@ -90,19 +91,25 @@ func (s *storeRestore) Run(c *cli.Context) error {
 		return loc.Explain(err)
 	}
 
-	if s.Until.Sub(reached) > maxIdle {
+	if s.Until.Sub(r.reached) > maxIdle {
 		c.NoteWarnings([]string{"this store's backup ends before --until; a later snapshot may reach further"})
 	}
 
 	result := map[string]any{
 		"store": loc.String(), "taken": r.Taken, "bytes": r.Bytes, "incarnation": r.Now, "was": r.Was,
-		"reached": reached, "commits": replayed,
+		"reached": r.reached, "commits": r.replayed,
+	}
+	if old != "" {
+		result["replaced"] = old
 	}
 	return c.Show(result, func() {
-		moment := terminal.Timestamp(timestamppb.New(reached))
+		moment := terminal.Timestamp(timestamppb.New(r.reached))
 		c.Printf("restored %s to %s, as it was at %s\n", terminal.Bytes(r.Bytes), loc.Path, moment)
 		c.Printf("incarnation raised from %d to %d\n", r.Was, r.Now)
-		c.Printf("commits replayed after the snapshot: %d\n", replayed)
+		c.Printf("commits replayed after the snapshot: %d\n", r.replayed)
+		if old != "" {
+			c.Printf("the old store is now %s\n", old)
+		}
 		if s.Audit {
 			c.Printf("audit: ok\n")
 		}
@@ -115,6 +122,36 @@ The store is in standby and sends nothing. Once it has replaced the original, ru
 "coffer cluster live".
 `, moment)
 	})
+}
+
+// restoredStore describes a snapshot's copy, and the commits that were replayed on it.
+type restoredStore struct {
+	storage.Restored
+	reached  time.Time
+	replayed uint64
+}
+
+// restore creates the store at loc, which must be empty or absent.
+func (s *storeRestore) restore(c *cli.Context, loc storage.Location) (r restoredStore, err error) {
+	snapshot := s.Snapshot
+	if isRemote(snapshot) {
+		if snapshot, err = download(c, s.Snapshot, loc.Path); err != nil {
+			return r, err
+		}
+		defer os.RemoveAll(snapshot) //nolint:errcheck // a temporary directory
+	}
+
+	progress, clearProgress := checksumProgress(c)
+	defer clearProgress()
+
+	r.Restored, err = loc.RestoreWith(c.Ctx, snapshot, progress, func(copied storage.Snapshot) (err error) {
+		clearProgress()
+		if r.reached, r.replayed, err = s.replay(c, loc.Path, copied.Taken); err != nil {
+			return err
+		}
+		return s.audit(c, loc)
+	})
+	return r, err
 }
 
 // replay applies the uploaded commits, if there are any, to the snapshot's copy in dir.
@@ -166,12 +203,12 @@ func (s *storeRestore) origin() (location, store string, err error) {
 	return location, store, err
 }
 
-func (s *storeRestore) audit(c *cli.Context) error {
+func (s *storeRestore) audit(c *cli.Context, loc storage.Location) error {
 	if !s.Audit {
 		return nil
 	}
 
-	report, err := auditStore(c, s.Dir, s.KeyFile)
+	report, err := auditStore(c, loc.String(), s.KeyFile)
 	if err != nil || report.Ok {
 		return err
 	}
