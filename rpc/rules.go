@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -44,6 +45,9 @@ type fieldRule struct {
 }
 
 var durationType = new(durationpb.Duration).ProtoReflect().Descriptor()
+
+// requestRules loads the rules once, for all servers of the process.
+var requestRules = sync.OnceValues(newRules)
 
 // newRules loads the rules of all request messages. An unsupported rule is an error, so that it fails startup instead
 // of being ignored.

@@ -48,7 +48,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	if err := deps.validate(); err != nil {
 		return nil, fmt.Errorf("rpc server: %w", err)
 	}
-	rules, err := newRules()
+	rules, err := requestRules()
 	if err != nil {
 		return nil, fmt.Errorf("rpc server: %w", err)
 	}
