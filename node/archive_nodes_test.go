@@ -15,6 +15,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -211,6 +212,9 @@ func TestArchiveSurvivesKillsAndPauses(t *testing.T) {
 
 	for seed := range uint64(cmp.Or(seeds, 3)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			if seed > 0 {
+				long.Test(t)
+			}
 			t.Parallel()
 			a := &archiveFaults{divided: seed%3 == 1, raises: seed%3 == 2}
 			format := uint64(schema.Format6)

@@ -172,12 +172,10 @@ func TestUsageTotalsOfLongSpans(t *testing.T) {
 }
 
 func TestUsageTotalsEqualTheScan(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for seed, blocks := range []int{40, 60, 60} {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			if seed > 0 {
-				long.Test(t)
-			}
 			t.Parallel()
 			w := newRandomTeam(t, seed)
 			w.play(blocks)

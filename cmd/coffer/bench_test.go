@@ -37,6 +37,7 @@ func TestBench(t *testing.T) {
 
 // A node refuses a sink on loopback unless the run has configured it, in this process or in another.
 func TestBenchConfiguresItsNodes(t *testing.T) {
+	long.Test(t)
 	t.Setenv(childEnv, "1")
 	for _, target := range []string{"node", "http"} {
 		r := decode[bench.Result](t, must(t, "bench", "--target", target, "--scanners", "--webhook", "--json", "--tasks", "20", "--duration", "1m"))
@@ -47,6 +48,7 @@ func TestBenchConfiguresItsNodes(t *testing.T) {
 }
 
 func TestBenchExhaust(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	out := must(t, "bench", "--workload", "exhaust", "--orders", "400", "--duration", "1m")
 	contains(t, out, "ok: EXACT: less than the smallest order is left", "ok: EXACT: no order was refused while funds were sufficient",
@@ -99,6 +101,7 @@ func TestBenchModel(t *testing.T) {
 }
 
 func TestBenchFaults(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for words, args := range map[string]string{
 		`workload is "none"`:                "--workload none",

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
@@ -119,6 +120,9 @@ func TestSumsEqualTheReplay(t *testing.T) {
 	const steps, periods = 120, 20
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			if seed > 1 {
+				long.Test(t)
+			}
 			t.Parallel()
 			s, files := storetest.NewAtFormat(t, schema.Format4), &storetest.Files{}
 			r := randomTenant{books: &books{s.OpenPeer(s.Engine, store.Options{Archive: files}), t, files}, Rand: rand.New(rand.NewPCG(seed, 0))}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/node/scan"
 )
@@ -146,6 +147,7 @@ func TestPartition(t *testing.T) {
 
 // Ten minutes of clock skew shift when a hold expires, but it still expires only once.
 func TestClocksOff(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	off := []time.Duration{0, 10 * time.Minute, -10 * time.Minute}
 	cluster(t, 20*time.Second, off, func(s *sim) {

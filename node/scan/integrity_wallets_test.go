@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -103,6 +104,7 @@ func TestIntegrityVerifiesOnlyChangedWallets(t *testing.T) {
 }
 
 func TestDailyReplayFindsDamageInAnIdleWallet(t *testing.T) {
+	long.Test(t)
 	withFollowedWallets(t, func(w *followedWallets) {
 		block := w.store.Rows(w.store.Keys.BlocksAfter(ledger.BucketID{Budget: storetest.Budget("w99")}, 0))[0]
 		w.store.Set(block.Key, []byte("x"))

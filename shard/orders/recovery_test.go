@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -139,6 +140,7 @@ func twoNodes(t *testing.T) [2]*shop {
 }
 
 func TestThousandConcurrentCarts(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	nodes, budgets := twoNodes(t), []string{"A", "B", "C"}
 	const carts, funded = 1000, 900

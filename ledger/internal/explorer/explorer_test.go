@@ -1,3 +1,5 @@
+//go:build long
+
 // Package explorer checks the rules of wallets by enumeration. It visits the states of the reference model (package
 // model) breadth first, replays every transition on a store, and compares the response, the credits by their terms and
 // origin, the debts and the journal.

@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 func within(t *testing.T, what string, f func()) {
@@ -224,6 +225,7 @@ func TestDataWithoutMarkerIsForeign(t *testing.T) {
 // TestCrashInTheFirstOpen simulates a power loss before each disk operation of a store's creation. The next Open must
 // succeed.
 func TestCrashInTheFirstOpen(t *testing.T) {
+	long.Test(t)
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))

@@ -1,3 +1,5 @@
+//go:build long
+
 package explorer
 
 import "github.com/coffer-ledger/coffer/node/internal/explorer/model"

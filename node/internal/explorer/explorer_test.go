@@ -1,3 +1,5 @@
+//go:build long
+
 // Package explorer checks the rules of orders by enumeration. It visits the states of the reference model (package
 // model) breadth first, replays every transition on the product's services, in process and in fake time, and compares
 // the response, the balances, the uses and the open cases. In each state with a case, it also applies the suggested

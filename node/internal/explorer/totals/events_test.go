@@ -1,3 +1,5 @@
+//go:build long
+
 package totals
 
 // The benefits of the order.

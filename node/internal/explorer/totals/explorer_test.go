@@ -1,3 +1,5 @@
+//go:build long
+
 // Package totals explores orders that state their total. It has only tests.
 //
 // Like the explorer of the parent directory, it sends every short sequence of events, and seeded longer ones. Its world

@@ -1,3 +1,5 @@
+//go:build long
+
 package totals
 
 // pricedProperties are like properties, for an order with priced lines.

@@ -1,3 +1,5 @@
+//go:build long
+
 package totals
 
 func item(units, price int) line { return line{units, [money + 1]int{money: price}} }

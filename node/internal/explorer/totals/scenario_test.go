@@ -1,3 +1,5 @@
+//go:build long
+
 package totals
 
 // scenario is one bound of the search: after the events of start, every sequence of up to depth events from the

@@ -1,3 +1,5 @@
+//go:build long
+
 package totals
 
 // shop is a scenario whose histories have true files.
