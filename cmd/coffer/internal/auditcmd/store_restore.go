@@ -50,6 +50,7 @@ Because the original store may still be running, the restored one stays in stand
 With --replace, the old store stays unchanged until the new store is complete, and is then
 renamed to DIR-replaced-TIME. Stop its node first. The disk needs room for both stores, and the
 directory must not be a mount point. If the command fails, repeat it before you start a node.
+Delete the old store once you no longer need it, because later erasures do not reach it.
 
 Restore a FoundationDB backup with fdbrestore, then run "coffer store incarnation --next".
 
@@ -80,9 +81,12 @@ func (s *storeRestore) Run(c *cli.Context) error {
 
 	var old string
 	if s.Replace {
-		old, err = replaceStore(loc.Path, build)
+		old, err = folder.Replace(loc.Path, build)
 	} else {
 		err = build(loc.Path)
+	}
+	if s.Replace && errors.Is(err, folder.ErrLocked) {
+		return fmt.Errorf("replace %s: %w; stop the node first", loc.Path, err)
 	}
 	if errors.Is(err, folder.ErrNoSnapshot) {
 		return fmt.Errorf("%w; list the snapshots of a location with coffer store snapshots", err)

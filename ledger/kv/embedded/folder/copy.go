@@ -33,6 +33,11 @@ func (f *Folder) Settle(onCopy func() error) error {
 	return nil
 }
 
+// markAsCopy stores a text that never matches a real file ID, so the copy is detected on every platform.
+func markAsCopy(fs vfs.FS, dir, reason string) error {
+	return writeFile(fs, fs.PathJoin(dir, identityName), reason+"\n")
+}
+
 // readIdentity returns the stored file ID, or "" if the file does not exist.
 func readIdentity(fs vfs.FS, name string) (string, error) {
 	identity, err := readFile(fs, name, 256)

@@ -51,8 +51,7 @@ func (s *Snapshot) RestoreWith(ctx context.Context, dir string, progress func(do
 	if err := prepare(); err != nil {
 		return err
 	}
-	// This text never matches a real file ID, so the copy is detected on every platform.
-	if err := writeFile(s.fs, s.fs.PathJoin(dir, identityName), "restored from a snapshot\n"); err != nil {
+	if err := markAsCopy(s.fs, dir, "restored from a snapshot"); err != nil {
 		return err
 	}
 	if err := errors.Join(Sync(s.fs, data), Sync(s.fs, dir)); err != nil {

@@ -29,6 +29,8 @@ const (
 	snapshotName = "SNAPSHOT"
 	sumsName     = "SHA256SUMS"
 	takenLayout  = "taken 2006-01-02T15:04:05.000Z"
+	// nameLayout formats a time for the name of a directory.
+	nameLayout = "2006-01-02T15-04-05.000Z"
 )
 
 // maxSnapshots is the maximum number of snapshots per directory. The number is limited because each snapshot keeps
@@ -75,7 +77,7 @@ func BeginSnapshot(fsys vfs.FS, dir string, now time.Time) (*Snapshot, error) {
 		return nil, fmt.Errorf("%w: %s contains %d, at most %d are allowed; remove old ones", ErrSnapshots, dir, len(names), maxSnapshots)
 	}
 	now = now.UTC()
-	s := &Snapshot{Path: fsys.PathJoin(dir, now.Format("2006-01-02T15-04-05.000Z")), Taken: now, fs: fsys}
+	s := &Snapshot{Path: fsys.PathJoin(dir, now.Format(nameLayout)), Taken: now, fs: fsys}
 	if _, err := fsys.Stat(s.Path); err == nil {
 		return nil, &fs.PathError{Op: "make snapshot", Path: s.Path, Err: fs.ErrExist}
 	}
