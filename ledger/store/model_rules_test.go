@@ -63,6 +63,7 @@ func (m *model) reclaim(c *ledger.Command, a *modelAttempt) ledger.Code {
 	code := m.spendAgain(c, a, amount)
 	if code == "" {
 		*from -= amount
+		a.reclaimFor(c.ID, amount)
 	}
 	return code
 }
@@ -201,30 +202,6 @@ func (m *model) commit(c *ledger.Command, a *modelAttempt) ledger.Code {
 	b.net += amount
 	a.committed += amount
 	return ""
-}
-
-func (m *model) commitLate(c *ledger.Command, a *modelAttempt) ledger.Code {
-	switch m.budgets[a.budget].policy.LateCommit {
-	case ledger.LateReject:
-		return ledger.LateCommitRejected
-	case ledger.LateCase:
-		return ledger.LateCommitCase
-	}
-	amount := c.Amount
-	if amount == 0 {
-		amount = a.lapsed
-	}
-	if amount > a.lapsed {
-		return ledger.OverCommitRefused
-	}
-	code := m.spendAgain(c, a, amount)
-	if code == "" {
-		a.lapsed -= amount
-		if !c.Partial {
-			a.lapsed = 0
-		}
-	}
-	return code
 }
 
 func (m *model) spendAgain(c *ledger.Command, a *modelAttempt, amount int64) ledger.Code {

@@ -29,6 +29,7 @@ type modelAttempt struct {
 	expires                                   time.Time
 	refunds                                   map[string]int64 // by ID; 0 once reinstated
 	sinks                                     map[string]string
+	late                                      map[string]*modelLateCommit // by ID
 }
 
 type model struct {
@@ -238,6 +239,12 @@ func (m *model) send(t *rapid.T, c ledger.Command) {
 		}
 		if want == "" && !got.Result.Replayed {
 			t.Fatalf("%s again is not replayed", c.Op)
+		}
+		return
+	}
+	if m.repeatsReclaimed(&c) {
+		if got.Err != nil || !got.Result.Replayed {
+			t.Fatalf("the reclaimed commit %s of %s is not replayed: %v", c.ID, c.Key, got.Err)
 		}
 		return
 	}
