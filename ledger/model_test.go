@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // The model is a minimal implementation of the rules. It keeps a few numbers per attempt, the paid and refunded
@@ -318,7 +320,10 @@ func rounded(mode Rounding, a, n, d int64) int64 {
 
 // The ledger matches the model over more than 100,000 random commands, including invalid ones and duplicates, on a
 // wallet and a budget.
-func TestLedgerAgainstModel(t *testing.T) { withAndWithoutLots(t, testLedgerAgainstModel) }
+func TestLedgerAgainstModel(t *testing.T) {
+	long.Test(t)
+	withAndWithoutLots(t, testLedgerAgainstModel)
+}
 
 func testLedgerAgainstModel(t *testing.T, format uint64) {
 	steps, accepted := 0, map[Op]int{}

@@ -14,6 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -47,6 +48,7 @@ func (m *mall) meter(calls, wallets int) {
 }
 
 func TestCostOfArchivingACall(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const calls, wallets = 2400, 200
 	m := newMall(t, storetest.New(t), 100)

@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
@@ -109,6 +110,7 @@ func (w shopOfAna) expectAll(what string, got []string, want ...string) {
 // An erasure that dies at every other commit removes every marker, and changes nothing else. It runs without an archive
 // too, because only then does the audit recount the limits.
 func TestErasureLeavesNoMarker(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, variant := range []string{"stored", "archived", "archived and indexed", "archived, no index", "stored, index rebuilt"} {
 		archived := strings.HasPrefix(variant, "archived")

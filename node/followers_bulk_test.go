@@ -39,6 +39,7 @@ func TestFollowersDeliverAtOnceOnAQuietCluster(t *testing.T) {
 }
 
 func TestFollowersPassADamagedPartition(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const wallets, batches = 60, 10
 	damaged, garbage := schema.PartitionOf(walletBucket(0)), []byte{0xFF}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -262,6 +263,7 @@ const testLease = 15 * time.Second
 
 // Losing a lease cancels the handler and discards its result.
 func TestWorkerLosesItsLease(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	w := newQueueEnv(t)
 	w.enqueue("a")
@@ -303,6 +305,7 @@ func TestWorkerLosesItsLease(t *testing.T) {
 
 // A task can run for several lease durations because the worker renews the lease.
 func TestWorkerExtends(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	w := newQueueEnv(t)
 	w.enqueue("long")

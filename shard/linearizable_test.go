@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -165,6 +166,7 @@ func (c *recordedCall) run(t *testing.T, node *harness, cmd ledger.Command, cloc
 // Three nodes that start transactions from stale read versions behave like one budget, also when commits end with an
 // unknown outcome.
 func TestLinearizableAtADistance(t *testing.T) {
+	long.Test(t)
 	for seed := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
 			var commits atomic.Uint64

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/bench"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // The load passes through the proxy, FoundationDB's counters cover it, and the private cluster is removed.
 func TestBenchAtADistance(t *testing.T) {
+	long.Test(t)
 	needFoundationDB(t)
 	dir := t.TempDir()
 	r := decode[bench.Result](t, must(t, "bench", "--distance", "50ms", "--dir", dir, "--tasks", "1000", "--warmup", "0s", "--duration", "1m", "--json"))
@@ -27,6 +29,7 @@ func TestBenchAtADistance(t *testing.T) {
 }
 
 func TestBenchAgainstAnotherBinaryAtADistance(t *testing.T) {
+	long.Test(t)
 	needFoundationDB(t)
 	c := compareWithSelf(t, "node,distance=10ms")
 	if len(c.Sides) != 2 || len(c.Ratios) != 1 {
@@ -36,6 +39,7 @@ func TestBenchAgainstAnotherBinaryAtADistance(t *testing.T) {
 }
 
 func TestBenchSweep(t *testing.T) {
+	long.Test(t)
 	needFoundationDB(t)
 	t.Setenv(childEnv, "1")
 	type sweep struct {

@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 func TestBudgetUpdate(t *testing.T) {
@@ -29,6 +31,7 @@ func TestBudgetUpdate(t *testing.T) {
 
 // No dry run changes the ledger or its history.
 func TestDryRunDoesNothing(t *testing.T) {
+	long.Test(t)
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
 	s.cli(t, "budget", "fund", "SPRING", "--amount", "100")

@@ -19,6 +19,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/node"
 )
 
@@ -102,6 +103,7 @@ func rendered(t *testing.T, variant string) map[string][]manifest {
 
 // The Kubernetes commands, probes and volumes match the node's configuration.
 func TestDeployKubernetes(t *testing.T) {
+	long.Test(t)
 	for variant, nodes := range map[string]int{
 		"base": 1, "fdb": 3,
 		"engine=embedded,config.backup.files=/mnt,config.backup.keep=3": 1,
@@ -144,6 +146,7 @@ func TestDeployKubernetes(t *testing.T) {
 
 // Pods restart only if their template changes, which includes a checksum of the settings.
 func TestDeployScalesWithoutRestarts(t *testing.T) {
+	long.Test(t)
 	for voters, sizes := range map[string][]int{"0": {3, 4, 40}, "3": {3, 2, 5}, "5": {5, 7, 12}} {
 		var first nodeSet
 		for i, replicas := range sizes {

@@ -22,6 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
 	"github.com/coffer-ledger/coffer/ledger/kv/pgkv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 type alertRule struct {
@@ -207,6 +208,7 @@ func TestDeployAlertsAreExplained(t *testing.T) {
 
 // promtool accepts the rules and the dashboard's queries, and the rules pass their tests.
 func TestDeployRulesWithPromtool(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	promtool, err := exec.LookPath("promtool")
 	if err != nil {

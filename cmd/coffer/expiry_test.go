@@ -7,6 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // loseIndex deletes a store's expiry index to simulate corruption.
@@ -30,6 +31,7 @@ func loseIndex(t *testing.T, dir string) {
 
 // The audit detects a lost expiry index and suggests the repair. After the rebuild, all holds expire.
 func TestLostExpiryIndex(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, live := range []bool{true, false} {
 		dir := t.TempDir()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/ingest"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // csvFile writes text to a temporary file and returns its path.
@@ -183,6 +184,7 @@ func TestImportBrokenRows(t *testing.T) {
 
 // If the server stops midway, the import explains how to continue, and rerunning the command finishes the work.
 func TestImportInterrupted(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	dir := t.TempDir()
 	s := serve(t, dir)
@@ -229,6 +231,7 @@ func TestImportInterrupted(t *testing.T) {
 
 // The real voucher file, if available, imports with the known totals.
 func TestImportVouchers(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const file = "../../../shared/data/voucher_orders.csv"
 	if _, err := os.Stat(file); err != nil {

@@ -153,6 +153,7 @@ func copyThroughEngines(t *testing.T, from string) map[string]string {
 
 // A subscriber and a webhook that are behind at each move get every event, under one ID.
 func TestCopyLosesNoEvent(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	var delivered sync.Map
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
@@ -381,6 +382,7 @@ func TestArchiveLeavesWhatMoves(t *testing.T) {
 // For random commands and archive runs, the ledger matches the model and passes the audit. Archived commands never
 // take effect twice.
 func TestArchiveFollowsModel(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		s := newShelf(t)

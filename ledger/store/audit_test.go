@@ -13,12 +13,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 func TestAuditFindsPlantedCorruption(t *testing.T) {
+	long.Test(t)
 	closing := ledger.BucketID{Budget: budgetID("closing")}
 	for _, tc := range []struct {
 		check, name string

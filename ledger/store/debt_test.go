@@ -10,10 +10,12 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // Once every order is refunded and every grant has expired, the customer has exactly what they bought.
 func TestOnlyBoughtCreditsOutliveTheirRefunds(t *testing.T) {
+	long.Test(t)
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w, rng := newImportWorld(t), rand.New(rand.NewPCG(seed, 0))

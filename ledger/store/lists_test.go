@@ -13,6 +13,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/lists"
@@ -269,6 +270,7 @@ func longestAttributes() []ledger.Attribute {
 
 // Entries do not contain attributes, so a few blocks can produce more rows than fit in a transaction.
 func TestFullBlocksOfLongAttributes(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const blocks, each = 4, 500
 	s := storetest.New(t)
@@ -296,6 +298,7 @@ func TestFullBlocksOfLongAttributes(t *testing.T) {
 
 // Shorter order IDs let a block hold more entries.
 func TestLargestBatchOfLongestNames(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const orders = 1024
 	long := strings.Repeat("x", ledger.MaxIDBytes)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -145,6 +146,7 @@ func TestReplayNamesBucketSeqAndValues(t *testing.T) {
 
 // A large ledger can be replayed while it grows, without exceeding transaction limits.
 func TestReplayOfManyPages(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	b := newBench(t)
 	b.coverShortfall("spring", 1, 30_000)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -86,6 +87,7 @@ func (b *books) useAtRandom(r *rand.Rand, blocks int) (times []time.Time) {
 
 // The oracle is the statement that reads forwards in one page, before anything is archived.
 func TestStatementIsTheSameInEitherOrderAndFromTheArchive(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for seed := range uint64(2) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -19,6 +20,7 @@ import (
 // Crawling all links behind a proxy with a path prefix reaches every page and action. Each exists, is small and is
 // safe.
 func TestEveryLink(t *testing.T) {
+	long.Test(t)
 	w := newWorld(t)
 	at := serve(t, w.node(t))
 	w.populate(at)

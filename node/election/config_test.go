@@ -18,6 +18,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -41,6 +42,7 @@ func TestParsePeers(t *testing.T) {
 
 // With real storage and networking, votes survive a restart, so each start leads in a later term.
 func TestRaftOnDisk(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	engine, prefix := testengine.Open(t)
 	st := storetest.Open(t, engine, store.Options{Prefix: prefix})

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/node/internal/backup"
 )
 
@@ -230,6 +231,7 @@ func TestEmptiedDestinationGetsASnapshot(t *testing.T) {
 }
 
 func TestReplayNamesWhatItCannotApply(t *testing.T) {
+	long.Test(t)
 	withBackup(t, func(b *backedUp) {
 		third := time.Now().Add(time.Second) // when version 3 is committed
 		b.sell(5)

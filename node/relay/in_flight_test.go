@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
@@ -86,6 +87,7 @@ func TestChangedSinkWaitsForWhatIsInFlight(t *testing.T) {
 // An operator requests a retry of a key that is being retried. The second retry runs after the first, not
 // concurrently.
 func TestAskedForWhileTriedAgain(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -141,6 +141,7 @@ func (s *bundleShop) checkCursors(p uint64, t time.Time) {
 }
 
 func TestBundlesKeepEventsAndCursors(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

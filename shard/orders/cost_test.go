@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -20,6 +21,7 @@ import (
 
 // A checkout holds a shared code and a wallet, changes both amounts, and pays.
 func TestCostOfCheckouts(t *testing.T) {
+	long.Test(t)
 	testengine.OnlyEmbedded(t, "every engine gets the same operations")
 	t.Parallel()
 

@@ -142,6 +142,7 @@ func TestDamagedTables(t *testing.T) {
 // TestDamagedTableMeetsCompaction checks that a compaction of a damaged table neither crashes the process nor blocks
 // Close.
 func TestDamagedTableMeetsCompaction(t *testing.T) {
+	long.Test(t)
 	fs := vfs.NewMem()
 	writeTables(t, fs, 2)
 	damage(t, fs, 1, 2)

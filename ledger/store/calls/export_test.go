@@ -1,3 +1,5 @@
+//go:build long
+
 package calls
 
 // SetFull sets the generation size limit.
