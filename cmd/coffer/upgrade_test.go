@@ -43,6 +43,7 @@ var (
 	release040 = oldRelease{"0.4.0", 4, 4}
 	release050 = oldRelease{"0.5.0", 5, 5}
 	release060 = oldRelease{"0.6.0", 6, 6}
+	release070 = oldRelease{"0.7.0", 7, 7}
 )
 
 // drill is a cluster of three nodes whose binaries are replaced under load.
@@ -64,6 +65,7 @@ func TestUpgradeDrill(t *testing.T) {
 	t.Run(release040.name, func(t *testing.T) { runDrill(t, release040) })
 	t.Run(release050.name, func(t *testing.T) { runDrill(t, release050) })
 	t.Run(release060.name, func(t *testing.T) { runDrill(t, release060) })
+	t.Run(release070.name, func(t *testing.T) { runDrill(t, release070) })
 }
 
 // runDrill upgrades from a release. That release and the earlier ones must then refuse the store.

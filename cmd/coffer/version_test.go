@@ -8,8 +8,8 @@ import (
 
 func TestVersionNamesTheRelease(t *testing.T) {
 	t.Parallel()
-	contains(t, must(t, "version"), "coffer 0.7.0 (", "store format 7")
-	if v := decode[map[string]string](t, must(t, "version", "--json")); v["version"] != "0.7.0" || v["format"] != "7" {
+	contains(t, must(t, "version"), "coffer 0.8.0 (", "store format 8")
+	if v := decode[map[string]string](t, must(t, "version", "--json")); v["version"] != "0.8.0" || v["format"] != "8" {
 		t.Errorf("version --json: %v", v)
 	}
 	changelog, err := os.ReadFile("../../CHANGELOG.md")

@@ -20,8 +20,10 @@ const (
 	Format6 = 6
 	// Format7 is the format of release 0.7.0.
 	Format7 = 7
+	// Format8 is the format of release 0.8.0.
+	Format8 = 8
 	// MaxFormat is the highest format that this binary reads.
-	MaxFormat = Format7
+	MaxFormat = Format8
 )
 
 // FormatSealed replaces the format in the incarnation row of a store that no node of any release may use.
