@@ -71,7 +71,7 @@ func uploadCommits(ctx context.Context, stream *backup.Stream) (stop func()) {
 	}
 }
 
-// scheduleBackups configures p.backups and the result of followCommits, if backup.files is set.
+// scheduleBackups configures p.backups, p.presence and the result of followCommits, if backup.files is set.
 func (n *Node) scheduleBackups(ctx context.Context, p *components, stream *backup.Stream) error {
 	cfg := n.cfg.Backup
 	if cfg.Files == "" {
@@ -95,6 +95,13 @@ func (n *Node) scheduleBackups(ctx context.Context, p *components, stream *backu
 		Staging: filepath.Join(cmp.Or(n.cfg.Snapshots, store+"-snapshots"), ".uploading-"+id),
 		Log:     n.log.With().Str("part", "backup").Str("files", cfg.Files).Logger(),
 		Stream:  stream,
+	}
+	if files, ok := n.deps.Backups.(backup.SharedFiles); ok { // coffer store restore reads no other kind of location
+		p.presence.Location = files.Location()
+		p.presence.Store = id
+		p.presence.Standby = p.ledger.Outbox.Quiet
+		p.presence.Stream = stream
+		p.presence.Log = p.backups.Log
 	}
 	if !cfg.Continuous {
 		return nil
@@ -122,10 +129,20 @@ var backupStats = stats[backupCollector]{
 			}
 			return c.Stream.LagSeconds()
 		}),
+	gauge("coffer_backup_not_owner", "1 if the store is live, but a restore of backup.files would choose another store or ask.",
+		func(c *backupCollector) float64 {
+			if c.presence.Warning() == "" {
+				return 0
+			}
+			return 1
+		}),
 }
 
 // backupCollector exports the metrics of scheduled snapshots.
-type backupCollector struct{ *backup.Schedule }
+type backupCollector struct {
+	*backup.Schedule
+	presence *backup.Presence
+}
 
 // Describe implements prometheus.Collector.
 func (backupCollector) Describe(ch chan<- *prometheus.Desc) { backupStats.describe(ch) }

@@ -212,16 +212,23 @@ func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
 	if err := v.p.health.ArchiveErr(); err != nil {
 		st.Warnings = append(st.Warnings, err.Error())
 	}
+	if warning := v.p.presence.Warning(); warning != "" {
+		st.Warnings = append(st.Warnings, warning)
+	}
 
 	st.Quiet, err = v.p.ledger.Outbox.Quiet(ctx)
 	st.RefusesSpending = st.Quiet && v.n.cfg.Restore.Wait
 	return st, err
 }
 
-// GoLive takes a restored store out of standby, and reports whether it was in standby.
+// GoLive takes a restored store out of standby, and reports whether it was in standby. Either way, the store claims
+// its backup's location.
 func (v clusterView) GoLive(ctx context.Context) (wasStandby bool, err error) {
 	if wasStandby, err = v.p.ledger.Cluster.GoLive(ctx); wasStandby && err == nil {
 		v.n.log.Warn().Msg("an operator marked this store as live: events, payment queries and saga steps are sent from now on")
+	}
+	if err == nil {
+		v.p.presence.Claim()
 	}
 	return wasStandby, err
 }

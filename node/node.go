@@ -133,6 +133,7 @@ type components struct {
 	spendingScanner  *scan.Spending
 	archive          *scan.Archive
 	backups          backup.Schedule
+	presence         *backup.Presence
 	privacy          scan.Scanner
 	shares           *scan.Shares // balances budgets that are shared with other regions
 	transferScanner  *scan.Work   // sends funds to other regions
@@ -248,7 +249,7 @@ func listen(ctx context.Context, address, setting string) (net.Listener, error) 
 
 // assemble builds the components on an open engine.
 func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, error) {
-	p := &components{engine: engine, clock: cmp.Or(n.deps.Clock, db.NewClock())}
+	p := &components{engine: engine, clock: cmp.Or(n.deps.Clock, db.NewClock()), presence: backup.NewPresence()}
 	var err error
 	if n.cfg.Tokens != "" {
 		if p.tokens, err = loadTokens(n.cfg.Tokens, n.log.With().Str("part", "tokens").Logger()); err != nil {
@@ -354,7 +355,7 @@ func (n *Node) registry(p *components, m *meteredExecutor) *prometheus.Registry 
 		m, collector{p}, budgetCollector{p.spendingScanner}, shareCollector{p.shares}, reconcileCollector{p.reconciler}, archiveCollector{p.archive}, relayCollector{p}, clockCollector{p.clock}, sagaCollector{p.sagas, p.ledger}, codeCollector{&p.ledger.Coupons.Totals},
 		scannerCollector{p}, paymentCollector{p.ledger}, redemptionCollector{p.ledger}, callersCollector{p.callers}, caseCollector{p.ledger.Cases, p.notes, p.ledger.Now},
 	)
-	reg.MustRegister(backupCollector{&p.backups}, healthCollector{p.health}, storeUnreachable(p), absentVoters(p, n.cfg.Cluster.voters()))
+	reg.MustRegister(backupCollector{&p.backups, p.presence}, healthCollector{p.health}, storeUnreachable(p), absentVoters(p, n.cfg.Cluster.voters()))
 	if n.deps.Collector != nil {
 		if c := n.deps.Collector(p.engine); c != nil {
 			reg.MustRegister(c)

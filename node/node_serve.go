@@ -49,6 +49,7 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *components) error 
 	start("sagas", func() error { return p.sagas.Run(scanCtx) })
 	start("signals", func() error { return p.signals.Run(scanCtx) })
 	start("backups", func() error { p.backups.Run(scanCtx); return nil })
+	start("backup record", func() error { p.presence.Run(scanCtx); return nil })
 	start("format", func() error { return n.watchFormat(scanCtx, p) })
 	start("relay", func() error {
 		if err := p.relay.Run(scanCtx); err != nil {

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -15,12 +16,16 @@ import (
 func bucketOf(t *testing.T, dir string) []string {
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !r.URL.Query().Has("list-type") {
+			if _, err := fs.Stat(os.DirFS(dir), strings.TrimPrefix(r.URL.Path, "/ledger/")); err != nil {
+				http.Error(w, "<Error><Code>NoSuchKey</Code></Error>", http.StatusNotFound)
+				return
+			}
 			http.StripPrefix("/ledger", http.FileServer(http.Dir(dir))).ServeHTTP(w, r)
 			return
 		}
 		fmt.Fprint(w, "<ListBucketResult>")
 		fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
-			if err == nil && !e.IsDir() {
+			if err == nil && !e.IsDir() && strings.HasPrefix(name, r.URL.Query().Get("prefix")) {
 				fmt.Fprintf(w, "<Contents><Key>%s</Key></Contents>", name)
 			}
 			return err
@@ -31,7 +36,7 @@ func bucketOf(t *testing.T, dir string) []string {
 	return []string{"AWS_ENDPOINT_URL=" + srv.URL, "AWS_ACCESS_KEY_ID=id", "AWS_SECRET_ACCESS_KEY=key", "AWS_REGION=here"}
 }
 
-// A node that comes back on an empty disk does not prune the lost store's snapshot, and neither does the restored one.
+// Another ledger in the same location does not prune the lost store's snapshot, and neither does the restored one.
 func TestScheduledSnapshotSurvivesTheDisk(t *testing.T) {
 	t.Parallel()
 	dir, uploads := newLedger(t), t.TempDir()
@@ -43,8 +48,13 @@ func TestScheduledSnapshotSurvivesTheDisk(t *testing.T) {
 	}
 	type list struct{ Snapshots []struct{ Path string } }
 	runAndLoseDisk()
-	runAndLoseDisk()
 	env := bucketOf(t, uploads)
+	if code, out, errs := cofferEnv(t, env, "store", "restore", "s3://ledger", t.TempDir()); code != exitOK {
+		t.Fatal(out, errs)
+	}
+
+	serve(t, dir).end(t) // with the backup's settings, the node would create no store
+	runAndLoseDisk()
 	_, out, errs := cofferEnv(t, env, "store", "snapshots", "s3://ledger", "--json")
 	found := decode[list](t, out).Snapshots
 	if len(found) != 2 {

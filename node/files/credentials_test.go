@@ -45,7 +45,7 @@ func (c *fakeCloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		issue(asXML, "web")
 	case path == "/ledger/":
 		c.signer.Store(signedBy.FindString(r.Header.Get("Authorization")) + r.Header.Get("X-Amz-Security-Token"))
-		new(fakeS3).list(w, "")
+		new(fakeS3).list(w, "", "")
 	default:
 		refuse(w, http.StatusForbidden, "AccessDenied")
 	}

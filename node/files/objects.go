@@ -20,8 +20,8 @@ type objects interface {
 	download(ctx context.Context, name string, to io.Writer) error
 	// sizes returns the size of each file by name. It may omit files that belong to no snapshot.
 	sizes(ctx context.Context) (map[string]int64, error)
-	// names lists the files of a directory, which need not exist.
-	names(ctx context.Context, dir string) ([]string, error)
+	// names lists the files of a directory, which need not exist. It may omit the names up to after.
+	names(ctx context.Context, dir, after string) ([]string, error)
 	discard(ctx context.Context, name string) error
 }
 
@@ -46,18 +46,23 @@ func (b *bucket) download(ctx context.Context, name string, to io.Writer) error 
 func (b *bucket) sizes(ctx context.Context) (map[string]int64, error) {
 	// A snapshot's name begins with its year, so this leaves out the many files of commits.
 	sizes := map[string]int64{}
-	return sizes, b.visit(ctx, "2", func(name string, size int64) { sizes[name] = size })
+	return sizes, b.visit(ctx, "2", "", func(name string, size int64) { sizes[name] = size })
 }
 
-func (b *bucket) names(ctx context.Context, dir string) (names []string, err error) {
-	err = b.visit(ctx, dir+"/", func(name string, _ int64) { names = append(names, path.Base(name)) })
+func (b *bucket) names(ctx context.Context, dir, after string) (names []string, err error) {
+	err = b.visit(ctx, dir+"/", after, func(name string, _ int64) { names = append(names, path.Base(name)) })
 	return names, err
 }
 
-// visit lists the files whose names begin with start.
-func (b *bucket) visit(ctx context.Context, start string, found func(name string, size int64)) error {
+// visit lists the files whose names begin with start. It skips those up to start+after.
+func (b *bucket) visit(ctx context.Context, start, after string, found func(name string, size int64)) error {
 	prefix := strings.TrimPrefix(b.prefix+"/", "/")
-	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix + start, Recursive: true}) {
+	opt := minio.ListObjectsOptions{Prefix: prefix + start, Recursive: true}
+	if after != "" {
+		opt.StartAfter = opt.Prefix + after
+	}
+
+	for o := range b.client.ListObjectsIter(ctx, b.name, opt) {
 		if o.Err != nil {
 			return b.wrapError("list", prefix, o.Err)
 		}
@@ -125,6 +130,9 @@ func (d localDir) sizes(ctx context.Context) (map[string]int64, error) {
 			return ctx.Err()
 		}
 		info, err := e.Info()
+		if errors.Is(err, fs.ErrNotExist) { // a running upload has renamed it
+			return nil
+		}
 		if err == nil {
 			sizes[name] = info.Size()
 		}
@@ -133,7 +141,7 @@ func (d localDir) sizes(ctx context.Context) (map[string]int64, error) {
 	return sizes, err
 }
 
-func (d localDir) names(_ context.Context, dir string) (names []string, err error) {
+func (d localDir) names(_ context.Context, dir, _ string) (names []string, err error) {
 	entries, err := os.ReadDir(d.join(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

@@ -22,6 +22,8 @@ type fakeS3 struct {
 	mu      sync.Mutex
 	objects map[string][]byte
 	heeds   bool // whether to honor If-None-Match
+
+	deniesDeletes bool
 }
 
 // newS3 starts a server and returns a getenv function that points to it.
@@ -48,11 +50,13 @@ func (s *fakeS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		s.objects[key] = body
 		w.Header().Set("ETag", `"e"`)
+	case r.Method == http.MethodDelete && s.deniesDeletes:
+		refuse(w, http.StatusForbidden, "AccessDenied")
 	case r.Method == http.MethodDelete:
 		delete(s.objects, key)
 		w.WriteHeader(http.StatusNoContent)
 	case r.URL.Query().Has("list-type"):
-		s.list(w, r.URL.Query().Get("prefix"))
+		s.list(w, r.URL.Query().Get("prefix"), r.URL.Query().Get("start-after"))
 	case !there:
 		refuse(w, http.StatusNotFound, "NoSuchKey")
 	default:
@@ -67,7 +71,7 @@ func refuse(w http.ResponseWriter, status int, code string) {
 	_, _ = fmt.Fprintf(w, "<Error><Code>%s</Code></Error>", code)
 }
 
-func (s *fakeS3) list(w http.ResponseWriter, prefix string) {
+func (s *fakeS3) list(w http.ResponseWriter, prefix, after string) {
 	type object struct {
 		Key  string
 		Size int
@@ -77,7 +81,7 @@ func (s *fakeS3) list(w http.ResponseWriter, prefix string) {
 		Contents []object
 	}{}
 	for k := range s.objects {
-		if strings.HasPrefix(k, prefix) {
+		if strings.HasPrefix(k, prefix) && k > after {
 			out.Contents = append(out.Contents, object{k, len(s.objects[k])})
 		}
 	}
@@ -87,6 +91,9 @@ func (s *fakeS3) list(w http.ResponseWriter, prefix string) {
 
 // unchunked decodes a body in the signed chunked encoding.
 func unchunked(r *http.Request) (body []byte) {
+	if r.Body == nil {
+		return nil
+	}
 	if !strings.HasPrefix(r.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") {
 		body, _ = io.ReadAll(r.Body)
 		return body

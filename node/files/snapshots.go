@@ -17,8 +17,8 @@ import (
 )
 
 // Snapshots holds uploaded snapshots of embedded stores, in a directory or bucket. Each is a plain copy of the
-// snapshot's directory, named TIME-STORE. The store's ID keeps a node that starts on an empty disk, or on a restored
-// copy, from pruning the original's snapshots.
+// snapshot's directory, named TIME-STORE. The store's ID keeps a node that starts on a restored copy
+// from pruning the original's snapshots.
 type Snapshots struct{ place objects }
 
 const (

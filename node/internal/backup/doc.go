@@ -6,6 +6,26 @@
 //	TIME-STORE/                  a snapshot
 //	commits/STORE/VERSION-TIME   a piece: consecutive commits, named after the last
 //	commits/STORE/END            the version at which the node last stopped with a complete backup
+//	.stores/STORE                the store's record, which its [Presence] rewrites every five seconds
+//
+// # The owner
+//
+// Several stores may back up to one location: the original, its rehearsals, and its successors. A restored or copied
+// store has a new ID, and each store writes only its own files. One rule says which store a restore chooses:
+//
+// A store that goes live records every other store's last upload. If the owner uploads again within 20 seconds, the
+// claim has failed, and only an operator can repeat it. Otherwise the store is the owner, and has replaced each of the
+// others for as long as that one uploads nothing more.
+//
+// The record is an upload too, so an idle owner is not taken for lost. The rule compares a store's times only with
+// its own, and needs neither agreeing clocks nor conditional writes. A live store without a record, such as a new
+// store or one of release 0.7.0, is an owner that has replaced nobody.
+//
+// [Stores.Choose] asks instead of guessing:
+//
+//   - if there are two owners, as when a replaced owner has come back;
+//   - if a store is in standby or claiming, and the owner has been silent since, because it may hold resent calls;
+//   - if a store has uploaded for an hour after the owner. Only this safeguard compares two clocks.
 //
 // # The chain
 //

@@ -54,6 +54,8 @@ type Stream struct {
 	breaks, healed int
 	// lostSince is the time of the first commit that a broken chain lacks, or zero if that is unknown.
 	lostSince time.Time
+	// uploaded names the last piece of this run.
+	uploaded string
 }
 
 // NewStream starts collecting the commits of an engine that has just been opened.
@@ -177,7 +179,14 @@ func (s *Stream) upload(ctx context.Context, commits []commit) error {
 		s.bytes -= len(s.backlog[n].writes)
 	}
 	s.backlog = slices.Delete(s.backlog, 0, n)
+	s.uploaded = pieceName(last)
 	return nil
+}
+
+func (s *Stream) lastPiece() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.uploaded
 }
 
 // finish records that the backup is complete, so that a restart needs no snapshot.

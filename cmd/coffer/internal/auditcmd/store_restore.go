@@ -6,7 +6,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
@@ -25,7 +24,7 @@ import (
 const maxIdle = 10 * time.Second
 
 type storeRestore struct {
-	Snapshot string    `arg:"" help:"The snapshot: a directory, or s3://BUCKET/PREFIX/NAME."`
+	Snapshot string    `arg:"" help:"The backup's location (backup.files), or one snapshot: a directory, or an s3:// URL."`
 	Dir      string    `arg:"" help:"Directory for the new store; must be empty or not exist, unless you add --replace."`
 	Replace  bool      `help:"Replace the store in the directory, and keep the old store beside it."`
 	Until    time.Time `help:"Replay the commits of a continuous backup only up to this time (RFC 3339)." placeholder:"TIME"`
@@ -35,10 +34,14 @@ type storeRestore struct {
 
 // Help returns the extended help text.
 func (storeRestore) Help() string {
-	return `Creates a store from a snapshot. If the snapshot's location has the commits of a continuous
-backup, the command replays them to the end, or to --until. It prints the moment that it has
-reached. If a file is missing or modified, it names the file and creates no store. The backup
-is left unchanged. Run the command as the server's user.
+	return `Creates a store from a backup. Given a location, the command chooses the newest snapshot of the
+store that owns the location. If the owner is in doubt, it lists the stores and creates
+nothing; repeat it with one of the listed snapshots.
+
+If the location has the commits of a continuous backup, the command replays them to the end,
+or to --until. It prints the moment that it has reached. If a file is missing or modified, it
+names the file and creates no store. If only the last commits are missing, it warns where it
+can tell. The backup is left unchanged. Run the command as the server's user.
 
 Commands acknowledged after that moment are not in the restored store; have callers resend
 them with the same keys. Subscribers keep their cursors. New events have a new incarnation,
@@ -54,20 +57,24 @@ Delete the old store once you no longer need it, because later erasures do not r
 
 Restore a FoundationDB backup with fdbrestore, then run "coffer store incarnation --next".
 
-To go back to a moment before a mistake, choose the newest snapshot from before that moment,
-and add --until. If a file is damaged, use another snapshot, or give up the later commits with
-the --until that the error suggests. To test a backup, restore it into a spare directory.
+To go back to a moment before a mistake, add --until. If a file is damaged, name another
+snapshot, or give up the later commits with the --until that the error suggests. To test a
+backup, restore it into a spare directory.
 
 Examples:
+  coffer store restore s3://ledger/snapshots /var/lib/coffer/store --replace --audit
   coffer store restore /var/lib/coffer/store-snapshots/2026-11-29T16-33-41.120Z /var/lib/coffer/store --replace
   coffer store restore /mnt/backup/2026-11-29T16-33-41.120Z /var/lib/coffer/store --audit
-  coffer store restore /mnt/backup/2026-11-29T16-33-41.120Z-5f0c2a9be417 /var/lib/coffer/store --until 2026-11-29T17:05:00Z`
+  coffer store restore /mnt/backup /var/lib/coffer/store --until 2026-11-29T17:05:00Z`
 }
 
 // Run executes "coffer store restore".
 func (s *storeRestore) Run(c *cli.Context) error {
 	loc, err := embeddedStore("the directory", s.Dir)
 	if err != nil {
+		return err
+	}
+	if s.Snapshot, err = chooseSnapshot(c, s.Snapshot, s.Until); err != nil {
 		return err
 	}
 
@@ -95,13 +102,18 @@ func (s *storeRestore) Run(c *cli.Context) error {
 		return loc.Explain(err)
 	}
 
+	incomplete := r.lacksEnd && s.Until.IsZero()
+	if incomplete {
+		c.NoteWarnings([]string{"the last commits that the store uploaded are missing from this location; " +
+			"restore from a complete copy, or resend the calls since the moment that was reached"})
+	}
 	if s.Until.Sub(r.reached) > maxIdle {
 		c.NoteWarnings([]string{"this store's backup ends before --until; a later snapshot may reach further"})
 	}
 
 	result := map[string]any{
 		"store": loc.String(), "taken": r.Taken, "bytes": r.Bytes, "incarnation": r.Now, "was": r.Was,
-		"reached": r.reached, "commits": r.replayed,
+		"reached": r.reached, "commits": r.replayed, "snapshot": s.Snapshot, "incomplete": incomplete,
 	}
 	if old != "" {
 		result["replaced"] = old
@@ -110,6 +122,7 @@ func (s *storeRestore) Run(c *cli.Context) error {
 		moment := terminal.Timestamp(timestamppb.New(r.reached))
 		c.Printf("restored %s to %s, as it was at %s\n", terminal.Bytes(r.Bytes), loc.Path, moment)
 		c.Printf("incarnation raised from %d to %d\n", r.Was, r.Now)
+		c.Printf("snapshot: %s\n", s.Snapshot)
 		c.Printf("commits replayed after the snapshot: %d\n", r.replayed)
 		if old != "" {
 			c.Printf("the old store is now %s\n", old)
@@ -131,8 +144,13 @@ The store is in standby and sends nothing. Once it has replaced the original, ru
 // restoredStore describes a snapshot's copy, and the commits that were replayed on it.
 type restoredStore struct {
 	storage.Restored
+	replayResult
+}
+
+type replayResult struct {
 	reached  time.Time
 	replayed uint64
+	lacksEnd bool // the store has uploaded later commits, which are gone
 }
 
 // restore creates the store at loc, which must be empty or absent.
@@ -150,7 +168,7 @@ func (s *storeRestore) restore(c *cli.Context, loc storage.Location) (r restored
 
 	r.Restored, err = loc.RestoreWith(c.Ctx, snapshot, progress, func(copied storage.Snapshot) (err error) {
 		clearProgress()
-		if r.reached, r.replayed, err = s.replay(c, loc.Path, copied.Taken); err != nil {
+		if r.replayResult, err = s.replay(c, loc.Path, copied.Taken); err != nil {
 			return err
 		}
 		return s.audit(c, loc)
@@ -159,37 +177,39 @@ func (s *storeRestore) restore(c *cli.Context, loc storage.Location) (r restored
 }
 
 // replay applies the uploaded commits, if there are any, to the snapshot's copy in dir.
-func (s *storeRestore) replay(c *cli.Context, dir string, taken time.Time) (reached time.Time, replayed uint64, err error) {
+func (s *storeRestore) replay(c *cli.Context, dir string, taken time.Time) (r replayResult, err error) {
+	r.reached = taken
 	if !s.Until.IsZero() && s.Until.Before(taken) {
-		return taken, 0, cli.Usagef("--until is %s (allowed: %s or later, when the snapshot was taken); restore an older snapshot",
+		return r, cli.Usagef("--until is %s (allowed: %s or later, when the snapshot was taken); restore an older snapshot",
 			s.Until.Format(time.RFC3339Nano), taken.Format(time.RFC3339Nano))
 	}
 
 	location, store, err := s.origin()
 	if err != nil || store == "" {
-		return taken, 0, err
+		return r, err
 	}
 	place, err := c.SnapshotFiles(location)
 	if err != nil {
-		return taken, 0, err
+		return r, err
 	}
 
 	show := c.Progress()
 	defer show("", 0)
 
 	err = embedded.Replay(embedded.Options{Dir: dir}, func(version kv.Version, apply func([]byte) error) (err error) {
-		reached, err = place.Commits(store).Replay(c.Ctx, version, taken, s.Until, func(writes []byte) error {
-			replayed++
-			show("commits replayed:", replayed)
+		if r.lacksEnd, err = place.Location().LacksEnd(c.Ctx, store, version); err != nil {
+			return err
+		}
+
+		r.reached, err = place.Commits(store).Replay(c.Ctx, version, taken, s.Until, func(writes []byte) error {
+			r.replayed++
+			show("commits replayed:", r.replayed)
 			return apply(writes)
 		})
 		return err
 	})
-	return reached, replayed, err
+	return r, err
 }
-
-// scheduledName matches the name of a scheduled snapshot, and captures the ID of its store.
-var scheduledName = regexp.MustCompile(`Z-([0-9a-f]{12})$`)
 
 // origin returns the snapshot's location and the ID of its store. The ID is empty for a snapshot that was taken by hand.
 func (s *storeRestore) origin() (location, store string, err error) {
@@ -201,10 +221,7 @@ func (s *storeRestore) origin() (location, store string, err error) {
 	}
 
 	location, name := path.Split(filepath.ToSlash(snapshot))
-	if match := scheduledName.FindStringSubmatch(name); match != nil {
-		store = match[1]
-	}
-	return location, store, err
+	return location, storeOf(name), err
 }
 
 func (s *storeRestore) audit(c *cli.Context, loc storage.Location) error {

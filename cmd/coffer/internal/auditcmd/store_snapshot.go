@@ -1,6 +1,7 @@
 package auditcmd
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -113,8 +114,9 @@ files, as does "sha256sum -c SHA256SUMS" inside a snapshot. In a bucket, the lis
 whether each upload finished; a restore checks the files. Only a restore checks the commits
 of a continuous backup.
 
-The name of a scheduled snapshot ends in its store's ID. A new or restored store has a new
-ID, so after the loss of a disk, the newest snapshot may be that of an empty store.
+The name of a scheduled snapshot ends in its store's ID. The column ROLE marks that store as
+the location's "owner", which a restore chooses; as "replaced" by a later owner; or as "other",
+such as a rehearsal. While the owner is in doubt, each possible owner is a "contender".
 
 Examples:
   coffer store snapshots /var/lib/coffer/store-snapshots
@@ -128,6 +130,7 @@ type snapshotJSON struct {
 	Taken    time.Time `json:"taken"`
 	Bytes    int64     `json:"bytes"`
 	Complete bool      `json:"complete"`
+	Role     string    `json:"role,omitempty"`
 	Fault    string    `json:"fault,omitempty"`
 }
 
@@ -149,16 +152,19 @@ func (s *storeSnapshots) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	roles := storeRoles(c, s.Dir)
+
 	lines, unusable := make([]snapshotJSON, len(snapshots)), 0
-	t := c.Table([]string{"taken", "size", "state", "snapshot"}, "size")
+	t := c.Table([]string{"taken", "size", "state", "role", "snapshot"}, "size")
 	for i, snap := range snapshots {
 		lines[i] = snapshotJSON{Path: snap.Path, Taken: snap.Taken, Bytes: snap.Bytes, Complete: snap.Fault == nil}
+		lines[i].Role = roles[storeOf(snap.Path)]
 		state := "complete"
 		if snap.Fault != nil {
 			state, lines[i].Fault = "unusable", snap.Fault.Error()
 			unusable++
 		}
-		t.Row(terminal.Timestamp(timestamppb.New(snap.Taken)), terminal.Bytes(snap.Bytes), c.Colourize(state), snap.Path)
+		t.Row(terminal.Timestamp(timestamppb.New(snap.Taken)), terminal.Bytes(snap.Bytes), c.Colourize(state), cmp.Or(lines[i].Role, "-"), snap.Path)
 	}
 	return c.ShowCheck(map[string]any{"snapshots": lines}, unusable == 0, func() {
 		t.Print()

@@ -189,6 +189,10 @@ messages are then sent.
 With the setting restore.wait, the store also refuses new spending until this command. Resend
 the lost calls first.
 
+With the setting backup.files, the store also becomes the owner of that location within half
+a minute, unless the present owner still uploads. "coffer cluster status" warns while a live
+store is not the owner. To try again, stop the other store's node and repeat this command.
+
 A waiting store answers UNAVAILABLE to holds with benefits, charges, claims and redemptions of
 codes, reclaims, new sagas, transfers, merges and voids, and to defunding or closing a budget.
 It serves reads, carts without benefits, commits, settlements, releases, refunds, grants,

@@ -140,9 +140,16 @@ func serve(c *cli.Context, cfg node.Config, log zerolog.Logger, deps node.Deps) 
 	deps.OpenArchive = func(_ context.Context, location string) (archive.Files, error) { return c.ArchiveFiles(location) }
 	deps.Version, deps.Log = c.Version, log
 	if cfg.Backup.Files != "" {
-		if deps.Backups, err = c.SnapshotFiles(cfg.Backup.Files); err != nil {
+		backups, err := c.SnapshotFiles(cfg.Backup.Files)
+		if err != nil {
 			return cli.Usage(fmt.Errorf("backup.files: %w", err))
 		}
+		if loc.Kind == "embedded" {
+			if err := refuseLostStore(c.Ctx, loc.Path, cfg.Backup.Files, backups); err != nil {
+				return err
+			}
+		}
+		deps.Backups = backups
 	}
 	n, err := node.New(cfg, deps)
 	if err != nil {
