@@ -3,12 +3,15 @@ package node_test
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/files"
@@ -206,5 +209,45 @@ func TestErasureDeletesTheHintOfAWholeFile(t *testing.T) {
 	w.expectNoHashOf(map[string]string{"customer": ana})
 	if places := w.placesWith(marker); len(places) > 0 {
 		t.Errorf("the marker is still in %q", places)
+	}
+}
+
+func TestErasureListsSupersededFiles(t *testing.T) {
+	t.Parallel()
+	w, ctx := newShopOfAna(t), t.Context()
+	w.limited("OTHER", 1, &cofferv1.Limit{Limit: "others", Max: 100})
+	w.spend(reserveFor("OTHER", "carls", 100, "customer", "carl"))
+	w.followIndex()
+	w.store.Clock.Advance(72 * time.Hour)
+
+	everything := schema.Key(w.store.Keys.Prefix).All()
+	backup := w.store.Rows(everything)
+	w.store.ArchiveBudget("SPRING", time.Hour)
+	w.store.ArchiveBudget("OTHER", time.Hour)
+	const superseded = "t1/SPRING/00000001-1"
+	attributes := func() string {
+		content, err := os.ReadFile(filepath.Join(w.archiveDir, superseded+".attributes"))
+		w.must(nil, err)
+		return string(content)
+	}
+	before := attributes()
+
+	w.must(nil, w.store.DB().Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		tx.ClearRange(everything)
+		for _, row := range backup {
+			tx.Set(row.Key, row.Value)
+		}
+		return nil
+	}))
+	w.must(w.store.Cluster.SetIncarnation(ctx, 2))
+	w.must(w.store.Cluster.GoLive(ctx))
+	w.store.ArchiveBudget("SPRING", time.Hour)
+
+	w.eraseAna(false)
+	erasure, _ := w.runErasure()
+	w.expectAll("what was not reached", erasure.GetNotReached(),
+		"archive files that a restore has superseded, with their .attributes: "+superseded)
+	if attributes() != before {
+		t.Error("the erasure has changed a file that the original store may still use")
 	}
 }

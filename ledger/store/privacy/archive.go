@@ -104,7 +104,11 @@ func (r *run) anonymizeArchive(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.eachFile(ctx, files, func(f hints.File) error { return r.anonymizeFile(ctx, f) })
+	err = r.eachFile(ctx, files, func(f hints.File) error { return r.anonymizeFile(ctx, f) })
+	if err != nil || r.sweeps() {
+		return err
+	}
+	return r.noteSuperseded(ctx)
 }
 
 // noteNextFile records from which file on the run need not wait. In a busy cluster, some file is always being written.

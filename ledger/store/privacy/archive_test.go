@@ -12,7 +12,10 @@ import (
 )
 
 // The interface is asserted at run time, so a changed signature would otherwise go unnoticed.
-var _ attributeFiles = (*files.Files)(nil)
+var (
+	_ attributeFiles = (*files.Files)(nil)
+	_ listedFiles    = (*files.Files)(nil)
+)
 
 // A wrapper hides the methods that its interface lacks.
 func TestErasureStopsAtAWrappedArchive(t *testing.T) {
