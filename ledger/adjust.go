@@ -97,7 +97,7 @@ func checkIncrease(v *View, c *Command, next *Attempt, added int64) (int64, *Dec
 		return 0, &Decision{Rejection: ttlTooLong("ttl", c.TTL, maxLifetime, "1ms")}
 	}
 
-	notOpen := cmp.Or(v.codeRefusal(), v.Budget.checkOpen(v.Now))
+	notOpen := cmp.Or(v.codeRefusal(), v.checkOpen())
 	switch {
 	case notOpen != nil && c.UpTo: // it keeps what it holds
 		return 0, nil

@@ -154,7 +154,7 @@ func increase(v *View, c *Command, a *Attempt) Decision {
 	if !a.State.refundable() {
 		return illegalState(c, a, "COMMITTED or PARTLY_REVERSED if it is an increase")
 	}
-	if r := v.Budget.checkOpen(v.Now); r != nil {
+	if r := v.checkOpen(); r != nil {
 		r.Attempt, r.Instead = a.Number, "keep the paid amount, or send the same command again once the budget is open"
 		return reject(r)
 	}

@@ -12,6 +12,8 @@ type Caller struct {
 	Person string
 	// Proposes is set if the caller may only propose commands, so that each one requires approval.
 	Proposes bool
+	// Resent is set if the caller repeats a call that a restore has lost. It requires store format 8.
+	Resent bool
 }
 
 // Administrative operations can require approval but are not ledger commands, so no executor runs them. Their numbers

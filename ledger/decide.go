@@ -27,7 +27,7 @@ func decide(v *View, c *Command) Decision {
 		return reject(v.Row.Archived())
 	}
 
-	v = v.withOwner().withEligibility(c).withCard(c)
+	v = v.withOwner().withEligibility(c).withExcusedCredits().withCard(c)
 	if v.Row.InCart || c.Step != nil {
 		if d, ok := decideInCart(v, c); ok {
 			return d

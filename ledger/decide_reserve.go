@@ -100,7 +100,7 @@ func checkFitsBudget(v *View, c *Command) *Rejection {
 
 // checkBudgetPays is the part of [checkOpening] whose answer changes over time: the budget's state, limits and funds.
 func checkBudgetPays(v *View, c *Command, a *Attempt) (d Decision, done bool) {
-	if r := v.Budget.checkOpen(v.Now); r != nil {
+	if r := v.checkOpen(); r != nil {
 		return recordRejection(v, c, a, r), true
 	}
 	if len(v.Budget.Limits) > 0 && v.Limits == nil {

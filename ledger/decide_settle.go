@@ -127,7 +127,7 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 		return *d
 	}
 
-	switch v.Budget.Policy.LateCommit {
+	switch v.latePolicy(a) {
 	case LateReclaim:
 		return spendLate(v, c, a, amount)
 	case LateCase:
@@ -148,7 +148,7 @@ func checkLateAmount(v *View, c *Command, a *Attempt, amount int64) *Rejection {
 	if limit == 0 && c.Op == OpSettle {
 		limit, message = a.Returned(), "exceeds the amount that was released"
 	}
-	if limit > 0 && settlesIntoDebt(v, c) {
+	if limit > 0 && (settlesIntoDebt(v, c) || v.excusesExpiry(a)) {
 		limit = addCapped(limit, v.Budget.Policy.OverCommit.Limit(a.Leg.Amount))
 	}
 

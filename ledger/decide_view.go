@@ -10,6 +10,8 @@ import (
 type View struct {
 	// Now is the server's clock, in whole milliseconds.
 	Now time.Time
+	// BackupEnd is set only for a resent command in a restored store that is not live yet; see [View.Excuses].
+	BackupEnd time.Time
 	// Budget is the reservation's budget, or the budget that a Reserve names. It is nil if absent.
 	Budget *Budget
 	// Bucket is the reservation's bucket, or nil if not yet known.
@@ -53,6 +55,8 @@ type View struct {
 	// charge; see [Bucket.Ineligible].
 	kind       string
 	ineligible int64
+	// excused is the amount of expired credits that a resent command may spend. It has been subtracted from ineligible.
+	excused int64
 	// These fields are set by withLapsed when a refunded charge later succeeds. prepaid lists the expired credits that
 	// pay for the charge, and restored lists the entries that add those credits back to the wallet. Bucket already
 	// reflects both.

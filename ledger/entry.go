@@ -113,6 +113,8 @@ type Entry struct {
 	// Actor is the [Caller.Person] of the command that wrote the entry. It is empty for automatic changes, and in a
 	// store below format 3. [Entry.Digest] omits Actor too. The block's hash covers both CodeID and Actor.
 	Actor string
+	// Resent is the [Caller.Resent] of that command. [Entry.Digest] omits it.
+	Resent bool
 }
 
 // Digest returns the hex SHA-256 fingerprint of the entry in the given bucket. Events carry it so that consumers can

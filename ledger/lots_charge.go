@@ -34,7 +34,11 @@ func (v *View) withOwner() *View {
 	return &merged
 }
 
-func (v *View) beginWallet() *walletTx { return beginWallet(v.Wallets, v.Budget, v.Bucket, v.Now) }
+func (v *View) beginWallet() *walletTx {
+	w := beginWallet(v.Wallets, v.Budget, v.Bucket, v.Now)
+	w.lots.BackupEnd = v.BackupEnd
+	return w
+}
 
 // takingBack returns the view of a command that takes again an amount that the attempt has returned. Credits that have
 // expired since then count as available.
@@ -59,6 +63,8 @@ func (v *View) takingBack(c *Command, a *Attempt, amount int64) (*View, *Rejecti
 	}
 
 	w := v.beginWallet()
+	retaking.ineligible += v.excused // the trial counts those that it needs
+	retaking.excused = 0
 	retaking.ineligible -= w.takeBack(&trial, cause, amount, v.kind)
 
 	// A debt that the return cancelled is owed again, even beside restricted credits that could pay for a new charge.

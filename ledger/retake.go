@@ -11,7 +11,7 @@ func retake(v *View, c *Command, a *Attempt) Decision {
 	if h := v.Row.holder(a.Number); h != nil {
 		return reject(holdsMoneyRejection(h))
 	}
-	if v.Budget.Policy.LateCommit != LateReclaim && !c.Step.Reclaim {
+	if v.latePolicy(a) != LateReclaim && !c.Step.Reclaim {
 		return refuseRetake(v, c, a)
 	}
 	if v.needsCode(a) {

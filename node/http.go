@@ -101,8 +101,9 @@ func (n *Node) handler(p *components, exec rpc.Executor, reg *prometheus.Registr
 	if n.deps.Faults != nil {
 		deps.Outermost = n.deps.Faults.Intercept
 	}
+	database := p.ledger.DB()
+	deps.RecordsResent = database.RecordsResent
 	if n.cfg.Restore.Wait {
-		database := p.ledger.DB()
 		deps.RequireLive = func(ctx context.Context) error { return database.Read(ctx, database.RequireLive) }
 	}
 	if n.hasTestClock() {

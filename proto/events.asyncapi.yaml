@@ -12,7 +12,10 @@ info:
     command emits no event.
 
     **Identity.** `id` is unique and is the same on every delivery. Use it to
-    deduplicate.
+    deduplicate. A call that is resent after a restore emits its events again, with
+    new ids and with `data.resent`. Recognize those by your own ids, such as
+    `order_id` and `payment_id`. Do not just skip them, because the first
+    delivery may have been lost too.
 
     **Order.** Events with the same `partitionkey` are delivered one at a time, in
     order of `data.sequence`. If `data.next_sequence` is set, it is the sequence of
@@ -273,6 +276,7 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Benefit'}
         correlation_id: {type: string, description: "The command's correlation id."}
+        resent: {type: boolean, description: "Present if the event comes from a call that was resent after a restore."}
         order:
           description: Present only if the sink asks for attributes and the first benefit has some.
           $ref: '#/components/schemas/Order'
@@ -364,6 +368,7 @@ components:
         actor:
           description: The token holder who sent the command. Absent for automatic changes, and if the server has no tokens.
           type: string
+        resent: {type: boolean, description: "Present if the event comes from a call that was resent after a restore."}
         order:
           description: Present only if the sink asks for attributes and the order or charge has some.
           $ref: '#/components/schemas/Order'

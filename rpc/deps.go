@@ -108,6 +108,8 @@ type Deps struct {
 	Distance func() time.Duration
 	// RequireLive, if set, makes new spending wait while the store is in standby. It returns the rejection for that.
 	RequireLive func(context.Context) error
+	// RecordsResent, if set, reports whether the store's format can record that a call was resent.
+	RecordsResent func(context.Context) (bool, error)
 	// Queue serves QueueService; Facts and FactLists serve FactService. Nil disables the service.
 	Queue     Queue
 	Facts     Facts

@@ -47,6 +47,7 @@ func (s *factService) SubmitFacts(ctx context.Context, m *cofferv1.SubmitFactsRe
 	for i, f := range m.GetFacts() {
 		facts[i] = convert.NewFactOf(tenantOf(ctx), f)
 		facts[i].By = callerFrom(ctx).Person
+		facts[i].Resent = callerFrom(ctx).Resent
 	}
 	submitted, err := s.facts.Submit(ctx, facts)
 	if err != nil {

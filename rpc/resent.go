@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect/v2"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -16,8 +17,9 @@ import (
 // after the backup is full again. If a new order took it first, the resent order would find it empty, and the shop would
 // have shipped 100.00.
 type restoreGuard struct {
-	requireLive func(context.Context) error
-	checksRoles bool
+	requireLive   func(context.Context) error
+	recordsResent func(context.Context) (bool, error)
+	checksRoles   bool
 }
 
 // indirectSpending lists the calls that spend without sending a command. A claim could hand out a code that a customer
@@ -40,6 +42,26 @@ func (g restoreGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 			if err := g.requireLive(ctx); err != nil {
 				return err
 			}
+		}
+		return next(ctx, spec, stream)
+	}
+}
+
+// markInterceptor passes the mark of a resent call on to the ledger. It is the format gate of every row that records it.
+func (g restoreGuard) markInterceptor(next connect.ServerFunc) connect.ServerFunc {
+	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
+		// A node without restore.wait ignores a mark that the caller may not set.
+		if resent, _ := g.isResent(ctx); !resent {
+			return next(ctx, spec, stream)
+		}
+
+		records, err := g.recordsResent(ctx)
+		if err != nil {
+			return err
+		}
+		if records {
+			callerFrom(ctx).Resent = true
+			ctx = db.WithResent(ctx)
 		}
 		return next(ctx, spec, stream)
 	}

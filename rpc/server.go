@@ -116,8 +116,12 @@ func newInterceptors(cfg Config, deps *Deps, g *gate, m *metrics, rules rules) [
 		newCallLimits(cfg, deps.Registerer).interceptor,
 		validateInterceptor(rules, cfg.MaxMessageBytes),
 	}
+	restore := restoreGuard{deps.RequireLive, deps.RecordsResent, deps.Tokens != nil}
 	if deps.RequireLive != nil {
-		interceptors = append(interceptors, restoreGuard{deps.RequireLive, deps.Tokens != nil}.interceptor)
+		interceptors = append(interceptors, restore.interceptor)
+	}
+	if deps.RecordsResent != nil {
+		interceptors = append(interceptors, restore.markInterceptor)
 	}
 	if deps.Tokens != nil {
 		guard := &requestGuard{deps.Reader, deps.Coupons, deps.Approvals}

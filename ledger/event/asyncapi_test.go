@@ -86,6 +86,7 @@ func checkSchema(t *testing.T, name string, s schema, typ reflect.Type) {
 		}
 		want := map[reflect.Kind]string{
 			reflect.String: "string", reflect.Int: "integer", reflect.Uint16: "integer", reflect.Uint32: "integer", reflect.Map: "object",
+			reflect.Bool: "boolean",
 		}[f.Type.Kind()]
 		if strings.HasSuffix(f.Tag.Get("json"), ",string") {
 			want = "string"

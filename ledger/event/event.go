@@ -64,6 +64,10 @@ func (e *Event) source() string {
 // ID returns the event's ID, which is stable across deliveries and unique within an installation.
 func (e *Event) ID() string { return e.At.String() }
 
+// Resent reports whether the event comes from a call that was resent after a restore. The original call's event had
+// another ID, and may or may not have been delivered.
+func (e *Event) Resent() bool { return e.Entry.Resent || e.Milestone != nil && e.Milestone.Resent }
+
 // Type returns the event's type, or "" for an unknown entry type.
 func (e *Event) Type() string {
 	if e.Milestone != nil {

@@ -63,6 +63,8 @@ type Data struct {
 	CodeID string `json:"code_id,omitempty"`
 	// Actor is the token holder who sent the command, if any.
 	Actor string `json:"actor,omitempty"`
+	// Resent is the result of [Event.Resent].
+	Resent bool `json:"resent,omitempty"`
 	// Order is present only if the sink asks for attributes.
 	Order *Order `json:"order,omitempty"`
 	// Peer is the other bucket of a move, or the last active bucket after a reshard.
@@ -106,7 +108,7 @@ func (e *Event) Data() *Data {
 		Tenant: e.Bucket.Budget.Tenant, Budget: e.Bucket.Budget.String(), Bucket: e.Bucket.Index, Currency: e.Currency,
 		Attempt: en.Attempt, Sequence: e.Sequence(), NextSequence: e.Next(), EntrySeq: en.Seq, EventSeq: en.EventSeq,
 		Delta: Balances(en.Delta), After: Balances(en.After), RefersTo: en.RefersTo, Cause: en.Cause, CorrelationID: en.Correlation,
-		CodeID: en.CodeID, Actor: en.Actor, Order: e.Order, Digest: en.Digest(e.Bucket),
+		CodeID: en.CodeID, Actor: en.Actor, Resent: en.Resent, Order: e.Order, Digest: en.Digest(e.Bucket),
 	}
 	if e.orderKey().IsJob() {
 		d.JobID = en.Order
@@ -266,7 +268,7 @@ func (d *Data) event(at Position, t ledger.EntryType, when time.Time) *Event {
 		Entry: ledger.Entry{
 			Seq: d.EntrySeq, Type: t, Order: d.OrderID, Benefit: d.BenefitKey, Attempt: d.Attempt, EventSeq: d.EventSeq,
 			Delta: ledger.Balances(d.Delta), After: ledger.Balances(d.After), RefersTo: d.RefersTo, Cause: d.Cause, Correlation: d.CorrelationID,
-			CodeID: d.CodeID, Actor: d.Actor,
+			CodeID: d.CodeID, Actor: d.Actor, Resent: d.Resent,
 		},
 	}
 	if d.JobID != "" {

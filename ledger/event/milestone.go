@@ -31,6 +31,8 @@ type Milestone struct {
 	Correlation string
 	// LimitAlert is set for LimitThresholdReached.
 	LimitAlert *LimitAlert
+	// Resent is set if a resent call has caused the milestone. It requires store format 8.
+	Resent bool
 }
 
 // MilestoneKind says what has happened to an order or a payment.
@@ -116,6 +118,7 @@ type milestoneData struct {
 	CorrelationID string        `json:"correlation_id,omitempty"`
 	Order         *Order        `json:"order,omitempty"`
 	LimitAlert    *LimitAlert   `json:"limit_alert,omitempty"`
+	Resent        bool          `json:"resent,omitempty"`
 }
 
 type benefitData struct {
@@ -133,7 +136,7 @@ func (e *Event) payload() (data any, correlation string) {
 	}
 	d := &milestoneData{
 		Tenant: e.Bucket.Budget.Tenant, OrderID: m.Order, Sequence: m.Sequence, Revision: m.Revision,
-		PaymentID: m.Payment, RefundID: m.Refund, Amount: m.Amount, Currency: m.Currency, Total: m.Total,
+		PaymentID: m.Payment, RefundID: m.Refund, Amount: m.Amount, Currency: m.Currency, Total: m.Total, Resent: m.Resent,
 		Benefits: make([]benefitData, len(m.Benefits)), CorrelationID: m.Correlation, Order: e.Order, LimitAlert: m.LimitAlert,
 	}
 	for i, b := range m.Benefits {
@@ -151,7 +154,7 @@ func (v *envelope) milestone(at Position, when time.Time) (*Event, error) {
 	m := &Milestone{
 		Kind: milestoneKind(v.Type), Sequence: d.Sequence, Order: d.OrderID, Revision: d.Revision, Payment: d.PaymentID,
 		Refund: d.RefundID, Amount: d.Amount, Currency: d.Currency, Correlation: d.CorrelationID, LimitAlert: d.LimitAlert,
-		Total: d.Total,
+		Total: d.Total, Resent: d.Resent,
 	}
 	for _, b := range d.Benefits {
 		m.Benefits = append(m.Benefits, ledger.BenefitAmount{

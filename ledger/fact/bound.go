@@ -26,7 +26,7 @@ func (f *Fact) Message() (revision.Message, bool) {
 	m := revision.Message{
 		ID: f.Ref, Revision: f.Revision, Outcome: outcome, Tracked: true,
 		Amount: revision.AmountOf(f.Amount, f.Currency, f.Revision),
-		Cause:  revision.Cause{By: f.By, Correlation: f.Correlation},
+		Cause:  revision.Cause{By: f.By, Correlation: f.Correlation, Resent: f.Resent},
 	}
 	if f.Ref == "" {
 		m.ID, m.Anonymous = CommandID(f.ID), true

@@ -75,9 +75,9 @@ func (s *subject) sender(op ledger.Op) ledger.Caller {
 	// A chargeback is recorded in one call, so its sender is known.
 	requesterUnknown := s.fact.Source == SourcePayment && !s.chargeback
 	if requesterUnknown && op.Approvable() {
-		return ledger.Caller{}
+		return ledger.Caller{Resent: s.fact.Resent}
 	}
-	return ledger.Caller{Person: s.fact.By}
+	return ledger.Caller{Person: s.fact.By, Resent: s.fact.Resent}
 }
 
 // void returns a Resolve command that prevents the fact's command op from ever taking effect.

@@ -96,6 +96,8 @@ type Fact struct {
 	Correlation string
 	// By is the user who submitted the fact, if known.
 	By string
+	// Resent is the [ledger.Caller.Resent] of that call.
+	Resent bool
 
 	// The remaining fields require store format 6.
 

@@ -66,7 +66,7 @@ func (f *Fact) givesBack() bool {
 func (f *Fact) orderCommand(op ledger.Op) *ledger.Command {
 	return &ledger.Command{
 		Op: op, Key: ledger.OrderKey{Tenant: f.Tenant, Order: f.Order}, ID: f.Ref,
-		Correlation: f.Correlation, By: ledger.Caller{Person: f.By}, Cart: &ledger.Cart{},
+		Correlation: f.Correlation, By: ledger.Caller{Person: f.By, Resent: f.Resent}, Cart: &ledger.Cart{},
 	}
 }
 

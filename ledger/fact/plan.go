@@ -294,6 +294,7 @@ func (p *planner) awaitRevision(f *Row) Verdict {
 	v := Verdict{ID: f.ID, Version: f.Version, State: Pending, Reason: "the order is being changed", Code: ledger.OrderPending}
 
 	resume := ledger.ResumeOrder(f.Tenant, f.Order)
+	resume.By.Resent = f.Resent
 	if p.view.refusal(&resume) == nil {
 		p.enqueue(&v, "", &resume)
 	}

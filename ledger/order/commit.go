@@ -187,7 +187,7 @@ func successMessage(h *revision.History, c *ledger.Command) revision.Message {
 	m := revision.Message{
 		ID: c.ID, Anonymous: c.ID == "", Revision: c.Cart.Revision, Outcome: revision.Succeeded,
 		Amount: amountOf(c, c.Cart.Revision),
-		Cause:  revision.Cause{By: c.By.Person, Correlation: c.Correlation},
+		Cause:  revision.Cause{By: c.By.Person, Correlation: c.Correlation, Resent: c.By.Resent},
 	}
 	if m.Anonymous {
 		m.Revision = h.Resolve(m.Revision, 0)

@@ -55,6 +55,7 @@ func (o *Order) AnnounceDebt() (changed bool) {
 
 	o.Fence++
 	r := o.History.Accounted()
-	announce(o, &ledger.Command{}, event.Milestone{Kind: event.OrderOwed, Revision: r.Number, Amount: owed, Currency: r.Price.Currency})
+	cause := &ledger.Command{By: ledger.Caller{Resent: o.Resent}}
+	announce(o, cause, event.Milestone{Kind: event.OrderOwed, Revision: r.Number, Amount: owed, Currency: r.Price.Currency})
 	return true
 }

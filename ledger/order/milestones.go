@@ -11,6 +11,7 @@ import (
 // announce adds a milestone that c has brought about. The fence numbers it, and so must have increased since the last.
 func announce(o *Order, c *ledger.Command, m event.Milestone) {
 	m.Order, m.Sequence, m.Correlation = o.ID, o.Fence, c.Correlation
+	m.Resent = c.By.Resent
 	o.Milestones = append(o.Milestones, m)
 }
 

@@ -30,6 +30,8 @@ type Order struct {
 	History *revision.History
 	// Milestones collects the events of Run, which the caller must store with the order.
 	Milestones []event.Milestone
+	// Resent is set once a resent command has run on the order in this transaction.
+	Resent bool
 
 	// folded is set once the current Run has folded the commands on single benefits into History.
 	folded bool

@@ -150,7 +150,7 @@ func refundConflict(id string, fields ...string) *ledger.Rejection {
 
 // hearRefund records a new refund. A provider's report is priced later, so that it waits instead of being rejected.
 func (f refunder) hearRefund(c *ledger.Command) error {
-	r := revision.Refund{ID: c.ID, Request: *c.Cart.Refund, By: c.By.Person, Correlation: c.Correlation}
+	r := revision.Refund{ID: c.ID, Request: *c.Cart.Refund, By: c.By.Person, Correlation: c.Correlation, Resent: c.By.Resent}
 
 	if c.RepairsOrder() {
 		r.Repair = revision.NewRepair(f.History.Money(), r.Request.Payment)
@@ -184,7 +184,7 @@ func (f refunder) hearUndo(c *ledger.Command, known *revision.Refund) error {
 
 	r.BeginUndo()
 	r.Shares = f.refunded(&r)
-	r.By, r.Correlation = c.By.Person, c.Correlation
+	r.By, r.Correlation, r.Resent = c.By.Person, c.Correlation, c.By.Resent
 
 	if err := f.admitUndo(&r, c.By); err != nil {
 		return err

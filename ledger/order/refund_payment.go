@@ -30,7 +30,7 @@ func (f refunder) cancelReversal(c *ledger.Command, r *revision.Refund) error {
 	}
 
 	r.Reversal.Cancelled = true
-	r.By, r.Correlation = c.By.Person, c.Correlation
+	r.By, r.Correlation, r.Resent = c.By.Person, c.Correlation, c.By.Resent
 	f.History.Uncover()
 	return nil
 }

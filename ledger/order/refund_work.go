@@ -48,7 +48,7 @@ func (f refunder) startUndo(r *revision.Refund) error {
 		return err
 	}
 
-	command := f.undoCommand(r, ledger.Caller{Person: r.By})
+	command := f.undoCommand(r, ledger.Caller{Person: r.By, Resent: r.Resent})
 	command.Cart.Benefits = standIns
 	f.tx.AddBenefits(command)
 
@@ -93,7 +93,7 @@ func (f refunder) priceWaiting() (*revision.Refund, error) {
 // startRefund starts the steps of r. If r refunds the whole order, it first starts the release of an unpaid edit, which
 // has nothing left to add to.
 func (f refunder) startRefund(r *revision.Refund) {
-	command := f.command(r, ledger.Caller{Person: r.By})
+	command := f.command(r, ledger.Caller{Person: r.By, Resent: r.Resent})
 	command.Cart.Refund = nil // the history has it
 
 	if r.Whole() && !r.Released {

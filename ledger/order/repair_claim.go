@@ -86,7 +86,7 @@ func (f refunder) undoRepair(c *ledger.Command) {
 		r.Shares = f.refunded(r)
 	}
 
-	r.By, r.Correlation = c.By.Person, c.Correlation
+	r.By, r.Correlation, r.Resent = c.By.Person, c.Correlation, c.By.Resent
 	f.History.Uncover()
 }
 

@@ -54,7 +54,7 @@ func workCommand(o *Order, op ledger.Op, id string) ledger.Command {
 	sender := o.History.Cause
 	return ledger.Command{
 		Op: op, Key: o.key(), ID: id, Cart: &ledger.Cart{},
-		Correlation: sender.Correlation, By: ledger.Caller{Person: sender.By},
+		Correlation: sender.Correlation, By: ledger.Caller{Person: sender.By, Resent: sender.Resent},
 	}
 }
 

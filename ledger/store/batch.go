@@ -111,6 +111,7 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 		}
 	}
 	c = b.afterReturn(c)
+	b.books.Resent = c.By.Resent
 
 	switch {
 	case c.Op == ledger.OpFund && c.Replacement() != nil:

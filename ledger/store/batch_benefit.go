@@ -35,6 +35,10 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 	}
 	v := &b.decideView
 	*v = ledger.View{Now: b.now, Row: &row.Value, Format: b.format, Scratch: &b.scratch}
+	if v.BackupEnd, err = b.backupEnd(c); err != nil {
+		return err
+	}
+	b.books.Resent = c.By.Resent // a step has the sender of its change, whichever command runs it
 	if fence != row.Value.Fence {
 		b.stepRow = row.Value
 		b.stepRow.Fence, v.Row = fence, &b.stepRow

@@ -54,6 +54,7 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 		b.s.db.MarkChanged(b.tx, b.now, o.Tenant, o.ID) // it can resolve a case without writing an entry
 	}
 	b.setFormat(o)
+	o.Resent = o.Resent || c.By.Resent
 	if !c.Budget.IsZero() {
 		if out.Budget, err = b.books.Budget(c.Budget); err != nil {
 			return err

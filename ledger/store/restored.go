@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
@@ -46,4 +48,30 @@ func MarkRestored(ctx context.Context, engine kv.Store, prefix []byte, evidence 
 		return nil
 	}
 	return err
+}
+
+// restoredBackup is the backup from which an incarnation began.
+type restoredBackup struct {
+	incarnation uint64
+	end         time.Time
+}
+
+// backupEnd returns the [ledger.View.BackupEnd] of a command. Once the store is live it is zero, so that the mark is no
+// lasting way around a campaign's end.
+func (b *batch) backupEnd(c *ledger.Command) (time.Time, error) {
+	if !c.By.Resent {
+		return time.Time{}, nil
+	}
+	if err := b.requireLive(); !errors.Is(err, &ledger.Rejection{Code: ledger.Unavailable}) {
+		return time.Time{}, err
+	}
+	if known := b.s.backup.Load(); known != nil && known.incarnation == b.incarnation {
+		return known.end, nil
+	}
+
+	end, err := b.s.Outbox.BackupEnd(b.tx.Snapshot())
+	if err == nil {
+		b.s.backup.Store(&restoredBackup{b.incarnation, end})
+	}
+	return end, err
 }

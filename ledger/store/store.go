@@ -97,6 +97,8 @@ type Store struct {
 	checks      checkQueues
 	// liveIncarnation is the last incarnation that a batch has found to be live.
 	liveIncarnation atomic.Uint64
+	// backup caches the result of batch.backupEnd.
+	backup atomic.Pointer[restoredBackup]
 	// hook, if not nil, is called before each command is decided. Tests use it to inject panics and races.
 	hook func(*ledger.Command)
 }

@@ -23,7 +23,7 @@ var errUnsupportedContent = errors.New("the message has content that this versio
 func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
 	c = c.WithoutGuesses() // the receiver would take them for the caller's
 	m := &cofferv1.ForwardedCommand{Tenant: c.Key.Tenant, Term: c.Term, CodeId: c.CodeID}
-	m.Person, m.Proposes = c.By.Person, c.By.Proposes
+	m.Person, m.Proposes, m.Resent = c.By.Person, c.By.Proposes, c.By.Resent
 	m.NeedsLive = c.NeedsLive
 	m.Grant = grantMessage(c.Grant)
 	forwardOrderFields(c, m)
@@ -54,7 +54,7 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 		c.Correlation = m.GetCorrelationId()
 	}
 	c.Term, c.CodeID = m.GetTerm(), m.GetCodeId()
-	c.By = ledger.Caller{Person: m.GetPerson(), Proposes: m.GetProposes()}
+	c.By = ledger.Caller{Person: m.GetPerson(), Proposes: m.GetProposes(), Resent: m.GetResent()}
 	c.NeedsLive = m.GetNeedsLive()
 	readOrderFields(m, &c)
 	if r := readGrant(m.GetGrant(), &c); r != nil {

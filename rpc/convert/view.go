@@ -183,7 +183,7 @@ func EntryDigest(tenant string, m *cofferv1.Entry) string {
 // EventOf converts an event to a message.
 func EventOf(e *event.Event) *cofferv1.Event {
 	m := &cofferv1.Event{
-		Id: e.ID(), Type: e.Type(), Key: e.Key(), Sequence: e.Sequence(), NextSequence: e.Next(), Currency: e.Currency,
+		Id: e.ID(), Type: e.Type(), Key: e.Key(), Sequence: e.Sequence(), NextSequence: e.Next(), Currency: e.Currency, Resent: e.Resent(),
 	}
 	if e.Milestone != nil {
 		m.Milestone = milestoneMessage(e)

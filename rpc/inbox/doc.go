@@ -8,6 +8,9 @@
 // This guarantee relies only on the table's primary key and covers only effects inside that transaction. Emails and
 // calls to other services are not rolled back, so make them idempotent by event ID.
 //
+// A call that is resent after a restore publishes its events again under new IDs. To apply an effect once even then,
+// pass a key of your own as the event ID, such as the IDs of the order and its payment.
+//
 // Use [Inbox.DoInOrder] for ordered events. A second table holds the next sequence number of each key and is updated
 // in the same transaction; its rows are never purged. An event that arrives too early fails with a [Gap] and must be
 // redelivered. The consumer does not acknowledge that event, so the sender keeps it.

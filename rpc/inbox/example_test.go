@@ -17,13 +17,14 @@ func addPoints(ctx context.Context, tx *sql.Tx) error {
 	return err
 }
 
-// An event that is delivered twice takes effect once.
+// An event that is delivered twice takes effect once. Its key names the order and the payment, so that it also
+// recognizes the event of a call that was resent after a restore.
 func ExampleInbox_Do() {
 	points, db := inboxtest.New() // use PostgreSQL in production, with the tables of in.Schema()
 	defer db.Close()
 	in, _ := inbox.New(inbox.Config{Consumer: "points"})
 	for range 2 {
-		fmt.Println(in.Do(context.Background(), db, "event-1", addPoints))
+		fmt.Println(in.Do(context.Background(), db, "paid/o-7/pay-7", addPoints))
 	}
 	fmt.Println(points.Sum())
 	// Output:
@@ -44,7 +45,7 @@ func ExampleInbox_First() {
 		panic(err)
 	}
 	defer tx.Rollback()
-	first, err := in.First(ctx, tx, "event-1")
+	first, err := in.First(ctx, tx, "paid/o-7/pay-7")
 	if err == nil && first {
 		err = addPoints(ctx, tx)
 	}

@@ -23,6 +23,9 @@
 // work for events from NATS, Kafka or Subscribe. A Receiver acknowledges events of an unknown type, such as webhook
 // pings and types added in a later version, without calling the handler.
 //
+// After a restore, a resent call publishes its events again under new IDs; see [event.Event.Resent]. Do not skip them,
+// because the first ones may never have arrived. Record a key of your own with each effect, as the example does.
+//
 // A sink that filters out event types creates sequence gaps. A consumer that relies on order must receive all types
 // except the internal ones.
 //

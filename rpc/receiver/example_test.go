@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// This example awards loyalty points for each payment, exactly once and in order.
+// This example awards loyalty points when a benefit is first spent, exactly once and in order.
 func Example() {
 	secret := receiver.NewSecret() // printed by "coffer events sinks create"
 	_, db := inboxtest.New()       // use PostgreSQL in production
@@ -35,6 +35,15 @@ func Example() {
 		Keys: []receiver.Key{key},
 		Handle: receiver.InOrder(in, db, func(ctx context.Context, tx *sql.Tx, e *event.Event) error {
 			d := e.Data()
+			if d.Delta.Committed <= 0 {
+				return nil
+			}
+
+			// After a restore, the event can come again under a new ID. Its key, the order and benefit, stays the same.
+			if first, err := in.First(ctx, tx, "spent/"+e.Key()); err != nil || !first {
+				return err
+			}
+
 			fmt.Printf("%s: order %s, %d %s\n", e.Type(), d.OrderID, d.Delta.Committed, d.Currency)
 			_, err := tx.ExecContext(ctx, inboxtest.Add, d.Delta.Committed)
 			return err
@@ -43,8 +52,11 @@ func Example() {
 	if err != nil {
 		panic(err)
 	}
-	// A real service calls http.Handle("/coffer", hook). Here we send a duplicate and an out-of-order event.
-	for _, e := range []*event.Event{committed(7, 1), committed(7, 1), committed(7, 3)} {
+	// A real service calls http.Handle("/coffer", hook). Here we send a duplicate, an out-of-order event and a resent one.
+	resent := committed(7, 1)
+	resent.At.Incarnation++
+	resent.Entry.Resent = true
+	for _, e := range []*event.Event{committed(7, 1), committed(7, 1), committed(7, 3), resent} {
 		body, err := e.MarshalJSON()
 		if err != nil {
 			panic(err)
@@ -61,6 +73,7 @@ func Example() {
 	// 204
 	// 204
 	// 425
+	// 204
 }
 
 // During a key rotation, requests carry a signature for each key, so a receiver with either key accepts them.

@@ -151,7 +151,9 @@ func (p *Payments) settleAfter(ctx context.Context) func(payment.Change, error) 
 		}
 		pay := &c.Payment
 		if c.Unsettled { // if this fails, the order is due and the scanner does the work
-			p.exec.DoAll(ctx, []ledger.Command{ledger.ResumeOrder(pay.Tenant, pay.Order)})
+			resume := ledger.ResumeOrder(pay.Tenant, pay.Order)
+			resume.By.Resent = db.IsResent(ctx)
+			p.exec.DoAll(ctx, []ledger.Command{resume})
 		}
 		if !c.Replayed && len(pay.Facts()) > 0 {
 			if err := p.facts.Settle(ctx, pay.Tenant, pay.Order); err != nil {

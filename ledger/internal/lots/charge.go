@@ -131,9 +131,9 @@ func (c *Charge) Size() (size int) {
 // Spend is rule 1: a charge takes the lots that may pay for its kind of work, in spending order. The rest is a debt.
 func (t *Tx) Spend(wallet string, c *Charge, amount int64, kind string) {
 	w := t.owner(wallet)
-	eligible := func(kinds []string) bool { return unrestricted(kinds) || slices.Contains(kinds, kind) }
+	amount -= t.spendExcused(wallet, c, amount, kind)
 
-	for _, l := range t.next(w, amount, eligible) {
+	for _, l := range t.next(w, amount, paysFor(kind)) {
 		a := t.allocate(w, l, min(amount, l.Unspent))
 		amount -= a.Amount
 

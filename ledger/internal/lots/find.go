@@ -208,3 +208,7 @@ func (t *Tx) next(w *account, amount int64, eligible func(kinds []string) bool) 
 func anyKinds([]string) bool { return true }
 
 func unrestricted(kinds []string) bool { return len(kinds) == 0 }
+
+func paysFor(kind string) func(kinds []string) bool {
+	return func(kinds []string) bool { return unrestricted(kinds) || slices.Contains(kinds, kind) }
+}

@@ -61,6 +61,9 @@ func (w *account) tick() uint64 {
 
 // Tx applies the rules to copies of a tenant's wallets. The lots that it returns are those copies.
 type Tx struct {
+	// BackupEnd, if set, lets [Tx.Spend] take the credits of lots that have expired after it.
+	BackupEnd time.Time
+
 	source   Source
 	now      time.Time
 	accounts []*account

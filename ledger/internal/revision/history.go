@@ -61,6 +61,7 @@ type Cause struct {
 	// Failure is the command ID for the releases that follow from a failed payment. It is empty for other messages.
 	Failure         string
 	By, Correlation string
+	Resent          bool
 }
 
 // Started reports whether the order has a revision. Until then, the rules for single benefits apply to it. h may be

@@ -14,8 +14,9 @@ type Refund struct {
 	ID string
 	// Request is empty if the undo came first.
 	Request ledger.RefundRequest
-	// By and Correlation attribute the entries of the refund or, once it is undone, of the undo.
+	// By, Correlation and Resent attribute the entries of the refund or, once it is undone, of the undo.
 	By, Correlation string
+	Resent          bool
 
 	// Priced, Undone and Tried are the stored form of the [RefundState]. Only [Refund.Advance] changes them.
 	Priced, Undone, Tried bool

@@ -277,7 +277,7 @@ func (t *trace) reclaim(rc *ledger.Receipt) (violation string) {
 // what was released, and exceed either by the over-commit, which checkAttempt checks.
 func (t *trace) commitLate(rc *ledger.Receipt) (violation string) {
 	amount := rc.Outcome.Amount
-	allowed := t.mayCommitAgain() && amount <= t.lapsed
+	allowed := t.mayCommitAgain() && t.lapsed > 0 // a resent commit may exceed it, and is checked against over_commit
 	if rc.Op == ledger.OpSettle {
 		allowed = t.lapsed+t.released > 0 || t.collected
 	}

@@ -16,6 +16,16 @@ func Actor(ctx context.Context) string {
 	return person
 }
 
+type resentKey struct{}
+
+// WithResent returns the context of a resent call, whose changes to payments record the mark. It requires store format 8.
+func WithResent(ctx context.Context) context.Context {
+	return context.WithValue(ctx, resentKey{}, true)
+}
+
+// IsResent reports whether ctx comes from [WithResent].
+func IsResent(ctx context.Context) bool { return ctx.Value(resentKey{}) != nil }
+
 type aliasesKey struct{}
 
 // WithAliases returns a context that lists the caller's other names. An API key has one for each person who has rotated

@@ -13,7 +13,7 @@ import (
 // notifyPayment applies a notice (a status report or refund). A notice that arrives before the payment can accept it is
 // stored in the payment's backlog.
 func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, decide paymentDecision) (payment.Change, error) {
-	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), notice: n, decide: decide}
+	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), resent: db.IsResent(ctx), notice: n, decide: decide}
 	prefetch := false
 	err := s.db.TransactRecent(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		// a.Stale is set only on a remote engine. There, this attempt and its retries prefetch the tenant's recently

@@ -60,7 +60,7 @@ func (d *paymentTxn) tellHistory(tx kv.Tx, view *payment.View, old *payment.Paym
 	}
 
 	if m := p.Message(); old == nil || old.Message() != m {
-		m.Cause.By = d.actor
+		m.Cause.By, m.Cause.Resent = d.actor, d.resent
 		if h.Format6 && m.Outcome == revision.Succeeded {
 			m.Amount = revision.AmountOf(&p.Amount, p.Currency, p.Revision)
 		}
@@ -129,7 +129,7 @@ func (d *paymentTxn) announce(tx kv.Tx, view *payment.View, old *payment.Payment
 	}
 	m := event.Milestone{
 		Kind: event.PaymentSucceeded, Sequence: uint64(p.Version), Order: p.Order, Revision: p.Revision,
-		Payment: p.ID, Amount: p.Amount, Currency: p.Currency, Correlation: p.Correlation,
+		Payment: p.ID, Amount: p.Amount, Currency: p.Currency, Correlation: p.Correlation, Resent: d.resent,
 	}
 	if outcome == revision.Failed {
 		m.Kind = event.PaymentFailed

@@ -90,7 +90,7 @@ func (s *Store) changePayment(ctx context.Context, k Key, decide paymentDecision
 // decidePayment applies a decision. If start is nil the payment must exist; otherwise start is the request that may
 // create it.
 func (s *Store) decidePayment(ctx context.Context, k Key, start *payment.Request, decide paymentDecision) (payment.Change, error) {
-	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), start: start, decide: decide}
+	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), resent: db.IsResent(ctx), start: start, decide: decide}
 	err := s.db.Transact(ctx, d.apply)
 	return d.result, err
 }
@@ -107,7 +107,7 @@ func (d *paymentTxn) apply(tx kv.Tx, a kv.Attempt) error {
 // SettlePayment applies an operator's decision on the outcome of a payment or one of its refunds. It may require
 // approval.
 func (s *Store) SettlePayment(ctx context.Context, k Key, r payment.Report, by ledger.Caller) (payment.Change, error) {
-	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: by.Person, decide: func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: by.Person, resent: by.Resent, decide: func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
 		return view.Report(p, r)
 	}}
 	err := s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
@@ -151,7 +151,8 @@ type paymentTxn struct {
 	start  *payment.Request
 	decide paymentDecision
 	// actor is the user who reports, books or settles the payment, if any.
-	actor string
+	actor  string
+	resent bool
 	// notice is the status report or refund being applied. It is set only for calls that may defer it to the backlog.
 	notice payment.Notice
 	// backlog waits for the read of the payment's deferred notices and returns them.
@@ -225,21 +226,21 @@ func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, wr
 		if err := d.announce(tx, view, p); err != nil {
 			return err
 		}
-		if err := s.writePayment(tx, view, &d.result, d.written, d.actorOf); err != nil {
+		if err := s.writePayment(tx, view, &d.result, d.written, d.senderOf); err != nil {
 			return err
 		}
 		return d.followRefund(tx, view, wasRefunded)
 	}, nil
 }
 
-// actorOf returns the user to record in a new fact. The fact of a refund names only the user who registers that refund,
+// senderOf returns the caller to record in a new fact. The fact of a refund names only the user who registers that refund,
 // not one who reports its result or whose call releases it from the backlog.
-func (d *paymentTxn) actorOf(f *fact.Fact) string {
+func (d *paymentTxn) senderOf(f *fact.Fact) ledger.Caller {
 	registers := d.notice.Return != nil && d.notice.Return.ID == f.Ref
 	if f.Kind == fact.RefundSucceeded && !registers {
-		return ""
+		return ledger.Caller{Resent: d.resent}
 	}
-	return d.actor
+	return ledger.Caller{Person: d.actor, Resent: d.resent}
 }
 
 // orderOf returns the order that a payment belongs to.
@@ -261,7 +262,7 @@ func (s *Store) OrderPayments(r kv.Reader, tenant, order string) ([]payment.Paym
 
 // writePayment writes a payment and its index rows, submits its new facts, enqueues its status queries and updates
 // its order's cases.
-func (s *Store) writePayment(tx kv.Tx, view *payment.View, c *payment.Change, encoded []byte, actorOf func(*fact.Fact) string) error {
+func (s *Store) writePayment(tx kv.Tx, view *payment.View, c *payment.Change, encoded []byte, senderOf func(*fact.Fact) ledger.Caller) error {
 	next, old := &c.Payment, view.Find(c.Payment.ID)
 	var oldFacts []fact.Fact
 	if old != nil {
@@ -271,7 +272,8 @@ func (s *Store) writePayment(tx kv.Tx, view *payment.View, c *payment.Change, en
 	s.db.MarkChanged(tx, view.Now, next.Tenant, next.Order)
 	for _, f := range append(next.Facts(), view.Undos(next)...) {
 		if !slices.ContainsFunc(oldFacts, func(o fact.Fact) bool { return o.ID == f.ID }) {
-			f.By = actorOf(&f)
+			by := senderOf(&f)
+			f.By, f.Resent = by.Person, by.Resent
 			if err := s.facts.SubmitInternal(tx, view.Now, f); err != nil {
 				return err
 			}

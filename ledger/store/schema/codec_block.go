@@ -31,6 +31,7 @@ const (
 	entryHasPeer = 1 << iota
 	entryHasCode
 	entryNewActor // the actor differs from the previous entry's
+	entryResent   // format 8
 )
 
 // BlockWriter encodes the entries that one batch writes to one bucket.
@@ -87,6 +88,9 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 	}
 	if en.Actor != w.prev.actor {
 		flags |= entryNewActor
+	}
+	if en.Resent {
+		flags |= entryResent
 	}
 	e.uvarint(flags)
 	if en.Peer != nil {

@@ -23,6 +23,9 @@ const factSpread tag = 2
 // factPayment tags what a fact says about a payment's money (store format 6).
 const factPayment tag = 3
 
+// factResent marks a fact that was resent after a restore (store format 8).
+const factResent tag = 4
+
 // EncodeFact encodes a fact.
 func EncodeFact(r *fact.Row) []byte {
 	e := enc(make([]byte, 0, 160+64*len(r.Effects)))
@@ -68,6 +71,7 @@ func EncodeFact(r *fact.Row) []byte {
 		e.str(r.Payment)
 		e.uvarint(uint64(r.Wallets))
 	})
+	e.mark(factResent, r.Resent)
 	return e
 }
 
@@ -146,6 +150,7 @@ func DecodeFact(order string, id fact.ID, v []byte) (fact.Row, error) {
 		r.Payment = d.str()
 		r.Wallets = fact.Wallets(d.bounded(uint64(fact.WalletsKeep)))
 	})
+	r.Resent = d.mark(factResent)
 	return r, d.end()
 }
 

@@ -21,6 +21,7 @@ type RawEntry struct {
 	Actor                      []byte
 	PeerFunder, PeerKey, Place []byte // Place is the encoded ID of the other bucket of a move (the peer), or nil
 	PeerIndex                  uint16
+	resent                     bool
 }
 
 // Reader decodes a block's entries without copying. After an error, Bad stays set and reads return zero values.
@@ -117,7 +118,8 @@ func (c *Reader) Entry(e *RawEntry) {
 	e.Cause = c.take(c.uvarint())
 	e.Correlation = c.take(c.uvarint())
 	e.Place, e.CodeID = nil, nil
-	flags := c.bounded(entryHasPeer | entryHasCode | entryNewActor)
+	flags := c.bounded(entryHasPeer | entryHasCode | entryNewActor | entryResent)
+	e.resent = flags&entryResent != 0
 	if flags&entryHasPeer != 0 {
 		peerStart := c.B
 		e.PeerFunder = c.take(c.uvarint())
@@ -149,7 +151,7 @@ func (e *RawEntry) entry(tenant, actor string) ledger.Entry {
 	en := ledger.Entry{
 		Seq: e.Seq, Type: e.Kind, Order: string(e.Order), Benefit: string(e.Benefit), Attempt: e.Attempt, EventSeq: e.EventSeq,
 		Delta: e.Delta, After: e.After, RefersTo: e.RefersTo, Cause: string(e.Cause), Correlation: string(e.Correlation),
-		CodeID: string(e.CodeID), Actor: actor,
+		CodeID: string(e.CodeID), Actor: actor, Resent: e.resent,
 	}
 	if e.Place != nil {
 		peer := e.Peer(tenant)

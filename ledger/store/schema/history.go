@@ -138,6 +138,9 @@ func bindingFlags(p *revision.Payment) [8]*bool {
 // bindingsPurchases is the tag of what relates payments to the purchases of other revisions (format 5).
 const bindingsPurchases tag = 1
 
+// bindingsResent marks a cause that was resent after a restore (format 8).
+const bindingsResent tag = 10
+
 // EncodeBindings encodes the payments of an order.
 func EncodeBindings(b *revision.Bindings) []byte {
 	e := enc(make([]byte, 0, 8+48*len(b.Payments)))
@@ -171,6 +174,7 @@ func EncodeBindings(b *revision.Bindings) []byte {
 	e.bindingsTotal(b)
 	e.bindingsAccount(b)
 	e.debt(&b.Debt)
+	e.mark(bindingsResent, b.Cause.Resent)
 	return e
 }
 
@@ -197,6 +201,7 @@ func DecodeBindings(v []byte) (revision.Bindings, error) {
 	d.bindingsTotal(&b)
 	d.bindingsAccount(&b)
 	d.debt(&b.Debt)
+	b.Cause.Resent = d.mark(bindingsResent)
 	return b, d.end()
 }
 
@@ -207,9 +212,10 @@ const (
 	orderHistory
 	orderTotal
 	orderLines
+	orderResent
 )
 
-// orderTags appends what formats 4 to 7 add to an order's row.
+// orderTags appends what formats 4 to 8 add to an order's row.
 func (e *enc) orderTags(o *order.Row) {
 	p := o.Pending
 	e.tagged(orderDue, p == nil && !o.Due.IsZero(), func() { e.time(o.Due) })
@@ -233,6 +239,7 @@ func (e *enc) orderTags(o *order.Row) {
 	e.tagged(orderHistory, o.InlineHistory != "", func() { e.str(o.InlineHistory) })
 	e.changeTotal(p)
 	e.changeLines(p)
+	e.mark(orderResent, p != nil && p.Command.By.Resent)
 }
 
 func (d *dec) orderTags(o *order.Row) {
@@ -244,6 +251,9 @@ func (d *dec) orderTags(o *order.Row) {
 	d.tagged(orderHistory, func() { o.InlineHistory = d.str() })
 	d.changeTotal(o.Pending)
 	d.changeLines(o.Pending)
+	if o.Pending != nil {
+		o.Pending.Command.By.Resent = d.mark(orderResent)
+	}
 }
 
 func (d *dec) recordedChange(p *order.Change) {

@@ -17,6 +17,9 @@ func refundFlags(r *revision.Refund) [8]*bool {
 // refundScope is the tag of a refund's Scope (format 5).
 const refundScope tag = 1
 
+// refundResent marks a refund or undo that was resent after a restore (format 8).
+const refundResent tag = 11
+
 // EncodeOrderRefund encodes a refund of an order.
 func EncodeOrderRefund(r *revision.Refund) []byte {
 	e := enc(make([]byte, 0, 128))
@@ -46,6 +49,7 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 	e.refundTotal(r)
 	e.refundAccount(r)
 	e.refundLines(r)
+	e.mark(refundResent, r.Resent)
 	return e
 }
 
@@ -69,6 +73,7 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 	d.refundTotal(&r)
 	d.refundAccount(&r)
 	d.refundLines(&r)
+	r.Resent = d.mark(refundResent)
 	return r, d.end()
 }
 

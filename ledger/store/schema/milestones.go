@@ -53,8 +53,12 @@ func EncodeMilestones(tenant string, at time.Time, all []event.Milestone) (value
 // milestoneTotal tags a total, which precedes its milestone's kind (format 7). No kind has this value.
 const milestoneTotal tag = 100
 
+// milestoneResent follows the total, and marks the milestone of a resent call (format 8).
+const milestoneResent tag = 101
+
 func (e *enc) milestone(m *event.Milestone) {
 	e.tagged(milestoneTotal, m.Total != nil, func() { e.svarint(*m.Total) })
+	e.mark(milestoneResent, m.Resent)
 	e.uvarint(uint64(m.Kind))
 	e.uvarint(m.Sequence)
 	e.str(m.Order)
@@ -101,11 +105,12 @@ func DecodeMilestones(v []byte) (all []event.Milestone, at time.Time, err error)
 	for range d.bounded(MaxPointerBytes) {
 		var total *int64
 		d.tagged(milestoneTotal, func() { total = new(d.svarint()) })
+		resent := d.mark(milestoneResent)
 
 		m := event.Milestone{
 			Kind: event.MilestoneKind(d.bounded(uint64(event.OrderOwed))), Sequence: d.uvarint(), Order: d.str(),
 			Revision: d.uvarint(), Payment: d.str(), Refund: d.str(), Amount: d.svarint(), Currency: d.str(),
-			Correlation: d.str(), Total: total,
+			Correlation: d.str(), Total: total, Resent: resent,
 		}
 		for range d.bounded(2 * order.MaxBenefits) {
 			m.Benefits = append(m.Benefits, d.benefitAmount(tenant))

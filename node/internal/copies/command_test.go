@@ -197,7 +197,7 @@ var commandCopies = map[string]commandCopy{
 		omits: []omission{
 			{"Term", nil, "the request may be approved under a later leader"},
 			{"Step", nil, "the steps of a cart never wait for approval"},
-			{"Cart.Repair.Outdated NeedsLive " + progress, nil, "they belong to one sending of the command"},
+			{"Cart.Repair.Outdated NeedsLive By.Resent " + progress, nil, "they belong to one sending of the command"},
 			{"Terms.Successor", nil, "such a void is approved with its FUND"},
 			{"Increase", nil, "a proposal with it is rejected"},
 			{"ZeroCost", nil, "a refund without an amount or lines implies it"},
@@ -229,6 +229,7 @@ var commandCopies = map[string]commandCopy{
 			{"Budget", ops("ORDERS"), "it is a routing hint"},
 			{guesses, nil, "they describe a routing hint"},
 			{"By.Proposes", nil, "a proposer cannot start a saga"},
+			{"By.Resent", nil, "a saga runs only once the store is live, and its lost steps are resent as calls"},
 			{codes, nil, "a code may be a secret, and a saga's definition and input are stored and shown"},
 			{"Cart.Benefits.CodeType", nil, "a step has no code"},
 			{"Cart.Repair", nil, "a repair comes from a case"},

@@ -30,10 +30,11 @@ func TestCopiesOfAnEntry(t *testing.T) {
 	}{
 		{"the stored block", "ledger/store/schema/codec_block.go and codec_raw.go", roundTrip(stored), nil},
 		{"the digest", "Entry.Digest, unless consumers of earlier releases must compute it", oneWay(digest), []omission{
-			{"CodeID Actor", nil, "consumers built for release 0.2.0 compute the digest without them"},
+			{"CodeID Actor Resent", nil, "consumers built for release 0.2.0 compute the digest without them"},
 		}},
 		{"the archive's columns", "node/files/line.go", oneWay(columnsIn(t)), []omission{
 			{"After EventSeq", nil, "they are running totals of other columns"},
+			{"Resent", nil, "only the consumers of events need it"},
 			{"RefersTo Peer", nil, "only the audit follows them, and it reads the stored block in the same file"},
 		}},
 	} {

@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -74,8 +75,47 @@ func standBy(a *agent) {
 	a.wait(func() { _, _, _ = st.Cluster.NextIncarnation(context.Background()) }) // its outcome may be unknown
 	a.pause(3*time.Second, 8*time.Second)
 
+	a.goLive()
+}
+
+func (a *agent) goLive() {
 	a.tell("", "the store of %s goes live", a.site.name)
 	must(a, func(c *api, ctx context.Context, _ *cofferv1.GoLiveRequest) (*cofferv1.GoLiveResponse, error) {
 		return c.GoLive(ctx)
 	}, &cofferv1.GoLiveRequest{})
+}
+
+// listedFiles lets an erasure find the files that a restore has superseded.
+type listedFiles struct{ *storetest.Files }
+
+func (f listedFiles) Names(context.Context) ([]string, error) { return f.Files.Names(), nil }
+
+// endBackup returns a store that lacks all later writes.
+func (a *agent) endBackup() (restored *embedded.Store) {
+	a.onStore(func(ctx context.Context) (err error) {
+		restored, err = a.site.backup.restore(ctx)
+		return err
+	})
+	a.tell("", "the backup ends")
+	return restored
+}
+
+// loseStore replaces the store with a backup after an outage, and waits until the scanners have caught up.
+func (a *agent) loseStore(restored *embedded.Store, outage time.Duration) {
+	a.tell("", "the store is lost")
+	a.wait(a.site.close)
+	a.site.engine = restored
+	a.skip(outage)
+
+	st := a.openBeside(restored)
+	a.onStore(func(ctx context.Context) error {
+		_, _, err := st.Cluster.NextIncarnation(ctx)
+		return err
+	})
+	if a.has("restored cluster", 0) {
+		a.restartWithHelpers("helper-0", "helper-1")
+	} else {
+		a.site.boot()
+	}
+	a.sleep(6 * scanInterval)
 }

@@ -12,8 +12,9 @@
 // the node's own retries, can still vary, so a rare failure may need several runs of its seed.
 //
 // The simulation does not cover Execute calls with several commands for one order, order files, final saga steps,
-// region recovery, raising the store format, resent calls, copies between engines, or the test clock. Elections have seeds
-// of their own, in [TestSimulationOfLeaders], and misdirected calls in [TestSimulationOfRegions].
+// region recovery, raising the store format, copies between engines, or the test clock. Elections have seeds
+// of their own, in [TestSimulationOfLeaders], misdirected calls in [TestSimulationOfRegions], and resent calls in
+// [TestSimulationOfResending].
 package simulation
 
 import (

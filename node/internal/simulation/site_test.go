@@ -130,8 +130,9 @@ func (w *world) addSite(name string) *site {
 	return s
 }
 
-func (s *site) addClient(role, token string) {
-	s.clients[role] = client.New(s.url(), client.WithHTTPClient(s.http), client.WithToken(token), client.WithMaxAttempts(1), client.WithoutBatching())
+func (s *site) addClient(role, token string, options ...client.Option) {
+	options = append(options, client.WithHTTPClient(s.http), client.WithToken(token), client.WithMaxAttempts(1), client.WithoutBatching())
+	s.clients[role] = client.New(s.url(), options...)
 }
 
 // chooseDistance returns the forced round trip time or, in some seeds, one of up to 30 ms.
@@ -271,7 +272,7 @@ func (s *site) launch(cfg node.Config, changes ...func(*process, *node.Deps)) *p
 	deps := node.Deps{
 		StoreKind: kind, Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(),
 		OpenStore:   func(context.Context) (kv.Store, error) { return p, nil },
-		OpenArchive: func(context.Context, string) (archive.Files, error) { return &s.files, nil },
+		OpenArchive: func(context.Context, string) (archive.Files, error) { return listedFiles{&s.files}, nil },
 		Listen: func(_ context.Context, address string) (net.Listener, error) {
 			p.listener.Store(s.net.listenTLS(address, clientTLS))
 			return p.listener.Load(), nil

@@ -2744,6 +2744,9 @@ components:
           example: "42"
           pattern: ^[0-9]+$
           type: string
+        resent:
+          description: True if the event comes from a call that was resent after a restore. The original call's event had another id, and may or may not have been delivered.
+          type: boolean
         sequence:
           description: Increases with each event of the key.
           example: "42"

@@ -16,6 +16,7 @@ def verify_webhook(headers: Mapping[str, str], body: bytes, keys: Mapping[str, s
 
     keys maps key ids to secrets ("whsec_..."); during a rotation, pass both keys. body is the raw request body.
     Events are delivered at least once, so deduplicate them by id.
+    After a restore, an event can come again under a new id, with data.resent; recognize it by your own ids.
     """
     header = {name.lower(): value for name, value in headers.items()}
     event, at, key, signatures = (header.get("webhook-" + name, "") for name in ("id", "timestamp", "key-id", "signature"))

@@ -7,6 +7,7 @@ const toleranceSeconds = 300;
  * Verifies the signature of a webhook request and returns the event's id. Throws if it is invalid.
  * `keys` maps key ids to secrets ("whsec_…"); during a rotation, pass both keys. `body` is the raw
  * request body. Events are delivered at least once, so deduplicate them by id.
+ * After a restore, an event can come again under a new id, with `data.resent`; recognize it by your own ids.
  */
 export function verifyWebhook(headers: IncomingHttpHeaders, body: string | Buffer, keys: Record<string, string>, now = new Date()): string {
   const header = (name: string) => String(headers[`webhook-${name}`] ?? "");

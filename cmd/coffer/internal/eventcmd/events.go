@@ -246,6 +246,9 @@ func printMilestone(c *cli.Context, e *cofferv1.Event) {
 func printEventLine(c *cli.Context, e *cofferv1.Event, when string, details []string) {
 	kind := strings.TrimSuffix(strings.TrimPrefix(e.GetType(), "coffer."), ".v1")
 	words := slices.Concat([]string{when, kind}, details, []string{e.GetId()})
+	if e.GetResent() {
+		words = append(words, "resent")
+	}
 	for _, name := range slices.Sorted(maps.Keys(e.GetAttributes())) {
 		words = append(words, name+"="+e.GetAttributes()[name])
 	}

@@ -19,6 +19,8 @@ type Books struct {
 	Expected int
 	// Applying is set while a change of several entries is incomplete. A panic during that time must abort the attempt.
 	Applying bool
+	// Resent is set while a resent command runs, and marks the entries that it causes.
+	Resent bool
 	// Format is the store's format, once it has been read.
 	Format uint64
 	// Before, if not nil, collects the buckets as they were before their first change, for a preview.

@@ -27,7 +27,7 @@ func (b *Books) appendEntry(k *Bucket, en *ledger.Entry, actor string) {
 	if k.writer.Count == 0 {
 		k.writer.Entries = slices.Grow(k.writer.Entries, min(entrySize*b.Expected/len(b.buckets), schema.MaxBlockBytes))
 	}
-	en.Actor = actor
+	en.Actor, en.Resent = actor, b.Resent
 	k.writer.Add(en)
 	if k.writer.Full() {
 		k.full = append(k.full, k.writer)

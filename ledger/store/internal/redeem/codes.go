@@ -120,9 +120,9 @@ func (s *Codes) Check(c *ledger.Command, v *ledger.View) error {
 	if row.Exists {
 		v.Code.Uses = row.counters(c.Attributes)
 	}
-	reason := row.Value.Refusal(c, s.now)
+	reason := excusingEnd(row.Value, v).Refusal(c, s.now)
 	replacesHold := c.Step != nil && c.Step.Continues != nil
-	if reason == "" && row.Value.Kind == coupon.GiftCard && v.Bucket != nil && !replacesHold && v.Bucket.Ended(s.now) {
+	if reason == "" && row.Value.Kind == coupon.GiftCard && !replacesHold && s.cardHasEnded(v) {
 		reason = ledger.CodeExpired
 	}
 	if reason == "" && v.Bucket != nil {
@@ -144,6 +144,21 @@ func (s *Codes) Check(c *ledger.Command, v *ledger.View) error {
 	return nil
 }
 
+func (s *Codes) cardHasEnded(v *ledger.View) bool {
+	return v.Bucket != nil && v.Bucket.Ended(s.now) && !v.Excuses(v.Bucket.End())
+}
+
+// excusingEnd returns code, which may be nil, or a copy that never expires if v excuses its expiry.
+func excusingEnd(code *coupon.Code, v *ledger.View) *coupon.Code {
+	if code == nil || !v.Excuses(code.Expires()) || code.StateAt(v.Now) != coupon.Expired {
+		return code
+	}
+
+	valid := *code
+	valid.State, valid.Ends, valid.ValidFor = coupon.Active, time.Time{}, 0
+	return &valid
+}
+
 // CheckHeld sets v.Code to the state of the code that an attempt has redeemed, for a command that adds to the attempt.
 func (s *Codes) CheckHeld(tenant string, a *ledger.Attempt, v *ledger.View) error {
 	code, err := s.Code(Key{tenant, a.RedeemedCode()})
@@ -151,7 +166,7 @@ func (s *Codes) CheckHeld(tenant string, a *ledger.Attempt, v *ledger.View) erro
 	if code == nil {
 		return err
 	}
-	switch code.StateAt(s.now) {
+	switch excusingEnd(code, v).StateAt(s.now) {
 	case coupon.Revoked:
 		v.Code.Refusal = ledger.RefuseCode(ledger.CodeRevoked)
 	case coupon.Expired:

@@ -76,6 +76,7 @@ func (s *Counters) NoteCause(c *ledger.Command, d *ledger.Decision) {
 		}
 		a.cause = &event.Milestone{
 			Kind: event.LimitThresholdReached, Order: c.Key.Order, Benefits: []ledger.BenefitAmount{benefit}, Correlation: d.Entry.Correlation,
+			Resent: c.By.Resent,
 		}
 	}
 }

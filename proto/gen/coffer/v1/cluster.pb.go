@@ -112,7 +112,9 @@ type ForwardedCommand struct {
 	// Set for a reserve that redeems a code into a wallet: the grant that it pays for.
 	Grant *GrantRequest `protobuf:"bytes,11,opt,name=grant,proto3" json:"grant,omitempty"`
 	// True if a restored store must refuse the command until it is live.
-	NeedsLive     bool `protobuf:"varint,12,opt,name=needs_live,json=needsLive,proto3" json:"needs_live,omitempty"`
+	NeedsLive bool `protobuf:"varint,12,opt,name=needs_live,json=needsLive,proto3" json:"needs_live,omitempty"`
+	// True if the caller has marked the command as resent after a restore.
+	Resent        bool `protobuf:"varint,13,opt,name=resent,proto3" json:"resent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -238,6 +240,13 @@ func (x *ForwardedCommand) GetGrant() *GrantRequest {
 func (x *ForwardedCommand) GetNeedsLive() bool {
 	if x != nil {
 		return x.NeedsLive
+	}
+	return false
+}
+
+func (x *ForwardedCommand) GetResent() bool {
+	if x != nil {
+		return x.Resent
 	}
 	return false
 }
@@ -902,7 +911,7 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x16ForwardCommandsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x15\n" +
 	"\x06to_run\x18\x02 \x01(\x04R\x05toRun\x127\n" +
-	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\xce\x03\n" +
+	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\xe6\x03\n" +
 	"\x10ForwardedCommand\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12,\n" +
 	"\x06client\x18\x02 \x01(\v2\x12.coffer.v1.CommandH\x00R\x06client\x123\n" +
@@ -917,7 +926,8 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	" \x01(\v2\x14.coffer.v1.OrderStepR\x04step\x12-\n" +
 	"\x05grant\x18\v \x01(\v2\x17.coffer.v1.GrantRequestR\x05grant\x12\x1d\n" +
 	"\n" +
-	"needs_live\x18\f \x01(\bR\tneedsLiveB\t\n" +
+	"needs_live\x18\f \x01(\bR\tneedsLive\x12\x16\n" +
+	"\x06resent\x18\r \x01(\bR\x06resentB\t\n" +
 	"\acommand\"\xe2\x02\n" +
 	"\rOrderProgress\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x12\n" +

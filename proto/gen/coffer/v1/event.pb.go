@@ -93,7 +93,10 @@ type Event struct {
 	// The attributes of the order or charge. Empty unless the filter asks for them.
 	Attributes map[string]string `protobuf:"bytes,8,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Set instead of entry for the types coffer.order.*, coffer.payment.* and coffer.limit.*.
-	Milestone     *Milestone `protobuf:"bytes,9,opt,name=milestone,proto3" json:"milestone,omitempty"`
+	Milestone *Milestone `protobuf:"bytes,9,opt,name=milestone,proto3" json:"milestone,omitempty"`
+	// True if the event comes from a call that was resent after a restore. The original call's event had another id, and
+	// may or may not have been delivered.
+	Resent        bool `protobuf:"varint,10,opt,name=resent,proto3" json:"resent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -189,6 +192,13 @@ func (x *Event) GetMilestone() *Milestone {
 		return x.Milestone
 	}
 	return nil
+}
+
+func (x *Event) GetResent() bool {
+	if x != nil {
+		return x.Resent
+	}
+	return false
 }
 
 // Milestone describes a paid, released or refunded order, a decided payment, or the alert of a limit.
@@ -3208,7 +3218,7 @@ var File_coffer_v1_event_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_event_proto_rawDesc = "" +
 	"\n" +
-	"\x15coffer/v1/event.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf7\x02\n" +
+	"\x15coffer/v1/event.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8f\x03\n" +
 	"\x05Event\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x10\n" +
@@ -3220,7 +3230,9 @@ const file_coffer_v1_event_proto_rawDesc = "" +
 	"\n" +
 	"attributes\x18\b \x03(\v2 .coffer.v1.Event.AttributesEntryR\n" +
 	"attributes\x122\n" +
-	"\tmilestone\x18\t \x01(\v2\x14.coffer.v1.MilestoneR\tmilestone\x1a=\n" +
+	"\tmilestone\x18\t \x01(\v2\x14.coffer.v1.MilestoneR\tmilestone\x12\x16\n" +
+	"\x06resent\x18\n" +
+	" \x01(\bR\x06resent\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9f\x03\n" +

@@ -1386,6 +1386,9 @@ class Event(TypedDict):
     attributes: Dict[str, str]
     #: Set instead of entry for the types coffer.order.*, coffer.payment.* and coffer.limit.*.
     milestone: NotRequired[Milestone]
+    #: True if the event comes from a call that was resent after a restore. The original call's event had another
+    #: id, and may or may not have been delivered.
+    resent: bool
 
 
 class Heartbeat(TypedDict):

@@ -1,0 +1,151 @@
+package simulation
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// In these sales, holds and funds run out during the outage.
+const fundsLife, longOutage = time.Hour, 2 * time.Hour
+
+// keptCall is a call that a shop has recorded, so that it can resend it.
+type keptCall func(*agent)
+
+func keep[Q, R any](method func(*api, context.Context, Q) (R, error), request Q) keptCall {
+	return func(a *agent) { send(a, method, request, ledger.StaleRevision) }
+}
+
+// source is a campaign or wallet with 1000, and its code if it has one.
+type source struct{ campaign, wallet, code string }
+
+func (f source) name() string { return f.campaign + f.wallet }
+
+func (f source) benefit(amount int64) *cofferv1.CartBenefit {
+	if f.code != "" {
+		return &cofferv1.CartBenefit{BenefitKey: "coupon", Code: f.code, AmountMinor: amount, UpTo: f.wallet != ""}
+	}
+	return &cofferv1.CartBenefit{BenefitKey: "coupon", Budget: f.campaign, Wallet: f.wallet, AmountMinor: amount}
+}
+
+var sources = map[string]func(*solo) source{
+	"campaign": endingCampaign, "coupon": endingCoupon, "grant": endingGrant, "card": endingCard, "plan": endingPeriod,
+}
+
+func (s *solo) fundsEnd() *timestamppb.Timestamp { return timestamppb.New(s.now().Add(fundsLife)) }
+
+func (s *solo) strictPolicy() cofferv1.LateCommit {
+	return pick(s.agent, cofferv1.LateCommit_LATE_COMMIT_REJECT, cofferv1.LateCommit_LATE_COMMIT_CASE)
+}
+
+func (s *solo) strictWallet() string {
+	return s.ownWallet(&cofferv1.WalletPolicy{LateSettle: s.strictPolicy(), OverCommit: &cofferv1.OverCommit{Percent: 50}})
+}
+
+func endingCampaign(s *solo) source {
+	policy := &cofferv1.BudgetPolicy{LateCommit: s.strictPolicy(), OverCommit: &cofferv1.OverCommit{Percent: 50}}
+	return source{campaign: s.ownBudget("campaign", 1000, &cofferv1.CreateBudgetRequest{Policy: policy, EndTime: s.fundsEnd()})}
+}
+
+func endingCoupon(s *solo) source {
+	return s.withCode(endingCampaign(s), &cofferv1.CodeTerms{Uses: new(int64(1)), EndTime: s.fundsEnd()})
+}
+
+func endingGrant(s *solo) source {
+	wallet := s.strictWallet()
+	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 1000, ExpiresIn: durationpb.New(fundsLife)})
+	return source{wallet: wallet}
+}
+
+func endingCard(s *solo) source { return s.withCode(endingGrant(s), nil) }
+
+func endingPeriod(s *solo) source {
+	wallet := s.strictWallet()
+	must(s.operator, (*api).SetPlan, &cofferv1.SetPlanRequest{
+		Wallet: wallet, IdempotencyKey: s.key("plan"), Plan: "daily", AmountMinor: 1000, Currency: currency,
+		Period: cofferv1.PlanPeriod_PLAN_PERIOD_DAY, AnchorTime: timestamppb.New(s.now().Add(fundsLife - 24*time.Hour)),
+	})
+	return source{wallet: wallet}
+}
+
+func (s *solo) withCode(f source, terms *cofferv1.CodeTerms) source {
+	f.code = "6T4N-2Q8H-" + s.topic
+	must(s.operator, (*api).CreateCode, &cofferv1.CreateCodeRequest{Budget: f.name(), Code: f.code, Terms: terms})
+	return f
+}
+
+// routes are the ways to spend 600 of a source. A route returns no calls for a source that it cannot use.
+var routes = map[string]func(*solo, source) []keptCall{
+	"paid": func(s *solo, f source) []keptCall { return []keptCall{s.keptHold(f, 1, 600), s.keptPayment(1)} },
+	"raised": func(s *solo, f source) []keptCall {
+		commit := &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, PaymentId: s.id}
+		return []keptCall{s.keptHold(f, 1, 200), s.keptHold(f, 2, 600), keep((*api).CommitOrder, commit)}
+	},
+	"edited": func(s *solo, f source) []keptCall {
+		hold := func(revision uint64, amount int64) keptCall {
+			return keep((*api).HoldOrder, s.cartRequest(revision, longHold, f.benefit(amount)))
+		}
+		second := &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, PaymentId: s.id + "-2", Paid: true}
+		return []keptCall{hold(1, 200), s.keptPayment(1), hold(2, 600), keep((*api).CommitOrder, second)}
+	},
+	"returned": func(s *solo, f source) []keptCall {
+		hat := &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "r", Lines: []*cofferv1.RefundLine{{LineId: "hat", Quantity: 1}}}
+		return []keptCall{s.keptHold(f, 1, 800), s.keptPayment(1), keep((*api).RefundWholeOrder, hat)}
+	},
+	"fact": func(s *solo, f source) []keptCall { return []keptCall{s.keptHold(f, 1, 600), s.keptFact()} },
+	"registered": func(s *solo, f source) []keptCall {
+		return append([]keptCall{s.keptHold(f, 1, 600)}, s.keptRegistration()...)
+	},
+	"single": func(s *solo, f source) []keptCall {
+		return []keptCall{s.keptReserve(f, 500), keep((*api).Commit, s.commitRequest(s.id, 600))}
+	},
+	"single-fact": func(s *solo, f source) []keptCall { return []keptCall{s.keptReserve(f, 600), s.keptFact()} },
+	"single-registered": func(s *solo, f source) []keptCall {
+		return append([]keptCall{s.keptReserve(f, 600)}, s.keptRegistration()...)
+	},
+	"metered": func(s *solo, f source) []keptCall {
+		if f.wallet == "" {
+			return nil
+		}
+		return []keptCall{
+			keep((*api).Hold, &cofferv1.HoldRequest{JobId: s.id, Wallet: f.wallet, AmountMinor: 500, Currency: currency, Ttl: durationpb.New(longHold)}),
+			keep((*api).Settle, &cofferv1.SettleRequest{JobId: s.id, OperationId: "part", AmountMinor: 100, Partial: true}),
+			keep((*api).Settle, &cofferv1.SettleRequest{JobId: s.id, AmountMinor: 500}),
+		}
+	},
+}
+
+func (s *solo) keptHold(f source, revision uint64, amount int64) keptCall {
+	cart := s.cartRequest(revision, longHold, f.benefit(amount))
+	cart.Lines = []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: 1500}, {LineId: "hat", PriceMinor: 500}}
+	return keep((*api).HoldOrder, cart)
+}
+
+func (s *solo) keptPayment(revision uint64) keptCall {
+	return keep((*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: revision, PaymentId: s.id, Paid: true})
+}
+
+func (s *solo) keptReserve(f source, amount int64) keptCall {
+	b := f.benefit(amount)
+	request := s.reserveRequest(b.GetBudget(), amount)
+	request.Wallet, request.Code = b.GetWallet(), b.GetCode()
+	return keep((*api).Reserve, request)
+}
+
+func (s *solo) keptFact() keptCall {
+	return keep(submitFact, &cofferv1.NewFact{
+		Source: "shop", EventId: s.id, Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: s.id, ReferenceId: s.id,
+	})
+}
+
+func (s *solo) keptRegistration() []keptCall {
+	return []keptCall{
+		keep((*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: s.id, OrderId: s.id, AmountMinor: 1400, Currency: currency, Channel: channelName}),
+		keep((*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: s.id, Result: succeeded}),
+	}
+}
