@@ -266,6 +266,14 @@ groups:
           summary: "{{ $labels.instance }} has uploaded no snapshot for two intervals."
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffersnapshotold
 
+      # A refused deletion counts only once per backup.interval, so the range covers two default intervals.
+      - alert: CofferBackupFailing
+        expr: increase(coffer_snapshot_failures_total[2h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has failed to upload a snapshot or to delete old ones."
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferbackupfailing
+
       - alert: CofferBackupLagging
         expr: coffer_backup_lag_seconds > 30
         for: 5m

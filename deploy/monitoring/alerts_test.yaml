@@ -95,3 +95,23 @@ tests:
       - expr: *firing
         eval_time: 21m
         exp_samples: []
+
+  - name: hourly snapshots are uploaded, but three times the old ones cannot be deleted
+    interval: 1m
+    input_series:
+      - {series: 'coffer_snapshot_failures_total{job="j", instance="a"}', values: 0x59 1x59 2x59 3x130}
+      - {series: 'coffer_snapshot_age_seconds{job="j", instance="a"}', values: 1800x310}
+      - {series: 'coffer_snapshot_interval_seconds{job="j", instance="a"}', values: 3600x310}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 59m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 61m
+        exp_samples: [{labels: '{alertname="CofferBackupFailing", instance="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 179m
+        exp_samples: [{labels: '{alertname="CofferBackupFailing", instance="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 305m
+        exp_samples: []
