@@ -74,6 +74,20 @@ func TestDeployConfigs(t *testing.T) {
 	}
 }
 
+// Without restore.wait, a card that a lost order has spent can pay a second order.
+func TestDeployWaitsAfterARestore(t *testing.T) {
+	for _, dir := range []string{"compose", "systemd", "kubernetes/base", "kubernetes/fdb"} {
+		cfg := node.DefaultConfig()
+		if err := cfg.LoadFile(filepath.Join(deployDir, dir, "coffer.yaml")); err != nil {
+			t.Fatal(err)
+		}
+
+		if !cfg.Restore.Wait {
+			t.Errorf("%s/coffer.yaml does not set restore.wait", dir)
+		}
+	}
+}
+
 // composeFile holds the fields of a Compose file that the test checks.
 type composeFile struct {
 	Services map[string]struct {

@@ -4,7 +4,7 @@
 #
 #   docker compose -f deploy/compose/compose.yaml up
 #
-# The nodes listen on 127.0.0.1:7421, 7422 and 7423.
+# The nodes listen on 127.0.0.1:7421, 7422 and 7423. Their console needs login.yaml.
 name: coffer
 
 x-fdb: &fdb

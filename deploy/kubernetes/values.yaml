@@ -39,6 +39,9 @@ fdb:
   connectionString: ""
   # Has the key cluster-file. FoundationDB's operator maintains it.
   configMap: coffer-fdb-config
+  # During an upgrade of FoundationDB, an image with the new version's /usr/lib/libfdb_c.so, such as
+  # foundationdb/foundationdb:VERSION. The nodes load that library beside their own.
+  nextClientImage: ""
 
 # The Service for callers.
 service:
@@ -64,6 +67,10 @@ maintenance:
   # such as [store, copy, /var/lib/coffer/store, $(COFFER_STORE)].
   args: []
 
+# The chart refuses an upgrade that omits the release's engine, the address of its store, or settings such as those of
+# its backup. To drop them on purpose, set this to the revision that the refusal names. It has no effect on later upgrades.
+allowDropAtRevision: 0
+
 # A PodMonitor for the Prometheus Operator. It replaces the pods' prometheus.io annotations, which cannot
 # supply the token that /metrics requires.
 podMonitor:
@@ -80,6 +87,7 @@ storage:
   class: ""
 
 # Settings to merge into coffer.yaml, such as {backup: {files: "s3://ledger/snapshots", continuous: true}}.
+# Always include {restore: {wait: true}}, which refuses new spending after a restore until you go live.
 config: {}
 
 # For the nodes' service account, such as the cloud role that grants access to S3.

@@ -18,6 +18,9 @@ cluster:
   ca_file: /etc/coffer/tls/nodes-ca.pem
   # The URL at which other nodes reach this one. Its host must be in the certificate.
   advertise: https://10.0.0.21:7420
+# After a restore, refuse new spending until "coffer cluster live".
+restore:
+  wait: true
 log:
   format: json
 shutdown:

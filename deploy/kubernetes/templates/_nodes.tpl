@@ -54,6 +54,16 @@
   {{- end }}
   {{- $_ = set $pod "initContainers" $cluster.initContainers }}
   {{- $_ = set $pod "volumes" (concat $pod.volumes $cluster.volumes) }}
+
+  {{- with .Values.fdb.nextClientImage }}
+    {{- $mount := dict "name" "fdb-client" "mountPath" "/var/lib/fdb-client" }}
+    {{- $copier := dict "name" $mount.name "image" . "securityContext" $node.securityContext "volumeMounts" (list $mount) }}
+    {{- $_ = set $copier "command" (list "cp" "-f" "/usr/lib/libfdb_c.so" (print $mount.mountPath "/libfdb_c_next.so")) }}
+    {{- $_ = set $pod "initContainers" (append $pod.initContainers $copier) }}
+    {{- $_ = set $pod "volumes" (append $pod.volumes (dict "name" $mount.name "emptyDir" dict)) }}
+    {{- $_ = set $node "volumeMounts" (append $node.volumeMounts (merge (dict "readOnly" true) $mount)) }}
+    {{- $env = append $env (dict "name" "FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY" "value" $mount.mountPath) }}
+  {{- end }}
 {{- end }}
 
 {{- /* The other values. */}}
