@@ -4,6 +4,9 @@ set -euo pipefail
 [ "${ISOLATED:-}" = yes ] || { echo "run .ci/test-deploy ${0##*/}" >&2 && exit 2; }
 
 unset "${!COFFER_@}" {http,https}_proxy {HTTP,HTTPS}_PROXY
+repository=$PWD
+# shellcheck disable=SC2034
+release_0_7_0=e89e13fa
 tmp=$(mktemp -d)
 chmod a+x "$tmp" # servers run as other users
 trap '[ $? = 0 ] || tail -n 8 "$tmp"/*.log >&2' EXIT
@@ -31,4 +34,20 @@ refused() {
 prints() {
   local out
   if ! out=$("${@:2}" 2>&1) || [[ $out != *"$1"* ]]; then fail "${*:2} must print '$1': $out"; fi
+}
+
+# commands_of HEADING [PAGE] prints the shell blocks of one section of the manual.
+commands_of() {
+  awk -v heading="$1" '
+    /^#+ / { sub(/^#+ /, ""); inside = $0 == heading }
+    /^```/ { code = $0 == "```sh"; next }
+    inside && code' "$repository/docs/operate/${2:-kubernetes}.md" | grep .
+}
+
+# follow HEADING [PAGE] runs those blocks.
+follow() {
+  local commands
+  commands=$(commands_of "$@") || fail "the manual has no commands under '$1'"
+  echo "${NAMESPACE:-manual}: $1"
+  eval "$commands" >"$tmp/manual.log"
 }

@@ -22,11 +22,18 @@ daemon kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.0.
 await curl -fsS --noproxy '*' --cacert "$tmp/apiserver.crt" -H "Authorization: Bearer $token" "$api/readyz"
 daemon kube-scheduler --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0
 daemon kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0 \
-  --controllers statefulset,serviceaccount,persistentvolume-binder,job,garbagecollector
+  --controllers statefulset,serviceaccount,persistentvolume-binder,pvc-protection,job,garbagecollector
 kube-apiserver --version
 
 # The scheduler would rather use the large machines, which are all in zone a.
 {
+  cat <<EOF
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: disks, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
+provisioner: kubernetes.io/no-provisioner
+allowVolumeExpansion: true
+EOF
   for machine in a1:64 a2:64 a3:64 b1:5 c1:5; do
     name=${machine%:*} size=${machine#*:}
     cat <<EOF
@@ -43,7 +50,7 @@ EOF
 apiVersion: v1
 kind: PersistentVolume
 metadata: {name: v$volume}
-spec: {capacity: {storage: 20Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /unused}}
+spec: {storageClassName: disks, capacity: {storage: 50Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /unused}}
 EOF
   done
 } | kubectl create -f - >/dev/null
@@ -51,4 +58,27 @@ EOF
 restricted_namespace() {
   kubectl create namespace "$1"
   kubectl label namespace "$1" pod-security.kubernetes.io/enforce=restricted
+} >/dev/null
+
+# define_operator_kinds defines the kinds of FoundationDB's operator. Without FDB_OPERATOR, they accept any field.
+define_operator_kinds() {
+  local kind
+  for kind in FoundationDBCluster FoundationDBBackup; do
+    if [ -n "${FDB_OPERATOR:-}" ]; then
+      kubectl create -f "$FDB_OPERATOR/config/crd/bases/apps.foundationdb.org_${kind,,}s.yaml"
+      continue
+    fi
+
+    kubectl create -f - <<EOF
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: ${kind,,}s.apps.foundationdb.org}
+spec:
+  group: apps.foundationdb.org
+  scope: Namespaced
+  names: {kind: $kind, plural: ${kind,,}s}
+  versions: [{name: v1beta2, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+EOF
+  done
+  await kubectl get foundationdbclusters,foundationdbbackups
 } >/dev/null

@@ -60,7 +60,8 @@ class Pod:
         directory: Path = HOME / self.netns / volume["name"]
         files = {}
         if "persistentVolumeClaim" in volume:
-            directory = HOME / self.namespace / volume["persistentVolumeClaim"]["claimName"]
+            claim = api(f"namespaces/{self.namespace}/persistentvolumeclaims/{volume['persistentVolumeClaim']['claimName']}")
+            directory = HOME / "volumes" / claim["spec"]["volumeName"]
         elif "secret" in volume:
             files = self.secret(volume["secret"]["secretName"])
         elif "configMap" in volume:
@@ -76,7 +77,8 @@ class Pod:
 
     def command(self, container: Object) -> list[str]:
         """Returns a container's command line, with its variables."""
-        variables = {"PATH": "/opt:/usr/bin", "LD_LIBRARY_PATH": "/opt"}
+        tag = container["image"].partition(":")[2]  # an older release has its own directory
+        variables = {"PATH": f"/opt/{tag}:/opt:/usr/bin", "LD_LIBRARY_PATH": "/opt"}
 
         def expand(text: str) -> str:
             return re.sub(r"\$\((\w+)\)", lambda match: variables.get(match[1], match[0]), text)

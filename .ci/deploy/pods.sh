@@ -8,7 +8,7 @@ mkdir -p /run/netns
 mount -t tmpfs none /run/netns
 
 # The pods' image is this machine's /usr, with the binary and its client library in /opt.
-ldd "$tmp/opt/coffer" | awk '/libfdb_c/ { print $3 }' | xargs install -t "$tmp/opt"
+ldd "$tmp/opt/coffer" | awk '/libfdb_c/ { print $3 }' | xargs -r install -t "$tmp/opt"
 
 # A hosts file stands in for DNS, also for the test's own commands.
 echo 127.0.0.1 localhost >"$tmp/hosts"
