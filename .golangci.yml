@@ -17,6 +17,7 @@ linters:
     - errcheck
     - errorlint
     - fatcontext
+    - forbidigo
     - funlen
     - gocheckcompilerdirectives
     - govet
@@ -37,6 +38,10 @@ linters:
   settings:
     errcheck:
       check-type-assertions: true
+    forbidigo:
+      forbid:
+        - pattern: ^rapid\.(Make)?Check$
+          msg: use package seeded, because rapid draws a new seed in each run
     funlen:
       lines: -1
       statements: 70

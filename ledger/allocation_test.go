@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
 )
 
 func TestApportion(t *testing.T) {
@@ -30,7 +32,7 @@ func TestApportion(t *testing.T) {
 }
 
 func TestApportionIsFair(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOfN(rapid.Int64Range(0, 1<<40), 1, 20).Draw(t, "weights")
 		sum := sumOf(weights)
 		total := rapid.Int64Range(0, max(0, sum)).Draw(t, "total")
@@ -96,7 +98,7 @@ func genQuote(t *rapid.T) (*Quote, int64) {
 // For any weights, quantities and rounding, the cells add up to the benefit. Refunding all units, in any order and
 // portions, returns exactly that amount, and each funder gets back its share.
 func TestRefundsByLineAddUp(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		q, total := genQuote(t)
 		a := allocate(q, total)
 		committed := total
@@ -155,7 +157,7 @@ func TestRefundsByLineAddUp(t *testing.T) {
 
 // Refunds by amount, refunds by line and reinstatements in any order never refund twice and leave an exact remainder.
 func TestMixedRefunds(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		q, total := genQuote(t)
 		a := allocate(q, total)
 		var done []*Split

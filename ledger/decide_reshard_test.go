@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
 )
 
 // apply applies a decision's entries to the view, as the store does, and checks that each follows from the previous
@@ -165,7 +167,7 @@ func TestMove(t *testing.T) {
 }
 
 func TestPlanSpread(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		have, total := genHave(t)
 		living := rapid.IntRange(1, len(have)).Draw(t, "living")
 		moves := PlanSpread(have, living)

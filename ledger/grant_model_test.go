@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
 )
 
 // coin is one minor unit in the model wallet, which tracks each unit individually.
@@ -192,7 +194,7 @@ func (m *coins) back(job string, n int, now time.Time, grace time.Duration) {
 // After random grants, charges and clock advances, the ledger matches the model for every grant.
 func TestGrantsAgainstCoins(t *testing.T) {
 	accepted := map[Op]int{}
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		p, m := newTestWallet(t).in(format4), &coins{jobs: map[string][]coin{}, returned: map[string][]coin{}, grace: map[string]time.Time{}}
 		p.budget.Policy.RefundGrace = time.Duration(rapid.IntRange(0, 1).Draw(rt, "grace")) * 5 * time.Hour
 		p.budget.Policy.OverCommit = OverCommit{Amount: 1000}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
 )
 
 // planHistory is a model of a wallet with one plan and ample paid credits. It never returns credits: it rewrites the
@@ -159,7 +161,7 @@ func (w *planWalk) giveBack(id string, d *planDraw) {
 // Whenever credits return from a hold or refund, the wallet ends up as if they had never been taken.
 func TestPlansAgainstRewrittenHistory(t *testing.T) {
 	counts := map[string]int{}
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		w := &planWalk{testWallet: newTestWallet(t).in(format4), random: draws(rapid.Uint64().Draw(rt, "seed")), counts: counts}
 		w.give("paid", paidCredits, 0, 0)
 		for step := range 150 {

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
@@ -327,7 +328,7 @@ func TestLedgerAgainstModel(t *testing.T) {
 
 func testLedgerAgainstModel(t *testing.T, format uint64) {
 	steps, accepted := 0, map[Op]int{}
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		for _, wallet := range []bool{true, false} {
 			m := newModel(t, wallet)
 			m.w.format = format

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
 )
 
 func at(t testing.TB, s string) time.Time {
@@ -52,7 +54,7 @@ func TestWindowsDivideTime(t *testing.T) {
 		"", "America/Sao_Paulo", "America/Havana", "Europe/Berlin", "Asia/Tokyo", "Asia/Beirut", "Australia/Lord_Howe", "Pacific/Apia",
 		"Africa/Cairo", "America/Asuncion", "Asia/Tehran", "Atlantic/Azores", "Asia/Gaza", "America/Nuuk", "Antarctica/Troll",
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		l := Limit{Per: Period(rapid.IntRange(1, 5).Draw(t, "period")), Zone: rapid.SampledFrom(zones).Draw(t, "zone")}
 		now := time.Unix(rapid.Int64Range(946_684_800, 2_145_916_800).Draw(t, "time"), 0)
 		start, end := l.Window(now)

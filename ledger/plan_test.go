@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
 )
 
 func genHave(t *rapid.T) (have []int64, total int64) {
@@ -18,7 +20,7 @@ func genHave(t *rapid.T) (have []int64, total int64) {
 }
 
 func TestDefundTakesInProportion(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		have, total := genHave(t)
 		amount := rapid.Int64Range(0, total).Draw(t, "amount")
 		sum := int64(0)
@@ -40,7 +42,7 @@ func TestDefundTakesInProportion(t *testing.T) {
 }
 
 func TestPlanPull(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		have, total := genHave(t)
 		donors := make([]Bucket, len(have))
 		for i, v := range have {

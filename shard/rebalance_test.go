@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -96,7 +97,7 @@ func TestPlanRebalance(t *testing.T) {
 // For any state, a plan preserves the total, its moves are valid and within the limit, and repeated planning
 // converges quickly.
 func TestPlanRebalanceProperties(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		p := Rebalancing{
 			SkewLimit: rapid.IntRange(10, 400).Draw(rt, "skew"), LowWater: rapid.IntRange(0, 50).Draw(rt, "low water"),
 			MaxMoves: rapid.IntRange(1, 40).Draw(rt, "max moves"),

@@ -38,6 +38,7 @@ cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cm
 cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
 cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
+internal/seeded:
 ledger: ledger/internal/lots ledger/internal/ownid
 ledger/internal/lots:
 ledger/internal/ownid:
@@ -61,7 +62,7 @@ ledger/kv/embedded: ledger/kv ledger/kv/embedded/folder ledger/kv/internal/limit
 ledger/kv/embedded/folder: ledger/kv
 ledger/kv/fdbkv: ledger/kv
 ledger/kv/internal/limits: ledger/kv
-ledger/kv/kvtest: ledger/kv
+ledger/kv/kvtest: internal/seeded ledger/kv
 ledger/kv/memkv: ledger/kv
 ledger/kv/pgkv: ledger/kv ledger/kv/internal/limits
 ledger/kv/testengine: ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/fdbkv ledger/kv/pgkv

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
@@ -157,11 +158,7 @@ func fillAtRandom(t *testing.T, s *served, random *rand.Rand) (codes []string) {
 func TestExportsRoundTrip(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	seed, err := strconv.ParseUint(os.Getenv("COFFER_TEST_SEED"), 10, 64)
-	if err != nil {
-		seed = 1
-	}
-	t.Log("COFFER_TEST_SEED", seed)
+	seed := seeded.Seed(t)
 	env := []string{quickWork, "COFFER_GUESSES_LIMIT=100"}
 	from, to := serveEnv(t, t.TempDir(), env), serveEnv(t, t.TempDir(), env)
 	for _, s := range []*served{from, to} {

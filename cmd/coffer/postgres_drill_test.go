@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -64,18 +65,14 @@ func (p *postgresPair) cutWait(cut func(*postgresPair, string)) {
 	until(p.T, "the commit to become visible", func() bool { return p.sql(version) != before })
 }
 
-// drillRounds returns COFFER_TEST_ROUNDS or else short, and a source seeded by COFFER_TEST_SEED or else at random.
+// drillRounds returns COFFER_TEST_ROUNDS or else short, and a seeded source.
 func drillRounds(t *testing.T, short int) (int, *rand.Rand) {
 	rounds, err := strconv.Atoi(os.Getenv("COFFER_TEST_ROUNDS"))
 	if err != nil {
 		rounds = short
 	}
 
-	seed, err := strconv.ParseUint(os.Getenv("COFFER_TEST_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Log("COFFER_TEST_SEED", seed)
+	seed := seeded.Seed(t)
 	return rounds, rand.New(rand.NewPCG(seed, 0))
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
@@ -32,7 +33,7 @@ type consent struct {
 // created or changed the request.
 func TestNothingWithoutOthers(t *testing.T) {
 	names := []string{"", "ana", "ben", "carla", "dora"}
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		p := Policy{Rules: []Rule{{Op: ledger.OpReverse, Above: 10, People: rapid.IntRange(1, 2).Draw(t, "people")}}}.Normalize()
 		now, subject := t0, uint64(1)
 		var cur *Request

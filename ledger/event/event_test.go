@@ -16,6 +16,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
@@ -147,7 +148,7 @@ func TestPosition(t *testing.T) {
 		copy(p.Stamp[:], rapid.SliceOfN(rapid.Byte(), StampSize, StampSize).Draw(t, "stamp"))
 		return p
 	})
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		p, q := gen.Draw(t, "p"), gen.Draw(t, "q")
 		if back, err := ParsePosition(p.String()); err != nil || back != p {
 			t.Fatalf("%v came back as %v, %v", p, back, err)

@@ -4,8 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-	"time"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
@@ -42,7 +42,7 @@ func (w *world) say(i int) {
 
 // For snapshots from any times, the shares and the funds in transit add up to the funded total.
 func TestAdd(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
+	seed := seeded.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 200 {
 		w := &world{said: make([][]Share, 3)}

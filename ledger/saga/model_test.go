@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
 )
 
 // simulation runs a saga with correct participants, an unreliable network and random operator actions.
@@ -101,7 +103,7 @@ func (p *simulation) act() {
 // Despite lost, duplicated and delayed messages and operator actions, a saga ends with all or none of its steps in
 // effect, even after the last message arrives.
 func TestRandomPlay(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		d := Definition{Name: "x"}
 		for i := range rapid.IntRange(1, 5).Draw(t, "steps") {
 			s := Step{Name: fmt.Sprint("s", i), URL: "https://a.example", After: []string{}, Confirm: rapid.Bool().Draw(t, "confirm"), Retry: Retry{Attempts: 3}}

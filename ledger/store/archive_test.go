@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
@@ -384,7 +385,7 @@ func TestArchiveLeavesWhatMoves(t *testing.T) {
 func TestArchiveFollowsModel(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		s := newShelf(t)
 		m := newModel(&bench{Store: s.Store})
 		m.left = map[string]bool{}

@@ -5,13 +5,14 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 func TestLimitsRoundTrip(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		l := &ledger.Limit{
 			Tenant: "t", Name: genID.Draw(t, "name"), Created: genTime(t, "created"), Version: rapid.Uint64().Draw(t, "version"), Currency: "BRL",
 			By: []string{"code", "customer"}, Max: genMoney.Draw(t, "max"), Exceptions: []ledger.Exception{}, Per: ledger.PerDay, Zone: "Asia/Tokyo",

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -155,13 +156,13 @@ func same(t *rapid.T, want, got any, err error) {
 func TestCodecsRoundTrip(t *testing.T) {
 	t.Parallel()
 	s := bare()
-	t.Run("reservation", rapid.MakeCheck(func(t *rapid.T) {
+	t.Run("reservation", seeded.MakeCheck(func(t *rapid.T) {
 		r := genReservation(t)
 		got, err := schema.DecodeReservation(r.Key, encodeReservation(r))
 		same(t, r, got, err)
 	}))
 	// Decoding into a reused reservation leaves no data from earlier rows.
-	t.Run("reservations in one place", rapid.MakeCheck(func(t *rapid.T) {
+	t.Run("reservations in one place", seeded.MakeCheck(func(t *rapid.T) {
 		var place ledger.Reservation
 		shared := schema.Names{}
 		for range rapid.IntRange(1, 5).Draw(t, "rows") {
@@ -173,7 +174,7 @@ func TestCodecsRoundTrip(t *testing.T) {
 			}
 		}
 	}))
-	t.Run("bucket", rapid.MakeCheck(func(t *rapid.T) {
+	t.Run("bucket", seeded.MakeCheck(func(t *rapid.T) {
 		b := ledger.Bucket{ID: genBucketID(t, "t"), Balances: genBalances(t), Seq: rapid.Uint64().Draw(t, "seq"), Hash: genHash(t), Time: genTime(t, "time")}
 		if rapid.Bool().Draw(t, "a wallet with grants") {
 			b.Grants = genGrants(t, 0)
@@ -181,7 +182,7 @@ func TestCodecsRoundTrip(t *testing.T) {
 		got, err := schema.DecodeBucket(b.ID, schema.EncodeBucket(&b))
 		same(t, b, got, err)
 	}))
-	t.Run("budget", rapid.MakeCheck(func(t *rapid.T) {
+	t.Run("budget", seeded.MakeCheck(func(t *rapid.T) {
 		b := &ledger.Budget{
 			ID: genBucketID(t, "t").Budget, Currency: genID.Draw(t, "currency"), State: ledger.BudgetState(rapid.IntRange(1, 3).Draw(t, "state")),
 			Created: genTime(t, "created"), Definition: genBytes.Draw(t, "definition"),
@@ -206,7 +207,7 @@ func TestCodecsRoundTrip(t *testing.T) {
 		got, err := schema.DecodeBudget(b.ID, schema.EncodeBudget(b))
 		same(t, b, got, err)
 	}))
-	t.Run("budget receipt", rapid.MakeCheck(func(t *rapid.T) {
+	t.Run("budget receipt", seeded.MakeCheck(func(t *rapid.T) {
 		r := &ledger.BudgetReceipt{
 			Op: ledger.Op(rapid.IntRange(1, int(ledger.OpThreshold)).Draw(t, "op")), Budget: genBucketID(t, "t").Budget, Request: genBytes.Draw(t, "request"),
 			State: ledger.BudgetState(rapid.IntRange(0, 3).Draw(t, "state")), Totals: genBalances(t), At: genTime(t, "at"),
@@ -224,7 +225,7 @@ func TestCodecsRoundTrip(t *testing.T) {
 		got, err := schema.DecodeBudgetReceipt("t", schema.EncodeBudgetReceipt(r))
 		same(t, r, got, err)
 	}))
-	t.Run("expiry", rapid.MakeCheck(func(t *rapid.T) {
+	t.Run("expiry", seeded.MakeCheck(func(t *rapid.T) {
 		items := []schema.DueItem{}
 		for range rapid.IntRange(0, schema.MaxDueItems).Draw(t, "n") {
 			items = append(items, schema.DueItem{Order: genID.Draw(t, "order"), Benefit: genID.Draw(t, "benefit"), Attempt: genU32.Draw(t, "attempt")})
@@ -232,14 +233,14 @@ func TestCodecsRoundTrip(t *testing.T) {
 		got, err := schema.DecodeExpiry(schema.EncodeExpiry(items))
 		same(t, items, got, err)
 	}))
-	t.Run("pointer", rapid.MakeCheck(func(t *rapid.T) {
+	t.Run("pointer", seeded.MakeCheck(func(t *rapid.T) {
 		b, first := genBucketID(t, genID.Draw(t, "tenant")), rapid.Uint64().Draw(t, "first")
 		gotB, gotFirst, err := schema.DecodePointer(schema.EncodePointer(b, first))
 		same(t, []any{b, first, false}, []any{gotB, gotFirst, schema.IsPlainPointer(schema.EncodePointer(b, first))}, err)
 		gotB, gotFirst, err = schema.DecodePointer(schema.EncodePlainPointer(b, first))
 		same(t, []any{b, first, true}, []any{gotB, gotFirst, schema.IsPlainPointer(schema.EncodePlainPointer(b, first))}, err)
 	}))
-	t.Run("block", rapid.MakeCheck(func(t *rapid.T) { blockRoundTrip(t, s) }))
+	t.Run("block", seeded.MakeCheck(func(t *rapid.T) { blockRoundTrip(t, s) }))
 }
 
 // blockRoundTrip checks that both block decoders agree.

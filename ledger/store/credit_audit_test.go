@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -147,7 +148,7 @@ func TestAuditFindsPlantedCreditCorruption(t *testing.T) {
 // cost or zero, and the independent audit passes.
 func TestStoreAgainstNets(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		b := newAcme(t)
 		b.Must(create("spring", 3, ledger.Policy{LateCommit: ledger.LateReclaim}), onBudget(ledger.OpFund, "spring", "f1", 3000))
 		nets := map[string]*net{}
@@ -245,7 +246,7 @@ func orderStep(rt *rapid.T, b *bench) {
 
 func TestAllocationCodecs(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		a := &ledger.Allocation{Total: genMoney.Draw(t, "total")}
 		a.Quote = ledger.Quote{ID: genMaybe.Draw(t, "id"), Rounding: ledger.Rounding(rapid.IntRange(0, 3).Draw(t, "rounding"))}
 		for range rapid.IntRange(0, ledger.MaxFunders).Draw(t, "funders") {

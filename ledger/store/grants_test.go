@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -251,7 +252,7 @@ func TestLateRefundsOfOneGrant(t *testing.T) {
 // The audit passes after random grants, charges, clock advances and scanner runs.
 func TestAuditOfRandomGrants(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		b := newBench(t)
 		b.Must(wallet("acme", ledger.Policy{
 			LateCommit: ledger.LateReclaim, Overdraft: 5, DebtCap: 50, OverCommit: ledger.OverCommit{Percent: 100},

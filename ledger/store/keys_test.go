@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -45,7 +46,7 @@ func TestKeysAreFixed(t *testing.T) {
 // Encoded keys sort in the order of their elements, which ranges and paging rely on.
 func TestKeyOrder(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		genPart := rapid.OneOf(rapid.String(), rapid.SampledFrom([]string{"", "a", "a\x00", "a\x00b", "ab", "\xff", "a\x01"}))
 		a, b := genPart.Draw(t, "a"), genPart.Draw(t, "b")
 		m, n := rapid.Uint64().Draw(t, "m"), rapid.Uint64().Draw(t, "n")
@@ -69,7 +70,7 @@ func TestKeyOrder(t *testing.T) {
 func TestKeyRoundTrip(t *testing.T) {
 	t.Parallel()
 	s := bare()
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		b, seq := genBucketID(t, genID.Draw(t, "tenant")), rapid.Uint64().Draw(t, "seq")
 		r := s.Read(s.Block(b, seq), schema.TableBlock)
 		if got, n := r.Bucket(), r.Uint(); got != b || n != seq || r.End() != nil {
@@ -94,7 +95,7 @@ func TestExpiryDueRange(t *testing.T) {
 	t.Parallel()
 	s := bare()
 	b := ledger.BucketID{Budget: budgetID("b")}
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		due, now := rapid.Int64Range(0, 1<<34).Draw(t, "due"), rapid.Int64Range(0, 1<<34).Draw(t, "now")
 		rng, k := s.ExpiryDue(schema.SlotOf(b), time.Unix(now, 999)), s.Expiry(due, b, 1, 0)
 		in := bytes.Compare(k, rng.Begin) >= 0 && bytes.Compare(k, rng.End) < 0

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -18,7 +19,7 @@ import (
 func TestLimitsAndGrantsWithUnknownOutcomes(t *testing.T) {
 	t.Parallel()
 	kinds := []embedded.FaultKind{embedded.FaultUnknownLost, embedded.FaultUnknownLanded}
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		w := withLimits(t, ledger.Limit{Name: "all", Max: 9}, ledger.Limit{Name: "money", By: []string{"customer"}, Max: 12, Currency: "BRL"})
 		w.budget("spring", 3, "all", "money")
 		w.wallet("acme", "all")

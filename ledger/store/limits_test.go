@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -203,7 +204,7 @@ func TestEverybodysLimitIsExact(t *testing.T) {
 // A limit's counters always match the reservations.
 func TestLimitsAgainstAModel(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		w := withLimits(t,
 			ledger.Limit{Name: "all", Max: 6, Per: ledger.PerDay},
 			ledger.Limit{Name: "money", By: []string{"customer"}, Max: 25, Currency: "BRL", Per: ledger.PerDay, Zone: "Asia/Tokyo"},

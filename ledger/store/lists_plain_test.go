@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/lists"
@@ -49,7 +50,7 @@ func anyCommand(rt *rapid.T, at ledger.BudgetID) ledger.Command {
 // Rows derived from blocks and their pointers are byte-identical to rows derived from reservations.
 func TestEntriesGiveTheRowsThatReservationsGive(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		s := storetest.New(t)
 		wallet := storetest.Create("acme", 1, ledger.Policy{})
 		wallet.Kind = ledger.KindWallet

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/long"
@@ -203,7 +204,7 @@ func TestListRefusals(t *testing.T) {
 // For any sequence of commands, index passes and drops, each attempt ends up indexed under exactly its current state.
 func TestIndexFollowsEverything(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		s := storetest.New(t)
 		s.Must(storetest.Create("spring", 3, ledger.Policy{LateCommit: ledger.LateReclaim}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1_000_000))
 		for i := range rapid.IntRange(5, 40).Draw(rt, "steps") {

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
@@ -85,7 +86,7 @@ func (m *model) repeatsReclaimed(c *ledger.Command) bool {
 // The steps of TestLedgerFollowsModel seldom send a late commit, its reclaim and its retry with one ID.
 func TestLateCommitsFollowModel(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		m := newModel(newBench(t))
 		m.send(rt, withAttempt(reserve("single", "o", 9), 1))
 		m.b.Clock.Advance(24 * time.Hour)

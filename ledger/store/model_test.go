@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -317,7 +318,7 @@ func (m *model) check(t *rapid.T) {
 
 func TestLedgerFollowsModel(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		m := newModel(newBench(t))
 		for range rapid.IntRange(20, 120).Draw(rt, "steps") {
 			m.step(rt)

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -233,7 +234,7 @@ func TestFreezeWithABrokenBucket(t *testing.T) {
 
 func TestVerifiedRoundTrips(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		v := schema.Verified{Seq: rapid.Uint64().Draw(t, "seq"), Time: rapid.Int64().Draw(t, "time"), Sum: genBalances(t), Began: genTime(t, "began"), Through: rapid.Bool().Draw(t, "through")}
 		v.Hash[0] = rapid.Byte().Draw(t, "hash")
 		got, err := schema.DecodeVerified(schema.EncodeVerified(&v))

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
@@ -29,7 +30,7 @@ func TestQueueFollowsModel(t *testing.T) {
 	b := newBench(t)
 	run := 0
 	steps := 0
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		run++
 		p := work.Place{Tenant: "t1", Queue: fmt.Sprint("q", run)}
 		jobs := map[string]*naiveJob{}

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
@@ -84,7 +85,7 @@ func TestBackoffSpreads(t *testing.T) {
 }
 
 func TestBackoffNeverLeavesItsBounds(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		base := time.Duration(rapid.Int64Range(int64(MinBackoff), int64(LimitBackoff)).Draw(rt, "base")).Truncate(time.Millisecond)
 		limit := time.Duration(rapid.Int64Range(int64(base), int64(LimitBackoff)).Draw(rt, "max")).Truncate(time.Millisecond)
 		n := rapid.Uint32().Draw(rt, "attempt")
@@ -325,7 +326,7 @@ func TestShare(t *testing.T) {
 			t.Errorf("Share(%v, %d, %d) is %v, want %v", tc.want, tc.n, tc.first, got, tc.got)
 		}
 	}
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		want := rapid.SliceOfN(rapid.IntRange(0, 50), 1, 12).Draw(rt, "want")
 		n := rapid.IntRange(0, 200).Draw(rt, "n")
 		got := Share(want, n, rapid.IntRange(0, 20).Draw(rt, "first"))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/long"
@@ -244,8 +245,7 @@ func TestLeaderLeaves(t *testing.T) {
 
 // Each hold expires once despite leader changes, conflicts, unknown commit outcomes and late commits.
 func TestStoreFaults(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	draw := embedded.RandomFaults(seed, embedded.FaultRates{
 		Conflict: 200, UnknownLanded: 120, UnknownLost: 120, Late: 80, LateBy: 3 * time.Second, Latency: 20 * time.Millisecond,
 	})

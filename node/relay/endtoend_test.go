@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
@@ -193,8 +194,7 @@ func (w *world) create(c sink.Config) schema.SinkID {
 func TestEndToEnd(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	rnd := rand.New(rand.NewPCG(seed, 1))
 	w := newWorld(t)
 	w.open = NewDrivers(sink.Deps{Private: true}).Open

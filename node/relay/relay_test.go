@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -254,8 +255,7 @@ func TestBadDriver(t *testing.T) {
 func TestRelayKilledAgainAndAgain(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	inBubble(t, func(t *testing.T) {
 		rnd := rand.New(rand.NewPCG(seed, 1))
 		w := newWorld(t)

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -116,7 +117,7 @@ func TestForwardedCommands(t *testing.T) {
 		if !op.Valid() || op.OnOrder() || op == ledger.OpAdjust {
 			continue
 		}
-		t.Run(op.String(), rapid.MakeCheck(func(t *rapid.T) {
+		t.Run(op.String(), seeded.MakeCheck(func(t *rapid.T) {
 			full := commands.Draw(t, "command")
 			full.Op, full.Key.Tenant = op, "shop"
 			if op >= ledger.OpCharge {
@@ -169,7 +170,7 @@ func TestForwardedReplies(t *testing.T) {
 		r.RetryAfter = max(0, r.RetryAfter%(49*24*time.Hour)).Truncate(time.Millisecond) // limit to the range and precision of the wire format
 		return &r
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		c := ledger.Command{Op: rapid.SampledFrom([]ledger.Op{ledger.OpReserve, ledger.OpResolve}).Draw(t, "op"), Key: ledger.OrderKey{Tenant: "shop"}}
 		var want ledger.Reply
 		if rapid.Bool().Draw(t, "refused") {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
 )
 
 func TestLineTakesTurns(t *testing.T) {
@@ -37,7 +39,7 @@ func TestLineTakesTurns(t *testing.T) {
 
 // Every item is dequeued once, in FIFO order per tenant, and no waiting tenant is overtaken twice by the same tenant.
 func TestLineIsFair(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		var l FairQueue[int]
 		waits, passed := map[int][]int{}, map[int]map[int]int{} // by tenant
 		for i := range rapid.IntRange(1, 200).Draw(t, "steps") {

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
@@ -134,7 +135,7 @@ func TestJobFactsFollowModel(t *testing.T) {
 	}
 	// A short run has too few cases to reach every state each time.
 	for round := 0; round < 5 && slices.ContainsFunc(required, func(state string) bool { return seen[state] == 0 }); round++ {
-		rapid.Check(t, property)
+		seeded.Check(t, property)
 	}
 	t.Logf("seen: %v", seen)
 	for _, must := range required {

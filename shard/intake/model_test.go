@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/long"
@@ -213,7 +214,7 @@ func TestFactsFollowModel(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	steps := 0
-	rapid.Check(t, func(rt *rapid.T) {
+	seeded.Check(t, func(rt *rapid.T) {
 		late := rapid.SampledFrom([]ledger.LateCommit{ledger.LateReject, ledger.LateReclaim}).Draw(rt, "late")
 		b := newBench(rt, DefaultConfig())
 		b.budget(1_000_000, ledger.Policy{LateCommit: late})

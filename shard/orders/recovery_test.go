@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/order"
@@ -96,9 +97,10 @@ func TestAuditWhileCartsChange(t *testing.T) {
 	s := newShop(t)
 	s.budget("A", 1, 1000)
 	s.wallet("card", 5, 1000)
+	random := rand.New(rand.NewPCG(seeded.Seed(t), 0))
 	revise := func() {
 		for range 3 {
-			s.must(hold("o", 0, from("A", 1+rand.Int64N(100)), card("card", 1+rand.Int64N(100))))
+			s.must(hold("o", 0, from("A", 1+random.Int64N(100)), card("card", 1+random.Int64N(100))))
 		}
 	}
 	for range 3 {

@@ -10,6 +10,8 @@ import (
 
 	"github.com/alecthomas/kong"
 	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
 )
 
 type grammar struct {
@@ -119,7 +121,7 @@ func TestAnyLine(t *testing.T) {
 		"order", "reserve", "release", "cancel", "void", "fund", "top-up", "o", "5", "-5", "-", "--", "", "x y", "--json", "--json=maybe", "-h", "-hx", "--help", "-x",
 		"--server", "--server=", "--budget", "--buget", "--price-minor", "--amount", "--amount=1", "--watch", "--watch=x", "--colour", "--colour=red", "--=", "---",
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	seeded.Check(t, func(t *rapid.T) {
 		line := rapid.SliceOfN(rapid.SampledFrom(words), 0, 8).Draw(t, "line")
 		k, err := r.Read(line)
 		var m *Mistakes

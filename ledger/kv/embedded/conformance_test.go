@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"go.uber.org/goleak"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/kvtest"
 	"github.com/coffer-ledger/coffer/ledger/long"
@@ -95,8 +96,7 @@ func (h *harness) crash(t *testing.T) kv.Store {
 	cfg := vfs.CrashCloneCfg{}
 	h.opt.Faults.mu.Lock()
 	if h.opt.Faults.hold == nil {
-		seed := rand.Uint64()
-		t.Logf("crash seed %d", seed)
+		seed := seeded.Seed(t)
 		cfg = vfs.CrashCloneCfg{UnsyncedDataPercent: int(seed % 101), RNG: rand.New(rand.NewPCG(seed, 1))}
 	}
 	h.opt.Faults.mu.Unlock()

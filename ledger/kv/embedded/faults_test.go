@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
@@ -20,8 +20,7 @@ import (
 // Every attempt reads and writes its command's receipt. Each command must take effect at most once, consistently with
 // the reported outcome.
 func TestReceiptsUnderFaults(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	synctest.Test(t, func(t *testing.T) {
 		opt := memOptions(vfs.NewMem())
 		opt.Faults = &Faults{OnCommit: RandomFaults(seed, FaultRates{

@@ -16,6 +16,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
 )
 
 // logsOf lists the WAL files of the store in /s, oldest first.
@@ -158,8 +160,7 @@ func TestLostLogBeforeOthers(t *testing.T) {
 
 // After any loss of unsynced data in the WAL or the SYNCED file, the store opens with all acknowledged commits.
 func TestLossOfPowerIsNoLoss(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewCrashableMem()

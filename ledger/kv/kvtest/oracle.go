@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
@@ -157,7 +158,7 @@ type history struct {
 
 var oracleCases = []testCase{
 	{"random operations of one transaction against a map", func(e *env) {
-		rapid.Check(e.T, func(t *rapid.T) {
+		seeded.Check(e.T, func(t *rapid.T) {
 			e.wipe()
 			m := model{}
 			for range rapid.IntRange(1, 4).Draw(t, "transactions") {
@@ -187,8 +188,8 @@ var oracleCases = []testCase{
 		})
 	}},
 	{"random operations against a serial oracle", func(e *env) {
-		for range 3 {
-			e.serialOracle(rand.Uint64())
+		for i := range uint64(3) {
+			e.serialOracle(seeded.Seed(e.T) + i)
 		}
 	}},
 }

@@ -18,6 +18,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
 )
 
 const idleTimeout, bodyTimeout = time.Minute, 30 * time.Second
@@ -186,8 +188,7 @@ var (
 // Whatever a client sends, it receives the same bytes as from net/http alone.
 func TestSameResponsesAsNetHTTP(t *testing.T) {
 	t.Parallel()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	compare := func(parts ...string) (direct int) {
 		got, direct := transcript(t, true, parts)

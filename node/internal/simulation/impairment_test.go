@@ -5,6 +5,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -24,6 +25,9 @@ type impairment struct {
 	distance time.Duration
 	// loss is the percentage of lost packets.
 	loss int
+	// packets counts the packets so far. With seed, it decides which are lost.
+	packets *atomic.Uint64
+	seed    uint64
 	// lostRows puts half of the rows out of reach, but not the heartbeats.
 	lostRows bool
 	// unreachable is an address to which nothing gets through.
@@ -38,13 +42,24 @@ func (p *process) impairment() impairment {
 }
 
 func (s *site) impair(p *process, i impairment) {
+	if i.loss > 0 {
+		i.packets, i.seed = new(atomic.Uint64), s.seed
+	}
+
 	p.impaired.Store(&i)
 	p.SetRoundTrip(s.distance + i.distance)
 }
 
+func (i impairment) losesPacket() bool {
+	if i.loss == 0 {
+		return false
+	}
+	return rand.New(rand.NewPCG(i.seed, i.packets.Add(1))).IntN(100) < i.loss
+}
+
 // travel waits for a delay, and for the retransmissions of a packet.
 func (i impairment) travel(ctx context.Context, op string, delay time.Duration) error {
-	for timeout := 200 * time.Millisecond; rand.IntN(100) < i.loss; timeout *= 2 {
+	for timeout := 200 * time.Millisecond; i.losesPacket(); timeout *= 2 {
 		delay += timeout
 	}
 	if delay > 0 && !pause.For(ctx, delay) {

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/coffer-ledger/coffer/internal/seeded"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -180,10 +181,10 @@ func compareWithProtojson(t *testing.T, seed uint64) {
 	}
 }
 
-// FuzzGenerated runs one fixed and one random seed as a test, and any number with -fuzz.
+// FuzzGenerated runs two seeds as a test, and any number with -fuzz.
 func FuzzGenerated(f *testing.F) {
 	f.Add(uint64(1))
-	f.Add(rand.Uint64())
+	f.Add(seeded.Seed(f))
 	f.Fuzz(compareWithProtojson)
 }
 
