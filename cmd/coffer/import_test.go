@@ -229,13 +229,14 @@ func TestImportInterrupted(t *testing.T) {
 	checkAudit(t, s.cli(t, "audit"))
 }
 
-// The real voucher file, if available, imports with the known totals.
+// The voucher payments of Olist's public data set import with the known totals. Its license keeps the file out of the
+// repository.
 func TestImportVouchers(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	const file = "../../../shared/data/voucher_orders.csv"
-	if _, err := os.Stat(file); err != nil {
-		t.Skip("the voucher file is not part of the repository")
+	file := os.Getenv("COFFER_TEST_VOUCHERS")
+	if file == "" {
+		t.Skip("COFFER_TEST_VOUCHERS names no file")
 	}
 	s := serveStill(t)
 	s.cli(t, "budget", "create", "VOUCHERS", "--currency", "BRL", "--buckets", "8")
