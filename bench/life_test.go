@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -73,7 +74,7 @@ func TestLifeMeasuresTables(t *testing.T) {
 
 	const rows = censusPage + 1
 	keys := schema.Keys{Prefix: []byte(schema.DefaultPrefix)}
-	_, err = kv.Transact(t.Context(), engine, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+	_, err = kv.Transact(t.Context(), engine, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		for i := range uint64(rows) {
 			tx.Set(keys.Table(schema.TableIndex).Uint(9).Uint(1000+i), nil)
 			tx.Set(keys.Table(schema.TableReservation).Uint(1000+i), []byte("stub"))

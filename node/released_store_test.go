@@ -86,7 +86,7 @@ func loadRows(t *testing.T, dir string) kv.Store {
 		t.Fatal(err)
 	}
 	engine, _ := testengine.Open(t)
-	_, err = kv.Transact(t.Context(), engine, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+	_, err = kv.Transact(t.Context(), engine, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		for line := range strings.Lines(string(rows)) {
 			k, v, _ := strings.Cut(strings.TrimSpace(line), " ")
 			key, err := hex.DecodeString(k)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -398,7 +399,7 @@ func TestDamagedStore(t *testing.T) {
 func (h *harness) tamper(order string, value []byte) {
 	h.t.Helper()
 	n := 0
-	_, err := kv.Transact(context.Background(), h.gate.Store, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+	_, err := kv.Transact(context.Background(), h.gate.Store, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		n = 0
 		rows, _, err := tx.Range(kv.PrefixRange(append(bytes.Clone(h.store.Keys.Prefix), "\x02R"...)), kv.RangeOptions{}).Wait()
 		for _, row := range rows {

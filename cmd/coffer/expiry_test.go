@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
@@ -17,7 +18,7 @@ func loseIndex(t *testing.T, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = kv.Transact(t.Context(), st, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+	_, err = kv.Transact(t.Context(), st, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.ClearRange(kv.PrefixRange([]byte("coffer\x02X\x00")))
 		return nil
 	})

@@ -133,7 +133,7 @@ func put(t *testing.T, dir string, rows map[string]string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = kv.Transact(t.Context(), st, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+	_, err = kv.Transact(t.Context(), st, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		for k, v := range rows {
 			tx.Set([]byte(k), []byte(v))
 		}

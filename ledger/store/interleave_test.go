@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/distant"
@@ -15,7 +16,7 @@ import (
 func chains(t *testing.T) (far *distant.Store, follow func(r kv.Reader, list, steps int) (byte, error)) {
 	engine, prefix := testengine.Open(t)
 	key := func(list int, at byte) []byte { return append(slices.Clone(prefix), byte(list), at) }
-	_, err := kv.Transact(t.Context(), engine, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+	_, err := kv.Transact(t.Context(), engine, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		for i := range 100 {
 			tx.Set(key(i/10, byte(i%10)), []byte{byte(i%10 + 1)})
 		}
@@ -40,7 +41,7 @@ func TestGatherTakesTheRoundsOfTheLongestChain(t *testing.T) {
 	t.Parallel()
 	far, follow := chains(t)
 	var got [][]byte
-	err := kv.Read(t.Context(), far, kv.Options{}, func(r kv.Reader) (err error) {
+	err := kv.Read(t.Context(), far, kv.Options{Timeout: time.Minute}, func(r kv.Reader) (err error) {
 		got, err = db.Gather(r, []int{2, 0, 1}, func(r kv.Reader, list int) ([]byte, error) {
 			first, err := follow(r, list, list)
 			if err != nil {
@@ -63,7 +64,7 @@ func TestInterleaveEndsAllCallsAtTheFirstError(t *testing.T) {
 	t.Parallel()
 	far, follow := chains(t)
 	failure, ended := errors.New("failure"), 0
-	err := kv.Read(t.Context(), far, kv.Options{}, func(r kv.Reader) error {
+	err := kv.Read(t.Context(), far, kv.Options{Timeout: time.Minute}, func(r kv.Reader) error {
 		return db.Interleave(r, 3, func(r kv.Reader, i int) error {
 			defer func() { ended++ }()
 			if i == 1 {

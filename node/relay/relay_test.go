@@ -371,12 +371,12 @@ func copyStore(t *testing.T, to, from kv.Store) {
 	t.Helper()
 	rng := kv.Range{Begin: []byte{0}, End: []byte{0xFF}}
 	ctx := context.Background()
-	if _, err := kv.Transact(ctx, to, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error { tx.ClearRange(rng); return nil }); err != nil {
+	if _, err := kv.Transact(ctx, to, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error { tx.ClearRange(rng); return nil }); err != nil {
 		t.Fatal(err)
 	}
 	for more := true; more; {
 		var rows []kv.KeyValue
-		err := kv.Read(ctx, from, kv.Options{}, func(r kv.Reader) (err error) {
+		err := kv.Read(ctx, from, kv.Options{Timeout: time.Minute}, func(r kv.Reader) (err error) {
 			rows, more, err = r.Range(rng, kv.RangeOptions{Limit: 500}).Wait()
 			for i := range rows {
 				rows[i] = kv.KeyValue{Key: append([]byte(nil), rows[i].Key...), Value: append([]byte(nil), rows[i].Value...)}
@@ -386,7 +386,7 @@ func copyStore(t *testing.T, to, from kv.Store) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := kv.Transact(ctx, to, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+		if _, err := kv.Transact(ctx, to, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 			for _, row := range rows {
 				tx.Set(row.Key, row.Value)
 			}

@@ -34,7 +34,7 @@ func TestNotes(t *testing.T) {
 		{Budget: id, What: "case.opened", About: "PAID_TWICE/o-1", At: at.Add(2 * time.Second)},
 		{Budget: id, What: "case.closed", About: "PAID_TWICE/o-1", At: at.Add(time.Hour)}, // not due yet
 	}
-	if _, err := kv.Transact(t.Context(), b.store.Engine, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+	if _, err := kv.Transact(t.Context(), b.store.Engine, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		for i := range notes {
 			jobs.QueueNote(tx, b.store.Keys, &notes[i])
 		}

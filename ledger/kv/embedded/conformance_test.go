@@ -45,9 +45,10 @@ type harness struct {
 
 func openHarness(t *testing.T, mem *vfs.MemFS) kvtest.Harness {
 	h := &harness{t: t, mem: mem}
+	stopped := time.Now() // only Advance makes a transaction older
 	h.opt = Options{
 		Dir: "/var/store", CacheBytes: testCache, MemTableBytes: testMemTable, MaxWatches: 50,
-		Clock: func() time.Time { return time.Now().Add(time.Duration(h.skew.Load())) },
+		Clock: func() time.Time { return stopped.Add(time.Duration(h.skew.Load())) },
 	}
 	if mem == nil {
 		h.opt.Dir = t.TempDir()

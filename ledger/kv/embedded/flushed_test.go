@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -45,7 +46,7 @@ func set(t *testing.T, s *Store, key string, value []byte) {
 
 func write(t *testing.T, s *Store, f func(kv.Tx)) {
 	t.Helper()
-	if _, err := kv.Transact(t.Context(), s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+	if _, err := kv.Transact(t.Context(), s, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		f(tx)
 		return nil
 	}); err != nil {
@@ -296,7 +297,7 @@ func TestTablesAgreeWithSnapshots(t *testing.T) {
 		writing.Go(func() {
 			rng := rand.New(rand.NewPCG(1, uint64(n)))
 			for range commits {
-				_, err := kv.Transact(t.Context(), s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+				_, err := kv.Transact(t.Context(), s, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 					for range 5 {
 						switch rng.IntN(8) {
 						case 0:

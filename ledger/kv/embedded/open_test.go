@@ -18,12 +18,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
+// slowClock runs at a twentieth of real time, so that a busy machine does not make a transaction too old.
+func slowClock() func() time.Time {
+	start := time.Now()
+	return func() time.Time { return start.Add(time.Since(start) / 20) }
+}
+
+// timedOptions is memOptions for a test of the store's own timing, which must run in fake time.
+func timedOptions(fs vfs.FS) Options {
+	opt := memOptions(fs)
+	opt.Clock = time.Now
+	return opt
+}
+
 func memOptions(fs vfs.FS) Options {
-	return Options{Dir: "/s", FS: fs, CacheBytes: testCache, MemTableBytes: testMemTable}
+	return Options{Dir: "/s", FS: fs, CacheBytes: testCache, MemTableBytes: testMemTable, Clock: slowClock()}
 }
 
 func mustOpen(t *testing.T, opt Options) *Store {
 	t.Helper()
+	if opt.Clock == nil {
+		opt.Clock = slowClock()
+	}
+
 	s, err := Open(opt)
 	if err != nil {
 		t.Fatal(err)
@@ -217,7 +234,7 @@ func TestCloseEndsEverything(t *testing.T) {
 
 func TestRunsInABubble(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		opt := memOptions(vfs.NewMem())
+		opt := timedOptions(vfs.NewMem())
 		release := make(chan struct{})
 		opt.Faults = &Faults{OnCommit: func() Fault { return Fault{Latency: time.Second} }}
 		s := mustOpen(t, opt)
@@ -244,7 +261,7 @@ func TestRunsInABubble(t *testing.T) {
 
 func TestLeakedTransactionIsReaped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := mustOpen(t, memOptions(vfs.NewMem()))
+		s := mustOpen(t, timedOptions(vfs.NewMem()))
 		flushAll(t, s)
 		tx := reading(t, s)
 		for range 3 {

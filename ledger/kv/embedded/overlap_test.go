@@ -70,7 +70,7 @@ func appending(key string) func(kv.Tx) string {
 // openWithKeys opens a store in which each of keys has the value "v".
 func openWithKeys(t *testing.T, faults *Faults, keys ...string) *Store {
 	t.Helper()
-	opt := memOptions(vfs.NewMem())
+	opt := timedOptions(vfs.NewMem())
 	opt.Faults = faults
 	s := mustOpen(t, opt)
 	for _, key := range keys {

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
@@ -36,7 +37,7 @@ func restored(t *testing.T, fs vfs.FS, path, dir string) *Store {
 // numberAt returns the counter stored at key.
 func numberAt(t *testing.T, s *Store, key string) (n uint64) {
 	t.Helper()
-	if _, err := kv.Transact(t.Context(), s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+	if _, err := kv.Transact(t.Context(), s, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		v, ok, err := tx.Get([]byte(key)).Wait()
 		if n = 0; ok {
 			n = binary.BigEndian.Uint64(v)
@@ -69,7 +70,7 @@ func snapshotUnderLoad(t *testing.T, traces []kv.Range) {
 	for w := range writers {
 		wg.Go(func() {
 			for n := uint64(1); ctx.Err() == nil; n++ {
-				_, err := kv.Transact(context.Background(), s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+				_, err := kv.Transact(context.Background(), s, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 					for _, key := range []string{"a", "b"} {
 						tx.Set(fmt.Append(nil, key, w), append(binary.BigEndian.AppendUint64(nil, n), make([]byte, 2000)...))
 					}

@@ -42,7 +42,7 @@ var faultCases = []testCase{
 			e.h.Inject(f)
 			receipt := fmt.Sprint("receipt", i)
 			var mayHaveCommitted []bool
-			_, err := kv.Transact(e.ctx, e.s, kv.Options{}, func(tx kv.Tx, a kv.Attempt) error {
+			_, err := kv.Transact(e.ctx, e.s, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, a kv.Attempt) error {
 				mayHaveCommitted = append(mayHaveCommitted, a.MayHaveCommitted)
 				_, done, err := tx.Get(e.key(receipt)).Wait()
 				if err != nil || done {
@@ -61,7 +61,7 @@ var faultCases = []testCase{
 	{"delayed commit is applied after a timeout (1031)", func(e *env) {
 		e.needsFaults()
 		land := e.h.Inject(LateLanding)
-		_, err := kv.Transact(e.ctx, e.s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+		_, err := kv.Transact(e.ctx, e.s, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 			if _, _, err := tx.Get(e.key("receipt")).Wait(); err != nil {
 				return err
 			}

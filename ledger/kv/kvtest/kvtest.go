@@ -88,7 +88,7 @@ type env struct {
 
 // wipe clears the prefix, if the store is still open.
 func (e *env) wipe() {
-	_, err := kv.Transact(context.Background(), e.s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+	_, err := kv.Transact(context.Background(), e.s, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.ClearRange(kv.PrefixRange(e.h.Prefix))
 		return nil
 	})

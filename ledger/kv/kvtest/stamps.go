@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
@@ -268,7 +269,7 @@ var stampOrderCases = []testCase{
 // appendStamped commits n stamped keys sequentially.
 func (e *env) appendStamped(n int) {
 	for range n {
-		_, err := kv.Transact(e.ctx, e.s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+		_, err := kv.Transact(e.ctx, e.s, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 			k, at := e.stampedKey("k/", 0)
 			tx.SetStampedKey(k, at, nil)
 			return nil

@@ -46,6 +46,7 @@ func open(t *testing.T, opt Options) *Store {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
+	s.now = func() time.Time { return time.Time{} } // so that a busy machine cannot make a transaction too old
 	return s
 }
 

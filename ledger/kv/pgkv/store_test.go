@@ -91,7 +91,6 @@ func TestTrimmedLogFailsOldReaders(t *testing.T) {
 	t.Parallel()
 	opt := newOptions(t)
 	s := open(t, opt)
-	s.now = func() time.Time { return time.Time{} }
 	execute(t, opt, "UPDATE coffer.head SET version = 62") // version 64 trims the log
 	tx, _ := s.Begin(t.Context())
 	tx.Get([]byte("a")).Wait()

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -41,7 +42,7 @@ func Wipe(t TB, prefix []byte) {
 	t.Helper()
 	s := connect(t)
 	defer s.Close() //nolint:errcheck // the store is not used again
-	_, err := kv.Transact(context.Background(), s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+	_, err := kv.Transact(context.Background(), s, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.ClearRange(kv.PrefixRange(prefix))
 		return nil
 	})

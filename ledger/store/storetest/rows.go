@@ -3,6 +3,7 @@ package storetest
 import (
 	"bytes"
 	"context"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -26,7 +27,7 @@ func (s *Store) Rows(rng kv.Range) (all []kv.KeyValue) {
 // Tamper modifies raw rows, bypassing the ledger, to simulate disk faults or forgery.
 func (s *Store) Tamper(change func(tx kv.Tx)) {
 	s.Helper()
-	_, err := kv.Transact(context.Background(), s.Engine, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error { change(tx); return nil })
+	_, err := kv.Transact(context.Background(), s.Engine, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error { change(tx); return nil })
 	if err != nil {
 		s.Fatal(err)
 	}
