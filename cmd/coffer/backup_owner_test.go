@@ -38,10 +38,9 @@ func TestNodeWithoutItsStoreRefusesToServe(t *testing.T) {
 		n.start()
 		n.loseDisk()
 
-		n.wantRefusal(n.location, "coffer store restore "+n.location+" "+n.dir+" --replace --audit", "an unused location")
+		n.wantRefusal("coffer store restore "+n.location+" "+n.dir+" --replace --audit", "an unused location")
 		n.check(os.Mkdir(n.dir, 0o700))
-		n.wantRefusal(n.location, "has no store")
-		n.wantRefusal(n.link, "once it can see")
+		n.wantRefusal("has no store")
 		n.wantRoles("owner")
 	})
 }
@@ -50,6 +49,12 @@ func TestStoreServesWithoutItsBackupLocation(t *testing.T) {
 	t.Parallel()
 	s := serveEnv(t, newLedger(t), []string{"COFFER_BACKUP_FILES=" + os.DevNull})
 	contains(t, s.cli(t, "budget", "get", "B"), "99.00")
+}
+
+func TestNewNodeServesWithoutItsBackupLocation(t *testing.T) {
+	t.Parallel()
+	s := serveEnv(t, t.TempDir(), []string{"COFFER_BACKUP_FILES=" + os.DevNull})
+	contains(t, s.cli(t, "budget", "create", "FIRST", "--currency", "BRL"), "FIRST")
 }
 
 var ownerStories = map[string]func(original *siteNode){
@@ -260,7 +265,7 @@ func (q *ownerSequence) loseAndRestore() {
 	q.loseDisk()
 	q.losses++
 	for range q.random.IntN(3) {
-		q.wantRefusal(q.location, "coffer store restore")
+		q.wantRefusal("coffer store restore")
 		time.Sleep(q.upTo(claimTime))
 	}
 

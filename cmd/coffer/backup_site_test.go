@@ -199,10 +199,10 @@ func (s *backupSite) wantQuestion() string {
 }
 
 // wantRefusal starts the real command on the lost directory, as a supervisor would.
-func (n *siteNode) wantRefusal(location string, words ...string) {
+func (n *siteNode) wantRefusal(words ...string) {
 	n.Helper()
 	// With the missing file, a node that does not refuse ends too, instead of blocking the fake clock.
-	env := []string{"COFFER_BACKUP_FILES=" + location, "COFFER_TOKENS=" + n.dir + "-missing"}
+	env := []string{"COFFER_BACKUP_FILES=" + n.location, "COFFER_TOKENS=" + n.dir + "-missing"}
 	code, _, message := cofferEnv(n.T, env, "serve", "--store", n.dir, "--listen", "127.0.0.1:0")
 	if code != exitFailed {
 		n.Errorf("the exit code is %d, want %d", code, exitFailed)

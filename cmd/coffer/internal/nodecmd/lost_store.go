@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 	"github.com/coffer-ledger/coffer/node/files"
@@ -14,7 +15,7 @@ import (
 
 // refuseLostStore keeps a node from creating an empty ledger in dir while its backup location holds a ledger. It writes
 // nothing, so a restart is refused too.
-func refuseLostStore(ctx context.Context, dir, location string, backups *files.Snapshots) error {
+func refuseLostStore(ctx context.Context, dir, location string, backups *files.Snapshots, log zerolog.Logger) error {
 	existing, err := folder.Open(vfs.Default, dir, true)
 	if err == nil {
 		return existing.Close()
@@ -25,7 +26,9 @@ func refuseLostStore(ctx context.Context, dir, location string, backups *files.S
 
 	uploads, err := backups.List(ctx)
 	if err != nil {
-		return fmt.Errorf("%s has no store, and the node creates one only once it can see that backup.files holds no ledger: %w", dir, err)
+		// The backup's outage stops no sale. If the location has an owner, the new store never replaces it by itself.
+		log.Warn().Err(err).Msg("creating an empty ledger, although backup.files cannot be read; if a store was lost, stop the node and restore it")
+		return nil
 	}
 	if !slices.ContainsFunc(uploads, func(u files.Upload) bool { return u.Complete }) {
 		return nil
