@@ -47,6 +47,10 @@ func TestReleasedStoresContinue(t *testing.T) {
 					w.finishTotals()
 					w.finishVoids()
 				}
+				if version.Name() >= "0.7.0" {
+					w.finishLines()
+					w.finishPrices()
+				}
 				if version.Name() >= "0.3.0" {
 					w.finishCodes()
 					w.finishCarts()

@@ -50,7 +50,8 @@ const rowKinds = `A B C D E E1 F F0 F1 G0 G1 G2 G3 H0 H1 I J J0 K L M N O P Q0 Q
 
 // The story is a fixed workload that leaves every kind of row, and work in flight. COFFER_TEST_SNAPSHOT=VERSION saves
 // the result as that release's store. The 0.1.0 store has only that release's features: orders, facts, work, events
-// and nodes. The 0.2.0 store lacks codes, plans and carts. Totals and voids begin with 0.6.0.
+// and nodes. The 0.2.0 store lacks codes, plans and carts. Totals and voids begin with 0.6.0, and priced lines and
+// credits with 0.7.0.
 func TestReleasedStory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -61,12 +62,14 @@ func TestReleasedStory(t *testing.T) {
 	w.storyOfCodes()
 	w.storyOfPlans()
 	w.storyOfVoids()
+	w.storyOfPrices()
 	w.storyOfScanners()
 	w.storyOfWork()
 	w.storyOfEvents()
 	w.storyOfNodes()
 	w.storyOfPayments()
 	w.storyOfTotals()
+	w.storyOfLines()
 	w.storyOfCarts()
 	w.storyOfFacts()
 	w.storyOfApprovals()
