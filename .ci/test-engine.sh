@@ -1,7 +1,7 @@
 # The common part of .ci/test-fdb and .ci/test-postgres, which source it and set the variable tags.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-case ${1:-} in "" | all) ;; *) echo "usage: $0 [all]" >&2 && exit 2 ;; esac
+case ${1:-} in "" | all | drills) ;; *) echo "usage: $0 [all | drills]" >&2 && exit 2 ;; esac
 
 tmp=$(mktemp -d)
 # Stops every server below the temporary folder, including those of interrupted tests.
@@ -16,7 +16,7 @@ chmod a+x "$tmp" # PostgreSQL runs as another user
 export TMPDIR=$tmp
 
 # Few tests at a time: the single server process is the bottleneck.
-tests() { go test -tags "long,$tags" -count=1 -v -p 2 -parallel 2 "$@" | tee -a "$tmp/log" | .ci/report; }
+tests() { go test -vet=off -tags "long,$tags" -count=1 -v -p 2 -parallel 2 "$@" | tee -a "$tmp/log" | .ci/report; }
 
 # table prints the results of each package. It counts top-level tests.
 table() {
@@ -33,13 +33,13 @@ table() {
     END { row("total", all["PASS:"] + 0, all["SKIP:"] + 0, all["FAIL:"] + 0, int(seconds + 0.5)) }' "$tmp/log"
 }
 
-# only PACKAGE TEST… runs the named tests, and fails if one of them does not exist.
+# only PACKAGE TEST… runs the named tests, and ends the script if one of them does not exist.
 only() {
   local name IFS='|'
   for name in "${@:2}"; do
     grep -qs "^func Test$name(" "$1"/*_test.go || { echo "$1 has no Test$name" >&2; return 1; }
   done
-  tests -timeout 10m -run "^Test(${*:2})\$" "$1"
+  tests -timeout 30m -run "^Test(${*:2})\$" "$1" || failed=1
 }
 
 # every_package ENGINE tests the engine's package and every package that uses a store.
@@ -64,6 +64,32 @@ main_paths() {
   only ./rpc ReserveOverEveryProtocol ExecuteAnswersEachCommandInOrder LostAnswerIsSentAgainWithTheSameKey AuditStream
   only ./node TwoCommitsAtOnceMoveMoneyOnce RefundsNeverExceedThePayment OverdueReservationsReturnTheirMoney \
     FactsTwiceAndOutOfOrder OneUseIsUsedOnce Subscribe
+}
+
+releases=(0.1.0:48c65cb 0.2.0:d73c912 0.3.0:45cbeb51 0.4.0:e9f6db70 0.5.0:a9fe46d8 0.6.0:97f67689 0.7.0:e89e13fa)
+
+# upgrade_from VERSION:COMMIT… builds these releases from the repository's history, and runs the upgrade drill from each.
+upgrade_from() {
+  local release version versions=() IFS='|'
+  for release; do
+    version=${release%:*}
+    versions+=("$version")
+
+    mkdir "$tmp/$version"
+    git archive "${release#*:}" | tar -x -C "$tmp/$version"
+    go build -C "$tmp/$version" -tags "$tags" -o coffer ./cmd/coffer
+    export "COFFER_TEST_BINARY_${version//./}=$tmp/$version/coffer"
+  done
+
+  tests -timeout 1h -run "^TestUpgradeDrill\$/^(${versions[*]})\$" ./cmd/coffer || failed=1
+}
+
+partitions() {
+  if [ "$(id -u)" -eq 0 ]; then
+    COFFER_TEST_PARTITIONS=1 only ./cmd/coffer Partitions
+  else
+    echo "skipped: the partitions, which need root"
+  fi
 }
 
 # demo STORE runs the demo and its audit, and ends the script.

@@ -5,7 +5,7 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    - cron: "23 5 * * 1" # vulnerabilities are also found in code that has not changed
+    - cron: "23 2 * * *"
 
 permissions:
   contents: read
@@ -15,26 +15,43 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  checks:
-    if: github.event_name != 'schedule'
+  stage:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: ${{ fromJSON(github.event_name == 'schedule' && '["nightly"]' || '["lint", "go", "race", "clients", "engines"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ matrix.stage == 'nightly' && 360 || 60 }}
     # .ci/install needs root and Debian's packages. The init process reaps the servers that tests kill.
+    # The drills and the deployment tests make namespaces of their own.
     container:
       image: golang:1.26-bookworm
-      options: --init --shm-size 1g
+      options: --init --shm-size 1g ${{ matrix.stage == 'nightly' && '--privileged' || '' }}
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          fetch-depth: 0 # the upgrade tests build earlier releases
       - uses: actions/setup-node@v6
         with:
           node-version: 20
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - name: Install FoundationDB, without starting its service
+        if: matrix.stage == 'engines' || matrix.stage == 'nightly'
+        working-directory: /tmp
+        run: |
+          "$GITHUB_WORKSPACE/deploy/fdb/download" clients server
+          dpkg --install clients.deb
+          dpkg-deb --extract server.deb server
+          install server/usr/sbin/fdbserver /usr/sbin/
+      - run: .ci/run --strict ${{ matrix.stage }}
 
-  foundationdb:
+  trial-clusters:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -52,7 +69,6 @@ jobs:
           sudo dpkg --install clients.deb
           dpkg-deb --extract server.deb server
           sudo install server/usr/sbin/fdbserver /usr/sbin/
-      - run: .ci/test-fdb
       - run: deploy/local-cluster
       - name: Start the Compose cluster, and audit it
         working-directory: deploy/compose

@@ -58,7 +58,7 @@ type drill struct {
 }
 
 // TestUpgradeDrill takes a cluster under load from an earlier release to this version, back, and
-// forward again, one node at a time. CONTRIBUTING.md says how to build the old binaries.
+// forward again, one node at a time. ".ci/run drills" builds the old binaries.
 func TestUpgradeDrill(t *testing.T) {
 	t.Run(release020.name, func(t *testing.T) { runDrill(t, release020, release010) })
 	t.Run(release030.name, func(t *testing.T) { runDrill(t, release030) })

@@ -8,8 +8,7 @@ import (
 )
 
 // FewerCases makes each property test try 20 random cases instead of 100. Call it in TestMain of a package whose cases
-// are slow, and add the package to the step of .ci/run that tries the other 80. RAPID_CHECKS and -rapid.checks
-// override it.
+// are slow. RAPID_CHECKS and -rapid.checks override it, and ".ci/run seeds" tries 100.
 func FewerCases() {
 	if os.Getenv("RAPID_CHECKS") == "" {
 		_ = flag.Set("rapid.checks", "20")

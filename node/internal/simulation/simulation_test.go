@@ -49,7 +49,7 @@ const (
 	withoutEnv = "COFFER_TEST_WITHOUT"
 	// distanceEnv puts the stores of all seeds at the given round trip time: "30ms".
 	distanceEnv = "COFFER_TEST_DISTANCE"
-	// defaultSeeds is the number of seeds if seedsEnv is not set. .ci/run continues up to seed 40.
+	// defaultSeeds is the number of seeds if seedsEnv is not set. ".ci/run seeds" continues up to seed 40.
 	defaultSeeds = 4
 
 	// enoughSeeds is the number of seeds from which a run must increment every counter in exercised. The default

@@ -1,0 +1,51 @@
+# The clients, the samples and the manual's site.
+
+# typescript SCRIPT runs a script of that package.
+typescript() {
+  need_modules rpc/typescript
+  need_binary
+  npm --prefix rpc/typescript run "$1"
+}
+
+careless_shoppers() {
+  need python3
+  typescript test:careless
+}
+
+vendure() {
+  need_modules rpc/typescript
+  need_modules rpc/vendure
+  need_binary
+  npm --prefix rpc/vendure test
+}
+
+# The tests that need a server are run by the Go tests of cmd/coffer.
+python_client() {
+  if ! python=$(aiohttp_python); then
+    echo "skipped: the asyncio client: aiohttp is not installed"
+    python=python3
+  fi
+
+  cd rpc/python
+  optional "$python" -m unittest
+}
+
+examples() {
+  use_postgres
+  go -C rpc/client/examples test -count=1 -v ./... | .ci/report
+}
+
+site() {
+  need_modules docs
+  npm --prefix docs run build
+  npm --prefix docs test
+}
+
+step "the TypeScript client" typescript test
+step "the Stripe handler, against coffer dev --faults" typescript test:stripe
+step "the Vendure plugin" vendure
+step "careless shoppers use the README's program and the Stripe handler" careless_shoppers
+step "a shop loses webhooks, and reconciles with Stripe's report and its order file" typescript test:losses
+step "the Python client" python_client
+step "the Go examples for other engines" examples
+step "the manual's site: links and search" site

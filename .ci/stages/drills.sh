@@ -1,0 +1,15 @@
+# Real processes under network faults, kills and upgrades.
+
+network_faults() {
+  [ "$(uname)" = Linux ] || skip "it needs Linux"
+  lack=$(go run ./bench/drill -why)
+  [ -z "$lack" ] || skip "it needs $lack"
+
+  # Each fault lasts until callers, events and expiry have recovered, so a slow machine only takes longer.
+  need_binary
+  go run ./bench/drill -binary "$COFFER_TEST_BINARY" -faults store-lost,site-lost -length 5s -patience 3m
+}
+
+step "network faults under checkouts" network_faults
+step "PostgreSQL: partitions, and the upgrade from the last release" on_postgres drills
+step "FoundationDB: kills, partitions, regions, and the upgrades from all releases" on_fdb drills

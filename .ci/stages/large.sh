@@ -1,0 +1,25 @@
+# The large demo, the measurements, and the whole suite on the other engines.
+
+demo() {
+  need_binary
+  "$COFFER_TEST_BINARY" demo --orders 20000 --seed 7 --json >"$tmp/demo.json"
+  grep -q '"audit": *"ok"' "$tmp/demo.json" || { cat "$tmp/demo.json"; echo 'the demo'\''s JSON has no "audit":"ok"'; exit 1; }
+}
+
+# These sizes check the results. docs/testing.md has those for the figures.
+measurements() {
+  export COFFER_TEST_SCALE=2000 COFFER_TEST_CARDS=20000 COFFER_TEST_CODES=50000 COFFER_TEST_ORDERS=2000 COFFER_TEST_RECONCILE=20000
+  go_test -run '^Test(Scale|ImportSurvivesKills|ForegroundDuringGeneration|PagesWithManyOrders|ReconcileBesideTraffic)$' \
+    ./cmd/coffer ./node/console ./node/scan
+
+  COFFER_TEST_DISTANCE=30ms go_test -run '^TestLargestListsAtADistance$' ./cmd/coffer
+}
+
+years() { COFFER_TEST_YEARS=10000000 go_test -timeout 3h -run '^TestYears$' ./cmd/coffer; }
+
+step "the demo, with 20,000 orders" demo
+step "the measurements, at small sizes" measurements
+step "years of orders" years
+step "the TypeScript client, which some tests run" need_modules rpc/typescript
+step "every package on PostgreSQL" on_postgres all
+step "every package on FoundationDB" on_fdb all

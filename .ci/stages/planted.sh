@@ -1,0 +1,3 @@
+# The faults of .ci/planted.txt.
+
+step "the tests notice every planted fault" .ci/planted
