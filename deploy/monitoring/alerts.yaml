@@ -282,6 +282,14 @@ groups:
           summary: "The continuous backup of {{ $labels.instance }} is behind, so a lost disk would lose more than seconds."
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferbackuplagging
 
+      - alert: CofferBackupNotOwner
+        expr: coffer_backup_not_owner == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is live, but a restore would not choose its backup."
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferbackupnotowner
+
       - alert: CofferBackupOld
         expr: min by (job) (coffer_kv_backup_age_seconds) > 600
         for: 15m

@@ -115,3 +115,16 @@ tests:
       - expr: *firing
         eval_time: 305m
         exp_samples: []
+
+  - name: one restored store takes over its backup's location, and another does not
+    interval: 1m
+    input_series:
+      - {series: 'coffer_backup_not_owner{job="j", instance="a"}', values: 1 0x10}
+      - {series: 'coffer_backup_not_owner{job="j", instance="b"}', values: 1x11}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 0m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="CofferBackupNotOwner", instance="b"}', value: 1}]
