@@ -124,7 +124,8 @@ func (w *walletTx) scheduleAgain(g *namedGrant, p Plan) *Rejection {
 
 // undoAmount gives back an amount of what partial voids have taken of a grant.
 func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, _ *Rejection) {
-	reduced, limit := w.homeFirst(w.lots.Named(g.wallet.name, g.name)), c.Amount
+	named := g.withoutNamesakes(w.lots.Named(g.wallet.name, g.name))
+	reduced, limit := w.homeFirst(named), c.Amount
 	if len(reduced) == 0 && g.receipt == nil {
 		return 0, grantMissing(w.home.budget, g.name)
 	}
@@ -156,7 +157,7 @@ func (w *walletTx) unrecordedLoss(g *namedGrant) (lost int64) {
 		return max(0, g.receipt.Removed-g.receipt.Voids.Reduced)
 	}
 
-	for _, l := range w.lots.Named(g.wallet.name, g.name) {
+	for _, l := range g.withoutNamesakes(w.lots.Named(g.wallet.name, g.name)) {
 		claims := l.Claims()
 		lost += max(0, l.Removed+lots.Sum(l.Voided)-claims.Partial.Amount-claims.Whole.Amount)
 	}

@@ -165,6 +165,18 @@ func (w *walletTx) sharesLotsWith(id BudgetID) bool {
 	return read && other.Kind == KindWallet && w.lots.Owner(id.String()) == w.lots.Owner(w.home.name)
 }
 
+// withoutNamesakes removes the lots that come from another wallet's grant of the same name, unless the wallet has no such
+// grant itself.
+//
+// A team gives the 30 of its period pro/2030-01-01 to a member, who has 40 under that name too. The team's period is
+// refunded and voided. An undo for the member's period must not bring those 30 back.
+func (g *namedGrant) withoutNamesakes(named []*lots.Lot) []*lots.Lot {
+	if g.root == nil {
+		return named
+	}
+	return slices.DeleteFunc(named, func(l *lots.Lot) bool { return l.Root.Wallet != g.wallet.name })
+}
+
 func (g *namedGrant) isVoid() bool {
 	return g.root != nil && g.root.Void || g.receipt != nil && g.receipt.Voided
 }

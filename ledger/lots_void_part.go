@@ -9,7 +9,7 @@ import (
 // voidUnspent takes back some of the unspent credits that the wallet has of a grant. A later void does not take them again.
 func (w *walletTx) voidUnspent(g *namedGrant, c *Command) *Rejection {
 	owner := w.lots.Owner(w.home.name)
-	from := w.lots.ListedAs(g.wallet.name, g.name)
+	from := g.withoutNamesakes(w.lots.ListedAs(g.wallet.name, g.name))
 	if len(from) == 0 { // they may have rolled over
 		from = slices.DeleteFunc(g.family, func(l *lots.Lot) bool { return l.Listing.Wallet != owner || l.Ended })
 	}
