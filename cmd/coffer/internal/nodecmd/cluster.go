@@ -203,9 +203,9 @@ hold. The clients' meter forgets a charge once it is settled, so keep your own r
 card that is sold again gets another code if the credential differs, or if the backup is from
 before the store's first card.
 
-Resend a saga's holds and charges as calls of their own, with the IDs and values of its steps,
-and then the saga. A step without an order_id or job_id uses the ID of the saga. The saga runs
-only once the store is live, and then finds those steps done.
+Resend a saga's holds, commits and charges as calls of their own, with the IDs and values of its
+steps, and then the saga. A step without an order_id or job_id uses the ID of the saga. The saga
+runs only once the store is live, and then finds those steps done.
 
 Example:
   coffer cluster live`
