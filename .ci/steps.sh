@@ -50,6 +50,13 @@ need_binary() {
   [ -e "$COFFER_TEST_BINARY" ] || go build -o "$COFFER_TEST_BINARY" ./cmd/coffer
 }
 
+# typescript_script NAME runs a script of rpc/typescript.
+typescript_script() {
+  need_modules rpc/typescript
+  need_binary
+  npm --prefix rpc/typescript run "$1"
+}
+
 # use_postgres names a server in COFFER_TEST_POSTGRES, and starts it once in a run. Without PostgreSQL, the name is empty.
 use_postgres() {
   [ -z "${COFFER_TEST_POSTGRES:-}" ] || return 0
@@ -72,6 +79,7 @@ on_fdb() {
   [ -z "$missing" ] || skip "${missing//$'\n'/; }"
 
   go vet -tags fdb ./ledger/kv/... ./node ./cmd/coffer
+  use_postgres # some tests move a ledger between the engines
   .ci/test-fdb "$@"
 }
 

@@ -10,6 +10,8 @@ prints "wait: true" kubectl get configmap coffer -o yaml
 if [ -n "${FDB_OPERATOR:-}" ]; then
   sed s/agentCount/agents/ deploy/fdb/kubernetes.yaml | refused "unknown field" kubectl apply --dry-run=server -f -
   echo "$NAMESPACE: passes the operator's schemas"
+else
+  echo "skipped: the schemas of FoundationDB's operator, without FDB_OPERATOR"
 fi
 await kubectl auth can-i watch nodes --as system:serviceaccount:$NAMESPACE:coffer-fdb
 

@@ -1,15 +1,8 @@
 # The clients, the samples and the manual's site.
 
-# typescript SCRIPT runs a script of that package.
-typescript() {
-  need_modules rpc/typescript
-  need_binary
-  npm --prefix rpc/typescript run "$1"
-}
-
 careless_shoppers() {
   need python3
-  typescript test:careless
+  typescript_script test:careless
 }
 
 vendure() {
@@ -41,11 +34,10 @@ site() {
   npm --prefix docs test
 }
 
-step "the TypeScript client" typescript test
-step "the Stripe handler, against coffer dev --faults" typescript test:stripe
+step "the TypeScript client" typescript_script test
+step "the Stripe handler, against coffer dev --faults" typescript_script test:stripe
 step "the Vendure plugin" vendure
 step "careless shoppers use the README's program and the Stripe handler" careless_shoppers
-step "a shop loses webhooks, and reconciles with Stripe's report and its order file" typescript test:losses
 step "the Python client" python_client
 step "the Go examples for other engines" examples
 step "the manual's site: links and search" site

@@ -2,7 +2,7 @@
 
 deployments() {
   [ "$(id -u)" -eq 0 ] || skip "it needs root"
-  .ci/install deploy
+  .ci/install nightly
   .ci/test-deploy
 }
 

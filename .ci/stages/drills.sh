@@ -1,4 +1,4 @@
-# Real processes under network faults, kills and upgrades.
+# Real processes under network faults, lost webhooks, kills and upgrades.
 
 network_faults() {
   [ "$(uname)" = Linux ] || skip "it needs Linux"
@@ -11,5 +11,6 @@ network_faults() {
 }
 
 step "network faults under checkouts" network_faults
-step "PostgreSQL: partitions, and the upgrade from the last release" on_postgres drills
+step "a shop loses webhooks, and reconciles with Stripe's report and its order file" typescript_script test:losses
+step "PostgreSQL: kills, failovers, restores, partitions, and the upgrade from the last release" on_postgres drills
 step "FoundationDB: kills, partitions, regions, and the upgrades from all releases" on_fdb drills

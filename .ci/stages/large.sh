@@ -1,4 +1,4 @@
-# The large demo, the measurements, and the whole suite on the other engines.
+# The large demo, the measurements, a real S3 server, and the whole suite on the other engines.
 
 demo() {
   need_binary
@@ -15,10 +15,18 @@ measurements() {
   COFFER_TEST_DISTANCE=30ms go_test -run '^TestLargestListsAtADistance$' ./cmd/coffer
 }
 
+s3_server() {
+  [ "$(id -u)" -eq 0 ] || skip "it needs root"
+  .ci/install nightly
+  need weed
+  .ci/test-s3
+}
+
 years() { COFFER_TEST_YEARS=10000000 go_test -timeout 3h -run '^TestYears$' ./cmd/coffer; }
 
 step "the demo, with 20,000 orders" demo
 step "the measurements, at small sizes" measurements
+step "a real S3 server" s3_server
 step "years of orders" years
 step "the TypeScript client, which some tests run" need_modules rpc/typescript
 step "every package on PostgreSQL" on_postgres all

@@ -49,6 +49,11 @@ jobs:
           dpkg --install clients.deb
           dpkg-deb --extract server.deb server
           install server/usr/sbin/fdbserver /usr/sbin/
+      - name: Fetch the schemas of FoundationDB's operator
+        if: matrix.stage == 'nightly'
+        run: |
+          git clone --depth 1 https://github.com/FoundationDB/fdb-kubernetes-operator /tmp/operator
+          echo FDB_OPERATOR=/tmp/operator >>"$GITHUB_ENV"
       - run: .ci/run --strict ${{ matrix.stage }}
 
   trial-clusters:
