@@ -2,6 +2,8 @@
 
 network_faults() {
   [ "$(uname)" = Linux ] || skip "it needs Linux"
+  need_modules rpc/typescript
+
   lack=$(go run ./bench/drill -why)
   [ -z "$lack" ] || skip "it needs $lack"
 
