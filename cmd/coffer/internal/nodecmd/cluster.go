@@ -219,7 +219,7 @@ func (clusterLive) Run(c *cli.Context) error {
 	}
 	return c.Show(res, func() {
 		if !res.GetWasQuiet() {
-			c.Printf("the store is already live\n")
+			c.Printf("the store is already live; if it has backup.files, it now takes over that location, unless another owner still uploads\n")
 			return
 		}
 		c.Printf("the store is now live; pending messages are being sent\n")

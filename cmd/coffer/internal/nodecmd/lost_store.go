@@ -35,7 +35,7 @@ func refuseLostStore(ctx context.Context, dir, location string, backups *files.S
 	}
 
 	return fmt.Errorf(`%[1]s has no store, but backup.files holds the backup of a ledger
-If the store's disk is not mounted, mount it. If the store is lost, restore it:
+Check the store's path, and that its disk is mounted. If the store is lost, restore it:
   coffer store restore %[2]s %[1]s --replace --audit
 To start a new, empty ledger instead, set backup.files to an unused location`, dir, location)
 }
