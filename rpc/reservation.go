@@ -154,6 +154,7 @@ func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.P
 		return r.Command, nil
 	}
 	c, r := convert.PreviewOf(tenantOf(ctx), m)
+	c.By.Resent = callerFrom(ctx).Resent
 	if c.ApprovedAs().Proposable() { // so that the preview knows which approvals the caller needs
 		c.By = callerFrom(ctx).Caller
 	}

@@ -168,6 +168,11 @@ func reportSuccess(c call) (ledger.Result, error) {
 
 	known := h.Payment(m.ID)
 	replayed := known != nil && known.Outcome == revision.Succeeded
+
+	// After a restore, an ordinary retry of the payment can overtake the resent call. It finds that the hold of a coupon of
+	// 20 has expired, and leaves the order underpaid by 20. The resent call is not late, so it spends those 20.
+	m.Retry = replayed && c.command.By.Resent && wasLate(c, known)
+
 	heard, _ := h.Hear(m)
 	number := heard.Revision
 
@@ -181,6 +186,12 @@ func reportSuccess(c call) (ledger.Result, error) {
 		res.Order.Note = h.Problem(p, c.Benefits).Note()
 	}
 	return res, nil
+}
+
+// wasLate reports whether the order still lacks a benefit because its hold had ended when p arrived.
+func wasLate(c call, p *revision.Payment) bool {
+	problem := c.History.Problem(p, c.Benefits)
+	return p.Bought && problem != nil && problem.Code == ledger.LateCommitRejected
 }
 
 func successMessage(h *revision.History, c *ledger.Command) revision.Message {

@@ -129,7 +129,8 @@ func endSpend(o *Order, refusals []ledger.Refusal) outcome {
 
 	// A commit that only spends what a paid revision still owed is no new purchase.
 	isOwed := func(l revision.Line) bool { return l.State == revision.Owed }
-	collects := isRepairing(o) && slices.ContainsFunc(o.History.Find(p.Revision).Lines, isOwed)
+	triesAgain := isRepairing(o) || p.Command.By.Resent
+	collects := triesAgain && slices.ContainsFunc(o.History.Find(p.Revision).Lines, isOwed)
 	if p.cause() == bySuccess && !collects || o.History.Unpaid(p.Revision) {
 		announcePaid(o, &p.Command, p.Revision)
 	}

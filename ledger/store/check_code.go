@@ -95,6 +95,7 @@ func (s *Store) trialOf(ctx context.Context, q *CodeQuery) (ledger.Command, erro
 		Op: ledger.OpReserve, Key: ledger.OrderKey{Tenant: q.Tenant, Order: q.Order, Benefit: checkBenefit}, Attempt: 1,
 		Budget: q.Budget, Code: q.Code, Amount: 1, TTL: time.Second,
 		Attributes: slices.Clone(q.Attributes), // the trial can outlast its caller
+		By:         ledger.Caller{Resent: db.IsResent(ctx)},
 	}
 	if r := s.checkQuery(q, &c); r != nil {
 		return c, r

@@ -25,6 +25,8 @@ type Message struct {
 	Cause   Cause
 	// Repair is set for a success that the repair of a case reports.
 	Repair bool
+	// Retry is set for a repeated success that tries again to spend what is missing, as late_commit allows.
+	Retry bool
 }
 
 // Hear records a message, and returns the payment's binding. work reports whether [History.Next] may now have something

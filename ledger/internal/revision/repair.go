@@ -51,6 +51,8 @@ func (p *Payment) hearSender(m *Message, isNew bool) {
 		// A payment that is settled already gets another try at what it could not spend.
 		p.Provisional = p.Provisional || isNew && p.Anonymous
 		p.Reclaims, p.Settled = true, false
+	case m.Retry:
+		p.Settled = false
 	case p.Provisional && !p.Anonymous && m.Outcome == Succeeded:
 		// The ID of the reclaim was a payment's after all, so one that has claimed it is a second payment.
 		p.Provisional, p.Claimed = false, false

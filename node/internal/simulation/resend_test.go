@@ -184,16 +184,20 @@ func TestResentPaymentAfterItsHoldExpired(t *testing.T) {
 		idle                                  time.Duration
 		format                                int
 		unmarked, withoutRole, live, hasRival bool
-		want                                  cofferv1.OrderVerdict
-		wantMark                              bool
+		// overtaken is set if an unmarked retry of the payment arrives first.
+		overtaken bool
+		want      cofferv1.OrderVerdict
+		wantMark  bool
 	}{
-		"in the outage":     {want: ships, wantMark: true},
-		"before the backup": {idle: longHold, want: isShort, wantMark: true},
-		"funds taken":       {hasRival: true, want: isShort, wantMark: true},
-		"store is live":     {live: true, want: isShort, wantMark: true},
-		"not marked":        {unmarked: true, want: isShort},
-		"without the role":  {withoutRole: true, want: isShort},
-		"format 7":          {format: schema.Format7, want: isShort},
+		"in the outage":       {want: ships, wantMark: true},
+		"before the backup":   {idle: longHold, want: isShort, wantMark: true},
+		"funds taken":         {hasRival: true, want: isShort, wantMark: true},
+		"store is live":       {live: true, want: isShort, wantMark: true},
+		"overtaken":           {overtaken: true, want: ships, wantMark: true},
+		"overtaken, too late": {overtaken: true, idle: longHold, want: isShort},
+		"not marked":          {unmarked: true, want: isShort},
+		"without the role":    {withoutRole: true, want: isShort},
+		"format 7":            {format: schema.Format7, want: isShort},
 	} {
 		configure := func(c *node.Config) {
 			keepEvents(c)
@@ -211,6 +215,10 @@ func TestResentPaymentAfterItsHoldExpired(t *testing.T) {
 					rival := s.another("rival")
 					a.resend(roleOperator, s.keptHold(card, 1, 600), rival.keptHold(card, 1, 1000), rival.keptPayment(1))
 					a.expectVerdict(rival.id, ships)
+				}
+				if tc.overtaken {
+					a.sendAll(s.keptPayment(1))
+					a.expectVerdict(s.id, isShort)
 				}
 				if tc.live {
 					a.goLive()
@@ -233,6 +241,28 @@ func TestResentPaymentAfterItsHoldExpired(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The command line learns the currency of a code from one of these calls.
+func TestResentDryRunsAcceptAnEndedCode(t *testing.T) {
+	withBackup(t, 0, keepEvents, func(a *agent) {
+		s := newSolo(a)
+		coupon := endingCoupon(s)
+		a.loseStore(a.endBackup(), longOutage)
+
+		a.resend(roleOperator, func(a *agent) {
+			check := must(a, (*api).CheckCode, &cofferv1.CheckCodeRequest{Code: coupon.code, OrderId: s.id})
+			if got := check.GetCurrency(); got != currency {
+				t.Errorf("the check has the currency %q, want %q", got, currency)
+			}
+
+			hold := &cofferv1.Command{Command: &cofferv1.Command_HoldOrder{HoldOrder: s.cartRequest(1, longHold, coupon.benefit(600))}}
+			preview := must(a, (*api).Preview, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Command{Command: hold}})
+			if rejection := preview.GetResult().GetError(); rejection != nil {
+				t.Errorf("the preview is rejected: %v", rejection)
+			}
+		})
+	})
 }
 
 // keepEvents gives events their default retention, which outlasts the outage.
