@@ -98,3 +98,13 @@ aiohttp_python() {
 
 # go_test ARGUMENT… runs Go tests, and condenses their output. The stage lint has run go vet.
 go_test() { go test -vet=off -count=1 -v -timeout 30m "$@" | .ci/report; }
+
+# race_packages ARGUMENT… tests the concurrent packages with the race detector.
+# Left out are sweeps over every fault point and hours of fake time, which repeat the paths of the other tests.
+race_packages() {
+  use_postgres
+  go_test -race "$@" -skip '^Test(FaultWhileOpening|FaultWhereALogBegins|Failing(Key|Sink).*|.*FailingEventHoldsUp.*|ManyFailingKeys.*|.*FollowModel|EveryPermutation)$' \
+    ./ledger/kv/embedded ./ledger/kv/pgkv ./ledger/invariant ./shard/... ./rpc ./rpc/client ./rpc/receiver ./rpc/participant \
+    ./node/relay/... ./node/internal/keepalive ./node/election ./node/members ./node/scan ./rpc/internal/apikeys ./node/internal/oidc \
+    ./rpc/internal/shedding ./rpc/internal/redial ./node/internal/health | grep -v '^long: '
+}

@@ -1,4 +1,4 @@
-# The large demo, the measurements, a real S3 server, and the whole suite on the other engines.
+# The large demo, the long tier under the race detector, the measurements, a real S3 server, and the whole suite on the other engines.
 
 demo() {
   need_binary
@@ -25,6 +25,7 @@ s3_server() {
 years() { COFFER_TEST_YEARS=10000000 go_test -timeout 3h -run '^TestYears$' ./cmd/coffer; }
 
 step "the demo, with 20,000 orders" demo
+step "both tiers of concurrent packages, with the race detector" race_packages -run .
 step "the measurements, at small sizes" measurements
 step "a real S3 server" s3_server
 step "years of orders" years
