@@ -12,7 +12,6 @@ type completionCmd struct {
 	Words []string `arg:"" optional:"" help:"After --, a partial command line without the program name. Prints completions of its last word; used by the script."`
 }
 
-// Help returns the extended help text.
 func (completionCmd) Help() string {
 	return `The script completes commands, flags and enumerated flag values. To enable it permanently,
 add the line for your shell to its startup file:

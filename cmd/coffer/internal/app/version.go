@@ -10,7 +10,6 @@ import (
 
 type versionCmd struct{}
 
-// Help returns the extended help text.
 func (versionCmd) Help() string {
 	return `Prints the release, the commit if the build recorded it, and the highest store format
 that this binary reads.
@@ -19,7 +18,6 @@ Example:
   coffer version --json`
 }
 
-// Run executes "coffer version".
 func (versionCmd) Run(c *cli.Context) error {
 	commit, platform := c.Commit, runtime.GOOS+"/"+runtime.GOARCH
 	if c.JSON {

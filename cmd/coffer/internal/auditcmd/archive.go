@@ -21,7 +21,6 @@ type archivePlan struct {
 	cli.ServerFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (archivePlan) Help() string {
 	return `Shows, per budget, how many entries are past their retention and would go into the next
 archive file. Entries are kept for at least relay.retention so that events can be reread.
@@ -37,7 +36,6 @@ Example:
   coffer archive plan`
 }
 
-// Run executes "coffer archive plan".
 func (archivePlan) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.PlanArchiveResponse, error) {
 		return s.PlanArchive(ctx)

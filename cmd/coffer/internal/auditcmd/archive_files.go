@@ -46,7 +46,6 @@ type archiveList struct {
 	archiveFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (archiveList) Help() string {
 	return `Reads the metadata of each file, without a server. All entries in a file were created before
 the time shown.
@@ -59,7 +58,6 @@ Examples:
   coffer archive list --files s3://ledger/archive --json`
 }
 
-// Run executes "coffer archive list".
 func (a *archiveList) Run(c *cli.Context) error {
 	arch, err := a.open(c)
 	if err != nil {
@@ -98,7 +96,6 @@ func (a *archiveVerify) Check(map[string]bool) error {
 	return nil
 }
 
-// Help returns the extended help text.
 func (archiveVerify) Help() string {
 	return `Verifies, without a server, that the blocks form a hash chain, that their entries add up,
 and that the columns match the blocks. Without a file name it also verifies that each file
@@ -118,7 +115,6 @@ Examples:
     --digest 2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae`
 }
 
-// Run executes "coffer archive verify".
 func (a *archiveVerify) Run(c *cli.Context) error {
 	arch, err := a.open(c)
 	if err != nil {
@@ -178,7 +174,6 @@ type archiveRead struct {
 	archiveFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (archiveRead) Help() string {
 	return `Shows an archived order in the format of "coffer order explain", without a server. A server
 with archive.files set also finds archived orders.
@@ -196,7 +191,6 @@ Examples:
   coffer archive read o-1001 --files s3://ledger/archive --tenant acme`
 }
 
-// Run executes "coffer archive read".
 func (a *archiveRead) Run(c *cli.Context) error {
 	arch, err := a.open(c)
 	if err != nil {

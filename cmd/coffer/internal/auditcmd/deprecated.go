@@ -16,7 +16,6 @@ type ledgerCases struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (ledgerCases) Help() string {
 	return `Lists only late commits and unpaid work, with the current state of each attempt.
 

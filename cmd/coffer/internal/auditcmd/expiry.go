@@ -18,7 +18,6 @@ type expiryRebuild struct {
 	Store string `help:"Rebuild in this store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"specify a directory, or omit the flag to use the server"`
 }
 
-// Help returns the extended help text.
 func (expiryRebuild) Help() string {
 	return `The index is derived from the reservations, so it can be rebuilt at any time, even while the
 server runs. --timeout does not apply.
@@ -32,7 +31,6 @@ Examples:
   coffer expiry rebuild --store embedded:/var/lib/coffer/store`
 }
 
-// Run executes "coffer expiry rebuild".
 func (e *expiryRebuild) Run(c *cli.Context) error {
 	var scanned, written uint64
 	var err error

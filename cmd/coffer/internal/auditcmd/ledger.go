@@ -29,7 +29,6 @@ type ledgerEntries struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (ledgerEntries) Help() string {
 	return `Each entry is named BUCKET/NUMBER and shows how it changed its bucket's balances. Entries
 are immutable.
@@ -39,7 +38,6 @@ Examples:
   coffer ledger entries SPRING --bucket 8`
 }
 
-// Run executes "coffer ledger entries".
 func (l *ledgerEntries) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.ListEntries(ctx, &cofferv1.ListEntriesRequest{Budget: l.Budget, Bucket: l.Bucket, PageSize: l.Rows, PageToken: l.Page})
@@ -82,7 +80,6 @@ type ledgerReplay struct {
 	Cutoff time.Time `help:"Only entries up to this time (RFC 3339)." placeholder:"2026-05-01T00:00:00Z"`
 }
 
-// Help returns the extended help text.
 func (ledgerReplay) Help() string {
 	return `The exit code is 1 if the sums differ from the balances stored at that time, or if the hash
 chain or the sequence is broken. The hash covers all entries up to the last one; record it
@@ -94,7 +91,6 @@ Examples:
   coffer ledger replay SPRING --cutoff 2026-05-01T00:00:00Z`
 }
 
-// Run executes "coffer ledger replay".
 func (l *ledgerReplay) Run(c *cli.Context) error {
 	s, err := c.Dial(client.WithAttemptTimeout(c.Timeout))
 	if err != nil {
@@ -138,7 +134,6 @@ type ledgerVerify struct {
 	Budget string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
 }
 
-// Help returns the extended help text.
 func (ledgerVerify) Help() string {
 	return `Verifies the budget's ledger from the first entry to the last, including archived entries.
 The exit code is 1 if a chain is broken or an archive file is missing.
@@ -147,7 +142,6 @@ Example:
   coffer ledger verify SPRING`
 }
 
-// Run executes "coffer ledger verify".
 func (l *ledgerVerify) Run(c *cli.Context) error {
 	s, err := c.Dial(client.WithAttemptTimeout(c.Timeout))
 	if err != nil {

@@ -39,7 +39,6 @@ type storeCheck struct {
 	StoreFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (storeCheck) Help() string {
 	return `Opens the store, reads its metadata, and writes and reads a probe row that does not affect
 the ledger. A missing store is not created. An embedded store must not be open in a server;
@@ -111,7 +110,6 @@ type storeReport struct {
 	Error         string   `json:"error,omitempty"`
 }
 
-// Run executes "coffer store check".
 func (s *storeCheck) Run(c *cli.Context) error {
 	loc, err := s.location()
 	if err != nil {
@@ -259,7 +257,6 @@ type storeIncarnation struct {
 	Next       bool   `help:"Raise the incarnation above every previous value, based on the clock." xor:"to"`
 }
 
-// Help returns the extended help text.
 func (storeIncarnation) Help() string {
 	return `Events are ordered by incarnation first, and then by the engine's commit stamps. Stamps can
 go backwards in a store that was restored from a backup or copied to another cluster. Before

@@ -14,7 +14,6 @@ type storeCompact struct {
 	Store string `help:"The store: embedded:DIR or DIR (default: ${default}, as for serve). No server may have it open." default:"embedded:coffer-data" placeholder:"STORE" empty:"specify a store, or omit the flag to use the default"`
 }
 
-// Help returns the extended help text.
 func (storeCompact) Help() string {
 	return `An embedded store keeps overwritten and deleted rows in its files for an indefinite time.
 Run this command after the first encryption, a rotation of the key or erasures, to remove
@@ -27,7 +26,6 @@ Examples:
   coffer store compact --store /var/lib/coffer/store`
 }
 
-// Run executes "coffer store compact".
 func (s *storeCompact) Run(c *cli.Context) error {
 	loc, err := cli.ParseStore(s.Store)
 	if err != nil {

@@ -29,7 +29,6 @@ func (s *storeCopy) Check(map[string]bool) error {
 	return nil
 }
 
-// Help returns the extended help text.
 func (storeCopy) Help() string {
 	return `Moves a ledger to another store, on any engine. Stop every node first. The command seals the
 source, copies its rows, reads both stores again to compare them, and only then opens the
@@ -55,7 +54,6 @@ Examples:
   coffer store copy /var/lib/coffer/store postgres://coffer@db/coffer --abort`
 }
 
-// Run executes "coffer store copy".
 func (s *storeCopy) Run(c *cli.Context) (err error) {
 	from, err := cli.ParseStore(s.From)
 	if err != nil {

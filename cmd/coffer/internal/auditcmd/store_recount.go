@@ -14,7 +14,6 @@ type storeRecount struct {
 	KeyFile string `help:"The key file of an encrypted --store (privacy.key_file)." placeholder:"FILE"`
 }
 
-// Help returns the extended help text.
 func (storeRecount) Help() string {
 	return `The store keeps counters of ready, leased and dead tasks per queue, open tasks per tenant,
 and pending facts. They control queue admission and leasing, and never affect money. Older
@@ -30,7 +29,6 @@ Examples:
   coffer store recount --store /var/lib/coffer/store`
 }
 
-// Run executes "coffer store recount".
 func (s *storeRecount) Run(c *cli.Context) error {
 	loc, err := cli.ParseStore(s.Store)
 	if err != nil {

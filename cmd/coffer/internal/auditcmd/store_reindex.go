@@ -10,7 +10,6 @@ type storeReindex struct {
 	StoreFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (storeReindex) Help() string {
 	return `Reports are read from sums, and campaigns are found through an index. Both are derived from
 the ledger and never affect money. If "coffer audit" finds them damaged, this command
@@ -24,7 +23,6 @@ Examples:
   coffer store reindex --store fdb:/etc/foundationdb/fdb.cluster`
 }
 
-// Run executes "coffer store reindex".
 func (s *storeReindex) Run(c *cli.Context) error {
 	loc, err := s.location()
 	if err != nil {

@@ -32,7 +32,6 @@ type storeRestore struct {
 	KeyFile  string    `help:"The key file that --audit needs for an encrypted store (privacy.key_file)." placeholder:"FILE"`
 }
 
-// Help returns the extended help text.
 func (storeRestore) Help() string {
 	return `Creates a store from a backup. Given a location, the command chooses the newest snapshot of the
 store that owns the location. If the owner is in doubt, it lists the stores and creates
@@ -68,7 +67,6 @@ Examples:
   coffer store restore /mnt/backup /var/lib/coffer/store --until 2026-11-29T17:05:00Z`
 }
 
-// Run executes "coffer store restore".
 func (s *storeRestore) Run(c *cli.Context) error {
 	loc, err := embeddedStore("the directory", s.Dir)
 	if err != nil {

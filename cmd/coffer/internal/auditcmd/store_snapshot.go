@@ -45,7 +45,6 @@ func (s *storeSnapshot) Check(map[string]bool) error {
 	return nil
 }
 
-// Help returns the extended help text.
 func (storeSnapshot) Help() string {
 	return `Takes a snapshot of a running server's embedded store. The snapshot contains every command
 that was acknowledged before it. The server writes only to the directory in its "snapshots"
@@ -106,7 +105,6 @@ type storeSnapshots struct {
 	Verify bool   `help:"Also verify the checksums of the snapshots' files."`
 }
 
-// Help returns the extended help text.
 func (storeSnapshots) Help() string {
 	return `Lists the snapshots in a directory, newest first. A snapshot with a missing file cannot be
 restored; the command names the file and exits with code 1. --verify also detects modified
@@ -146,7 +144,6 @@ func (s *storeSnapshots) list(c *cli.Context) ([]storage.Snapshot, error) {
 	return storage.Snapshots(c.Ctx, s.Dir, s.Verify, progress)
 }
 
-// Run executes "coffer store snapshots".
 func (s *storeSnapshots) Run(c *cli.Context) error {
 	snapshots, err := s.list(c)
 	if err != nil {

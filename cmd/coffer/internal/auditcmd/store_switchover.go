@@ -13,7 +13,6 @@ type storeSwitchover struct {
 	Within     time.Duration `help:"The time in which a node must reach the new primary (default: ${default})." default:"1m" range:"1s to 10m"`
 }
 
-// Help returns the extended help text.
 func (storeSwitchover) Help() string {
 	return `Run this command right before you stop PostgreSQL's primary and promote an asynchronous
 standby. Without it, the promotion counts as a restore, because commits could be missing.
@@ -33,7 +32,6 @@ Examples:
   coffer store switchover --store postgres://coffer@db1,db2/coffer --within 30s`
 }
 
-// Run executes "coffer store switchover".
 func (s *storeSwitchover) Run(c *cli.Context) error {
 	loc, err := s.location()
 	if err != nil {

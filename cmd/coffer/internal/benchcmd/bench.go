@@ -107,7 +107,6 @@ type benchRun struct {
 	benchLoad `embed:""`
 }
 
-// Help returns the extended help text.
 func (benchRun) Help() string {
 	return `Generates load, then audits the stored data. Latency is measured from when a task was
 scheduled, not from when it was sent. If the audit or a check fails, the command prints no
@@ -143,7 +142,6 @@ Examples:
   coffer bench --target server --workload lifecycle --json`
 }
 
-// Run executes "coffer bench run".
 func (b *benchRun) Run(c *cli.Context) (err error) {
 	b.Scanners = b.Scanners || b.Ramp > 0 || b.Archive != ""
 	cfg, err := b.config(b.Target)
@@ -285,13 +283,11 @@ func auditLine(c *cli.Context, a *bench.Audit) {
 
 type benchList struct{}
 
-// Help returns the extended help text.
 func (benchList) Help() string {
 	return `Example:
   coffer bench list`
 }
 
-// Run executes "coffer bench list".
 func (benchList) Run(c *cli.Context) error {
 	type item struct {
 		Name string `json:"name"`

@@ -22,7 +22,6 @@ type benchCompare struct {
 	benchLoad `embed:""`
 }
 
-// Help returns the extended help text.
 func (benchCompare) Help() string {
 	return `Runs the sides alternately (A B A B …), audits each, and prints the throughput of the first
 side (default: node) divided by that of each other side, with the lowest and highest round.
@@ -56,7 +55,6 @@ func (b *benchCompare) allSides() []string {
 	return slices.Concat(sides, b.Vs)
 }
 
-// Run executes "coffer bench compare".
 func (b *benchCompare) Run(c *cli.Context) error {
 	res, err := b.compare(c, "bench compare")
 	if err != nil {

@@ -25,7 +25,6 @@ type benchModel struct {
 	Report    string        `help:"Derive --store from the --json output of a single-datacenter run." placeholder:"FILE.json"`
 }
 
-// Help returns the extended help text.
 func (benchModel) Help() string {
 	return `Estimates the performance of a multi-region budget in two deployments: one FoundationDB
 cluster that spans two regions, and one cluster per region, each with a share of the budget.
@@ -78,7 +77,6 @@ func (b *benchModel) modelInputs() (bench.Figures, error) {
 	return f, nil
 }
 
-// Run executes "coffer bench model".
 func (b *benchModel) Run(c *cli.Context) error {
 	f, err := b.modelInputs()
 	if err != nil {

@@ -22,7 +22,6 @@ type benchSweep struct {
 	benchLoad `embed:""`
 }
 
-// Help returns the extended help text.
 func (benchSweep) Help() string {
 	return `Runs a workload on several numbers of nodes in turn, and prints the speed-up: the tasks served
 per second, divided by those of the fewest nodes. Each run starts on an empty private
@@ -75,7 +74,6 @@ func (b *benchSweep) Check(given map[string]bool) error {
 	return b.comparison().Check(given)
 }
 
-// Run executes "coffer bench sweep".
 func (b *benchSweep) Run(c *cli.Context) error {
 	res, err := b.comparison().compare(c, "bench sweep")
 	if err != nil {

@@ -20,7 +20,6 @@ type budgetReshard struct {
 	cli.DryRunFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetReshard) Help() string {
 	return `The budget stays available. Existing reservations keep their bucket, and the available
 balance is atomically spread evenly across the new buckets. More buckets handle more
@@ -34,7 +33,6 @@ Example:
   coffer budget reshard SPRING 16 --key sale-2026-05`
 }
 
-// Run executes "coffer budget reshard".
 func (b *budgetReshard) Run(c *cli.Context) error {
 	req := &cofferv1.ReshardBudgetRequest{Budget: b.Budget, Buckets: b.Buckets, IdempotencyKey: b.IdempotencyKey()}
 	if b.DryRun {
@@ -79,7 +77,6 @@ type budgetBuckets struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetBuckets) Help() string {
 	return `The rate, waiting, batches and conflicts columns cover only the node that responds.
 
@@ -87,7 +84,6 @@ Example:
   coffer budget buckets SPRING`
 }
 
-// Run executes "coffer budget buckets".
 func (b *budgetBuckets) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetBucketsResponse, error) {
 		return s.GetBuckets(ctx, b.Budget)

@@ -50,7 +50,6 @@ type budgetCreate struct {
 	budgetSettings `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetCreate) Help() string {
 	return `Creating a budget again with the same definition does nothing.
 
@@ -58,7 +57,6 @@ Example:
   coffer budget create AUTUMN --currency BRL --late-commit reclaim`
 }
 
-// Run executes "coffer budget create".
 func (b *budgetCreate) Run(c *cli.Context) error {
 	p := &cofferv1.BudgetPolicy{
 		LateCommit:    cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(b.LateCommit)]),
@@ -109,7 +107,6 @@ type budgetFund struct {
 	cli.DryRunFlag     `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetFund) Help() string {
 	return `Repeating the command with the same --key moves the money only once.
 
@@ -117,7 +114,6 @@ Example:
   coffer budget fund SPRING --amount 50000.00 --key topup-2026-05`
 }
 
-// Run executes "coffer budget fund".
 func (b *budgetFund) Run(c *cli.Context) error {
 	return moveMoney(c, b.Budget, b.Currency, b.AmountFlags, b.KeyFlag, b.DryRun, true)
 }
@@ -130,7 +126,6 @@ type budgetDefund struct {
 	cli.DryRunFlag     `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetDefund) Help() string {
 	return `Only available funds can be withdrawn, not reserved or spent ones. Repeating the command
 with the same --key moves the money only once.
@@ -139,7 +134,6 @@ Example:
   coffer budget defund SPRING --amount 1200.50 --key correction-17`
 }
 
-// Run executes "coffer budget defund".
 func (b *budgetDefund) Run(c *cli.Context) error {
 	return moveMoney(c, b.Budget, b.Currency, b.AmountFlags, b.KeyFlag, b.DryRun, false)
 }
@@ -185,7 +179,6 @@ type budgetFreeze struct {
 	cli.ConfirmFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetFreeze) Help() string {
 	return `Existing reservations can still be committed, released and refunded. A reserve that is
 rejected during the freeze stays rejected; retry the order with the next --attempt. A shared
@@ -195,7 +188,6 @@ Example:
   coffer budget freeze SPRING`
 }
 
-// Run executes "coffer budget freeze".
 func (b *budgetFreeze) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.FreezeBudgetRequest{Budget: b.Budget, IdempotencyKey: b.IdempotencyKey()}
@@ -214,10 +206,8 @@ type budgetUnfreeze struct {
 	cli.ConfirmFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetUnfreeze) Help() string { return "Example:\n  coffer budget unfreeze SPRING" }
 
-// Run executes "coffer budget unfreeze".
 func (b *budgetUnfreeze) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.UnfreezeBudgetRequest{Budget: b.Budget, IdempotencyKey: b.IdempotencyKey()}
@@ -236,7 +226,6 @@ type budgetClose struct {
 	cli.ConfirmFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetClose) Help() string {
 	return `Existing reservations can still be committed, released and refunded. A closed budget cannot
 be reopened. A shared budget is closed in all regions.
@@ -245,7 +234,6 @@ Example:
   coffer budget close SPRING`
 }
 
-// Run executes "coffer budget close".
 func (b *budgetClose) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.CloseBudgetRequest{Budget: b.Budget, IdempotencyKey: b.IdempotencyKey()}

@@ -16,10 +16,8 @@ type budgetList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetList) Help() string { return "Example:\n  coffer budget list --json" }
 
-// Run executes "coffer budget list".
 func (b *budgetList) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.ListBudgets(ctx, &cofferv1.ListBudgetsRequest{PageSize: b.Rows, PageToken: b.Page})
@@ -42,10 +40,8 @@ type budgetGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetGet) Help() string { return "Example:\n  coffer budget get SPRING" }
 
-// Run executes "coffer budget get".
 func (b *budgetGet) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.GetBudget(ctx, b.Budget)
@@ -74,12 +70,10 @@ type budgetSpending struct {
 	Points uint32        `help:"Number of samples." default:"13" range:"2 to 100"`
 }
 
-// Help returns the extended help text.
 func (budgetSpending) Help() string {
 	return "The samples are evenly spaced, and the last one is the current balance.\n\nExample:\n  coffer budget spending SPRING --last 24h --points 25"
 }
 
-// Run executes "coffer budget spending".
 func (b *budgetSpending) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetSpendingResponse, error) {
 		return s.GetSpending(ctx, &cofferv1.GetSpendingRequest{Budget: b.Budget, Period: durationpb.New(b.Last), Points: b.Points})

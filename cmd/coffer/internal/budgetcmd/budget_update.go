@@ -58,7 +58,6 @@ type budgetUpdate struct {
 	cli.DryRunFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetUpdate) Help() string {
 	return `Only the specified settings change. They take effect immediately on every node and also
 apply to existing reservations, which stay reserved. The history keeps the previous values.
@@ -68,7 +67,6 @@ Examples:
   coffer budget update SPRING --alert-spent 80 --alert-dry 2h`
 }
 
-// Run executes "coffer budget update".
 func (b *budgetUpdate) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.UpdateBudgetRequest{
@@ -138,7 +136,6 @@ type budgetHistory struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (budgetHistory) Help() string {
 	return `Lists the newest change first. For money movements, see "coffer ledger entries".
 
@@ -149,7 +146,6 @@ Example:
   coffer budget history SPRING`
 }
 
-// Run executes "coffer budget history".
 func (b *budgetHistory) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.ListBudgetChanges(ctx, &cofferv1.ListBudgetChangesRequest{Budget: b.Budget, PageSize: b.Rows, PageToken: b.Page})

@@ -35,7 +35,6 @@ type cardSell struct {
 	cli.KeyFlag        `embed:""`
 }
 
-// Help returns the extended help text.
 func (cardSell) Help() string {
 	return `Repeating the command with the same --key shows the same card, but only to the same person.
 If the amount needs approval, repeat it afterwards to get the code. The key also names the
@@ -45,7 +44,6 @@ Example:
   coffer card sell --amount 50.00 --currency EUR --expires-in 8760h --key order-1042`
 }
 
-// Run executes "coffer card sell".
 func (k *cardSell) Run(c *cli.Context) error {
 	amount, err := k.MinorUnits(k.Currency)
 	if err != nil {
@@ -122,7 +120,6 @@ type cardExtend struct {
 // Check requires --expires or --forever.
 func (cardExtend) Check(given map[string]bool) error { return walletExtend{}.Check(given) }
 
-// Help returns the extended help text.
 func (cardExtend) Help() string {
 	return `The card's grants get the new end, except those that last longer. If all of them last longer,
 the card is shortened to that end. A top-up has its own expiry or none, and the card ends when
@@ -135,7 +132,6 @@ Example:
   coffer card extend card-1 --expires 2030-01-01T00:00:00Z`
 }
 
-// Run executes "coffer card extend".
 func (k *cardExtend) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.ExtendGiftCardRequest{
@@ -154,7 +150,6 @@ type cardReplace struct {
 	cli.KeyFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (cardReplace) Help() string {
 	return `The old code stops working at once. The balance, the end and open holds stay, and refunds of
 earlier orders reach the new card.
@@ -163,7 +158,6 @@ Example:
   coffer card replace card-1 --reason lost --key ticket-77`
 }
 
-// Run executes "coffer card replace".
 func (k *cardReplace) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.ReplaceGiftCard(ctx, &cofferv1.ReplaceGiftCardRequest{

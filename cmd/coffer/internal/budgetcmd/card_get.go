@@ -17,7 +17,6 @@ type cardGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (cardGet) Help() string {
 	return `Shows the card's balance and end, and its codes, also those that were replaced. With --json,
 the output is its wallet. "coffer wallet statement" lists what the card has paid.
@@ -27,7 +26,6 @@ Examples:
   coffer card get ABCD-EFGH-JKLM-NPQR`
 }
 
-// Run executes "coffer card get".
 func (k *cardGet) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		w, entered, err := k.find(ctx, s)

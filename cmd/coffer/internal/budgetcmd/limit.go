@@ -66,7 +66,6 @@ type limitCreate struct {
 	AllRegions  bool     `help:"Copy the limit to the other regions of each shared budget that lists it."`
 }
 
-// Help returns the extended help text.
 func (limitCreate) Help() string {
 	return `A reserve, charge or hold counts immediately. Released, expired and refunded amounts are
 credited back to their original period. Creating a limit again with the same values has no
@@ -105,7 +104,6 @@ func (l *limitCreate) Check(given map[string]bool) error {
 	return nil
 }
 
-// Run executes "coffer limit create".
 func (l *limitCreate) Run(c *cli.Context) error {
 	maxValue, err := l.value(l.Currency)
 	if err != nil {
@@ -158,10 +156,8 @@ type limitPause struct {
 	cli.ConfirmFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (limitPause) Help() string { return "Example:\n  coffer limit pause once" }
 
-// Run executes "coffer limit pause".
 func (l *limitPause) Run(c *cli.Context) error {
 	return setLimitPaused(c, l.Limit, l.ConfirmFlag, true)
 }
@@ -171,10 +167,8 @@ type limitResume struct {
 	cli.ConfirmFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (limitResume) Help() string { return "Example:\n  coffer limit resume once" }
 
-// Run executes "coffer limit resume".
 func (l *limitResume) Run(c *cli.Context) error {
 	return setLimitPaused(c, l.Limit, l.ConfirmFlag, false)
 }
@@ -189,10 +183,8 @@ type limitDelete struct {
 	Limit string `arg:"" help:"Name of the limit."`
 }
 
-// Help returns the extended help text.
 func (limitDelete) Help() string { return "Example:\n  coffer limit delete once" }
 
-// Run executes "coffer limit delete".
 func (l *limitDelete) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		if err := s.DeleteLimit(ctx, l.Limit); err != nil {
@@ -206,10 +198,8 @@ type limitList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (limitList) Help() string { return "Example:\n  coffer limit list" }
 
-// Run executes "coffer limit list".
 func (l *limitList) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.ListLimits(ctx, &cofferv1.ListLimitsRequest{PageSize: l.Rows, PageToken: l.Page})
@@ -233,7 +223,6 @@ type limitGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (limitGet) Help() string {
 	return "Examples:\n  coffer limit get once\n  coffer limit get once --attribute customer=c-17"
 }

@@ -26,7 +26,6 @@ type limitUpdate struct {
 	cli.ConfirmFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (limitUpdate) Help() string {
 	return `The change applies to all subsequent orders on every node. Existing holds remain, even if
 they exceed a lowered maximum. If a shared budget uses the limit, the change applies in all
@@ -114,12 +113,10 @@ type limitExceptions struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (limitExceptions) Help() string {
 	return "Exceptions are ordered by subject, and include those that have ended.\n\nExample:\n  coffer limit exceptions monthly"
 }
 
-// Run executes "coffer limit exceptions".
 func (l *limitExceptions) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		got, err := s.GetLimit(ctx, l.Limit)

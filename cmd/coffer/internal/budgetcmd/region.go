@@ -26,7 +26,6 @@ type regionAdd struct {
 	Address string `help:"Base URL of the region's nodes, used by this region and for redirecting orders." required:"" placeholder:"https://us.ledger.example:7420"`
 }
 
-// Help returns the extended help text.
 func (regionAdd) Help() string {
 	return `Each region runs its own cluster. Register every region in all the others. The other region
 must issue a token for this one (coffer token new --role region). Store that token on this
@@ -36,7 +35,6 @@ Example:
   coffer region add us --address https://us.ledger.example:7420`
 }
 
-// Run executes "coffer region add".
 func (r *regionAdd) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.SetRegionResponse, error) {
 		return s.SetRegion(ctx, r.Region, r.Address)
@@ -53,10 +51,8 @@ type regionList struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (regionList) Help() string { return "Example:\n  coffer region list --watch" }
 
-// Run executes "coffer region list".
 func (regionList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListRegionsResponse, error) {
 		return s.ListRegions(ctx)
@@ -97,7 +93,6 @@ type regionStatus struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (regionStatus) Help() string {
 	return `LAST SEEN is the time of the last contact with a region. The region keeps the share it had then,
 even while it is unreachable. The shares of all regions plus the funds in transit equal the
@@ -110,7 +105,6 @@ Examples:
   coffer region status SPRING --watch`
 }
 
-// Run executes "coffer region status".
 func (r *regionStatus) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		names, err := sharedBudgets(ctx, s, r.Budget)
@@ -167,7 +161,6 @@ type regionSend struct {
 	cli.KeyFlag        `embed:""`
 }
 
-// Help returns the extended help text.
 func (regionSend) Help() string {
 	return `The money leaves this region immediately and arrives exactly once, as soon as the other
 region is reachable. Regions also rebalance automatically toward where money is spent, so
@@ -177,7 +170,6 @@ Example:
   coffer region send SPRING us --amount 300.00 --key more-for-us`
 }
 
-// Run executes "coffer region send".
 func (r *regionSend) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		s.KnownCurrency = s.CurrencyOf(ctx, r.Budget)
@@ -200,7 +192,6 @@ type regionDrain struct {
 	Undo   bool   `help:"Let the region hold shares of budgets again."`
 }
 
-// Help returns the extended help text.
 func (regionDrain) Help() string {
 	return `This region stops sending funds to the drained region. When the drained region learns of
 this, it sends its available funds to the others. Its holds remain and can be committed.
@@ -212,7 +203,6 @@ Examples:
   coffer region drain us --undo`
 }
 
-// Run executes "coffer region drain".
 func (r *regionDrain) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.DrainRegionResponse, error) {
 		return s.DrainRegion(ctx, r.Region, r.Undo)

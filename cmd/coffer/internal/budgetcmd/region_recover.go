@@ -19,7 +19,6 @@ type regionRecover struct {
 	All    bool   `help:"Also take the funds of its open holds, and the rest of its parts of codes and global limits."`
 }
 
-// Help returns the extended help text.
 func (regionRecover) Help() string {
 	return `Adds the lost region's last known available funds, and any funds in transit to it, to this
 region's share. Use this only for a drained region that accepts no more orders: anything it
@@ -34,7 +33,6 @@ Examples:
   coffer region recover SPRING us --yes --all`
 }
 
-// Run executes "coffer region recover".
 func (r *regionRecover) Run(c *cli.Context) error {
 	if !r.Yes {
 		return cli.Usage(errors.New("a region that still accepts orders would spend the money again; if it is permanently lost, confirm with --yes"))

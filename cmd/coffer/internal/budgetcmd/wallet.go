@@ -50,7 +50,6 @@ type walletCreate struct {
 	SettleIntoDebt bool `help:"Let a settlement above its hold go down to the debt cap, while new work stays within the overdraft."`
 }
 
-// Help returns the extended help text.
 func (walletCreate) Help() string {
 	return `Creating a wallet again with the same definition does nothing.
 
@@ -58,7 +57,6 @@ Example:
   coffer wallet create acme --currency CREDIT --debt-cap 100`
 }
 
-// Run executes "coffer wallet create".
 func (w *walletCreate) Run(c *cli.Context) error {
 	p := &cofferv1.WalletPolicy{LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(w.LateSettle)])}
 	p.SettleIntoDebt = w.SettleIntoDebt
@@ -117,7 +115,6 @@ type walletGrant struct {
 	cli.DryRunFlag     `embed:""`
 }
 
-// Help returns the extended help text.
 func (walletGrant) Help() string {
 	return `Repeating the command with the same --key grants the credits only once.
 
@@ -138,7 +135,6 @@ func (w *walletGrant) Check(given map[string]bool) error {
 	return w.RequiredAmount.Check(given)
 }
 
-// Run executes "coffer wallet grant".
 func (w *walletGrant) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		if w.Currency == "" {
@@ -187,10 +183,8 @@ type walletList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (walletList) Help() string { return "Example:\n  coffer wallet list --json" }
 
-// Run executes "coffer wallet list".
 func (w *walletList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListWalletsResponse, error) {
 		return s.ListWallets(ctx, &cofferv1.ListWalletsRequest{PageSize: w.Rows, PageToken: w.Page})
@@ -213,10 +207,8 @@ type walletGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (walletGet) Help() string { return "Example:\n  coffer wallet get acme" }
 
-// Run executes "coffer wallet get".
 func (w *walletGet) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, error) {
 		return s.GetWallet(ctx, w.Wallet)

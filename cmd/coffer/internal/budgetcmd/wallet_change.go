@@ -73,7 +73,6 @@ type walletMerge struct {
 	changeFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (walletMerge) Help() string {
 	return `Both wallets must be open and have the same currency. The first must have no debt, running
 plan or scheduled grant. A merge cannot be undone, and expired credits stay expired, so
@@ -87,7 +86,6 @@ Example:
   coffer wallet merge guest-481 c-17`
 }
 
-// Run executes "coffer wallet merge".
 func (w *walletMerge) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.MergeWalletsRequest{Wallet: w.Wallet, Into: w.Into, IdempotencyKey: w.IdempotencyKey()}
@@ -113,7 +111,6 @@ func (walletExtend) Check(given map[string]bool) error {
 	return nil
 }
 
-// Help returns the extended help text.
 func (walletExtend) Help() string {
 	return `The grant must not have expired. For a gift card, use "coffer card extend".
 
@@ -121,7 +118,6 @@ Example:
   coffer wallet extend acme welcome --expires 2030-01-01T00:00:00Z`
 }
 
-// Run executes "coffer wallet extend".
 func (w *walletExtend) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.UpdateGrantRequest{Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, ExpireTime: cli.OptionalTime(w.Expires), NeverExpires: w.Forever}
@@ -147,7 +143,6 @@ type walletUpdate struct {
 	changeFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (walletUpdate) Help() string {
 	return `Only the specified settings change. A lower overdraft or debt cap does not affect existing
 debt.
@@ -156,7 +151,6 @@ Example:
   coffer wallet update acme --overdraft 20 --debt-cap 200`
 }
 
-// Run executes "coffer wallet update".
 func (w *walletUpdate) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		current, err := currentWallet(ctx, s, w.Wallet)

@@ -40,7 +40,6 @@ type walletGrants struct {
 	Wallet string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
 }
 
-// Help returns the extended help text.
 func (walletGrants) Help() string {
 	return `Grants are listed in spending order. A charge specifies its job kind with --attribute
 kind=KIND.
@@ -49,7 +48,6 @@ Example:
   coffer wallet grants acme`
 }
 
-// Run executes "coffer wallet grants".
 func (w *walletGrants) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, error) {
 		return s.GetWallet(ctx, w.Wallet)

@@ -13,7 +13,6 @@ type walletImport struct {
 	cli.NumberFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (walletImport) Help() string {
 	return `Each row has a balance, a currency, and the code of a gift card or the name of a wallet. Further
 fields: ends, starts, state, active, disabled, expired, holder, grant, priority, kinds and free.
@@ -40,7 +39,6 @@ Examples:
   coffer wallet import credit.csv --currency EUR --column wallet=Account`
 }
 
-// Run executes "coffer wallet import".
 func (w *walletImport) Run(c *cli.Context) error {
 	heap.SaveMemory()
 	opt, err := w.Options(importer.Wallets, w.NumberFlags)

@@ -33,7 +33,6 @@ type planSet struct {
 	changeFlags        `embed:""`
 }
 
-// Help returns the extended help text.
 func (planSet) Help() string {
 	return `A new plan grants the current period in full, or starts at its anchor if that is in the
 future. For an existing plan, the flags replace all of its terms from the next period on.
@@ -53,7 +52,6 @@ Example:
   coffer wallet plan set acme pro --amount 1000 --every month --anchor 2026-01-03 --rollover 500`
 }
 
-// Run executes "coffer wallet plan set".
 func (p *planSet) Run(c *cli.Context) error {
 	anchor, err := cli.LocalTime("--anchor", p.Anchor, p.TimeZone)
 	if err != nil {
@@ -127,7 +125,6 @@ type planEnd struct {
 	changeFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (planEnd) Help() string {
 	return `The credits of the current period remain spendable until it ends. To remove them sooner,
 void their grant. To resume the plan, set it again.
@@ -136,7 +133,6 @@ Example:
   coffer wallet plan end acme pro`
 }
 
-// Run executes "coffer wallet plan end".
 func (p *planEnd) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.EndPlanRequest{Wallet: p.Wallet, IdempotencyKey: p.IdempotencyKey(), Plan: p.Plan}

@@ -25,7 +25,6 @@ type walletStatement struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (walletStatement) Help() string {
 	return `Shows the opening balance, each change with the running balance, and the closing balance at
 the cutoff. A statement with a cutoff is final and never changes. Without --cutoff, it is a
@@ -51,7 +50,6 @@ func (w *walletStatement) Check(map[string]bool) error {
 	return nil
 }
 
-// Run executes "coffer wallet statement".
 func (w *walletStatement) Run(c *cli.Context) error {
 	req := &cofferv1.StatementRequest{
 		Wallet: w.Wallet, FromTime: cli.OptionalTime(w.From), CutoffTime: cli.OptionalTime(w.Cutoff), PageSize: w.Rows, PageToken: w.Page,

@@ -16,7 +16,6 @@ type walletTransfer struct {
 	changeFlags        `embed:""`
 }
 
-// Help returns the extended help text.
 func (walletTransfer) Help() string {
 	return `Both wallets must be open and have the same currency, and the first must have no debt. The
 credits keep their name, terms and origin, but those of a plan no longer roll over. Voiding
@@ -26,7 +25,6 @@ Example:
   coffer wallet transfer acme acme-research --amount 300 --key share-1`
 }
 
-// Run executes "coffer wallet transfer".
 func (w *walletTransfer) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		current, err := currentWallet(ctx, s, w.Wallet)

@@ -30,7 +30,6 @@ func (walletVoid) Check(given map[string]bool) error {
 	return nil
 }
 
-// Help returns the extended help text.
 func (walletVoid) Help() string {
 	return `The spent part of the grant is taken from the wallet's other credits; any shortfall becomes
 debt, even beyond the debt cap. What had expired no longer counts as expired in this month's
@@ -47,7 +46,6 @@ Examples:
   coffer wallet void acme welcome --keep-spent`
 }
 
-// Run executes "coffer wallet void".
 func (w *walletVoid) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		amount, err := partOfGrant(ctx, s, w.Wallet, w.Amount)
@@ -112,7 +110,6 @@ func (walletUndoVoid) Check(given map[string]bool) error {
 	return nil
 }
 
-// Help returns the extended help text.
 func (walletUndoVoid) Help() string {
 	return `Name the same grant and amount as in the void. The credits return with their terms, in every
 wallet that had them. The void's debt is cancelled, and credits that have repaid it return
@@ -123,7 +120,6 @@ Examples:
   coffer wallet undo-void acme invoice-2026-05 --amount 50 --key dispute-2-won`
 }
 
-// Run executes "coffer wallet undo-void".
 func (w *walletUndoVoid) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		amount, err := partOfGrant(ctx, s, w.Wallet, w.Amount)

@@ -42,7 +42,6 @@ type codeGenerate struct {
 	batchFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (codeGenerate) Help() string {
 	return `Each # is one of 31 characters that do not look alike. A pattern is rejected if the tenant's
 codes would take up more than half of its combinations. The batch runs on the server, and
@@ -53,7 +52,6 @@ Example:
   coffer code generate SPRING --count 1000000 --pattern 'SP-####-####' --id flyers`
 }
 
-// Run executes "coffer code generate".
 func (l *codeGenerate) Run(c *cli.Context) error {
 	return l.runBatch(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.GenerateCodes, &cofferv1.GenerateCodesRequest{
@@ -143,10 +141,8 @@ type batchList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (batchList) Help() string { return "Example:\n  coffer code batch list --budget SPRING" }
 
-// Run executes "coffer code batch list".
 func (l *batchList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListCodeBatchesResponse, error) {
 		return s.ListCodeBatches(ctx, &cofferv1.ListCodeBatchesRequest{Budget: l.Budget, PageSize: l.Rows, PageToken: l.Page})
@@ -169,10 +165,8 @@ type batchGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (batchGet) Help() string { return "Example:\n  coffer code batch get flyers" }
 
-// Run executes "coffer code batch get".
 func (l *batchGet) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetCodeBatchResponse, error) {
 		return s.GetCodeBatch(ctx, &cofferv1.GetCodeBatchRequest{BatchId: l.Batch})
@@ -189,7 +183,6 @@ type batchCancel struct {
 	waitFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (batchCancel) Help() string {
 	return `A completed batch can be cancelled too. All its codes are revoked, including those that
 customers or orders hold. An order keeps the amount that it holds or has spent.
@@ -198,7 +191,6 @@ Example:
   coffer code batch cancel flyers --reason misprint`
 }
 
-// Run executes "coffer code batch cancel".
 func (l *batchCancel) Run(c *cli.Context) error {
 	return l.runBatch(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: l.Batch, Reason: l.Reason})

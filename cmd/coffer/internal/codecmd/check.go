@@ -20,7 +20,6 @@ type codeCheck struct {
 	Attribute map[string]string `help:"Other attribute that the order would have, such as address=203.0.113.7; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
 }
 
-// Help returns the extended help text.
 func (codeCheck) Help() string {
 	return `Reports whether an order could redeem the code now, and exits with code 1 if not. It reserves
 nothing, but a refused code counts as a failed guess of the customer. The reason for a refusal
@@ -34,7 +33,6 @@ Examples:
   coffer code check sp-7k2m-9qxd --attribute address=203.0.113.7`
 }
 
-// Run executes "coffer code check".
 func (l *codeCheck) Run(c *cli.Context) error {
 	req := &cofferv1.CheckCodeRequest{Code: l.Code, OrderId: l.Order, Budget: l.Budget, Attributes: withCustomer(l.Attribute, l.Customer)}
 	req.CodeType = cli.CodeType(l.Type)

@@ -86,7 +86,6 @@ type codeCreate struct {
 	generate bool // no code was given, so the server generates one; set by Check
 }
 
-// Help returns the extended help text.
 func (codeCreate) Help() string {
 	return `Case, spaces and dashes in a code are ignored, and a tenant has each code once. Creating a
 code again with the same values has no effect, even once it is revoked. With another budget or
@@ -99,7 +98,6 @@ Examples:
   coffer code create card-81 --pattern 'GIFT-####-####-####' --key card-81`
 }
 
-// Run executes "coffer code create".
 func (l *codeCreate) Run(c *cli.Context) error {
 	req := &cofferv1.CreateCodeRequest{Budget: l.Budget, Code: l.Code, Pattern: l.Pattern, IdempotencyKey: l.Key, Customer: l.Customer, Terms: l.terms()}
 	req.AllRegions = l.AllRegions
@@ -149,7 +147,6 @@ type codeClaim struct {
 	Inputs      string `help:"Inputs of that rule, up to 2 KiB; stored with the claim." placeholder:"TEXT"`
 }
 
-// Help returns the extended help text.
 func (codeClaim) Help() string {
 	return `A claim reserves no money; the order that redeems the code does.
 
@@ -157,7 +154,6 @@ Example:
   coffer code claim SPRING --customer c-17 --key app-banner --rule-version v3 --inputs '{"orders":0}'`
 }
 
-// Run executes "coffer code claim".
 func (l *codeClaim) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ClaimCodeResponse, error) {
 		return s.ClaimCode(ctx, &cofferv1.ClaimCodeRequest{
@@ -185,12 +181,10 @@ type codeGet struct {
 	codeArg       `embed:""`
 }
 
-// Help returns the extended help text.
 func (codeGet) Help() string {
 	return "\"coffer order find CODE\" lists the orders that used it.\n\nExample:\n  coffer code get save-20"
 }
 
-// Run executes "coffer code get".
 func (l *codeGet) Run(c *cli.Context) error {
 	id, text := l.idOrText()
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetCodeResponse, error) {
@@ -206,7 +200,6 @@ type codeRevoke struct {
 	cli.ConfirmFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (codeRevoke) Help() string {
 	return `An order that holds or has spent the code keeps its amount and can commit it. The code stays
 revoked if that order is released or refunded. A shared code of a shared budget is revoked in
@@ -220,7 +213,6 @@ Example:
   coffer code revoke SAVE20 --reason leaked`
 }
 
-// Run executes "coffer code revoke".
 func (l *codeRevoke) Run(c *cli.Context) error {
 	id, text := l.idOrText()
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.RevokeCodeResponse, error) {

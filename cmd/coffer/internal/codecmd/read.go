@@ -35,7 +35,6 @@ type codeList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (codeList) Help() string {
 	return "Examples:\n  coffer code list SPRING --state in-stock\n  coffer code list --customer c-17"
 }
@@ -55,7 +54,6 @@ type couponPage interface {
 	GetNextPageToken() string
 }
 
-// Run executes "coffer code list".
 func (l *codeList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (couponPage, error) {
 		if l.Customer != "" {
@@ -149,7 +147,6 @@ type codeStock struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (codeStock) Help() string {
 	return `ACTIVE counts shared codes and codes that were claimed or issued, whether used or not. A code
 that was redeemed without being claimed counts as in stock until a claim skips it.
@@ -161,7 +158,6 @@ Example:
   coffer code stock SPRING`
 }
 
-// Run executes "coffer code stock".
 func (l *codeStock) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetCodeStockResponse, error) {
 		return s.GetCodeStock(ctx, &cofferv1.GetCodeStockRequest{Budget: l.Budget})
@@ -182,7 +178,6 @@ type codeExport struct {
 	filterFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (codeExport) Help() string {
 	return `Only operators get unique codes in full. With --json, each line is one code as a JSON object.
 
@@ -190,7 +185,6 @@ Example:
   coffer code export SPRING --state in-stock`
 }
 
-// Run executes "coffer code export".
 func (l *codeExport) Run(c *cli.Context) error {
 	s, err := c.Dial()
 	if err != nil {
@@ -258,7 +252,6 @@ type codeUsage struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (codeUsage) Help() string {
 	return `Counts the uses that are held, committed or imported in this region, and lists the most used
 shared codes. "coffer code batch list" shows the share of each batch that is redeemed.
@@ -267,7 +260,6 @@ Example:
   coffer code usage SPRING`
 }
 
-// Run executes "coffer code usage".
 func (l *codeUsage) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetCodeRedemptionsResponse, error) {
 		return s.GetCodeRedemptions(ctx, &cofferv1.GetCodeRedemptionsRequest{Budget: l.Budget})

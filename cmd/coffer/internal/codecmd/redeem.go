@@ -25,7 +25,6 @@ type codeRedeem struct {
 	cli.KeyFlag        `embed:""`
 }
 
-// Help returns the extended help text.
 func (codeRedeem) Help() string {
 	return `In one transaction, the code is used once, its budget spends the amount, and the wallet gets
 it as a free grant named after --key. A refusal is final for that key.
@@ -39,7 +38,6 @@ Example:
   coffer code redeem MEETUP20 --wallet acme --customer c-17 --amount 20 --key meetup-c-17`
 }
 
-// Run executes "coffer code redeem".
 func (r *codeRedeem) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		wallet, err := s.GetWallet(ctx, r.Wallet)

@@ -24,7 +24,6 @@ type codeUpdate struct {
 	Payload     *string   `help:"Opaque data for your pricing engine, up to 1 KiB." placeholder:"TEXT"`
 }
 
-// Help returns the extended help text.
 func (codeUpdate) Help() string {
 	return `The code keeps its counts and whatever you do not name. Orders keep what they hold, even beyond
 a lowered maximum. A later end revives an expired code. A customer's uses are counted only while
@@ -39,7 +38,6 @@ Examples:
   coffer code update SAVE20 --per-customer 2 --customer c-17`
 }
 
-// Run executes "coffer code update".
 func (l *codeUpdate) Run(c *cli.Context) error {
 	req := &cofferv1.UpdateCodeRequest{
 		Uses: l.Uses, UsesPerCustomer: l.PerCustomer, Payload: l.Payload,
@@ -92,7 +90,6 @@ type codePause struct {
 	changedCode `embed:""`
 }
 
-// Help returns the extended help text.
 func (codePause) Help() string {
 	return `An order that holds the code can still commit, but cannot raise its amount.
 
@@ -100,7 +97,6 @@ Example:
   coffer code pause SAVE20`
 }
 
-// Run executes "coffer code pause".
 func (l *codePause) Run(c *cli.Context) error {
 	return l.update(c, &cofferv1.UpdateCodeRequest{Paused: new(true)})
 }
@@ -109,13 +105,11 @@ type codeResume struct {
 	changedCode `embed:""`
 }
 
-// Help returns the extended help text.
 func (codeResume) Help() string {
 	return `Example:
   coffer code resume SAVE20`
 }
 
-// Run executes "coffer code resume".
 func (l *codeResume) Run(c *cli.Context) error {
 	return l.update(c, &cofferv1.UpdateCodeRequest{Paused: new(false)})
 }
@@ -140,13 +134,11 @@ type batchUpdate struct {
 	Claims   bool `help:"Put them back." xor:"claims"`
 }
 
-// Help returns the extended help text.
 func (batchUpdate) Help() string {
 	return `Example:
   coffer code batch update flyers --no-claims`
 }
 
-// Run executes "coffer code batch update".
 func (l *batchUpdate) Run(c *cli.Context) error {
 	return l.update(c, &cofferv1.UpdateCodeBatchRequest{NoClaims: &l.NoClaims})
 }
@@ -163,7 +155,6 @@ type batchPause struct {
 	batchArg `embed:""`
 }
 
-// Help returns the extended help text.
 func (batchPause) Help() string {
 	return `The codes can be neither redeemed nor claimed. Pausing takes about as long as generating them
 did; to stop all orders at once, freeze the budget.
@@ -172,7 +163,6 @@ Example:
   coffer code batch pause flyers`
 }
 
-// Run executes "coffer code batch pause".
 func (l *batchPause) Run(c *cli.Context) error {
 	return l.update(c, &cofferv1.UpdateCodeBatchRequest{Paused: new(true)})
 }
@@ -181,7 +171,6 @@ type batchResume struct {
 	batchArg `embed:""`
 }
 
-// Help returns the extended help text.
 func (batchResume) Help() string {
 	return `A code that was paused by itself stays paused.
 
@@ -189,7 +178,6 @@ Example:
   coffer code batch resume flyers`
 }
 
-// Run executes "coffer code batch resume".
 func (l *batchResume) Run(c *cli.Context) error {
 	return l.update(c, &cofferv1.UpdateCodeBatchRequest{Paused: new(false)})
 }

@@ -35,7 +35,6 @@ type codeImport struct {
 	PayloadColumn   []string `help:"Put this column into each code's JSON payload; repeatable." placeholder:"NAME" sep:"none"`
 }
 
-// Help returns the extended help text.
 func (codeImport) Help() string {
 	return `The file has a column "code". Further fields: customer, budget, kind, state, active, disabled,
 expired, used, redeemed, max_uses, per_customer, starts, ends and payload. Flags supply the
@@ -50,7 +49,6 @@ Examples:
   coffer code import SPRING discounts.csv --time-zone Europe/Berlin --dry-run`
 }
 
-// Run executes "coffer code import".
 func (l *codeImport) Run(c *cli.Context) error {
 	heap.SaveMemory()
 	if l.File == "" {
@@ -83,7 +81,6 @@ type codeIssue struct {
 	Pattern     string `help:"Pattern with a # for each random character (default: ####-####-####)." placeholder:"PATTERN"`
 }
 
-// Help returns the extended help text.
 func (codeIssue) Help() string {
 	return `The file has a column "customer". Each customer gets a new code; the stock is not used. If
 any row is invalid or repeated, nothing is issued. Repeating the command resumes an
@@ -94,7 +91,6 @@ Example:
   coffer code issue SPRING customers.csv --valid-for 14d --notice 2d --events`
 }
 
-// Run executes "coffer code issue".
 func (l *codeIssue) Run(c *cli.Context) error {
 	send := func(s *cli.Server, chunk uploadChunk) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.IssueCodes, &cofferv1.IssueCodesRequest{

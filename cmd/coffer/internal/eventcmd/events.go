@@ -38,7 +38,6 @@ type eventsRestore struct {
 	Case string `arg:"" help:"ID of a case of kind EVENT_GAP."`
 }
 
-// Help returns the extended help text.
 func (eventsRestore) Help() string {
 	return `The events are restored at their original position, and sinks that are already past it
 receive them now. Direct subscribers must reread from an earlier position.
@@ -47,7 +46,6 @@ Example:
   coffer events restore EVENT_GAP/SPRING#0/17`
 }
 
-// Run executes "coffer events restore".
 func (e *eventsRestore) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.RestoreEventsResponse, error) {
 		return s.RestoreEvents(ctx, e.Case)
@@ -97,7 +95,6 @@ type eventsTail struct {
 	Rows             uint64 `help:"Stop after this many events; 0 means no limit." default:"0" range:"0 or more" aliases:"limit"`
 }
 
-// Help returns the extended help text.
 func (eventsTail) Help() string {
 	return `Starts with new events unless a flag selects another position. If a node restarts, the
 command resumes after the last printed event. With --json, each event is one line, and its

@@ -33,10 +33,8 @@ type parkedList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (parkedList) Help() string { return "Example:\n  coffer events parked list shop" }
 
-// Run executes "coffer events parked list".
 func (p *parkedList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListParkedResponse, error) {
 		return s.ListParked(ctx, &cofferv1.ListParkedRequest{Sink: p.Sink, PageSize: int32(p.Rows), PageToken: p.Page})
@@ -71,12 +69,10 @@ type parkedGet struct {
 	parkedKeyArgs `embed:""`
 }
 
-// Help returns the extended help text.
 func (parkedGet) Help() string {
 	return "Example:\n  coffer events parked get shop default/reservations/o-1001/coupon:SPRING"
 }
 
-// Run executes "coffer events parked get".
 func (p *parkedGet) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetParkedResponse, error) {
 		return s.GetParked(ctx, p.Sink, p.Key)
@@ -103,7 +99,6 @@ type parkedRetry struct {
 	All     bool   `help:"Retry all currently parked keys."`
 }
 
-// Help returns the extended help text.
 func (parkedRetry) Help() string {
 	return `A key's events are delivered in order. The key is unparked if the receiver accepts them, and
 stays parked otherwise.
@@ -121,7 +116,6 @@ func (p *parkedRetry) Check(map[string]bool) error {
 	return nil
 }
 
-// Run executes "coffer events parked retry".
 func (p *parkedRetry) Run(c *cli.Context) error {
 	if p.All {
 		return p.retryAll(c)
@@ -185,7 +179,6 @@ type parkedSkip struct {
 	Event         string `help:"Skip only if the first event has this ID." xor:"which" placeholder:"ID" empty:"specify the event, or omit the flag to skip the first one"`
 }
 
-// Help returns the extended help text.
 func (parkedSkip) Help() string {
 	return `The consumer never receives a skipped event and sees a gap in the sequence. The events
 queued behind it are then delivered.
@@ -195,7 +188,6 @@ Example:
       --event 1-03-000000000000000700000002-4 --reason 'a test order'`
 }
 
-// Run executes "coffer events parked skip".
 func (p *parkedSkip) Run(c *cli.Context) error {
 	ids, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) ([]string, error) {
 		return s.SkipParked(ctx, &cofferv1.SkipParkedRequest{Sink: p.Sink, Key: p.Key, Reason: p.Reason, All: p.All, EventId: p.Event})
@@ -213,10 +205,8 @@ type parkedSkipped struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (parkedSkipped) Help() string { return "Example:\n  coffer events parked skipped shop" }
 
-// Run executes "coffer events parked skipped".
 func (p *parkedSkipped) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListSkippedResponse, error) {
 		return s.ListSkipped(ctx, &cofferv1.ListSkippedRequest{Sink: p.Sink, PageSize: int32(p.Rows), PageToken: p.Page})

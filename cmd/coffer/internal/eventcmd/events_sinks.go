@@ -81,7 +81,6 @@ type sinkCreate struct {
 	eventStartFlags  `embed:""`
 }
 
-// Help returns the extended help text.
 func (sinkCreate) Help() string {
 	return `A configuration describes one kind of receiver, for example:
 
@@ -102,7 +101,6 @@ Examples:
   coffer events sinks create bus --config kafka.json --beginning --type 'coffer.reservation.*'`
 }
 
-// Run executes "coffer events sinks create".
 func (k *sinkCreate) Run(c *cli.Context) error {
 	config, secret, err := k.config()
 	if err != nil {
@@ -143,7 +141,6 @@ func (k *sinkUpdate) Check(given map[string]bool) error {
 	return k.sinkSettings.Check(given)
 }
 
-// Help returns the extended help text.
 func (sinkUpdate) Help() string {
 	return `A secret given as "***" is left unchanged, so you can edit and resubmit the output of "sinks
 get --json". Passwords and tokens must be given again when the servers or the URL change.
@@ -154,7 +151,6 @@ Examples:
   coffer events sinks update shop --webhook https://example.com/hook`
 }
 
-// Run executes "coffer events sinks update".
 func (k *sinkUpdate) Run(c *cli.Context) error {
 	config, secret, err := k.config()
 	if err != nil {
@@ -182,10 +178,8 @@ type sinkList struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (sinkList) Help() string { return "Example:\n  coffer events sinks list" }
 
-// Run executes "coffer events sinks list".
 func (k *sinkList) Run(c *cli.Context) error {
 	sinks, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) ([]*cofferv1.Sink, error) { return s.ListSinks(ctx) })
 	if err != nil {
@@ -225,7 +219,6 @@ type sinkGet struct {
 	sinkArg       `embed:""`
 }
 
-// Help returns the extended help text.
 func (sinkGet) Help() string {
 	return `BEHIND counts undelivered ledger blocks, up to 1000 per partition, and may include blocks of
 other tenants. Errors that block delivery are listed below the table.
@@ -234,7 +227,6 @@ Example:
   coffer events sinks get shop`
 }
 
-// Run executes "coffer events sinks get".
 func (k *sinkGet) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetSinkResponse, error) {
 		return s.GetSink(ctx, k.Sink)
@@ -289,12 +281,10 @@ type sinkPause struct {
 	Reason  string `help:"Reason, shown to other operators." required:"" placeholder:"TEXT"`
 }
 
-// Help returns the extended help text.
 func (sinkPause) Help() string {
 	return "Undelivered events are retained until the sink is resumed or deleted.\n\nExample:\n  coffer events sinks pause shop --reason 'maintenance until 10:00'"
 }
 
-// Run executes "coffer events sinks pause".
 func (k *sinkPause) Run(c *cli.Context) error {
 	return callAndPrintSink(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Sink, error) {
 		return s.PauseSink(ctx, k.Sink, k.Reason)
@@ -305,10 +295,8 @@ type sinkResume struct {
 	sinkArg `embed:""`
 }
 
-// Help returns the extended help text.
 func (sinkResume) Help() string { return "Example:\n  coffer events sinks resume shop" }
 
-// Run executes "coffer events sinks resume".
 func (k *sinkResume) Run(c *cli.Context) error {
 	return callAndPrintSink(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Sink, error) { return s.ResumeSink(ctx, k.Sink) })
 }
@@ -319,7 +307,6 @@ type sinkRewind struct {
 	Now             bool `help:"Skip ahead to new events."`
 }
 
-// Help returns the extended help text.
 func (sinkRewind) Help() string {
 	return `Redelivered events keep their IDs. With only --after, other partitions keep their position.
 Parked events stay parked.
@@ -337,7 +324,6 @@ func (k *sinkRewind) Check(given map[string]bool) error {
 	return nil
 }
 
-// Run executes "coffer events sinks rewind".
 func (k *sinkRewind) Run(c *cli.Context) error {
 	start, err := k.start(c)
 	if err != nil {
@@ -359,12 +345,10 @@ type sinkPing struct {
 	sinkArg `embed:""`
 }
 
-// Help returns the extended help text.
 func (sinkPing) Help() string {
 	return "The connection is made from the server, not from this machine.\n\nExample:\n  coffer events sinks ping shop"
 }
 
-// Run executes "coffer events sinks ping".
 func (k *sinkPing) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.PingSinkResponse, error) {
 		return s.PingSink(ctx, k.Sink)
@@ -391,10 +375,8 @@ type sinkDelete struct {
 	sinkArg `embed:""`
 }
 
-// Help returns the extended help text.
 func (sinkDelete) Help() string { return "Example:\n  coffer events sinks delete shop" }
 
-// Run executes "coffer events sinks delete".
 func (k *sinkDelete) Run(c *cli.Context) error {
 	return callAndConfirm(c, fmt.Sprintf("sink %s is deleted", k.Sink), func(ctx context.Context, s *cli.Server) error { return s.DeleteSink(ctx, k.Sink) })
 }

@@ -25,10 +25,8 @@ type statementList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (statementList) Help() string { return "Example:\n  coffer statement list acme" }
 
-// Run executes "coffer statement list".
 func (p *statementList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListStatementsResponse, error) {
 		return s.ListStatements(ctx, &cofferv1.ListStatementsRequest{Channel: p.Channel, PageSize: int32(p.Rows), PageToken: p.Page})
@@ -65,12 +63,10 @@ type statementResolve struct {
 	Reason    string `help:"How the bookings were resolved; stored with the statement." required:"" placeholder:"TEXT"`
 }
 
-// Help returns the extended help text.
 func (statementResolve) Help() string {
 	return "Closes the statement's case. The statement then counts as covering its days.\n\nExample:\n  coffer statement resolve acme 0f3a --reason 'they belong to another shop'"
 }
 
-// Run executes "coffer statement resolve".
 func (p *statementResolve) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ResolveStatementResponse, error) {
 		res, err := s.ResolveStatement(ctx, &cofferv1.ResolveStatementRequest{Channel: p.Channel, StatementId: p.Statement, Reason: p.Reason})
@@ -89,7 +85,6 @@ type statementLayout struct {
 	Name string `arg:"" optional:"" help:"Name of a built-in layout."`
 }
 
-// Help returns the extended help text.
 func (statementLayout) Help() string {
 	return `A layout is a YAML file that names a report's columns and row types. --layout takes its path.
 It may also have these keys:
@@ -111,7 +106,6 @@ Example:
   coffer statement layout stripe >mine.yaml`
 }
 
-// Run executes "coffer statement layout".
 func (p *statementLayout) Run(c *cli.Context) error {
 	if p.Name == "" {
 		names := ingest.LayoutNames()

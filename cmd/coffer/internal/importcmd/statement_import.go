@@ -34,7 +34,6 @@ type statementImport struct {
 	DryRun      bool      `help:"Show the result without writing anything."`
 }
 
-// Help returns the extended help text.
 func (statementImport) Help() string {
 	return `The whole file is validated first. Nothing is booked if it is truncated or contains an
 ambiguous amount. Each row is booked or counted according to its type, and an unknown type
@@ -132,7 +131,6 @@ func (p *statementImport) layout(name string) (l ingest.Layout, err error) {
 	return l, nil
 }
 
-// Run executes "coffer statement import".
 func (p *statementImport) Run(c *cli.Context) error {
 	heap.SaveMemory()
 	notBooked := func(err error) error { return fmt.Errorf("statement %s: %w; nothing was booked", p.File, err) }

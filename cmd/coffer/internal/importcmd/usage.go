@@ -21,7 +21,6 @@ type usageImport struct {
 	cli.NumberFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (usageImport) Help() string {
 	return `Each row says who has used a code or a limit. Fields: code, limit, customer, attribute.NAME,
 order, state, time, uses, and amount and currency for a limit on money. A use counts in the period of
@@ -41,7 +40,6 @@ Example:
   coffer usage import redemptions.csv --limit monthly --column customer=Email`
 }
 
-// Run executes "coffer usage import".
 func (u *usageImport) Run(c *cli.Context) error {
 	heap.SaveMemory()
 	opt, err := u.Options(importer.Usage, u.NumberFlags)

@@ -29,13 +29,11 @@ type clockGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (clockGet) Help() string {
 	return `Example:
   coffer clock get`
 }
 
-// Run executes "coffer clock get".
 func (clockGet) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetClockResponse, error) {
 		return s.GetClock(ctx)
@@ -51,7 +49,6 @@ type clockAdvance struct {
 	Key      string        `help:"Idempotency key (default: a random key)." placeholder:"KEY" empty:"specify a key, or omit the flag to generate one"`
 }
 
-// Help returns the extended help text.
 func (clockAdvance) Help() string {
 	return `Returns once holds, grants and codes have expired, plans have renewed and due payments have
 been checked. Webhooks and saga steps follow in the background, and their signatures keep the
@@ -66,7 +63,6 @@ Examples:
   coffer clock advance 31d`
 }
 
-// Run executes "coffer clock advance".
 func (a *clockAdvance) Run(c *cli.Context) error {
 	key := cmp.Or(a.Key, "cli-"+rand.Text())
 	res, err := cli.OnServer(c, func(_ context.Context, s *cli.Server) (*cofferv1.AdvanceClockResponse, error) {

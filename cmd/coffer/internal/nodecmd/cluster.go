@@ -23,7 +23,6 @@ type clusterStatus struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (clusterStatus) Help() string {
 	return `Shows the cluster as seen by the node that responds. Only nodes with cluster.advertise set
 are listed. BUCKETS counts the buckets that a node processed in about the last minute, SEEN
@@ -45,7 +44,6 @@ Examples:
   coffer cluster status --server http://127.0.0.1:7422 --json`
 }
 
-// Run executes "coffer cluster status".
 func (clusterStatus) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetClusterResponse, error) {
 		return s.GetCluster(ctx)
@@ -148,7 +146,6 @@ type clusterDrain struct {
 	Undo bool   `help:"Let a drained node own buckets again."`
 }
 
-// Help returns the extended help text.
 func (clusterDrain) Help() string {
 	return `Within about a second, the other nodes stop routing commands to the node, and it forwards
 any commands it receives. It keeps serving until it is stopped, so a load balancer may still
@@ -160,7 +157,6 @@ Examples:
   coffer cluster drain n2 --undo`
 }
 
-// Run executes "coffer cluster drain".
 func (d *clusterDrain) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.DrainNodeResponse, error) {
 		return s.DrainNode(ctx, d.Node, d.Undo)
@@ -179,7 +175,6 @@ func (d *clusterDrain) Run(c *cli.Context) error {
 
 type clusterLive struct{}
 
-// Help returns the extended help text.
 func (clusterLive) Help() string {
 	return `A store that was restored from a backup or copied for a test starts in standby ("quiet").
 The original may still be running, and every webhook, payment query and saga step would then
@@ -211,7 +206,6 @@ Example:
   coffer cluster live`
 }
 
-// Run executes "coffer cluster live".
 func (clusterLive) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GoLiveResponse, error) { return s.GoLive(ctx) })
 	if err != nil {

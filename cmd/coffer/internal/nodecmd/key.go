@@ -33,7 +33,6 @@ type keyCreate struct {
 	Expires time.Duration `help:"Validity period, such as 90d (default: no expiry)." placeholder:"TIME" range:"1s to 87600h"`
 }
 
-// Help returns the extended help text.
 func (keyCreate) Help() string {
 	return `The store keeps only a hash of the token. The key acts as YOU/NAME, and you cannot approve its
 requests. A key belongs to one tenant, and can neither approve nor change keys.
@@ -49,7 +48,6 @@ Examples:
   coffer key create acme --role marketing,finance --funder acme >acme.token`
 }
 
-// Run executes "coffer key create".
 func (k *keyCreate) Run(c *cli.Context) error {
 	req := &cofferv1.CreateKeyRequest{Name: k.Name, Roles: k.Role, Budgets: k.Budget, Funders: k.Funder, Rate: k.Rate}
 	if k.Expires != 0 {
@@ -73,12 +71,10 @@ type keyList struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (keyList) Help() string {
 	return "The last use is accurate to a minute.\n\nExample:\n  coffer key list"
 }
 
-// Run executes "coffer key list".
 func (*keyList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListKeysResponse, error) {
 		return s.ListKeys(ctx)
@@ -114,7 +110,6 @@ type keyRotate struct {
 	Overlap time.Duration `help:"How long the earlier tokens remain valid; 0s ends them now." required:"" placeholder:"TIME" range:"0s to 720h"`
 }
 
-// Help returns the extended help text.
 func (keyRotate) Help() string {
 	return `The key keeps its roles, limits and expiry. The new token acts as YOU/NAME.
 
@@ -125,7 +120,6 @@ Example:
   coffer key rotate web --overlap 1h >web.token`
 }
 
-// Run executes "coffer key rotate".
 func (k *keyRotate) Run(c *cli.Context) error {
 	req := &cofferv1.RotateKeyRequest{Name: k.Name, Overlap: durationpb.New(k.Overlap), IdempotencyKey: rand.Text()}
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.RotateKeyResponse, error) {
@@ -142,7 +136,6 @@ type keyRevoke struct {
 	Reason string `help:"Why, for the activity log." placeholder:"TEXT"`
 }
 
-// Help returns the extended help text.
 func (keyRevoke) Help() string {
 	return `Its calls, streams and console sessions end within five seconds on every node that reaches
 the store. Restoring an older backup brings the key back.
@@ -153,7 +146,6 @@ Example:
   coffer key revoke web --reason leaked`
 }
 
-// Run executes "coffer key revoke".
 func (k *keyRevoke) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.RevokeKeyResponse, error) {
 		return s.RevokeKey(ctx, &cofferv1.RevokeKeyRequest{Name: k.Name, Reason: k.Reason})

@@ -29,7 +29,6 @@ type tokenNew struct {
 	File    string        `help:"Append the entry to this token file instead of printing it." placeholder:"FILE"`
 }
 
-// Help returns the extended help text.
 func (tokenNew) Help() string {
 	return `The token is printed to stdout and not stored: the file holds only the SHA-256 of its
 secret.
@@ -55,7 +54,6 @@ Examples:
   coffer token new --id ops --tenant '*' --role operator`
 }
 
-// Run executes "coffer token new".
 func (t *tokenNew) Run(c *cli.Context) error {
 	e := access.Entry{ID: t.ID, Person: t.Person, Tenant: t.Tenant, Comment: t.Comment}
 	for _, name := range t.Role {
@@ -144,10 +142,8 @@ type tokenList struct {
 	File string `help:"Token file." required:"" placeholder:"FILE"`
 }
 
-// Help returns the extended help text.
 func (tokenList) Help() string { return "Example:\n  coffer token list --file tokens.yaml" }
 
-// Run executes "coffer token list".
 func (t *tokenList) Run(c *cli.Context) error {
 	raw, err := cli.ReadBounded(t.File, access.MaxFileBytes)
 	if err != nil {

@@ -82,7 +82,6 @@ type jobCharge struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (jobCharge) Help() string {
 	return `Repeating a charge has no effect and returns the original response. A charge that was
 rejected for insufficient credits stays rejected; add credits, then charge the job with
@@ -92,7 +91,6 @@ Example:
   coffer job charge j-1 --wallet acme --amount 30`
 }
 
-// Run executes "coffer job charge".
 func (j *jobCharge) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		amount, err := j.amountMinor(ctx, s)
@@ -118,7 +116,6 @@ type jobRefund struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (jobRefund) Help() string {
 	return `Send this on every failure. The charge is refunded only once. The refund is rejected if the
 job's success was reported first.
@@ -131,7 +128,6 @@ Examples:
   coffer job refund j-1 --amount 5 --refund ticket-81`
 }
 
-// Run executes "coffer job refund".
 func (j *jobRefund) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		amount, err := j.amountOf(ctx, s, j.AmountFlags)
@@ -153,7 +149,6 @@ type jobReclaim struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (jobReclaim) Help() string {
 	return `Send this on every success. It reverses an earlier refund, putting the wallet into debt if
 necessary, and charges the price of a settlement that was rejected. If the job is already
@@ -163,7 +158,6 @@ Example:
   coffer job reclaim j-1`
 }
 
-// Run executes "coffer job reclaim".
 func (j *jobReclaim) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.CreditServiceReclaimRequest{JobId: j.Job, Attempt: j.Attempt, CorrelationId: j.Correlation}
@@ -184,7 +178,6 @@ type jobHold struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (jobHold) Help() string {
 	return `Use a hold when the cost is known only afterwards, then settle or release it. Otherwise the
 hold returns to the wallet automatically after --ttl.
@@ -193,7 +186,6 @@ Example:
   coffer job hold j-2 --wallet acme --amount 50 --ttl 1h`
 }
 
-// Run executes "coffer job hold".
 func (j *jobHold) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		amount, err := j.amountMinor(ctx, s)
@@ -234,7 +226,6 @@ type jobSettle struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (jobSettle) Help() string {
 	return `The unused part of the hold returns to the wallet. The cost may be zero.
 
@@ -246,7 +237,6 @@ Examples:
   coffer job settle j-3 --amount 10 --partial --operation part-1`
 }
 
-// Run executes "coffer job settle".
 func (j *jobSettle) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		amount, err := j.amountOf(ctx, s, cli.AmountFlags(j.costFlags))
@@ -275,7 +265,6 @@ type jobRelease struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (jobRelease) Help() string {
 	return `If the release arrives before the charge or hold, the later charge is rejected.
 
@@ -283,7 +272,6 @@ Example:
   coffer job release j-2`
 }
 
-// Run executes "coffer job release".
 func (j *jobRelease) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.ReleaseHoldRequest{JobId: j.Job, Attempt: j.Attempt, OperationId: j.Operation, CorrelationId: j.Correlation}
@@ -301,7 +289,6 @@ type jobResolve struct {
 	ID      string `help:"Operation ID or refund ID of the command, if it had one." name:"id" placeholder:"ID"`
 }
 
-// Help returns the extended help text.
 func (jobResolve) Help() string {
 	return `Returns the command's outcome. If the command has not taken effect, resolve guarantees that
 it never will.
@@ -310,7 +297,6 @@ Example:
   coffer job resolve j-1 --op charge`
 }
 
-// Run executes "coffer job resolve".
 func (j *jobResolve) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		op := cli.EnumName(j.Op)

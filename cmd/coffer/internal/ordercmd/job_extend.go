@@ -15,7 +15,6 @@ type jobExtend struct {
 	extendFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (jobExtend) Help() string {
 	return `Use this for work that outlasts its hold. The time to live counts from now, within the wallet's
 maximum hold lifetime. A hold is never shortened.
@@ -27,7 +26,6 @@ Example:
   coffer job extend j-2 --ttl 2h --operation e-1`
 }
 
-// Run executes "coffer job extend".
 func (j *jobExtend) Run(c *cli.Context) error {
 	hold := benefitArgs{Order: j.Job, Benefit: ledger.JobBenefit, Attempt: j.Attempt}
 

@@ -33,7 +33,6 @@ var jobStates = map[string]cofferv1.ReservationState{
 	"expired":         cofferv1.ReservationState_RESERVATION_STATE_EXPIRED,
 }
 
-// Help returns the extended help text.
 func (jobList) Help() string {
 	return `Lists charges and holds in their current state; "charged" includes delivered jobs. Changes from
 the last two seconds may be missing. "coffer order list" also shows the orders that a wallet
@@ -56,7 +55,6 @@ func (j *jobList) Check(map[string]bool) error {
 	return nil
 }
 
-// Run executes "coffer job list".
 func (j *jobList) Run(c *cli.Context) error {
 	req := &cofferv1.ListReservationsRequest{
 		Budget: cmp.Or(j.Name, j.Wallet), State: jobStates[j.State], Attributes: j.Attribute, NewestFirst: j.Newest,

@@ -16,10 +16,8 @@ type jobGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (jobGet) Help() string { return "Example:\n  coffer job get j-1" }
 
-// Run executes "coffer job get".
 func (j *jobGet) Run(c *cli.Context) error { return showJob(c, j.Job, false) }
 
 type jobExplain struct {
@@ -27,7 +25,6 @@ type jobExplain struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (jobExplain) Help() string {
 	return `Also shows duplicate and rejected commands, like "coffer order explain". Those from the last
 few seconds may be missing.

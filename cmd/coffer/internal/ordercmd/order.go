@@ -83,7 +83,6 @@ type orderReserve struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderReserve) Help() string {
 	return `Repeating the command has no effect and returns the original response. A reserve that was
 rejected for insufficient funds stays rejected; fund the budget, then retry with --attempt
@@ -138,7 +137,6 @@ func (o *orderReserve) request(quote *cofferv1.Quote) (*cofferv1.ReserveRequest,
 	}, err
 }
 
-// Run executes "coffer order reserve".
 func (o *orderReserve) Run(c *cli.Context) error {
 	if err := o.checkSwapped(c); err != nil {
 		return err
@@ -183,7 +181,6 @@ type orderCommit struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderCommit) Help() string {
 	return `Without a benefit, one revision of the order is spent, entirely or not at all. An older
 --revision is rejected, unless --paid reports that the customer has paid for it.
@@ -239,7 +236,6 @@ func (o *orderCommit) Check(given map[string]bool) error {
 	return nil
 }
 
-// Run executes "coffer order commit".
 func (o *orderCommit) Run(c *cli.Context) error {
 	if o.Benefit == "" {
 		return o.commitOrder(c)
@@ -274,7 +270,6 @@ type orderExtend struct {
 	extendFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderExtend) Help() string {
 	return `The time to live counts from now, not from the current expiry. A hold is never shortened: if
 it already expires later, it is unchanged.
@@ -286,7 +281,6 @@ Example:
   coffer order extend o-1001 coupon:SPRING --ttl 30m --operation e-1`
 }
 
-// Run executes "coffer order extend".
 func (o *orderExtend) Run(c *cli.Context) error {
 	return o.extend(c, o.benefitArgs, func(ctx context.Context, s *cli.Server, res *cofferv1.Outcome, err error) error {
 		if err != nil {
@@ -308,7 +302,6 @@ type orderRelease struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderRelease) Help() string {
 	return `Without a benefit, every hold of the order is released, and a hold up to --revision that
 arrives later is rejected. If the release of one benefit arrives before its reserve, the
@@ -319,7 +312,6 @@ Examples:
   coffer order release o-1001 coupon:SPRING`
 }
 
-// Run executes "coffer order release".
 func (o *orderRelease) Run(c *cli.Context) error {
 	if o.Benefit == "" {
 		return o.releaseOrder(c)
@@ -344,7 +336,6 @@ type orderReclaim struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderReclaim) Help() string {
 	return `Use this for an order that was paid after its hold was released or expired. It takes the
 money from the budget again, if enough is available. The default is the full amount. Earlier
@@ -358,7 +349,6 @@ Examples:
   coffer order reclaim o-1001 coupon:SPRING --amount 4.00 --operation p-2`
 }
 
-// Run executes "coffer order reclaim".
 func (o *orderReclaim) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		amount, err := amountInMinorUnits(ctx, s, o.benefitArgs, o.AmountFlags)

@@ -21,7 +21,6 @@ type orderFind struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderFind) Help() string {
 	return `Finds what the console's search finds: orders and jobs by any related ID, including the IDs
 of duplicate and rejected commands, and customers, codes, budgets, wallets and limits. For a
@@ -52,7 +51,6 @@ func (f *findings) MarshalJSON() ([]byte, error) {
 	return json.Marshal(fields)
 }
 
-// Run executes "coffer order find".
 func (o *orderFind) Run(c *cli.Context) error {
 	f, err := cli.OnServer(c, o.find)
 	if err != nil {

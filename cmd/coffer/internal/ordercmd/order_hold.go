@@ -37,7 +37,6 @@ type orderHold struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderHold) Help() string {
 	return `List the whole cart each time. Afterwards the order holds exactly these benefits or, if one
 is rejected, exactly what it held before. What a payment in flight needs stays held as well.
@@ -88,7 +87,6 @@ func (o *orderHold) Check(given map[string]bool) error {
 	return checkAmountFlag(given, "total", o.Total)
 }
 
-// Run executes "coffer order hold".
 func (o *orderHold) Run(c *cli.Context) error {
 	benefits := make([]benefitFlag, len(o.Benefit))
 	for i, text := range o.Benefit {

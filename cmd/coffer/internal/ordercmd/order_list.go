@@ -24,7 +24,6 @@ type orderList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderList) Help() string {
 	return `Lists a budget's reservations in their current state. Changes from the last two seconds may
 be missing.
@@ -46,7 +45,6 @@ func (o *orderList) Check(map[string]bool) error {
 	return nil
 }
 
-// Run executes "coffer order list".
 func (o *orderList) Run(c *cli.Context) error {
 	req := &cofferv1.ListReservationsRequest{
 		Budget: o.Budget, State: cofferv1.ReservationState(cofferv1.ReservationState_value["RESERVATION_STATE_"+strings.ToUpper(o.State)]),

@@ -12,7 +12,6 @@ type orderOwing struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderOwing) Help() string {
 	return `An order with priced lines owes money from a return until its payout. The oldest debt comes first.
 
@@ -20,7 +19,6 @@ Example:
   coffer order owing`
 }
 
-// Run executes "coffer order owing".
 func (o *orderOwing) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListOwingOrdersResponse, error) {
 		return s.ListOwingOrders(ctx, &cofferv1.ListOwingOrdersRequest{PageSize: o.Rows, PageToken: o.Page})

@@ -24,7 +24,6 @@ type orderReversePayment struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderReversePayment) Help() string {
 	return `Use it for a cancelled authorization, a failed capture, a chargeback, or the refund of an
 overpayment. If goods come back, use "coffer order refund" instead.
@@ -52,7 +51,6 @@ func (o *orderReversePayment) Check(given map[string]bool) error {
 	}
 }
 
-// Run executes "coffer order reverse-payment".
 func (o *orderReversePayment) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		flag := amountOfOrder{order: o.Order, payment: o.Payment, flag: "--amount", major: o.Amount, currency: o.Currency, givesBack: true}

@@ -14,12 +14,10 @@ type orderGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderGet) Help() string {
 	return "Examples:\n  coffer order get o-1001\n  coffer order get o-1001 coupon:SPRING"
 }
 
-// Run executes "coffer order get".
 func (o *orderGet) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		if o.Benefit == "" {
@@ -45,7 +43,6 @@ type orderExplain struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderExplain) Help() string {
 	return `Shows the commands that took effect, and the duplicate and rejected ones with their reasons,
 counts and correlation IDs. Those from the last few seconds may be missing. Without

@@ -35,7 +35,6 @@ type orderRefund struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderRefund) Help() string {
 	return `If the order has priced lines, --item and --all enter a return: each benefit gets its share back,
 and the order owes the rest. Pay that out, and report it with --payment and --payment-amount
@@ -87,7 +86,6 @@ func (o *orderRefund) Check(given map[string]bool) error {
 	return nil
 }
 
-// Run executes "coffer order refund".
 func (o *orderRefund) Run(c *cli.Context) error {
 	lines, err := o.lines()
 	if err != nil {
@@ -178,7 +176,6 @@ type orderReinstate struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-// Help returns the extended help text.
 func (orderReinstate) Help() string {
 	return `Use this when a refund did not go through. The refunded amount is spent again, if the budget
 has enough available. A refund can be undone only once.
@@ -187,7 +184,6 @@ Example:
   coffer order reinstate o-1001 coupon:SPRING --refund r-1`
 }
 
-// Run executes "coffer order reinstate".
 func (o *orderReinstate) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.ReinstateRequest{
@@ -208,7 +204,6 @@ type orderResolve struct {
 	Budget      string `help:"Budget of the command; saves the server a lookup." placeholder:"BUDGET"`
 }
 
-// Help returns the extended help text.
 func (orderResolve) Help() string {
 	return `Returns the command's outcome. If the command has not taken effect, resolve guarantees that
 it never will. Only then is it safe to treat the command as failed.
@@ -225,7 +220,6 @@ func (o *orderResolve) Check(given map[string]bool) error {
 	return nil
 }
 
-// Run executes "coffer order resolve".
 func (o *orderResolve) Run(c *cli.Context) error {
 	op := cli.EnumName(o.Op)
 	if op == "REFUND" { // the API calls the refund of an order REVERSE, and that of a job REFUND

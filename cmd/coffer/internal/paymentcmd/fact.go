@@ -44,7 +44,6 @@ type factSubmit struct {
 	cli.CorrelationFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (factSubmit) Help() string {
 	return `The source and event ID form the idempotency key: a duplicate returns the fact's current
 state, and different content under the same key is rejected. A fact that cannot be applied
@@ -85,7 +84,6 @@ func (f *factSubmit) amount() (*int64, error) {
 	return &minor, nil
 }
 
-// Run executes "coffer fact submit".
 func (f *factSubmit) Run(c *cli.Context) error {
 	lines, err := f.parse(c, f.Benefit, f.Currency)
 	if err != nil {
@@ -178,10 +176,8 @@ type factGet struct {
 	factArgs      `embed:""`
 }
 
-// Help returns the extended help text.
 func (factGet) Help() string { return "Example:\n  coffer fact get shop evt-1" }
 
-// Run executes "coffer fact get".
 func (f *factGet) Run(c *cli.Context) error {
 	got, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Fact, error) {
 		return s.GetFact(ctx, f.Source, f.Event)
@@ -197,12 +193,10 @@ type factList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (factList) Help() string {
 	return "Examples:\n  coffer fact list\n  coffer fact list --state pending"
 }
 
-// Run executes "coffer fact list".
 func (f *factList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListFactsResponse, error) {
 		return s.ListFacts(ctx, &cofferv1.ListFactsRequest{
@@ -229,10 +223,8 @@ type factRetry struct {
 	factArgs `embed:""`
 }
 
-// Help returns the extended help text.
 func (factRetry) Help() string { return "Example:\n  coffer fact retry shop evt-2" }
 
-// Run executes "coffer fact retry".
 func (f *factRetry) Run(c *cli.Context) error {
 	got, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Fact, error) {
 		return s.RetryFact(ctx, f.Source, f.Event)
@@ -248,7 +240,6 @@ type factResolve struct {
 	Reason   string `help:"How the exception was resolved; stored with the fact." required:"" placeholder:"TEXT"`
 }
 
-// Help returns the extended help text.
 func (factResolve) Help() string {
 	return `This command moves no money. Make any corrections first, with other commands or outside
 Coffer.
@@ -257,7 +248,6 @@ Example:
   coffer fact resolve shop evt-2 --reason 'refunded by bank transfer, ticket 88'`
 }
 
-// Run executes "coffer fact resolve".
 func (f *factResolve) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ResolveFactResponse, error) {
 		return f.resolve(ctx, s)

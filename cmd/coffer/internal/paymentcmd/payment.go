@@ -48,7 +48,6 @@ type paymentStart struct {
 	cli.CorrelationFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (paymentStart) Help() string {
 	return `Coffer does not charge anyone; it tracks a payment until the outcome is known. Register the
 payment before sending it. If no result is reported, the payment becomes UNKNOWN, Coffer
@@ -62,7 +61,6 @@ Examples:
   coffer payment start p-2 --order o-2 --amount 60.00 --currency BRL --channel acme --part card --parts 2`
 }
 
-// Run executes "coffer payment start".
 func (p *paymentStart) Run(c *cli.Context) error {
 	amount, err := p.MinorUnits(p.Currency)
 	if err != nil {
@@ -107,7 +105,6 @@ type paymentReport struct {
 	Minor        int64  `help:"Amount paid, in minor units, if the channel reported it." placeholder:"1234" range:"0 to 9223372036854775807"`
 }
 
-// Help returns the extended help text.
 func (paymentReport) Help() string {
 	return `Reports may be duplicated, late or out of order. A report that does not apply to the current
 state is recorded but changes nothing. A report that contradicts the state opens a case
@@ -122,7 +119,6 @@ Examples:
   coffer payment report p-1 --refund r-1 --result succeeded`
 }
 
-// Run executes "coffer payment report".
 func (p *paymentReport) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ReportPaymentResponse, error) {
 		return s.ReportPayment(ctx, &cofferv1.ReportPaymentRequest{
@@ -161,7 +157,6 @@ type paymentRefund struct {
 	Chargeback      bool   `help:"The channel has already taken back the registered payment's money."`
 }
 
-// Help returns the extended help text.
 func (paymentRefund) Help() string {
 	return `This command is only for payments that you register with "coffer payment start". For any
 other payment, it leaves the order's verdict at SHIP. Report an ordinary chargeback with
@@ -210,7 +205,6 @@ func (p *paymentRefund) currency(ctx context.Context, s *cli.Server) (string, er
 	return actual, nil
 }
 
-// Run executes "coffer payment refund".
 func (p *paymentRefund) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.RefundPaymentRequest{PaymentId: p.Payment, RefundId: p.Refund, Chargeback: p.Chargeback}
@@ -245,7 +239,6 @@ type paymentSettle struct {
 	Reason       string `help:"How the outcome was determined; stored with the payment." required:"" placeholder:"TEXT"`
 }
 
-// Help returns the extended help text.
 func (paymentSettle) Help() string {
 	return `Sets the outcome of a payment that could not be resolved automatically, and closes its
 cases. Settling a failed payment as succeeded makes it count from then on. Settling a
@@ -256,7 +249,6 @@ Examples:
   coffer payment settle p-2 --result failed --reason 'refunded by bank transfer, ticket 88'`
 }
 
-// Run executes "coffer payment settle".
 func (p *paymentSettle) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.SettlePaymentResponse, error) {
 		return s.SettlePayment(ctx, &cofferv1.SettlePaymentRequest{PaymentId: p.Payment, RefundId: p.Refund, Result: paymentResult(p.Result), Reason: p.Reason})
@@ -272,10 +264,8 @@ type paymentGet struct {
 	paymentArg    `embed:""`
 }
 
-// Help returns the extended help text.
 func (paymentGet) Help() string { return "Example:\n  coffer payment get p-1" }
 
-// Run executes "coffer payment get".
 func (p *paymentGet) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetPaymentResponse, error) {
 		return s.GetPayment(ctx, p.Payment)
@@ -333,12 +323,10 @@ type paymentList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (paymentList) Help() string {
 	return "Examples:\n  coffer payment list --state unknown\n  coffer payment list --order o-1"
 }
 
-// Run executes "coffer payment list".
 func (p *paymentList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListPaymentsResponse, error) {
 		return s.ListPayments(ctx, &cofferv1.ListPaymentsRequest{

@@ -43,7 +43,6 @@ type channelSet struct {
 	Rate           uint32          `help:"Maximum queries per second." default:"10" range:"1 to 1000"`
 }
 
-// Help returns the extended help text.
 func (channelSet) Help() string {
 	return `Replaces the whole configuration: omitted flags revert to their defaults.
 
@@ -57,7 +56,6 @@ Examples:
   coffer payment channel set acme --queue ask-acme --paused`
 }
 
-// Run executes "coffer payment channel set".
 func (p *channelSet) Run(c *cli.Context) error {
 	m := &cofferv1.Channel{
 		Channel: p.Channel, Idempotent: p.Idempotent, Statements: p.Statements, TakeLateSuccess: p.TakeLate, Paused: p.Paused, Queue: p.Queue,
@@ -139,7 +137,6 @@ type channelGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (channelGet) Help() string {
 	return `Also backtests the predictions for unknown payments in this channel. Each payment is
 predicted from the earlier ones, and the mean squared error (Brier score; lower is better)
@@ -149,7 +146,6 @@ Example:
   coffer payment channel get acme`
 }
 
-// Run executes "coffer payment channel get".
 func (p *channelGet) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetChannelResponse, error) {
 		return s.GetChannel(ctx, p.Channel)
@@ -169,10 +165,8 @@ type channelList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (channelList) Help() string { return "Example:\n  coffer payment channel list" }
 
-// Run executes "coffer payment channel list".
 func (p *channelList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListChannelsResponse, error) {
 		return s.ListChannels(ctx, &cofferv1.ListChannelsRequest{PageSize: int32(p.Rows), PageToken: p.Page})
@@ -192,10 +186,8 @@ type channelDelete struct {
 	channelArg `embed:""`
 }
 
-// Help returns the extended help text.
 func (channelDelete) Help() string { return "Example:\n  coffer payment channel delete acme" }
 
-// Run executes "coffer payment channel delete".
 func (p *channelDelete) Run(c *cli.Context) error {
 	_, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (struct{}, error) {
 		return struct{}{}, s.DeleteChannel(ctx, p.Channel)

@@ -60,7 +60,6 @@ type queueEnqueue struct {
 	cli.CorrelationFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (queueEnqueue) Help() string {
 	return `The task ID is the idempotency key: a duplicate returns the task's current state, and
 different values under the same ID are rejected.
@@ -71,7 +70,6 @@ Examples:
   coffer queue enqueue render r-9 --charge j-9`
 }
 
-// Run executes "coffer queue enqueue".
 func (q *queueEnqueue) Run(c *cli.Context) error {
 	payload, err := q.payload()
 	if err != nil {
@@ -138,10 +136,8 @@ type queueStats struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (queueStats) Help() string { return "Example:\n  coffer queue stats" }
 
-// Run executes "coffer queue stats".
 func (q *queueStats) Run(c *cli.Context) error {
 	queues, err := cli.OnServer(c, func(_ context.Context, s *cli.Server) ([]*cofferv1.QueueStats, error) {
 		var all []*cofferv1.QueueStats
@@ -181,12 +177,10 @@ type queueList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (queueList) Help() string {
 	return "Examples:\n  coffer queue list mail\n  coffer queue list mail --state leased"
 }
 
-// Run executes "coffer queue list".
 func (q *queueList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListJobsResponse, error) {
 		return s.ListJobs(ctx, &cofferv1.ListJobsRequest{
@@ -213,10 +207,8 @@ type queueGet struct {
 	taskArgs      `embed:""`
 }
 
-// Help returns the extended help text.
 func (queueGet) Help() string { return "Example:\n  coffer queue get mail welcome-17" }
 
-// Run executes "coffer queue get".
 func (q *queueGet) Run(c *cli.Context) error {
 	j, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.QueueJob, error) {
 		return s.GetQueueJob(ctx, q.Queue, q.Job)

@@ -18,7 +18,6 @@ type queueLease struct {
 	Worker string        `help:"Worker name, for display." default:"coffer-cli"`
 }
 
-// Help returns the extended help text.
 func (queueLease) Help() string {
 	return `Each task comes with a lease token, which complete, fail and return require. An expired
 lease returns the task to the queue and counts as an attempt.
@@ -27,7 +26,6 @@ Example:
   coffer queue lease mail --max 10 --for 5m --worker w-1`
 }
 
-// Run executes "coffer queue lease".
 func (q *queueLease) Run(c *cli.Context) error {
 	jobs, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) ([]*cofferv1.QueueJob, error) {
 		return s.Client.Lease(ctx, &cofferv1.LeaseRequest{Queue: q.Queue, MaxJobs: q.Max, Lease: durationpb.New(q.For), Worker: q.Worker})
@@ -57,12 +55,10 @@ type queueComplete struct {
 	leaseArgs `embed:""`
 }
 
-// Help returns the extended help text.
 func (queueComplete) Help() string {
 	return "Example:\n  coffer queue complete mail welcome-17 --token TOKEN"
 }
 
-// Run executes "coffer queue complete".
 func (q *queueComplete) Run(c *cli.Context) error {
 	return changeTask(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CompleteResponse, error) {
 		return s.Complete(ctx, &cofferv1.CompleteRequest{Queue: q.Queue, JobId: q.Job, LeaseToken: q.Token})
@@ -75,7 +71,6 @@ type queueFail struct {
 	Permanent bool   `help:"Do not retry; make the task a dead letter immediately."`
 }
 
-// Help returns the extended help text.
 func (queueFail) Help() string {
 	return `The task is retried with exponential backoff. After its last attempt it becomes a dead
 letter and requires manual review (coffer queue dead).
@@ -84,7 +79,6 @@ Example:
   coffer queue fail mail welcome-17 --token TOKEN --error 'no route to host'`
 }
 
-// Run executes "coffer queue fail".
 func (q *queueFail) Run(c *cli.Context) error {
 	return changeTask(c, func(ctx context.Context, s *cli.Server) (*cofferv1.FailResponse, error) {
 		return s.Fail(ctx, &cofferv1.FailRequest{Queue: q.Queue, JobId: q.Job, LeaseToken: q.Token, Error: q.Error, Permanent: q.Permanent})
@@ -95,7 +89,6 @@ type queueReturn struct {
 	leaseArgs `embed:""`
 }
 
-// Help returns the extended help text.
 func (queueReturn) Help() string {
 	return `No attempt is counted, and the task is due immediately.
 
@@ -103,7 +96,6 @@ Example:
   coffer queue return mail welcome-17 --token TOKEN`
 }
 
-// Run executes "coffer queue return".
 func (q *queueReturn) Run(c *cli.Context) error {
 	return changeTask(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ReturnLeaseResponse, error) {
 		return s.ReturnLease(ctx, &cofferv1.ReturnLeaseRequest{Queue: q.Queue, JobId: q.Job, LeaseToken: q.Token})
@@ -122,10 +114,8 @@ type deadList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (deadList) Help() string { return "Example:\n  coffer queue dead list mail" }
 
-// Run executes "coffer queue dead list".
 func (d *deadList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListDeadLettersResponse, error) {
 		return s.ListDeadLetters(ctx, &cofferv1.ListDeadLettersRequest{Queue: d.Queue, PageSize: int32(d.Rows), PageToken: d.Page})
@@ -138,14 +128,12 @@ func (d *deadList) Run(c *cli.Context) error {
 
 type deadGet struct{ queueGet }
 
-// Help returns the extended help text.
 func (deadGet) Help() string { return "Example:\n  coffer queue dead get mail welcome-17" }
 
 type deadReplay struct {
 	taskArgs `embed:""`
 }
 
-// Help returns the extended help text.
 func (deadReplay) Help() string {
 	return `The task's attempt count is reset. Coffer commands are idempotent, so those that the task
 already sent do not take effect twice.
@@ -154,7 +142,6 @@ Example:
   coffer queue dead replay mail welcome-17`
 }
 
-// Run executes "coffer queue dead replay".
 func (d *deadReplay) Run(c *cli.Context) error {
 	return changeTask(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ReplayDeadLetterResponse, error) {
 		return s.ReplayDeadLetter(ctx, d.Queue, d.Job)
@@ -166,12 +153,10 @@ type deadDiscard struct {
 	Reason   string `help:"Reason, stored with the task." required:"" placeholder:"TEXT"`
 }
 
-// Help returns the extended help text.
 func (deadDiscard) Help() string {
 	return "Example:\n  coffer queue dead discard mail welcome-17 --reason 'the customer has left'"
 }
 
-// Run executes "coffer queue dead discard".
 func (d *deadDiscard) Run(c *cli.Context) error {
 	return changeTask(c, func(ctx context.Context, s *cli.Server) (*cofferv1.DiscardDeadLetterResponse, error) {
 		return s.DiscardDeadLetter(ctx, d.Queue, d.Job, d.Reason)

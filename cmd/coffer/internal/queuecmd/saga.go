@@ -59,7 +59,6 @@ type sagaStart struct {
 	signingKeyFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (sagaStart) Help() string {
 	return `A definition lists steps, each run by the ledger, a service or a queue worker:
 
@@ -74,7 +73,6 @@ Example:
   coffer saga start checkout.yaml --id o-17 --input amount=8750 --secret-file saga.secret`
 }
 
-// Run executes "coffer saga start".
 func (s *sagaStart) Run(c *cli.Context) error {
 	definition, err := readDefinition(s.File)
 	if err != nil {
@@ -128,7 +126,6 @@ type sagaList struct {
 	cli.PageFlags   `embed:""`
 }
 
-// Help returns the extended help text.
 func (sagaList) Help() string {
 	return "Stuck sagas require manual review.\n\nExamples:\n  coffer saga list\n  coffer saga list --state stuck"
 }
@@ -139,7 +136,6 @@ func (s *sagaList) AfterApply(c *cli.Context) error {
 	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
 }
 
-// Run executes "coffer saga list".
 func (s *sagaList) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.ListSagasResponse, error) {
 		return srv.ListSagas(ctx, &cofferv1.ListSagasRequest{
@@ -164,7 +160,6 @@ type sagaGet struct {
 	sagaArgs      `embed:""`
 }
 
-// Help returns the extended help text.
 func (sagaGet) Help() string {
 	return "Examples:\n  coffer saga get o-17\n  coffer saga get o-17 --watch"
 }
@@ -175,7 +170,6 @@ func (s *sagaGet) AfterApply(c *cli.Context) error {
 	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
 }
 
-// Run executes "coffer saga get".
 func (s *sagaGet) Run(c *cli.Context) error {
 	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.GetSaga(ctx, s.Saga) })
 }

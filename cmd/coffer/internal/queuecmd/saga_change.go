@@ -15,7 +15,6 @@ type sagaRetry struct {
 	sagaArgs `embed:""`
 }
 
-// Help returns the extended help text.
 func (sagaRetry) Help() string {
 	return `Once the participant has recovered, a stuck saga continues from the step that failed.
 
@@ -23,7 +22,6 @@ Example:
   coffer saga retry o-17`
 }
 
-// Run executes "coffer saga retry".
 func (s *sagaRetry) Run(c *cli.Context) error {
 	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.RetrySaga(ctx, s.Saga) })
 }
@@ -38,7 +36,6 @@ type sagaCompensate struct {
 	reasonFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (sagaCompensate) Help() string {
 	return `The saga waits for in-flight steps and then compensates them too.
 
@@ -46,7 +43,6 @@ Example:
   coffer saga compensate o-17 --reason 'the customer has cancelled'`
 }
 
-// Run executes "coffer saga compensate".
 func (s *sagaCompensate) Run(c *cli.Context) error {
 	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
 		return srv.CompensateSaga(ctx, s.Saga, s.Reason)
@@ -58,12 +54,10 @@ type sagaStop struct {
 	reasonFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (sagaStop) Help() string {
 	return "Example:\n  coffer saga stop o-17 --reason 'the warehouse is moving'"
 }
 
-// Run executes "coffer saga stop".
 func (s *sagaStop) Run(c *cli.Context) error {
 	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
 		return srv.StopSaga(ctx, s.Saga, s.Reason)
@@ -74,10 +68,8 @@ type sagaResume struct {
 	sagaArgs `embed:""`
 }
 
-// Help returns the extended help text.
 func (sagaResume) Help() string { return "Example:\n  coffer saga resume o-17" }
 
-// Run executes "coffer saga resume".
 func (s *sagaResume) Run(c *cli.Context) error {
 	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.ResumeSaga(ctx, s.Saga) })
 }
@@ -88,7 +80,6 @@ type sagaSettle struct {
 	Reason   string `help:"What you did; stored in the saga's history." required:"" placeholder:"TEXT"`
 }
 
-// Help returns the extended help text.
 func (sagaSettle) Help() string {
 	return `Some steps can never succeed, such as a refund to an expired card. Perform the step
 manually, then record it with this command. The step counts as compensated or confirmed, and
@@ -98,7 +89,6 @@ Example:
   coffer saga settle o-17 payment --reason 'paid back by bank transfer 4711'`
 }
 
-// Run executes "coffer saga settle".
 func (s *sagaSettle) Run(c *cli.Context) error {
 	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
 		return srv.SettleSagaStep(ctx, s.Saga, s.Step, s.Reason)
@@ -107,7 +97,6 @@ func (s *sagaSettle) Run(c *cli.Context) error {
 
 type sagaSchema struct{}
 
-// Help returns the extended help text.
 func (sagaSchema) Help() string {
 	return `An editor with YAML support completes and validates a definition that starts with:
 
@@ -117,7 +106,6 @@ Example:
   coffer saga schema >saga.schema.json`
 }
 
-// Run executes "coffer saga schema".
 func (sagaSchema) Run(c *cli.Context) error {
 	_, err := c.Out.Write(saga.Schema)
 	return err
@@ -130,7 +118,6 @@ type sagaVerify struct {
 	signingKeyFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (sagaVerify) Help() string {
 	return `Tests each protocol requirement against the running service, with fresh idempotency keys.
 Use a test system: the requests take effect until they are cancelled.
@@ -140,7 +127,6 @@ Example:
     --secret-file saga.secret`
 }
 
-// Run executes "coffer saga verify".
 func (s *sagaVerify) Run(c *cli.Context) error {
 	k, err := s.readKey()
 	switch {

@@ -30,12 +30,10 @@ type approvalList struct {
 	cli.PageFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (approvalList) Help() string {
 	return "Examples:\n  coffer approval list\n  coffer approval list --state done"
 }
 
-// Run executes "coffer approval list".
 func (a *approvalList) Run(c *cli.Context) error {
 	state := cofferv1.ApprovalState(cofferv1.ApprovalState_value["APPROVAL_STATE_"+cli.EnumName(a.State)])
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListApprovalsResponse, error) {
@@ -101,10 +99,8 @@ type approvalGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (approvalGet) Help() string { return "Example:\n  coffer approval get 5f1c20b7a9e4d386" }
 
-// Run executes "coffer approval get".
 func (a *approvalGet) Run(c *cli.Context) error {
 	r, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Approval, error) {
 		return s.GetApproval(ctx, a.Request)
@@ -180,7 +176,6 @@ type approvalApprove struct {
 	cli.ConfirmFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (approvalApprove) Help() string {
 	return `Users cannot approve a request that they created or changed, even with a different token.
 
@@ -189,7 +184,6 @@ Examples:
   coffer approval approve 5f1c20b7a9e4d386 --seen 1 --reason 'the goods are back'`
 }
 
-// Run executes "coffer approval approve".
 func (a *approvalApprove) Run(c *cli.Context) error {
 	if a.DryRun {
 		return c.WithServer(func(ctx context.Context, s *cli.Server) error {
@@ -224,7 +218,6 @@ type approvalReject struct {
 	Reason      string `help:"Reason, shown to the requester." required:"" placeholder:"TEXT"`
 }
 
-// Help returns the extended help text.
 func (approvalReject) Help() string {
 	return `The same command is rejected until the request expires. A different amount creates a new
 request. Requesters can use this command to withdraw their own requests.
@@ -233,7 +226,6 @@ Example:
   coffer approval reject 5f1c20b7a9e4d386 --seen 1 --reason 'there is no receipt'`
 }
 
-// Run executes "coffer approval reject".
 func (a *approvalReject) Run(c *cli.Context) error {
 	r, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Approval, error) {
 		return s.Reject(ctx, a.Request, a.Seen, a.Reason)

@@ -25,10 +25,8 @@ type policyGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (policyGet) Help() string { return "Example:\n  coffer approval policy get" }
 
-// Run executes "coffer approval policy get".
 func (policyGet) Run(c *cli.Context) error {
 	p, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ApprovalPolicy, error) {
 		return s.GetApprovalPolicy(ctx)
@@ -89,7 +87,6 @@ type policySet struct {
 	Role          []string      `help:"Role that may approve: approver or operator (default: both)." placeholder:"ROLE"`
 }
 
-// Help returns the extended help text.
 func (policySet) Help() string {
 	return `A rule replaces the existing rule for the same operation and currency. Once any rule exists,
 changing the policy also requires approval, from as many people as the strictest rule
@@ -119,7 +116,6 @@ Examples:
   coffer approval policy set fund defund close --people 2`
 }
 
-// Run executes "coffer approval policy set".
 func (p *policySet) Run(c *cli.Context) error {
 	var above, daily, ceiling int64
 	for _, f := range []struct {
@@ -187,10 +183,8 @@ type policyRemove struct {
 	operationArgs `embed:""`
 }
 
-// Help returns the extended help text.
 func (policyRemove) Help() string { return "Example:\n  coffer approval policy remove fund" }
 
-// Run executes "coffer approval policy remove".
 func (p *policyRemove) Run(c *cli.Context) error {
 	return changePolicy(c, func(rules []*cofferv1.ApprovalRule) []*cofferv1.ApprovalRule {
 		return slices.DeleteFunc(rules, func(r *cofferv1.ApprovalRule) bool { return slices.Contains(p.operations(), r.GetOperation()) })

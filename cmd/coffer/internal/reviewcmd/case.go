@@ -36,7 +36,6 @@ type caseList struct {
 	cli.PageFlags   `embed:""`
 }
 
-// Help returns the extended help text.
 func (caseList) Help() string {
 	return `A case stays open until its cause disappears or an operator resolves it.
 
@@ -89,7 +88,6 @@ func (l *caseList) AfterApply(c *cli.Context) error {
 	return errors.Join(l.ServerFlags.AfterApply(c), l.WatchFlag.AfterApply(c))
 }
 
-// Run executes "coffer case list".
 func (l *caseList) Run(c *cli.Context) error {
 	var openedBefore *timestamppb.Timestamp
 	if l.Older > 0 {
@@ -135,7 +133,6 @@ type caseGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (caseGet) Help() string { return "Example:\n  coffer case get HELD_TWICE/o-1001/coupon:SPRING" }
 
 // AfterApply calls the AfterApply hooks of the embedded ServerFlags and WatchFlag. Go does not promote a method that
@@ -144,7 +141,6 @@ func (s *caseGet) AfterApply(c *cli.Context) error {
 	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
 }
 
-// Run executes "coffer case get".
 func (s *caseGet) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.GetCaseResponse, error) {
 		return srv.GetCase(ctx, s.Case)
@@ -206,7 +202,6 @@ type caseClose struct {
 	Reason   string `help:"Why no action is required; stored with the case." required:"" placeholder:"TEXT"`
 }
 
-// Help returns the extended help text.
 func (caseClose) Help() string {
 	return `The same discrepancy does not reopen the case, but a different amount does. With --seen, the
 case stays open if it has changed since you reviewed it.
@@ -215,7 +210,6 @@ Example:
   coffer case close HELD_TWICE/o-1001/coupon:SPRING --reason 'both vouchers are intentional'`
 }
 
-// Run executes "coffer case close".
 func (s *caseClose) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.CloseCaseResponse, error) {
 		return srv.CloseCase(ctx, s.Case, s.Seen, s.Reason)

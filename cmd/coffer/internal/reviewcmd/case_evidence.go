@@ -19,7 +19,6 @@ type caseExport struct {
 	Folder   string `help:"Directory to create (default: named after the case)." placeholder:"FOLDER"`
 }
 
-// Help returns the extended help text.
 func (caseExport) Help() string {
 	return `The directory contains the case, as shown by "coffer case get", and every stored block of
 the ledgers involved. "coffer case verify" checks it on any machine. Store the fingerprint
@@ -71,7 +70,6 @@ type caseVerify struct {
 	Folder string `arg:"" help:"Directory created by coffer case export."`
 }
 
-// Help returns the extended help text.
 func (caseVerify) Help() string {
 	return `Verifies that no file was modified, that the blocks of each ledger form an unbroken chain,
 that their entries add up to the balances, and that the entries cited by the case match the
@@ -81,7 +79,6 @@ Example:
   coffer case verify evidence`
 }
 
-// Run executes "coffer case verify".
 func (v *caseVerify) Run(c *cli.Context) error {
 	r, err := evidence.Verify(v.Folder)
 	if err != nil {

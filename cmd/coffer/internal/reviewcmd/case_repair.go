@@ -16,7 +16,6 @@ type caseRepair struct {
 	cli.DryRunFlag `embed:""`
 }
 
-// Help returns the extended help text.
 func (caseRepair) Help() string {
 	return `A repair is an ordinary command: it appends entries that reference the case and never
 modifies existing entries. It may require approval. The case closes when its cause
@@ -38,7 +37,6 @@ Examples:
   coffer case repair COMMITTED_NOT_PAID/o-1002/coupon:SPRING --wallets return`
 }
 
-// Run executes "coffer case repair".
 func (r *caseRepair) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.GetCase(ctx, r.Case)

@@ -32,7 +32,6 @@ type customerExport struct {
 	subjectFlags `embed:""`
 }
 
-// Help returns the extended help text.
 func (customerExport) Help() string {
 	return `Prints one line for each order (also archived ones), code, wallet, counter, exception and
 refusal of the customer, and for each text that mentions the customer. Read it before passing
@@ -44,7 +43,6 @@ Examples:
   coffer customer export ana@example.com --by email`
 }
 
-// Run executes "coffer customer export".
 func (e *customerExport) Run(c *cli.Context) error {
 	s, err := c.Dial()
 	if err != nil {
@@ -74,7 +72,6 @@ type customerErase struct {
 	NoWait         bool   `help:"Return once the erasure has started."`
 }
 
-// Help returns the extended help text.
 func (customerErase) Help() string {
 	return `Replaces the attributes of the customer's orders with erased=ID, except kind, home and those in
 privacy.keep_attributes. The customer's ID, and each value that no other order has, also
@@ -96,7 +93,6 @@ Examples:
   coffer customer erase ana@example.com --by email --id ticket-4712 --no-wait`
 }
 
-// Run executes "coffer customer erase".
 func (e *customerErase) Run(c *cli.Context) error {
 	s, err := c.Dial()
 	if err != nil {
@@ -119,7 +115,6 @@ type customerErasure struct {
 	ID string `arg:"" help:"The erasure."`
 }
 
-// Help returns the extended help text.
 func (customerErasure) Help() string {
 	return `Shows what an erasure waits for, or what it could not reach.
 
@@ -127,7 +122,6 @@ Examples:
   coffer customer erasure ticket-4711`
 }
 
-// Run executes "coffer customer erasure".
 func (e *customerErasure) Run(c *cli.Context) error {
 	task, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Erasure, error) {
 		return s.GetErasure(ctx, e.ID)
