@@ -88,8 +88,16 @@ func (lotRules) extend(v *BudgetView, c *Command) BudgetDecision {
 	}
 
 	// After a merge, only the wallet that received a grant leads to its spent lots.
-	received := w.findGrant(v, name).wallet
-	extended := slices.DeleteFunc(w.lots.ListedAs(received.name, name), func(l *lots.Lot) bool { return l.Plain })
+	g := w.findGrant(v, name)
+	listed := w.lots.ListedAs(g.wallet.name, name)
+
+	// A member's grant of 40 has the key pro/2030-01-01. Ending it early must not end the 30 from a team's period of that
+	// name. The member's own periods cannot be extended, so without such a grant the name can only mean those 30.
+	if g.receipt != nil {
+		listed = g.withoutNamesakes(listed)
+	}
+
+	extended := slices.DeleteFunc(listed, func(l *lots.Lot) bool { return l.Plain })
 	ofOwnPlan := func(l *lots.Lot) bool { return l.OfPlan && l.ID.Wallet == w.home.name }
 	switch {
 	case len(extended) == 0:
