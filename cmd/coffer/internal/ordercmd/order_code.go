@@ -106,6 +106,7 @@ func (o *orderHold) resolveCurrencies(ctx context.Context, s *cli.Server, benefi
 	for i := range benefits {
 		switch b := &benefits[i]; {
 		case b.options["currency"] != "":
+			b.statesCurrency = true
 		case b.options["budget"] != "" || b.options["wallet"] != "":
 			if b.options["currency"], err = payerCurrency(ctx, s, b.options["budget"], b.options["wallet"]); err != nil {
 				return err

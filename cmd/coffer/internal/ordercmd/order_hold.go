@@ -53,7 +53,8 @@ A benefit is its key, followed by options that are separated by commas:
   amount=12.34 or minor=1234   the amount, in major or minor units
   up-to=12.34                  as much of the amount as is available
   zero-cost                    no money, but one use in limits
-  currency=BRL                 default: that of the budget or wallet
+  currency=BRL                 default: that of the total; for points, or without a total,
+                               that of the budget or wallet
   lines=shoes+socks            the only lines that it pays for
   quote=FILE                   its funders, or your own division over the lines
 
@@ -110,6 +111,8 @@ func (o *orderHold) Run(c *cli.Context) error {
 		if err := o.addPrices(ctx, s, benefits, req); err != nil {
 			return err
 		}
+
+		defaultToOrderCurrency(req, benefits)
 		return runOnOrder(ctx, c, s, o.DryRun, s.HoldOrder, req)
 	})
 }
@@ -192,6 +195,8 @@ type benefitFlag struct {
 	key     string
 	options map[string]string
 	quote   *cofferv1.Quote
+	// statesCurrency is set if the option currency was given, and not looked up.
+	statesCurrency bool
 }
 
 // Options of --benefit. A benefit has exactly one of amountOptions.

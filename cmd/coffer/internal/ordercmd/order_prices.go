@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -82,6 +83,16 @@ func (o *orderHold) addPrices(ctx context.Context, s *cli.Server, benefits []ben
 
 	req.TotalMinor, _, err = amountOfOrder{flag: "--total", major: o.Total, currency: req.GetCurrency()}.parse(ctx, s)
 	return err
+}
+
+// defaultToOrderCurrency asks for money in the currency of the total, as the API does by default, so that the server refuses
+// a payer in any other. A gift card of 40 EUR would be spent, and pay nothing of 60 USD. Points keep their unit.
+func defaultToOrderCurrency(req *cofferv1.HoldOrderRequest, benefits []benefitFlag) {
+	for i, b := range req.GetBenefits() {
+		if !benefits[i].statesCurrency && ledger.IsCurrency(b.GetCurrency()) {
+			b.Currency = cmp.Or(req.GetCurrency(), b.GetCurrency())
+		}
+	}
 }
 
 func decimals(major string) int {
