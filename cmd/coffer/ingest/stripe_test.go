@@ -21,6 +21,9 @@ func TestStripeReportOfPaymentIntents(t *testing.T) {
 		"dispute_reversal,du_1,90.00":          "pi_1 du_1 9000 returned=false",
 		"partial_capture_reversal,re_2,-20.00": "pi_1 re_2 2000 returned=true",
 		"charge_failure,pyr_1,-90.00":          "pi_1 pyr_1 9000 returned=true",
+		"reserve_hold,rh_1,-9.00":              "",
+		"reserve_release,rr_1,9.00":            "",
+		"tax_fund,tf_1,-7.00":                  "",
 	} {
 		f := Statement{Path: filepath.Join(t.TempDir(), "report.csv")}
 		content := "created_utc,currency,payment_intent_id,reporting_category,source_id,gross\n2026-03-13 10:00:00,usd,pi_1," + row + "\n"
