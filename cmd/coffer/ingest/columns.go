@@ -72,10 +72,12 @@ func (l *Layout) options() table.Options {
 	return opt
 }
 
-// valueFormats holds the amount and date formats inferred for a file.
+// valueFormats holds the formats of amounts, dates and statuses inferred for a file.
 type valueFormats struct {
 	numbers table.Numbers
 	dates   table.Dates
+	// booksNo has the positions of the status columns in which "no" is not a failure.
+	booksNo map[int]bool
 }
 
 // bookingRows converts the rows of a CSV statement to bookings.
@@ -107,6 +109,7 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 	}
 	r.purchaseTypes = classify[rowClass](l.purchases.Paid, l.purchases.Returned)
 	r.statusColumns = r.findStatusColumns()
+	unread := r.findUnreadColumns()
 	err = eachRow(t, validating, func(row *table.Row) error {
 		if r.isOwnPurchase(row) {
 			r.skip(row, row.Get("type")+" (own purchase)")
@@ -125,6 +128,7 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 			r.skip(row, "zero amount")
 			return nil
 		}
+		unread.add(row, b.Returned)
 		return emit(b)
 	})
 	switch {
@@ -136,11 +140,14 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 		return fmt.Errorf("it has rows of unknown statuses: %v; list them under statuses in a layout file", r.unknown["status"])
 	}
 	maps.Copy(sum.Skipped, t.Skipped)
-	sum.Warnings = append(t.Warnings(), r.statusWarnings()...)
+	sum.Warnings = append(t.Warnings(), r.judgeStatusColumns()...)
 	if sum.Bookings == 0 {
 		sum.extendPeriod(r.skippedDays.from, r.skippedDays.to)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return unread.check()
 }
 
 // maxProblems is the number of bad rows after which the validation of a file stops.

@@ -111,7 +111,7 @@ func (f *Statement) Check(progress io.Writer, payments map[uint64]uint32) (*Stat
 	if err != nil {
 		return nil, err
 	}
-	f.valueFormats, f.unclear = valueFormats{table.NewNumbers(f.Layout.DecimalComma, f.Layout.DecimalPoint), dates}, nil
+	f.valueFormats, f.unclear = valueFormats{table.NewNumbers(f.Layout.DecimalComma, f.Layout.DecimalPoint), dates, map[int]bool{}}, nil
 	count := func(b Booking) error {
 		if payments != nil && b.PaymentId != "" {
 			payments[PaymentHash(b.PaymentId)]++
@@ -119,7 +119,8 @@ func (f *Statement) Check(progress io.Writer, payments map[uint64]uint32) (*Stat
 		return nil
 	}
 	sum, err := f.read(progress, count)
-	if errors.Is(err, table.ErrAmbiguous) || err == nil && len(f.unclear) > 0 { // repeat with the formats and unclear entries found by the first pass
+	hasNewFormats := errors.Is(err, table.ErrAmbiguous) || len(f.valueFormats.booksNo) > 0
+	if hasNewFormats || err == nil && len(f.unclear) > 0 { // repeat with the formats and unclear entries found by the first pass
 		clear(payments)
 		sum, err = f.read(progress, count)
 	}

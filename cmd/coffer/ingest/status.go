@@ -17,7 +17,7 @@ var (
 		`(status|state|result|outcome|success|ergebnis|statut|état|estado|stato|esito|situação|状态)(code|text|description)?$`)
 
 	failedStatus = regexp.MustCompile(`fail|declin|denied|refus|reject|cancel|void|expir|block|abandon|abort|error|timed?out|` +
-		`incomplete|(un|not)(paid|success|captured|complete|approved|authori)|^requires|^(false|no)$|` +
+		`incomplete|(un|not)(paid|success|captured|complete|approved|authori)|^requires|^false$|` +
 		`fehlgeschlagen|abgelehnt|abgebrochen|storniert|[eé]chou|[eé]chec|annul|fall[ií][dt]|rechaz|recus|falh|rifiut|mislukt|geweigerd|失败`)
 
 	// bookedStatus includes the later states of a payment, such as refunded, because its money did arrive.
@@ -38,6 +38,7 @@ type statusColumn struct {
 	failed []string
 	// unknown counts the statuses that were booked without being understood.
 	unknown valueCounts
+	survey  *statusSurvey
 }
 
 // findStatusColumns returns the columns to judge by their words, and marks them as read in the mapping.
@@ -56,7 +57,7 @@ func (r *bookingRows) findStatusColumns() (columns []statusColumn) {
 			continue
 		}
 
-		column := statusColumn{position: i, heading: h.Name, named: named, unknown: valueCounts{}}
+		column := statusColumn{position: i, heading: h.Name, named: named, unknown: valueCounts{}, survey: &statusSurvey{}}
 		for _, l := range Layouts {
 			if table.Fold(l.Columns["status"]) == table.Fold(h.Name) {
 				column.failed = append(column.failed, l.statuses.Ignored...)
@@ -76,6 +77,10 @@ func (r *bookingRows) statusAllows(row *table.Row, isDebit bool) bool {
 	}
 
 	for _, column := range r.statusColumns {
+		column.survey.add(table.Fold(row.Cells[column.position]))
+	}
+
+	for _, column := range r.statusColumns {
 		value := row.Cells[column.position]
 		status := table.Fold(value)
 
@@ -83,7 +88,7 @@ func (r *bookingRows) statusAllows(row *table.Row, isDebit bool) bool {
 		case bookedStatus.MatchString(status):
 		case !isDebit && aboutReturn.MatchString(table.Fold(column.heading)+status):
 			// A payment stays paid if its refund fails.
-		case failedStatus.MatchString(status), table.Among(value, column.failed):
+		case failedStatus.MatchString(status), table.Among(value, column.failed), status == "no" && !r.booksNo[column.position]:
 			r.skip(row, statusLabel(row, value))
 			return false
 		case column.named:
@@ -102,9 +107,21 @@ func statusLabel(row *table.Row, status string) string {
 	return strings.TrimSpace(row.Get("type") + " (" + status + ")")
 }
 
-func (r *bookingRows) statusWarnings() (warnings []string) {
+// judgeStatusColumns decides, after the last row, which columns hold statuses.
+func (r *bookingRows) judgeStatusColumns() (warnings []string) {
 	for _, column := range r.statusColumns {
-		if len(column.unknown) > 0 {
+		if column.named {
+			continue
+		}
+
+		heading := table.Fold(column.heading)
+		if !column.survey.failsWithNo(heading) {
+			r.booksNo[column.position] = true
+		}
+
+		if column.survey.holdsPlaces(heading) {
+			r.sum.Columns[column.position].Key = ""
+		} else if len(column.unknown) > 0 {
 			warnings = append(warnings, fmt.Sprintf("rows with unknown statuses are booked: %v; to leave them out, pass --column status=%q",
 				column.unknown, column.heading))
 		}

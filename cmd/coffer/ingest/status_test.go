@@ -92,3 +92,46 @@ func TestStatusBesideALayout(t *testing.T) {
 		}
 	}
 }
+
+// statementWith returns a statement with one more column. Semicolons separate the rows, of an amount and a cell each.
+func statementWith(heading, rows string) string {
+	const start = "\n2026-03-13,p1,EUR,"
+	return "day,ref,cur,amount," + heading + start + strings.ReplaceAll(rows, ";", start) + "\n"
+}
+
+func TestColumnIsAStatusByItsValues(t *testing.T) {
+	t.Parallel()
+
+	for _, c := range []struct {
+		heading, rows string
+		booked        int64
+		warnings      int
+	}{
+		{"State", "1,NO", 100, 0},
+		{"State", "1,NO;2,CA;4,OK;8,", 1500, 0},
+		{"Stato", "1,NO;2,SI", 300, 0},
+		{"state_code", "1,OK;2,NO", 300, 0},
+		{"State", "1,NO;2,CA;4,failed", 300, 1},
+		{"State", "1,no;2,yes", 200, 0},
+		{"State", "1,paid;2,failed", 100, 0},
+		{"State", "1,pending", 100, 1},
+		{"Status", "1,NO;2,OK", 200, 0},
+		{"Status", "1,NO;2,SE;4,DK", 700, 1},
+		{"Success", "1,no;2,oui", 200, 1},
+		{"Payment state", "1,no", 0, 0},
+	} {
+		t.Run(c.heading+" "+c.rows, func(t *testing.T) {
+			sum, _, err := read(t, statementWith(c.heading, c.rows), plain)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			if got := sum.Came["EUR"]; got != c.booked {
+				t.Errorf("booked %d, want %d", got, c.booked)
+			}
+			if len(sum.Warnings) != c.warnings {
+				t.Errorf("warnings %q, want %d", sum.Warnings, c.warnings)
+			}
+		})
+	}
+}
