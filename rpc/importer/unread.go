@@ -30,13 +30,15 @@ type unreadColumn struct {
 	flags, yeses                int
 	currencies, otherCurrencies int
 	numbers, amounts            int
+	zeros                       int
 	// discountTypes counts the cells such as "percent" and "fixed".
 	discountTypes int
 }
 
 var (
 	addressCell      = regexp.MustCompile(`[^\s@]@[^\s@]+\.\pL{2}`)
-	numberCell       = regexp.MustCompile(`^-?\d{1,9}$`)
+	numberCell       = regexp.MustCompile(`^[-+]?(\d{1,9}|\d{0,9}[.,]\d+)([eE][-+]\d\d?)?$`)
+	zeroCell         = regexp.MustCompile(`^0([.,]0+)?$`)
 	amountCell       = regexp.MustCompile(`^-?(\d[\d.,]* ?(%|\p{Sc})|\pL{0,2}\p{Sc} ?\d[\d.,]*|\d[\d.,]* [A-Z]{3}|\d+([.,]\d{3})*[.,]\d\d)( \pL+)?$`)
 	discountTypeCell = regexp.MustCompile(`(?i)^(%|\p{Sc}|pct|fix[eo]?|fijo|fisso|fest|flat)$|p(er|or|our)cent|prozent|procent|^fixed|amount|absolut|betrag|montant`)
 	// bareNumber matches what is more often an ID than a compact date or a Unix time.
@@ -105,6 +107,9 @@ func (r *row) surveyCell(c *unreadColumn, record *cofferv1.ImportRecord) {
 
 	tally(&c.currencies, &c.otherCurrencies, isCurrency(cell), cell != r.currency())
 
+	if zeroCell.MatchString(cell) {
+		c.zeros++
+	}
 	if discountTypeCell.MatchString(cell) {
 		c.discountTypes++
 	}

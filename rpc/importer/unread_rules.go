@@ -34,6 +34,7 @@ var (
 	onHeading       = regexp.MustCompile(`\b(ativ|attiv|actif|actief|aktyw|habilit|live\b)`)
 	usesHeading     = regexp.MustCompile(`\busos\b|utiliza|utilis|utilizz|nutzung|einlösung|resgates|canjes|次数`)
 	discountHeading = regexp.MustCompile(`discount|percent|pct|%|\boff\b|minimum|rabat|prozent|desconto|descuento|remise|réduction|sconto|korting|折扣|面额`)
+	priceHeading    = regexp.MustCompile(`price|^deferred revenue|\b(cost|paid|sold for)\b|preis|prix|precio|preço|prezzo|prijs|售价|价格`)
 	secretHeading   = regexp.MustCompile(`\b(pin|cv[vc]|password|passwort|kennwort|geheimzahl|secret|senha|contraseña|clave|scratch)\b|sicherheits|security|segur|sécurité|密码|卡密`)
 	holderHeading   = regexp.MustCompile(`assigned to|restricted to|inhaber|titular|kunde|cliente?\b|member (id|number)`)
 	remarkHeading   = regexp.MustCompile(`note|comment|remark|message|description|name|title|campaign|newsletter|marketing|\bid\b`)
@@ -68,7 +69,7 @@ func (f *File) judgeUnread(w weight) (texts []string) {
 func (f *File) judge(c *unreadColumn) (worst finding) {
 	rules := map[Kind][]func(*unreadColumn) finding{
 		Codes:   {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgeFlags, f.judgeHolders, f.judgeDiscounts, f.judgeDiscountTypes, f.judgeUses},
-		Wallets: {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgeFlags, f.judgeCurrencies, f.judgeAmounts},
+		Wallets: {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgePrices, f.judgeFlags, f.judgeCurrencies, f.judgeAmounts},
 		Usage:   {f.judgeStates},
 	}
 
@@ -159,7 +160,7 @@ func (f *File) judgeDiscounts(c *unreadColumn) finding {
 		return finding{}
 	}
 
-	isNamed := c.mostly(c.numbers) && discountHeading.MatchString(c.words)
+	isNamed := c.mostly(c.numbers) && discountHeading.MatchString(c.words) && c.zeros < c.filled
 	differ := c.mostly(c.amounts) && c.varies
 	hasPayload := len(f.payload) > 0 || f.opt.Terms.GetPayload() != ""
 	const advice = "put it into the payload with --payload-column NAME"
@@ -176,19 +177,26 @@ func (f *File) judgeDiscountTypes(c *unreadColumn) finding {
 }
 
 func (*File) judgeUses(c *unreadColumn) finding {
-	areZeros := c.first == "0" && !c.varies
+	areZeros := c.zeros == c.filled
 	const advice = "map the uses so far with --column used=NAME, or their maximum with --column max_uses=NAME"
 	return finding{weigh(c.mostly(c.numbers) && usesHeading.MatchString(c.words) && !areZeros, false), "numbers of uses", advice}
 }
 
 func (f *File) judgeCurrencies(c *unreadColumn) finding {
 	differ := c.currencies == c.filled && c.otherCurrencies > 0
-	return finding{weigh(differ && !f.has("currency"), differ), "other currencies", "map it with --column currency=NAME"}
+	advice := "map it with --column currency=NAME"
+	if priceHeading.MatchString(c.words) {
+		advice = "map the prices with --column price=HEADING, and this column with --column price_currency=NAME"
+	}
+	return finding{weigh(differ && !f.has("currency"), differ), "other currencies", advice}
 }
 
-func (f *File) judgeAmounts(c *unreadColumn) finding {
-	if strings.HasPrefix(c.words, "deferred revenue") && !f.has("price") {
-		return finding{weigh(false, c.mostly(c.numbers)), "prices", "if they are what the balances have sold for, map it with --column price=NAME"}
-	}
+func (*File) judgePrices(c *unreadColumn) finding {
+	isNamed := priceHeading.MatchString(c.words) && !remarkHeading.MatchString(c.words)
+	const advice = "if they are what the remaining balances have sold for, map it with --column price=NAME"
+	return finding{weigh(false, isNamed && c.mostly(c.numbers)), "prices", advice}
+}
+
+func (*File) judgeAmounts(c *unreadColumn) finding {
 	return finding{weigh(false, c.mostly(c.amounts)), "amounts", "if they are what is left to spend, map it with --column balance=NAME"}
 }

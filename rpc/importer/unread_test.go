@@ -37,6 +37,15 @@ func TestUnreadColumnsAreJudgedByTheirCells(t *testing.T) {
 		{codes, "code,created by¶A,a@example.com", harmless},
 		{handedOut, "code,email¶A,a@example.com", suspicious},
 		{codes, "code,discount_percent¶A,15", decisive},
+		{codes, "code,discount_percentage¶A,10.0", decisive},
+		{codes, "code;discount_percentage¶A;12,5", decisive},
+		{codes, "code,discount_percentage¶A,10.0000", decisive},
+		{codes, "code,discount_rate¶A,.125", decisive},
+		{codes, "code,discount_percentage¶A,1.0E+01", decisive},
+		{codes, "code,discount_percentage¶A,0.0", harmless},
+		{codes, "code,Usos¶A,0.0¶B,2.0", decisive},
+		{codes, "code,Usos¶A,0.0¶B,0.0", harmless},
+		{wallets, "code,balance,Gesperrt¶A,1,0.0¶B,1,1.0", decisive},
 		{codes, "code,Nachlass¶A,15 %¶B,€5", decisive},
 		{codes, "code,Usos¶A,0¶B,1", decisive},
 		{codes, "code,nr,city¶A,1,Oslo¶B,2,Rome", harmless},
@@ -48,5 +57,19 @@ func TestUnreadColumnsAreJudgedByTheirCells(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s has weight %d, want %d: %s", c.file, got, c.want, out)
 		}
+	}
+}
+
+func TestUnreadPriceNamesItsFlag(t *testing.T) {
+	for _, file := range []string{
+		"wallet,balance,price¶w,5.00,4.00",
+		"wallet,balance,Purchase Price¶w,5.00,4",
+		"wallet,balance,price¶w,5.00,1¶v,5.00,0",
+		"wallet,balance,Kaufpreis¶w,5.00,4.5",
+		"wallet,balance,paid¶w,5.00,€4",
+		"wallet,balance,currency,price,price_currency¶w,5.00,EUR,4.00,USD",
+	} {
+		got := outcome(t, Options{Kind: Wallets}, file)
+		checkOutcome(t, file, got, "warning: & --column price= & !--column balance= & !--column currency=")
 	}
 }
