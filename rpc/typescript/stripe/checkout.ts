@@ -19,7 +19,7 @@
  * Refunds: every refund is a payout, so a refund without a return or an overpayment leaves the order underpaid. A
  * failed refund is owed again, and goes to `review`. Give store credit or finish an exchange before payOut, which calls
  * `review` if the order is disputed, overpaid or not captured. Stripe may repeat an error for 24 hours. A lost dispute
- * is a reversal that keeps gift cards spent.
+ * is a reversal that keeps gift cards spent. payOut also calls `review` if a refund was undone in Coffer, but not at Stripe.
  *
  * An order that was paid without priced lines cannot be edited or paid out, and its refunds count as reversals. A
  * refund with the metadata `coffer_lines` or `coffer_uncaptured` goes to `review` until you call RefundOrder with its
@@ -169,8 +169,9 @@ export class StripeCheckout {
       const balanced = verdict === OrderVerdict.SHIP || verdict === OrderVerdict.REFUNDED;
       const captured = payments.filter(({ intent }) => intent.status === "succeeded").map(({ intent }) => intent.id);
       const source = known.payments.find(({ paymentId, standingMinor }) => standingMinor && captured.includes(paymentId));
-      if (obstacle || !balanced || !source || !hasPricedLines(known)) {
-        await this.shop.review(orderId, `cannot pay out: ${obstacle || "that takes a balanced order with priced lines and a captured payment"}`);
+      const problem = obstacle || uncountedRepayment(payments, known);
+      if (problem || !balanced || !source || !hasPricedLines(known)) {
+        await this.shop.review(orderId, `cannot pay out: ${problem || "that takes a balanced order with priced lines and a captured payment"}`);
         return this.settleOrder(orderId);
       }
 
@@ -386,6 +387,23 @@ export class StripeCheckout {
   private getOrder(orderId: string) {
     return this.coffer.reservations.getOrder({ orderId }).catch(ignore("RESERVATION_NOT_FOUND", "GONE"));
   }
+}
+
+/**
+ * Describes money that Stripe has given back and Coffer does not count, or returns "". If somebody undoes a payout of 7
+ * whose refund has succeeded, the order owes 7 again, and another refund would give the customer 14.
+ */
+function uncountedRepayment(payments: Payment[], known: GetOrderResponse): string {
+  for (const { intent, repayments } of payments) {
+    const { amountMinor = 0n, standingMinor = 0n } = known.payments.find(({ paymentId }) => paymentId === intent.id) ?? {};
+    const done = repayments.filter(({ state }) => state === "done");
+    const left = done.reduce((rest, back) => rest - (back.amountMinor ?? rest), amountMinor);
+
+    if (standingMinor > 0n && standingMinor > left) {
+      return `Stripe has given back ${standingMinor - left} more of ${intent.id} than Coffer counts; if a payout was undone by mistake, report it under a new ID`;
+    }
+  }
+  return "";
 }
 
 function hasPricedLines({ lines, refunds }: GetOrderResponse): boolean {

@@ -178,3 +178,35 @@ test("an exchange for cheaper goods refunds the difference", async () => {
   await assertRefunds(p, [300]);
   assert.equal(p.decision?.action, "ship");
 });
+
+for (const status of ["succeeded", "pending"]) {
+  test(`a refund that is undone only in Coffer is not made again: ${status}`, async () => {
+    const p = await owing(`undone-${status}`);
+    const { reservations } = dev.coffer;
+    p.refundStatus = status;
+    await p.payOut();
+
+    await reservations.refundOrder({ orderId: p.id, refundId: p.refunds[0]!.id, undo: true });
+    await p.payOut();
+    await assertRefunds(p, [700], 700);
+    assert.match([...p.reviews].join(), /cannot pay out: Stripe has given back 700 more/);
+
+    await reservations.refundOrder({ orderId: p.id, refundId: "again", paymentId: p.intent.id, paymentAmountMinor: 700n });
+    await p.takeBack(1n, "return-2");
+    await p.payOut();
+    await assertRefunds(p, [700, 700]);
+  });
+}
+
+test("a refund that has failed only in a statement is not made again", async () => {
+  const p = await owing("misstated");
+  await p.payOut();
+
+  const common = `${new Date().toISOString()},usd,${p.intent.id},${p.refunds[0]!.id}`;
+  const report = `created_utc,currency,payment_intent_id,source_id,reporting_category,gross\n${common},refund,-7.00\n${common},refund_failure,7.00\n`;
+  const { stdout } = await dev.run(["statement", "import", "-", "--channel", "stripe", "--json"], report);
+  assert.equal(JSON.parse(stdout).bookings, 2);
+
+  await p.payOut();
+  assert.equal(p.refunds.length, 1);
+});
