@@ -1,6 +1,6 @@
 /** Derives what an order owes to Coffer from Vendure's own records. */
 import { CodeType } from "@coffer-ledger/client";
-import type { Order, Payment } from "@vendure/core";
+import type { Order, Payment, Refund } from "@vendure/core";
 
 import { min } from "./amounts.js";
 
@@ -98,8 +98,12 @@ export function bankPriceOf(order: Order): bigint {
 }
 
 /** A refund that is pending or has failed has given nothing back. */
-function netOf(payments: Payment[]): number {
-  const refunds = payments.flatMap((payment) => payment.refunds).filter((refund) => refund.state === "Settled");
+export function settledRefundsOf(payments: Payment[]): Refund[] {
+  return payments.flatMap((payment) => payment.refunds).filter((refund) => refund.state === "Settled");
+}
+
+export function netOf(payments: Payment[]): number {
+  const refunds = settledRefundsOf(payments);
   const paid = payments.reduce((sum, payment) => sum + payment.amount, 0);
   const refunded = refunds.reduce((sum, refund) => sum + refund.total, 0);
   return paid - refunded;

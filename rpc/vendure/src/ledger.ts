@@ -7,8 +7,9 @@ import { type Order, type OrderState, UserInputError } from "@vendure/core";
 
 import { max, min, sum } from "./amounts.js";
 import { type Benefit, bankPriceOf, bankShareOf, totalOf } from "./benefits.js";
+import { addedPayment, commitsOf } from "./charges.js";
 import { hasSameUnits, pricedCartOf } from "./lines.js";
-import { find, paymentId, type Recorded, read, spent, surplus, taken } from "./recorded.js";
+import { find, type Recorded, read, spent, surplus, taken } from "./recorded.js";
 import { Refunds } from "./refunds.js";
 
 /** The client's options, and the plugin's own. */
@@ -77,14 +78,14 @@ export class Ledger {
 
   /** Holds the benefits again, in case they have expired or changed, and commits them. Coffer rejects a short payment. */
   private async spend(order: Order, recorded: Recorded, wanted: Benefit[]): Promise<void> {
-    const { paid, bank } = recorded;
+    const paidWithTotal = recorded.payments.length > 0;
     const usesExcess = recorded.overpaidMinor > 0n && totalOf(order, wanted) === acceptedFor(order, wanted); // as after a gift card is taken off
-    const buysMore = unspent(recorded, wanted).length > 0 || (bank && addedPayment(order, recorded) > 0n) || usesExcess;
+    const buysMore = unspent(recorded, wanted).length > 0 || (paidWithTotal && addedPayment(order, recorded) > 0n) || usesExcess;
     if (!buysMore) {
       return this.hold(order, wanted);
     }
 
-    const paidWithoutTotal = paid && !bank;
+    const paidWithoutTotal = recorded.paid && !paidWithTotal;
     await this.buy(order, recorded, wanted, paidWithoutTotal ? undefined : totalToCommit(order, recorded, wanted));
   }
 
@@ -92,9 +93,15 @@ export class Ledger {
   private async buy(order: Order, recorded: Recorded, wanted: Benefit[], totalMinor?: bigint): Promise<void> {
     const { order: held } = await this.revise(order, recorded, wanted, totalMinor);
 
-    const amountMinor = (recorded.bank?.amountMinor ?? 0n) + addedPayment(order, recorded);
-    const payment = held?.totalMinor === undefined ? {} : { paymentId, amountMinor };
-    await this.coffer.reservations.commitOrder({ orderId: order.code, revision: recorded.revision + 1n, ...payment });
+    const commits = held?.totalMinor === undefined ? [{}] : commitsOf(order, recorded);
+
+    // If 50 are due, Coffer would reject the first of two payments of 30 and 20 as too low. So all but the last are
+    // reported as paid, provided that together they are enough.
+    const isCovered = addedPayment(order, recorded) >= (held?.dueMinor ?? 0n);
+    for (const commit of commits) {
+      const paid = isCovered && commit !== commits.at(-1);
+      await this.coffer.reservations.commitOrder({ orderId: order.code, revision: recorded.revision + 1n, ...commit, paid });
+    }
   }
 
   /** Holds the next revision. A store takes priced lines from format 7 on, and totals and types from format 6 on. */
@@ -228,19 +235,14 @@ function hasFinalLines(order: Order, state: OrderState): boolean {
   return Boolean(order.orderPlacedAt) && !editing.includes(state);
 }
 
-/** Returns what the bank has paid since the last commit. */
-function addedPayment(order: Order, { bank }: Recorded): bigint {
-  return bankShareOf(order) - (bank?.standingMinor ?? 0n);
-}
-
 /** An edit needs a total only for its priced lines, and that total cannot be less than what is paid. */
-function totalToHold(order: Order, { paid, purchase, bank, benefits }: Recorded, wanted: Benefit[]): bigint | undefined {
+function totalToHold(order: Order, { paid, purchase, payments, benefits }: Recorded, wanted: Benefit[]): bigint | undefined {
   if (!purchase) {
     return paid ? undefined : totalOf(order, wanted);
   }
 
   const benefitsMinor = sum(wanted.map((b) => b.amountMinor)) + sum(benefits.map((b) => surplus(b, wanted)));
-  return max(totalOf(order, wanted), benefitsMinor + (bank?.standingMinor ?? 0n));
+  return max(totalOf(order, wanted), benefitsMinor + sum(payments.map((p) => p.standingMinor ?? 0n)));
 }
 
 /**

@@ -1,20 +1,19 @@
 /** Reads what Coffer knows of an order. */
-import { type BenefitState, type Coffer, CofferError, type OrderPayment, OrderVerdict, type PricedLine } from "@coffer-ledger/client";
+import { type BenefitState, type Coffer, CofferError, type OrderPayment, type OrderRefund, OrderVerdict, type PricedLine } from "@coffer-ledger/client";
 import type { Order } from "@vendure/core";
 
 import { max, sum } from "./amounts.js";
 import type { Benefit } from "./benefits.js";
-
-/** Coffer knows an order's other payments as one, because a commit that it may still reject must cover all that is due. */
-export const paymentId = "vendure";
 
 export interface Recorded {
   benefits: BenefitState[];
   revision: bigint;
   refundIds: string[];
   paid: boolean;
-  /** Absent until the order is paid, and if it was paid without a total. */
-  bank?: OrderPayment;
+  /** Empty until the order is paid, and if it was paid without a total. */
+  payments: OrderPayment[];
+  /** The payouts and reversals that the plugin has reported. */
+  payouts: OrderRefund[];
   /** Absent until the order is paid, and if it was paid without priced lines. */
   purchase?: Purchase;
   overpaidMinor: bigint;
@@ -39,13 +38,14 @@ export async function read(coffer: Coffer, { code }: Pick<Order, "code">): Promi
       revision: lastRevision,
       refundIds: refunds.map(({ refundId }) => refundId),
       paid,
-      bank: payments.find((payment) => payment.paymentId === paymentId),
+      payments: payments.filter(({ paymentId }) => paymentId),
+      payouts: refunds.filter(({ refundId }) => refundId.startsWith("bank-")),
       purchase: paid && priced ? purchase : undefined,
       overpaidMinor: order?.verdict === OrderVerdict.OVERPAID ? order.differenceMinor : 0n,
     };
   } catch (error) {
     if (error instanceof CofferError && error.reason === "RESERVATION_NOT_FOUND") {
-      return { benefits: [], revision: 0n, refundIds: [], paid: false, overpaidMinor: 0n };
+      return { benefits: [], revision: 0n, refundIds: [], paid: false, payments: [], payouts: [], overpaidMinor: 0n };
     }
     throw error;
   }

@@ -5,10 +5,11 @@
 import { type Coffer, CofferError, ReversalWallets } from "@coffer-ledger/client";
 import { type Order, UserInputError } from "@vendure/core";
 
-import { min } from "./amounts.js";
-import { type Benefit, bankPriceOf, bankShareOf } from "./benefits.js";
+import { max, min, sum } from "./amounts.js";
+import { type Benefit, bankPriceOf } from "./benefits.js";
+import { chargesOf } from "./charges.js";
 import { removedUnits } from "./lines.js";
-import { find, paymentId, type Recorded, read, surplus } from "./recorded.js";
+import { find, type Recorded, read, surplus } from "./recorded.js";
 
 /** A refund that takes effect once it is approved in Coffer. */
 export class PendingRefund extends Error {}
@@ -64,34 +65,46 @@ export class Refunds {
 
   /** Makes the order owe what the bank has paid beyond `priceMinor`, and reports what the bank has given back. */
   async lowerBankShare(order: Order, recorded: Recorded, priceMinor: bigint): Promise<Recorded> {
-    const { purchase, bank, overpaidMinor } = recorded;
-    if (!bank?.amountMinor || !bank.standingMinor) {
+    const { purchase, overpaidMinor } = recorded;
+    const charges = chargesOf(order, recorded);
+    if (charges.every((charge) => charge.committedMinor === charge.returnedMinor)) {
       return recorded;
     }
 
     const { reservations } = this.coffer;
     const orderId = order.code;
-    const returned = bank.standingMinor - bankShareOf(order);
-    const excess = min(returned, overpaidMinor);
-    const payoutMinor = returned - excess;
+    const returned = sum(charges.flatMap((charge) => charge.unreported));
 
-    // Goodwill that the bank has paid already goes with its payout, and so needs no approval.
-    const goodwillMinor = purchase ? purchase.moneyMinor - priceMinor : 0n;
-    const isPaidOut = goodwillMinor > 0n && goodwillMinor <= payoutMinor;
+    // Goodwill that the bank has paid already goes with its payouts, and so needs no approval.
+    const goodwillMinor = purchase ? max(0n, purchase.moneyMinor - priceMinor) : 0n;
+    const isPaidOut = goodwillMinor <= returned - overpaidMinor;
     if (goodwillMinor > 0n && !isPaidOut) {
       await reservations.refundOrder({ orderId, refundId: nextId(recorded, "goodwill"), goodwillMinor }).catch(markPending);
     }
 
-    // Any excess goes back first. The IDs name what had gone back before.
-    const before = bank.amountMinor - bank.standingMinor;
-    if (excess > 0n) {
-      await reservations.reversePayment({ orderId, paymentId, reversalId: `bank-${before}`, amountMinor: excess, wallets: ReversalWallets.KEEP });
-    }
+    let before = sum(charges.map((charge) => charge.returnedMinor));
+    let excessLeft = overpaidMinor;
+    let goodwillLeft = isPaidOut ? goodwillMinor : 0n;
 
-    // The rest is a payout. Without priced lines, the same call also lowers the total.
-    if (payoutMinor > 0n) {
-      const payout = { orderId, paymentId, refundId: `bank-${before + excess}`, paymentAmountMinor: payoutMinor };
-      await reservations.refundOrder(isPaidOut ? { ...payout, goodwillMinor } : payout);
+    for (const { paymentId, unreported } of charges) {
+      for (const amount of unreported) {
+        // Any excess goes back first. The IDs name what had gone back before.
+        const excess = min(amount, excessLeft);
+        if (excess > 0n) {
+          await reservations.reversePayment({ orderId, paymentId, reversalId: `bank-${before}`, amountMinor: excess, wallets: ReversalWallets.KEEP });
+        }
+
+        // The rest is a payout. Without priced lines, the same call also lowers the total.
+        const payout = amount - excess;
+        const goodwill = min(payout, goodwillLeft);
+        if (payout > 0n) {
+          await reservations.refundOrder({ orderId, paymentId, refundId: `bank-${before + excess}`, paymentAmountMinor: payout, goodwillMinor: goodwill });
+        }
+
+        before += amount;
+        excessLeft -= excess;
+        goodwillLeft -= goodwill;
+      }
     }
     return goodwillMinor > 0n || returned > 0n ? read(this.coffer, order) : recorded;
   }

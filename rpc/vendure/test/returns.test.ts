@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 
 import { ApprovalOperation, ApprovalState, OrderVerdict } from "@coffer-ledger/client";
+import { Payment, TransactionalConnection } from "@vendure/core";
 
 import { Shop, type Shopper, socks } from "./shop.js";
 
@@ -276,7 +277,7 @@ test("an order that release 0.6.0 has sold is modified and refunded, also from t
   await ann.move("Modifying");
   await ann.modify(`adjustOrderLines: ${await ann.line(0, 2)}`);
   await ann.move("ArrangingAdditionalPayment");
-  await ann.payManually();
+  await ann.payManually("bank", "pi_later");
   await ann.move("PaymentSettled");
   await ann.expect("PaymentSettled", { discount: 1320, gift: 2000, bank: 10_379 });
 
@@ -286,6 +287,7 @@ test("an order that release 0.6.0 has sold is modified and refunded, also from t
   await ann.refund("bank", "amount: 579");
   await recover();
   await ann.expect("PaymentSettled", { discount: 1200, gift: 1500, bank: 9800 });
+  assert.deepEqual(await paymentsOf(ann), ["vendure 9800"]);
   assert.deepEqual(await linesOf(ann), []);
 });
 
@@ -297,6 +299,106 @@ test("an order that release 0.6.0 has only held gets its lines from the backlog'
 
   await cancelShoes(ann);
   await ann.expectOwed(5400);
+});
+
+/** Lists what stands of each payment that has brought money. */
+async function paymentsOf(ann: Shopper): Promise<string[]> {
+  const { payments } = await ann.recorded();
+  return payments.filter((p) => p.amountMinor).map((p) => `${p.paymentId} ${p.standingMinor}`);
+}
+
+async function providerIdsOf(ann: Shopper): Promise<(string | null)[]> {
+  const { payments } = await ann.view();
+  return payments.filter((p) => p.method === "bank").map((p) => p.transactionId);
+}
+
+/** Adds a pair of shoes, for 54.00 after the discount. */
+async function buySecondPair(ann: Shopper, transactionId: string | null): Promise<void> {
+  await ann.move("Modifying");
+  await ann.modify(`adjustOrderLines: ${await ann.line(0, 2)}`);
+  await ann.move("ArrangingAdditionalPayment");
+  await ann.payManually("bank", transactionId);
+  await ann.move("PaymentSettled");
+}
+
+/** Imports a statement, and returns how many of its rows agree. */
+async function importRows(...rows: string[]): Promise<number> {
+  const dated = rows.map((row, i) => `${new Date().toISOString()},usd,row_${i},${row}\n`);
+  const report = `created_utc,currency,source_id,payment_intent_id,reporting_category,gross\n${dated.join("")}`;
+  const { stdout } = await shop.dev.run(["statement", "import", "-", "--channel", "stripe", "--json"], report);
+  return JSON.parse(stdout).agree;
+}
+
+test("provider IDs: a statement matches each payment, and each refund of an outage", async () => {
+  const ann = await paid();
+  await buySecondPair(ann, "pi_edit");
+  const [first] = await providerIdsOf(ann);
+
+  link.cut();
+  await ann.refund("bank", "amount: 300");
+  await ann.refund("bank", "amount: 200");
+  await shop.mutate(`refundOrder(input: { paymentId: "${(await ann.view()).payments[1]!.id}", amount: 400 }) { __typename }`);
+  await recover();
+  assert.deepEqual(await paymentsOf(ann), [`${first} 6479`, "pi_edit 5000"]);
+
+  const rows = [`${first},charge,69.79`, `${first},refund,-3.00`, `${first},refund,-2.00`, "pi_edit,charge,54.00", "pi_edit,refund,-4.00"];
+  assert.equal(await importRows(...rows), 5);
+  await ann.expectOwed(0);
+});
+
+test("provider IDs: a statement has a refund before Vendure does", async () => {
+  const ann = await paid();
+  const [id] = await providerIdsOf(ann);
+  await importRows(`${id},charge,69.79`, `${id},refund,-54.00`);
+
+  await cancelShoes(ann);
+  await ann.refund("bank", "amount: 5400");
+  await ann.expect("PaymentSettled", { discount: 120, bank: 1579 });
+  assert.deepEqual(await refundsOf(ann), ["return 6000", "payout 5400"]);
+});
+
+test("provider IDs: Coffer is cut off at each call of a purchase with two payments", async () => {
+  await link.sweep(async () => {
+    const ann = await link.spared(() => paying({ gift: 1000n }));
+    await ann.payByBank("Settled", 5500);
+    await ann.payByBank();
+    await recover();
+    await ann.expect("PaymentSettled", { discount: 720, gift: 1000, bank: 5979 });
+
+    await cancelShoes(ann);
+    await ann.refund("bank", "amount: 5400");
+    const [first, second] = await providerIdsOf(ann);
+    assert.deepEqual(await paymentsOf(ann), [`${first} 100`, `${second} 479`]);
+    await ann.expect("PaymentSettled", { discount: 120, gift: 1000, bank: 579 });
+  });
+});
+
+test("provider IDs: payments without a usable ID share one", async () => {
+  const ann = await paying();
+  await ann.payByBank("Settled", 5000);
+  await ann.payManually();
+  await buySecondPair(ann, "x".repeat(129));
+
+  const [first] = await providerIdsOf(ann);
+  assert.deepEqual(await paymentsOf(ann), [`${first} 5000`, "vendure-other 7379"]);
+  await ann.expect("PaymentSettled", { discount: 1320, bank: 12_379 });
+});
+
+test("provider IDs: an order that a gift card has paid gets its first payment with an edit", async () => {
+  const ann = await paying({ gift: 6979n });
+  await buySecondPair(ann, "pi_first");
+  assert.deepEqual(await paymentsOf(ann), ["pi_first 5400"]);
+  await ann.expect("PaymentSettled", { discount: 1320, gift: 6979, bank: 5400 });
+});
+
+test("provider IDs: a payment keeps the ID of its commit", async () => {
+  const ann = await paid();
+  const [id] = await providerIdsOf(ann);
+  await shop.app.get(TransactionalConnection).rawConnection.getRepository(Payment).update({ transactionId: id! }, { transactionId: "capture_1" });
+
+  await ann.refund("bank", "amount: 979");
+  assert.deepEqual(await paymentsOf(ann), [`${id} 6000`]);
+  await ann.expectOwed(0);
 });
 
 // This test is the last, because removing its rule would need approval too.

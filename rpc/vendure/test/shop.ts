@@ -22,6 +22,7 @@ export interface OrderView {
   payments: {
     id: string;
     method: string;
+    transactionId: string | null;
     state: string;
     amount: number;
     metadata: { code?: string };
@@ -29,11 +30,13 @@ export interface OrderView {
   }[];
 }
 
+let charges = 0;
+
 const bank = new PaymentMethodHandler({
   code: "bank",
   description: [],
   args: {},
-  createPayment: (_ctx, _order, due, _args, { state, amount }) => ({ amount: amount ?? due, state, errorMessage: state }),
+  createPayment: (_ctx, _order, due, _args, { state, amount }) => ({ amount: amount ?? due, state, errorMessage: state, transactionId: `pi_${++charges}` }),
   settlePayment: () => ({ success: true }),
   createRefund: (_ctx, { reason }) => ({ state: reason === "Failed" ? reason : "Settled" }),
 });
@@ -200,9 +203,9 @@ export class Shopper {
   }
 
   /** Refunds of an unknown method stay pending until the staff settle them. */
-  payManually(method = "bank") {
+  payManually(method = "bank", transactionId: string | null = null) {
     return this.shop.mutate(`addManualPaymentToOrder(input: {
-      orderId: "${this.id}", method: "${method}", metadata: {} }) ${outcome}`);
+      orderId: "${this.id}", method: "${method}", transactionId: ${JSON.stringify(transactionId)}, metadata: {} }) ${outcome}`);
   }
 
   cancel(input = "cancelShipping: true") {
@@ -236,7 +239,7 @@ export class Shopper {
     const { order } = await this.shop.admin.query(
       parse(`{ order(id: "${this.id}") {
       state code totalWithTax lines { id } discounts { description amountWithTax }
-      payments { id method state amount metadata refunds { id state total } } } }`),
+      payments { id method transactionId state amount metadata refunds { id state total } } } }`),
     );
     return order;
   }
@@ -273,7 +276,7 @@ export class Shopper {
     if (discount + gift > 0) {
       const known = await this.shop.dev.coffer.reservations.getOrder({ orderId: order.code });
       assert.equal(known.order?.verdict, OrderVerdict.SHIP);
-      assert.deepEqual(known.payments.map((payment) => payment.standingMinor), [BigInt(bank)]);
+      assert.equal(sum(known.payments, (payment) => Number(payment.standingMinor)), bank);
       assert.equal(known.order?.owedMinor, 0n);
     }
   }
