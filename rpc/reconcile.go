@@ -28,7 +28,7 @@ const defaultGrace = 15 * time.Minute
 
 // Reconcile reconciles the next page of a tenant's orders, or the orders in the request.
 func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequest) (*cofferv1.ReconcileResponse, error) {
-	tenant, opts := tenantOf(ctx), reconciler.Look{Grace: defaultGrace}
+	tenant, opts := tenantOf(ctx), reconciler.Look{Grace: defaultGrace, MayIncludeWallets: m.GetMayIncludeWallets()}
 	cutoff, r := convert.TimeOf("cutoff_time", m.GetCutoffTime())
 	if r != nil {
 		return nil, r
@@ -64,6 +64,12 @@ func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequ
 		result := &results[i]
 		if result.Moving {
 			res.Moving++
+		}
+		if result.OnlyWithWallets {
+			res.OnlyWithWallets++
+		}
+		if result.OnlyWithoutWallets {
+			res.OnlyWithoutWallets++
 		}
 		if result.Err != nil {
 			res.Unreadable = append(res.Unreadable, result.Order)

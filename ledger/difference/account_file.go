@@ -13,6 +13,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
+// Agrees reports whether a line of an order file shows no difference. The order must have an account.
+func (o *Order) Agrees(l *Line) bool {
+	withLine := *o
+	withLine.File = l
+	return len(wholeOf(&withLine).compareFile().cases) == 0 && len(duplicatesInFile(&withLine)) == 0
+}
+
 // compareFile compares the order with its line in an order file.
 //
 //	the file says      the order is   case                 repair

@@ -122,7 +122,7 @@ type layoutFile struct {
 	Purchases  purchases
 	States     struct{ Paid, Refunded, Cancelled, Open list }
 
-	IncludesGiftCards bool `yaml:"includes_gift_cards"`
+	IncludesGiftCards *bool `yaml:"includes_gift_cards"`
 }
 
 const maxLayoutBytes = 1 << 20
@@ -247,7 +247,8 @@ func LoadOrdersLayout(name string) (Orders, error) {
 	return Orders{
 		Columns: f.firstHeadings(), Paid: f.States.Paid, Refunded: f.States.Refunded, Cancelled: f.States.Cancelled, Open: append([]string{}, f.States.Open...),
 		DecimalComma: f.Decimal == "comma", Currency: f.Currency, Dialect: f.dialect(), headings: headings{f.Columns, f.Optional},
-		IncludesGiftCards: f.IncludesGiftCards,
+		IncludesGiftCards: f.IncludesGiftCards != nil && *f.IncludesGiftCards,
+		ExcludesGiftCards: f.IncludesGiftCards != nil && !*f.IncludesGiftCards,
 	}, nil
 }
 

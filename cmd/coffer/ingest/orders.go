@@ -36,6 +36,8 @@ type Orders struct {
 	DecimalComma bool
 	// IncludesGiftCards declares that the paid and refunded amounts include gift cards and store credit.
 	IncludesGiftCards bool
+	// ExcludesGiftCards declares the opposite. If neither is set, the amounts may or may not include them.
+	ExcludesGiftCards bool
 	// Warnings describes the hidden rows and the rounded amounts of a workbook. Read sets it.
 	Warnings []string
 	Dialect

@@ -36,6 +36,7 @@
 //   - order-file: An order file is compared with the account, and never recorded (Account.Explains, package difference).
 //   - file-reversals: It may know of any reversal, but must have every refund (Account.Explains).
 //   - file-amounts: It agrees in each way that a shop may count (package difference).
+//   - file-gift-cards: It may include gift cards without saying so, unless it counts both ways (package reconciler).
 //   - file-payments: A missed commit is proposed only if the file fits an unpaid revision (package difference).
 //   - file-endings: A refunded or cancelled order gets a case only for what has not gone back (package difference).
 //   - row-repairs: A statement's case has a repair only if the rows say which call was missed (package difference).

@@ -70,7 +70,8 @@ func (r *Reconciler) compareArchived(ctx context.Context, o *order, opts Look, r
 		return err
 	}
 	v := o.compare(r.db.Now(), opts, opts.Files[res.Key])
-	if res.Differences, res.Moving = v.found, v.unsettled; v.needsWrite(o.Open) {
+	v.report(res)
+	if v.needsWrite(o.Open) {
 		res.Opened, err = r.changeCases(ctx, res.Key, opts)
 	}
 	return err

@@ -24,6 +24,13 @@ type comparison struct {
 	// file is the line to store with the cases, or nil. newFile is set if it must be stored although they are the same.
 	file    *difference.Line
 	newFile bool
+	// See [Result.OnlyWithWallets].
+	onlyWithWallets, onlyWithoutWallets bool
+}
+
+func (v *comparison) report(res *Result) {
+	res.Differences, res.Moving = v.found, v.unsettled
+	res.OnlyWithWallets, res.OnlyWithoutWallets = v.onlyWithWallets, v.onlyWithoutWallets
 }
 
 // compare compares an order's records at the cutoff. A new difference gets a case if it exists both at the cutoff and
@@ -95,7 +102,32 @@ func (o *order) compareAccount(now time.Time, opts Look, fileLine *difference.Li
 		v.found, v.unsettled = nil, true
 		return v
 	}
+
+	if opts.MayIncludeWallets && len(o.Wallets) > 0 {
+		return o.compareBothWays(now, opts, *fileLine)
+	}
 	return o.withLine(*fileLine)
+}
+
+// compareBothWays compares a line whose amounts may or may not include wallets.
+func (o *order) compareBothWays(now time.Time, opts Look, line difference.Line) comparison {
+	including := line
+	including.IncludesWallets = true
+	agreesWith, agreesWithout := o.Agrees(&including), o.Agrees(&line)
+
+	v := o.withLine(line)
+	v.onlyWithoutWallets = agreesWithout && !agreesWith
+
+	// The file's 40 fit a new cart that has 40 due. They are not explained away by an earlier payment of 40 that was reversed.
+	missesCommit := slices.ContainsFunc(v.found, func(c casefile.Case) bool { return c.Kind == casefile.PaidNotCommitted })
+
+	// A gift card has paid 50 and the bank 40, and the file says 90. That is either their sum or an overcharge of 50. Only
+	// the rest of the file can tell, so the line neither opens nor closes a case.
+	if agreesWith && !agreesWithout && !missesCommit {
+		v = o.compare(now, opts, nil)
+		v.onlyWithWallets = true
+	}
+	return v
 }
 
 // withLine returns the cases of an order with an account, and records in the line which order it was compared with.

@@ -56,6 +56,8 @@ type Look struct {
 	Grace time.Duration
 	// Files holds each order's line from an imported order file. It is nil when comparing without a file.
 	Files map[Key]*difference.Line
+	// MayIncludeWallets sets a line aside if it agrees with its order only by including gift cards and store credit.
+	MayIncludeWallets bool
 	// archived holds the archived rows when a single order is compared.
 	archived *archivedRows
 	// causes is set by [Part.Look], and the others by dueOrders.
@@ -72,6 +74,9 @@ type Result struct {
 	Differences, Opened []casefile.Case
 	// Moving reports that the order was skipped, because it changed within the grace period or has too many benefits.
 	Moving bool
+	// OnlyWithWallets and OnlyWithoutWallets report that the order's line agrees in just one of these readings. They
+	// require [Look.MayIncludeWallets].
+	OnlyWithWallets, OnlyWithoutWallets bool
 	// HasExceptions reports that one of the order's facts is in state EXCEPTION.
 	HasExceptions bool
 	// Err is set if a row of the order is unreadable.
@@ -109,7 +114,7 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 				continue
 			}
 			v := o.compare(cutoff, opts, opts.Files[k])
-			results[i].Differences, results[i].Moving = v.found, v.unsettled
+			v.report(&results[i])
 			results[i].HasExceptions = slices.ContainsFunc(o.Facts, func(f fact.Row) bool { return f.State == fact.Exception })
 			closing, reopening := o.lateCommits()
 			changesLateCommits := len(closing)+len(reopening)+len(o.replacedLateCommits()) > 0

@@ -6872,6 +6872,9 @@ components:
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
+        may_include_wallets:
+          description: True if you do not know whether the file's amounts include gift cards and store credit. A line that agrees with its order only if they do is then counted in only_with_wallets, and neither opens nor closes a case.
+          type: boolean
         orders:
           description: Orders from an order file. If set, only these orders are compared. If empty, all orders of the tenant are compared, page by page.
           items:
@@ -6895,6 +6898,11 @@ components:
           type: integer
         next_page_token:
           type: string
+        only_with_wallets:
+          description: With may_include_wallets, the numbers of lines that agree only if they include wallets, and only if they do not. If a file has both kinds, the former may be overcharges, so compare the file again without may_include_wallets.
+          type: integer
+        only_without_wallets:
+          type: integer
         orders:
           description: The number of orders compared. The moving field counts those that changed within the grace period; reconcile them again later.
           type: integer

@@ -60,7 +60,10 @@ takes minutes for thousands of them on a distant store.
 
 An order file has both of the columns paid and refunded, or neither. If they include gift
 cards and store credit, pass --includes-gift-cards, or set includes_gift_cards in the
-layout. The benefits need not list gift cards and store credit. Map a discount's amount with
+layout. If they do not, pass --includes-gift-cards=false. Without either, orders that agree
+only with their gift cards get one warning, or cases if other orders agree only without.
+
+The benefits need not list gift cards and store credit. Map a discount's amount with
 --column amount=HEADING, and its key with --column benefit=HEADING. A discount listed under
 another key counts as unpaid. Orders in unlisted states, or changed within --grace, are
 skipped. With --open or a layout, an unlisted state is an error.
@@ -89,6 +92,10 @@ type reconcileSummary struct {
 	First []*cofferv1.Difference `json:"-"`
 	// Unreadable lists the IDs of the orders that the server could not read.
 	Unreadable []string `json:"unreadable,omitempty"`
+	// OnlyWithGiftCards counts the orders that have no case because the file may include their gift cards.
+	OnlyWithGiftCards int `json:"only_with_gift_cards,omitempty"`
+
+	onlyWithoutGiftCards int
 }
 
 // differenceTotals totals the discrepancies of one kind.
@@ -142,7 +149,7 @@ func (r *Reconcile) orderFile() (f ingest.Orders, err error) {
 		f.Open = nil
 	}
 	if r.given["includes-gift-cards"] {
-		f.IncludesGiftCards = r.IncludesGiftCards
+		f.IncludesGiftCards, f.ExcludesGiftCards = r.IncludesGiftCards, !r.IncludesGiftCards
 	}
 	f.Columns = withColumns(f.Columns, r.Column)
 	r.override(&f.Dialect, &f.Currency, &f.DecimalComma)
@@ -212,6 +219,8 @@ func (r *Reconcile) compare(c *cli.Context, s *cli.Server, sum *reconcileSummary
 	sum.Cutoff = res.GetCutoffTime().AsTime()
 	sum.Orders += int(res.GetOrders())
 	sum.RecentlyChanged += int(res.GetMoving())
+	sum.OnlyWithGiftCards += int(res.GetOnlyWithWallets())
+	sum.onlyWithoutGiftCards += int(res.GetOnlyWithoutWallets())
 	sum.Unreadable = append(sum.Unreadable, res.GetUnreadable()...)
 	for _, d := range res.GetDifferences() {
 		sum.add(d)
@@ -243,36 +252,6 @@ func (r *Reconcile) compareAll(c *cli.Context, s *cli.Server, sum *reconcileSumm
 		}
 		progress("orders", uint64(sum.Orders))
 	}
-}
-
-// compareFile compares the orders in a file.
-func (r *Reconcile) compareFile(c *cli.Context, s *cli.Server, sum *reconcileSummary, file *ingest.Orders, fileSum *ingest.OrdersSum) error {
-	bar := c.CountBar(fileSum.Orders, "compare")
-	defer bar.Finish() //nolint:errcheck // only a progress bar
-	sum.Open, sum.Skipped = fileSum.Open, fileSum.Skipped()
-	var batch []*cofferv1.OrderLine
-	send := func() error {
-		if len(batch) == 0 {
-			return nil
-		}
-		_, err := r.compare(c, s, sum, &cofferv1.ReconcileRequest{Orders: batch})
-		_ = bar.Add(len(batch))
-		batch = nil
-		return err
-	}
-	_, err := file.Read(io.Discard, func(l *cofferv1.OrderLine) error {
-		if l.GetState() == 0 {
-			return nil
-		}
-		if batch = append(batch, l); len(batch) < compareBatchSize {
-			return nil
-		}
-		return send()
-	})
-	if err != nil {
-		return err
-	}
-	return send()
 }
 
 // replayBudgets replays all budgets and wallets up to the cutoff.

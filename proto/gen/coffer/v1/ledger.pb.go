@@ -1083,10 +1083,13 @@ type ReconcileRequest struct {
 	Grace *durationpb.Duration `protobuf:"bytes,2,opt,name=grace,proto3" json:"grace,omitempty"`
 	// Orders from an order file. If set, only these orders are compared. If empty, all orders of the tenant are compared,
 	// page by page.
-	Orders        []*OrderLine `protobuf:"bytes,3,rep,name=orders,proto3" json:"orders,omitempty"`
-	PageToken     string       `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Orders    []*OrderLine `protobuf:"bytes,3,rep,name=orders,proto3" json:"orders,omitempty"`
+	PageToken string       `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// True if you do not know whether the file's amounts include gift cards and store credit. A line that agrees with its
+	// order only if they do is then counted in only_with_wallets, and neither opens nor closes a case.
+	MayIncludeWallets bool `protobuf:"varint,5,opt,name=may_include_wallets,json=mayIncludeWallets,proto3" json:"may_include_wallets,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ReconcileRequest) Reset() {
@@ -1145,6 +1148,13 @@ func (x *ReconcileRequest) GetPageToken() string {
 		return x.PageToken
 	}
 	return ""
+}
+
+func (x *ReconcileRequest) GetMayIncludeWallets() bool {
+	if x != nil {
+		return x.MayIncludeWallets
+	}
+	return false
 }
 
 // OrderLine is an order as recorded in an order file.
@@ -1422,9 +1432,13 @@ type ReconcileResponse struct {
 	Differences   []*Difference `protobuf:"bytes,4,rep,name=differences,proto3" json:"differences,omitempty"`
 	NextPageToken string        `protobuf:"bytes,5,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// The orders that have unreadable rows.
-	Unreadable    []string `protobuf:"bytes,6,rep,name=unreadable,proto3" json:"unreadable,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Unreadable []string `protobuf:"bytes,6,rep,name=unreadable,proto3" json:"unreadable,omitempty"`
+	// With may_include_wallets, the numbers of lines that agree only if they include wallets, and only if they do not. If
+	// a file has both kinds, the former may be overcharges, so compare the file again without may_include_wallets.
+	OnlyWithWallets    uint32 `protobuf:"varint,7,opt,name=only_with_wallets,json=onlyWithWallets,proto3" json:"only_with_wallets,omitempty"`
+	OnlyWithoutWallets uint32 `protobuf:"varint,8,opt,name=only_without_wallets,json=onlyWithoutWallets,proto3" json:"only_without_wallets,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *ReconcileResponse) Reset() {
@@ -1497,6 +1511,20 @@ func (x *ReconcileResponse) GetUnreadable() []string {
 		return x.Unreadable
 	}
 	return nil
+}
+
+func (x *ReconcileResponse) GetOnlyWithWallets() uint32 {
+	if x != nil {
+		return x.OnlyWithWallets
+	}
+	return 0
+}
+
+func (x *ReconcileResponse) GetOnlyWithoutWallets() uint32 {
+	if x != nil {
+		return x.OnlyWithoutWallets
+	}
+	return 0
 }
 
 type LocateRequest struct {
@@ -1831,14 +1859,15 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\x13VerifyChainResponse\x12\x16\n" +
 	"\x06budget\x18\x01 \x01(\tR\x06budget\x120\n" +
 	"\abuckets\x18\x02 \x03(\v2\x16.coffer.v1.BucketChainR\abuckets\x12\x0e\n" +
-	"\x02ok\x18\x03 \x01(\bR\x02ok\"\xe1\x01\n" +
+	"\x02ok\x18\x03 \x01(\bR\x02ok\"\x91\x02\n" +
 	"\x10ReconcileRequest\x12;\n" +
 	"\vcutoff_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"cutoffTime\x12/\n" +
 	"\x05grace\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05grace\x126\n" +
 	"\x06orders\x18\x03 \x03(\v2\x14.coffer.v1.OrderLineB\b\xbaH\x05\x92\x01\x02\x10@R\x06orders\x12'\n" +
 	"\n" +
-	"page_token\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\xcb\x03\n" +
+	"page_token\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12.\n" +
+	"\x13may_include_wallets\x18\x05 \x01(\bR\x11mayIncludeWallets\"\xcb\x03\n" +
 	"\tOrderLine\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x125\n" +
@@ -1865,7 +1894,7 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\x06budget\x18\x04 \x01(\tR\x06budget\x12!\n" +
 	"\famount_minor\x18\x05 \x01(\x03R\vamountMinor\x12\x1a\n" +
 	"\bcurrency\x18\x06 \x01(\tR\bcurrency\x12\x1a\n" +
-	"\bevidence\x18\a \x01(\tR\bevidence\"\x81\x02\n" +
+	"\bevidence\x18\a \x01(\tR\bevidence\"\xdf\x02\n" +
 	"\x11ReconcileResponse\x12;\n" +
 	"\vcutoff_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"cutoffTime\x12\x16\n" +
@@ -1875,7 +1904,9 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x05 \x01(\tR\rnextPageToken\x12\x1e\n" +
 	"\n" +
 	"unreadable\x18\x06 \x03(\tR\n" +
-	"unreadable\"\x91\x01\n" +
+	"unreadable\x12*\n" +
+	"\x11only_with_wallets\x18\a \x01(\rR\x0fonlyWithWallets\x120\n" +
+	"\x14only_without_wallets\x18\b \x01(\rR\x12onlyWithoutWallets\"\x91\x01\n" +
 	"\rLocateRequest\x12;\n" +
 	"\x06orders\x18\x01 \x03(\v2\x18.coffer.v1.OrderQuestionB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\x06orders\x12#\n" +
 	"\awallets\x18\x02 \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\awallets\x12\x1e\n" +

@@ -3663,6 +3663,7 @@ class LedgerService(AsyncService):
         grace: Duration | None = None,
         orders: List[messages.OrderLine] | None = None,
         page_token: str | None = None,
+        may_include_wallets: bool | None = None,
     ) -> messages.ReconcileResponse:
         """Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call
         until next_page_token is empty. Each discrepancy opens a case, which closes automatically once the
@@ -3679,12 +3680,17 @@ class LedgerService(AsyncService):
 
         orders: Orders from an order file. If set, only these orders are compared. If empty, all orders of the
         tenant are compared, page by page.
+
+        may_include_wallets: True if you do not know whether the file's amounts include gift cards and store credit.
+        A line that agrees with its order only if they do is then counted in only_with_wallets, and neither opens
+        nor closes a case.
         """
         return await self._unary("LedgerService/Reconcile", messages.ReconcileResponse, {
             "cutoff_time": cutoff_time,
             "grace": grace,
             "orders": orders,
             "page_token": page_token,
+            "may_include_wallets": may_include_wallets,
         })
 
     async def locate(

@@ -4257,6 +4257,11 @@ class ReconcileResponse(TypedDict):
     next_page_token: str
     #: The orders that have unreadable rows.
     unreadable: List[str]
+    #: With may_include_wallets, the numbers of lines that agree only if they include wallets, and only if they do
+    #: not. If a file has both kinds, the former may be overcharges, so compare the file again without
+    #: may_include_wallets.
+    only_with_wallets: int
+    only_without_wallets: int
 
 
 class OrderQuestion(TypedDict, total=False):
