@@ -89,7 +89,7 @@ func OfStatements(tenant, order string, h *revision.History) (cases []casefile.C
 		})
 	}
 
-	for _, p := range h.Unheard() {
+	for _, p := range h.Uncommitted() {
 		if p.Net() != 0 {
 			add(casefile.PaidNotCommitted, p.ID, p.Net(), "the statements add up to %s for payment %s, which no commit has reported")
 		}
@@ -161,11 +161,11 @@ func (w *whole) held() (stakes []stake) {
 
 // unspent returns what a payment for r would spend.
 func (w *whole) unspent(r *revision.Revision) (stakes []stake) {
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		lacks, due := w.benefits.Lacks(l)
-		if a := w.benefits.Attempt(l); a != nil && due {
-			stakes = append(stakes, stake{w.benefits.Get(l.Benefit).Key, a, lacks})
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		lacks, due := w.benefits.Lacks(cost)
+		if a := w.benefits.Attempt(cost); a != nil && due {
+			stakes = append(stakes, stake{w.benefits.Get(cost.Benefit).Key, a, lacks})
 		}
 	}
 	return stakes

@@ -137,10 +137,10 @@ func (w *whole) inOtherCurrency() bool {
 
 // statedBy returns the benefits as a revision states them.
 func (w *whole) statedBy(r *revision.Revision) (stakes []stake) {
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		if a := w.benefits.Attempt(l); a != nil {
-			stakes = append(stakes, stake{w.benefits.Get(l.Benefit).Key, a, l.Amount - l.Refunded})
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		if a := w.benefits.Attempt(cost); a != nil {
+			stakes = append(stakes, stake{w.benefits.Get(cost.Benefit).Key, a, cost.Amount - cost.Refunded})
 		}
 	}
 	return stakes

@@ -72,7 +72,7 @@ func (w *whole) hasNothingLeft() bool {
 
 func (w *whole) compareRefunded() finding {
 	// A statement alone may have left the order unpaid. It still asks for its total, until a call says that the goods are back.
-	lacksCall := w.history.HasTotal() && w.isUnpaid() && slices.ContainsFunc(w.account.Money, func(p account.Payment) bool { return p.Unreturned() > 0 })
+	lacksCall := w.history.HasTotal() && w.isUnpaid() && slices.ContainsFunc(w.account.Money, func(p account.Payment) bool { return p.LeftByCalls() > 0 })
 
 	if w.hasNothingLeft() && !lacksCall {
 		return w.compareEnded("refunded")
@@ -105,7 +105,7 @@ func (w *whole) compareCancelled() finding {
 	}
 
 	for _, p := range slices.Backward(w.account.Money) {
-		if p.Unreturned() > 0 {
+		if p.LeftByCalls() > 0 {
 			return finding{cases, w.proposeReversal(p, wallets)}
 		}
 	}

@@ -50,12 +50,12 @@ func (w *whole) propose(c *casefile.Case, single *ledger.Command) (_ *proposal, 
 		inFile.repair.version = w.File.Version
 	}
 
-	unheard := w.history.Unheard()
-	i := slices.IndexFunc(unheard, func(p account.Payment) bool { return c.Subject == subjectOfPayment(w.ID, p.ID) })
+	uncommitted := w.history.Uncommitted()
+	i := slices.IndexFunc(uncommitted, func(p account.Payment) bool { return c.Subject == subjectOfPayment(w.ID, p.ID) })
 
 	switch {
 	case c.Kind == casefile.PaidNotCommitted && i >= 0:
-		return w.proposeUnheard(unheard[i]), true
+		return w.proposeUncommitted(uncommitted[i]), true
 	case hasCase(inFile.cases, c):
 		return inFile.repair, true
 	case c.Kind == casefile.Underpaid, c.Kind == casefile.Overpaid, c.Kind == casefile.OrderUnclear:
@@ -92,7 +92,7 @@ func (w *whole) proposeForGap(ofFile *proposal) *proposal {
 		}
 
 		// The reversal of a part would move nothing, and only the shop knows which goods came back for it.
-		if len(m.Unreported) > 0 && p.Balance().Standing == 0 && p.Unreturned() > 0 {
+		if len(m.Unreported) > 0 && p.Balance().Left == 0 && p.LeftByCalls() > 0 {
 			return w.proposeReversal(p, walletsUnknown)
 		}
 	}
@@ -101,7 +101,7 @@ func (w *whole) proposeForGap(ofFile *proposal) *proposal {
 
 // proposeCollection repeats the commit of a payment that came too late to spend all of its revision, if there is one.
 func (w *whole) proposeCollection() *proposal {
-	p, _ := w.history.Owed(w.benefits)
+	p, _ := w.history.Missing(w.benefits)
 	if p == nil || !p.Bought {
 		return nil
 	}
@@ -127,8 +127,8 @@ func (w *whole) proposeLateCommit(a *ledger.Attempt) (_ *proposal, ofWholeOrder 
 	}
 }
 
-// proposeUnheard commits a payment that only a statement has, preferably for a revision for which its amount was due.
-func (w *whole) proposeUnheard(p account.Payment) *proposal {
+// proposeUncommitted commits a payment that only a statement has, preferably for a revision for which its amount was due.
+func (w *whole) proposeUncommitted(p account.Payment) *proposal {
 	charge := p.Charge()
 	if charge == nil {
 		return nil
@@ -181,7 +181,7 @@ const (
 
 func (w *whole) proposeReversal(p account.Payment, wallets wallets) *proposal {
 	const format = "record that %s of payment %s has gone back, and return what it has bought of order %s"
-	text := fmt.Sprintf(format, w.money(p.Unreturned()), quote(p.ID), w.ID)
+	text := fmt.Sprintf(format, w.money(p.LeftByCalls()), quote(p.ID), w.ID)
 	if wallets != walletsReturn {
 		text += ", except for wallets that are to stay spent"
 	}

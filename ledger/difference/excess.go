@@ -47,13 +47,13 @@ func (f *finder) exchanged(b *benefit) (sum int64) {
 	}
 
 	paid, _ := f.History.Paid()
-	l := f.History.Find(paid).Line(b.key)
-	if l == nil || l.Attempt != b.Number {
+	cost := f.History.Find(paid).Cost(b.key)
+	if cost == nil || cost.Attempt != b.Number {
 		return 0
 	}
 
 	// The line has only the sum of those refunds, which includes repairs.
-	left := l.Refunded
+	left := cost.Refunded
 	for _, r := range b.StandingRefunds() {
 		amount := min(left, r.Outcome.Amount)
 		left -= amount

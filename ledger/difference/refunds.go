@@ -64,7 +64,7 @@ func (f *finder) unreturned(b *benefit) int64 {
 			payments[r.ID] = f.Payments[i].ID
 		}
 	}
-	return f.History.Unreturned(b.key, b.Attempt, payments)
+	return f.History.SpentWithoutPayment(b.key, b.Attempt, payments)
 }
 
 // refunded returns the total refunded for a benefit, and the source of the last refund.

@@ -162,8 +162,8 @@ func (f *finder) wasFor(s *claim, b *benefit) bool {
 	if !s.bound || p == nil {
 		return true
 	}
-	l := f.History.Find(p.Revision).Line(b.key)
-	return l != nil && l.Attempt == b.Number
+	cost := f.History.Find(p.Revision).Cost(b.key)
+	return cost != nil && cost.Attempt == b.Number
 }
 
 // spentOnFailedPayment reports whether all of b's commits belong to failed payments, given the claim s that a payment

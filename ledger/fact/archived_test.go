@@ -34,7 +34,7 @@ func TestStakeOfAnArchivedBenefit(t *testing.T) {
 	key := ledger.OrderKey{Tenant: "t1", Order: "o", Benefit: "coupon"}
 	paid := ledger.Attempt{Number: 1, State: ledger.StateCommitted, CommitSeq: 2, Leg: ledger.Leg{Committed: 200, Currency: "BRL"}}
 	history := &revision.History{Accepted: 2, Decided: 2, Revisions: []revision.Revision{
-		{Number: 2, Lines: []revision.Line{{Benefit: "coupon", Attempt: 1, Amount: 1100, State: revision.Owed}}},
+		{Number: 2, Costs: []revision.Cost{{Benefit: "coupon", Attempt: 1, Amount: 1100, State: revision.Short}}},
 	}}
 	history.Payments = []revision.Payment{
 		{ID: "p", Revision: 2, Outcome: revision.Succeeded, Bound: true, Tracked: true, Settled: true, Bought: true},

@@ -77,9 +77,9 @@ func (v *View) bought(p *revision.Payment) (lines []Line) {
 		return nil
 	}
 	benefits := revision.BenefitsOf(v.Reservations)
-	for i := range r.Lines {
-		if a := benefits.Attempt(&r.Lines[i]); a != nil && r.Lines[i].State != revision.Open {
-			lines = append(lines, Line{Benefit: r.Lines[i].Benefit, Attempt: a.Number})
+	for i := range r.Costs {
+		if a := benefits.Attempt(&r.Costs[i]); a != nil && r.Costs[i].State != revision.Open {
+			lines = append(lines, Line{Benefit: r.Costs[i].Benefit, Attempt: a.Number})
 		}
 	}
 	return lines
@@ -142,7 +142,7 @@ func (p *planner) successSteps(f *Row, binding *revision.Payment) (steps []lineS
 
 // reportOnce returns the step by which f reports a payment's problem, or refers to the fact that does.
 func (p *planner) reportOnce(f *Row, binding *revision.Payment, problem *revision.Problem) step {
-	if problem.Covered {
+	if problem.InOrderCase {
 		return step{reason: "the order's case reports its problem: " + problem.Reason}
 	}
 	if p.reopenedByUndo(binding) {
@@ -189,7 +189,7 @@ func (p *planner) firstReport(binding *revision.Payment) (first *Row) {
 // Missing returns what the payment of a fact has bought and the ledger has not spent.
 func (v *View) Missing(f *Fact) []revision.Missing {
 	if f.Kind == OrderUnbalanced && v.History.Started() {
-		_, missing := v.History.Owed(revision.BenefitsOf(v.Reservations))
+		_, missing := v.History.Missing(revision.BenefitsOf(v.Reservations))
 		return missing
 	}
 

@@ -14,7 +14,7 @@ import (
 // settle a return that has come since.
 func OfDebt(tenant, order string, h *revision.History) Fact {
 	digest := sha256.Sum256([]byte(order))
-	event := fmt.Sprintf("%x-%d-owes", digest[:16], h.Debt.Reports)
+	event := fmt.Sprintf("%x-%d-owes", digest[:16], h.Owing.Reports)
 	return Fact{ID: ID{Tenant: tenant, Source: SourcePayment, Event: event}, Kind: OrderOwes, Order: order}.Normalize()
 }
 
@@ -28,10 +28,10 @@ func (p *planner) planDebt(f *Row) Verdict {
 	h := p.view.History
 	switch {
 	case !h.HasLines(): // the order cannot be judged any more, so a person must
-	case h.Debt.Reported == 0, OfDebt(f.Tenant, f.Order, h).ID != f.ID:
+	case h.Owing.Reported == 0, OfDebt(f.Tenant, f.Order, h).ID != f.ID:
 		v.State, v.Reason, v.Stake = Applied, "the order no longer owes this amount", Stake{}
 	default:
-		owed, currency := h.Debt.Reported, h.Accounted().Price.Currency
+		owed, currency := h.Owing.Reported, h.Accounted().Price.Currency
 		v.Reason = fmt.Sprintf("order %s owes its customer %s; pay that out and report it, or grant store credit", excerpt(f.Order), money.Text(owed, currency))
 		v.Stake = Stake{}
 		v.Stake.add(owed, currency)

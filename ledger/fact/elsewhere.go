@@ -20,7 +20,7 @@ type Presence struct {
 func (v *View) Presence() (p Presence) {
 	if v.History.Started() {
 		p.Revision = v.History.Accepted
-		p.Benefits = slices.ContainsFunc(v.History.Revisions, func(r revision.Revision) bool { return len(r.Lines) > 0 })
+		p.Benefits = slices.ContainsFunc(v.History.Revisions, func(r revision.Revision) bool { return len(r.Costs) > 0 })
 	}
 
 	for i := range v.Reservations {

@@ -42,7 +42,7 @@ func (p *planner) planOrderRefund(f *Row, r *revision.Refund) Verdict {
 	}
 
 	resume := ledger.ResumeOrder(f.Tenant, f.Order)
-	if p.view.History.WaitsInVain(r, p.view.Now, revision.BenefitsOf(p.view.Reservations)) && p.view.refusal(&resume) == nil {
+	if p.view.History.WaitsForAbandonedEdit(r, p.view.Now, revision.BenefitsOf(p.view.Reservations)) && p.view.refusal(&resume) == nil {
 		return p.awaitRevision(f)
 	}
 
@@ -63,7 +63,7 @@ func (p *planner) planUndo(f *Row, r *revision.Refund) Verdict {
 	switch rej := p.view.refusal(undo); {
 	case r.Cancelled():
 		st = step{reason: "the order has undone refund " + excerpt(r.ID)}
-	case r.Goods != nil && r.Request.PaymentAmount == nil:
+	case r.Return != nil && r.Request.PaymentAmount == nil:
 		st = step{reason: "only money has failed, so return " + excerpt(r.ID) + " stands"}
 	case rej != nil:
 		st = refusedStep(rej.Code, rejectionText(rej))

@@ -49,8 +49,8 @@ func (c cart) nextAttempt(b *ledger.CartBenefit, res *ledger.Reservation) uint32
 	return last + 1
 }
 
-// standing returns the amounts of the attempt that b continues, which are zero if b needs a new one.
-func (c cart) standing(b *ledger.CartBenefit) ledger.Leg {
+// continued returns the amounts of the attempt that b continues, which are zero if b needs a new one.
+func (c cart) continued(b *ledger.CartBenefit) ledger.Leg {
 	if a := c.active(b); c.continues(b, a) {
 		return a.Leg
 	}

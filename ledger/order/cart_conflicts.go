@@ -54,7 +54,7 @@ func (c cart) codeConflict(i int) *ledger.Rejection {
 // grows reports whether b asks more of its code than the benefit has.
 func (c cart) grows(b *ledger.CartBenefit) bool {
 	a := c.active(b)
-	return a == nil || !sameSource(b, a) || c.gross(b) > revision.Total(a)
+	return a == nil || !sameSource(b, a) || c.gross(b) > revision.Taken(a)
 }
 
 // exceptGiftCards drops the code conflicts of wallets. A gift card is money, and may pay several benefits.

@@ -35,7 +35,7 @@ func (c cart) addsToPaid(b ledger.CartBenefit) bool {
 
 // gross returns the requested amount of b with its refunds, because the ledger never lowers what was committed.
 func (c cart) gross(b *ledger.CartBenefit) int64 {
-	leg := c.standing(b)
+	leg := c.continued(b)
 	if c.repeatsGross(b, leg) {
 		return b.Amount
 	}
@@ -51,10 +51,10 @@ func grossNote(c call) string {
 
 	var notes []string
 	for _, b := range request.Benefits {
-		l := c.History.Current().Line(b.Key)
-		if l != nil && l.State == revision.Spent && l.Refunded > 0 && l.Amount == b.Amount {
+		cost := c.History.Current().Cost(b.Key)
+		if cost != nil && cost.State == revision.Spent && cost.Refunded > 0 && cost.Amount == b.Amount {
 			const format = "benefit %s stays at %s, because its amount is what was paid before a refund; set net to raise it"
-			notes = append(notes, fmt.Sprintf(format, ledger.Excerpt(b.Key), money.Text(l.Amount-l.Refunded, b.Currency)))
+			notes = append(notes, fmt.Sprintf(format, ledger.Excerpt(b.Key), money.Text(cost.Amount-cost.Refunded, b.Currency)))
 		}
 	}
 	return strings.Join(notes, "; ")

@@ -74,7 +74,7 @@ func (c cart) checkLines() *ledger.Rejection {
 func (c cart) checkDivision() *ledger.Rejection {
 	benefits := c.payers(func(res *ledger.Reservation) (int64, basket.Kind) {
 		if b := c.requested(res.Key.Benefit); b != nil {
-			return c.gross(b) - c.standing(b).Reversed, c.kindOf(b.Currency, b.Wallet)
+			return c.gross(b) - c.continued(b).Reversed, c.kindOf(b.Currency, b.Wallet)
 		}
 		if a := revision.Active(res); a != nil {
 			return revision.NetSpent(a), c.kindOf(a.Leg.Currency, a.Charge != nil)
@@ -106,13 +106,13 @@ func (c cart) basket(r *revision.Revision) *revision.Basket {
 	}
 
 	table, _ := c.divide(c.payers(func(res *ledger.Reservation) (int64, basket.Kind) {
-		l := r.Line(res.Key.Benefit)
-		if l == nil {
+		cost := r.Cost(res.Key.Benefit)
+		if cost == nil {
 			return 0, 0
 		}
 
 		a := revision.Active(res)
-		return l.Amount - l.Refunded, c.kindOf(a.Leg.Currency, a.Charge != nil)
+		return cost.Amount - cost.Refunded, c.kindOf(a.Leg.Currency, a.Charge != nil)
 	}))
 	return &revision.Basket{Table: *table}
 }

@@ -40,7 +40,7 @@ func (c cart) findRoom() (room int64, _ *ledger.Rejection) {
 
 	// b has come back, and 16 are owed. Goods of 10 may replace it, although the customer has given 6 more.
 	received -= c.fees()
-	least := received - h.Owes(c.order.Benefits) + fixed + paidUpTo
+	least := received - h.Owed(c.order.Benefits) + fixed + paidUpTo
 	if total < least {
 		return 0, &ledger.Rejection{
 			Code: ledger.TotalTooLow, Field: "total_minor", Value: fmt.Sprint(total), Limit: fmt.Sprint("at least ", least),
@@ -65,9 +65,9 @@ func (c cart) leastBenefits() (fixed, paidUpTo int64) {
 			fixed += revision.NetSpent(a)
 		case b == nil || !c.paysTotal(b.Currency):
 		case b.UpTo:
-			paidUpTo += c.standing(b).Committed - c.standing(b).Reversed
+			paidUpTo += c.continued(b).Committed - c.continued(b).Reversed
 		default:
-			fixed += min(c.gross(b)-c.standing(b).Reversed, ledger.MaxSum)
+			fixed += min(c.gross(b)-c.continued(b).Reversed, ledger.MaxSum)
 		}
 	}
 	return fixed, paidUpTo
@@ -81,8 +81,8 @@ func oldQuoteNote(c call) string {
 	}
 
 	for _, b := range c.command.Cart.Benefits {
-		l, a := c.History.Current().Line(b.Key), revision.Active(c.benefit(b.Key))
-		raised := l != nil && a != nil && revision.IsPaid(a) && l.Amount > a.Leg.Committed
+		cost, a := c.History.Current().Cost(b.Key), revision.Active(c.benefit(b.Key))
+		raised := cost != nil && a != nil && revision.IsPaid(a) && cost.Amount > a.Leg.Committed
 		if raised && a.Quoted() && b.Quote == nil {
 			return "benefit " + ledger.Excerpt(b.Key) + " is raised without a new quote, so its earlier lines will share the increase"
 		}

@@ -37,7 +37,7 @@ func (c cart) shareOfTotal(b *ledger.CartBenefit) int64 {
 			continue
 		}
 
-		leg := c.standing(other)
+		leg := c.continued(other)
 		more := min(c.gross(other)-leg.Committed, left)
 		if other.Key == b.Key {
 			return leg.Committed + more
@@ -51,7 +51,7 @@ func (c cart) shareOfTotal(b *ledger.CartBenefit) int64 {
 func (c cart) paidOfTotal() (sum int64) {
 	for i := range c.benefits() {
 		if b := &c.benefits()[i]; c.sharesTotal(b) {
-			leg := c.standing(b)
+			leg := c.continued(b)
 			sum += leg.Committed - leg.Reversed
 		}
 	}

@@ -67,9 +67,9 @@ func chooseRevision(c call) (*revision.Revision, *ledger.Rejection) {
 
 // checkSpend returns the reasons why r cannot be committed that do not depend on a budget.
 func checkSpend(c call, r *revision.Revision) (refusals refusalList) {
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		refusals.add(l.Benefit, checkLine(c, l))
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		refusals.add(cost.Benefit, checkCost(c, cost))
 	}
 
 	for _, b := range c.command.Cart.Benefits {
@@ -80,14 +80,14 @@ func checkSpend(c call, r *revision.Revision) (refusals refusalList) {
 	return refusals
 }
 
-func checkLine(c call, l *revision.Line) *ledger.Rejection {
-	if _, due := c.lacks(l); !due {
+func checkCost(c call, cost *revision.Cost) *ledger.Rejection {
+	if _, unspent := c.lacks(cost); !unspent {
 		return nil
 	}
 
-	a := c.attempt(l)
+	a := c.attempt(cost)
 	if a == nil {
-		return c.benefit(l.Benefit).Archived()
+		return c.benefit(cost.Benefit).Archived()
 	}
 
 	voided := func(rc ledger.Receipt) bool { return rc.Op == ledger.OpCommit && rc.ID == c.command.ID && rc.Void }
@@ -104,18 +104,18 @@ func checkCommitQuote(o *Order, r *revision.Revision, benefit string, q *ledger.
 		return ledger.Invalid("quotes", "given", "none; send them with the revision", "cannot change priced lines")
 	}
 
-	l := r.Line(benefit)
-	if l == nil || o.attempt(l) == nil {
+	cost := r.Cost(benefit)
+	if cost == nil || o.attempt(cost) == nil {
 		return checkQuoteOutsideCart(o.benefit(benefit))
 	}
-	if l.State == revision.Spent {
+	if cost.State == revision.Spent {
 		return nil
 	}
 
 	// The caller may not know yet that an undo has added to the edit.
-	a := o.attempt(l)
-	if checkQuoteSum(q, l.Amount-l.Refunded) != nil {
-		if rejection := checkQuoteSum(q, l.Amount-l.StillRefunded(a)); rejection != nil {
+	a := o.attempt(cost)
+	if checkQuoteSum(q, cost.Amount-cost.Refunded) != nil {
+		if rejection := checkQuoteSum(q, cost.Amount-cost.StillRefunded(a)); rejection != nil {
 			return rejection
 		}
 	}
@@ -173,8 +173,8 @@ func reportSuccess(c call) (ledger.Result, error) {
 	// 20 has expired, and leaves the order underpaid by 20. The resent call is not late, so it spends those 20.
 	m.Retry = replayed && c.command.By.Resent && wasLate(c, known)
 
-	heard, _ := h.Hear(m)
-	number := heard.Revision
+	recorded, _ := h.Record(m)
+	number := recorded.Revision
 
 	elsewhere, err := c.catchUp()
 	if elsewhere != nil || err != nil {

@@ -10,20 +10,20 @@ import (
 // retakeTTL is the lifetime of a hold that is taken only to be spent. It cannot expire during the change anyway.
 const retakeTTL = time.Minute
 
-// lacksHold returns the attempt of a line if it does not hold all that the line is to spend.
-func lacksHold(o *Order, l *revision.Line) *ledger.Attempt {
-	if revision.Benefits(o.Benefits).Covers(l) {
+// lacksHold returns the attempt of a cost if it does not hold all that the cost is to spend.
+func lacksHold(o *Order, cost *revision.Cost) *ledger.Attempt {
+	if revision.Benefits(o.Benefits).IsHeld(cost) {
 		return nil
 	}
-	return o.attempt(l)
+	return o.attempt(cost)
 }
 
 // holdsBeforeRetake returns what Untake restores if the commit of r is rejected.
 func holdsBeforeRetake(o *Order, r *revision.Revision) (targets []revision.Target) {
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		if a := lacksHold(o, l); a != nil {
-			t := revision.Target{Benefit: l.Benefit, Attempt: a.Number, Amount: revision.Total(a), Keep: isHeld(a)}
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		if a := lacksHold(o, cost); a != nil {
+			t := revision.Target{Benefit: cost.Benefit, Attempt: a.Number, Amount: revision.Taken(a), Keep: isHeld(a)}
 			targets = append(targets, t)
 		}
 	}
@@ -36,15 +36,15 @@ func retakeSteps(o *Order) (steps []ledger.Command) {
 	p := o.Pending
 	r := o.History.Find(p.Revision)
 
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		a := lacksHold(o, l)
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		a := lacksHold(o, cost)
 		if a == nil {
 			continue
 		}
 
-		step := o.step(ledger.OpAdjust, o.benefit(l.Benefit), a)
-		setAmount(&step, l.Amount)
+		step := o.step(ledger.OpAdjust, o.benefit(cost.Benefit), a)
+		setAmount(&step, cost.Amount)
 		step.Step.Retake = true
 		step.Step.Reported = p.cause() == bySuccess
 		step.Step.Reclaim = isRepairing(o)

@@ -12,34 +12,34 @@ import (
 // has added stays held.
 func spendSteps(o *Order) (steps []ledger.Command) {
 	r := o.History.Find(o.Pending.Revision)
-	for i := range r.Lines {
-		if step, needed := spendStep(o, &r.Lines[i]); needed {
+	for i := range r.Costs {
+		if step, needed := spendStep(o, &r.Costs[i]); needed {
 			steps = append(steps, step)
 		}
 	}
 	return steps
 }
 
-func spendStep(o *Order, l *revision.Line) (step ledger.Command, needed bool) {
+func spendStep(o *Order, cost *revision.Cost) (step ledger.Command, needed bool) {
 	p := o.Pending
-	a := o.attempt(l)
-	if a == nil || l.State == revision.Spent {
+	a := o.attempt(cost)
+	if a == nil || cost.State == revision.Spent {
 		return step, false
 	}
 
-	step = o.step(ledger.OpCommit, o.benefit(l.Benefit), a)
+	step = o.step(ledger.OpCommit, o.benefit(cost.Benefit), a)
 	step.Step.Exact = true
-	quote, listsRefunded := quoteToApply(p, l, a)
+	quote, listsRefunded := quoteToApply(p, cost, a)
 	step.Quote = quote
 	if !listsRefunded {
-		step.Step.Refunded = l.Refunded
+		step.Step.Refunded = cost.Refunded
 	}
 
-	switch lacks, due := o.lacks(l); {
-	case due && isHeld(a):
+	switch lacks, unspent := o.lacks(cost); {
+	case unspent && isHeld(a):
 		step.ID = spendID(p, a)
 		step.Amount = min(lacks, a.Leg.Held)
-	case step.Quote != nil && awaitsQuote(p, l, a, step.Quote):
+	case step.Quote != nil && awaitsQuote(p, cost, a, step.Quote):
 		step.ID = quoteID(p.Revision)
 	default:
 		return step, false
@@ -54,11 +54,11 @@ func spendStep(o *Order, l *revision.Line) (step ledger.Command, needed bool) {
 	return step, true
 }
 
-// quoteToApply returns the quote that the commit of a line carries, or nil. The commit's own goes before the revision's.
-func quoteToApply(p *Change, l *revision.Line, a *ledger.Attempt) (q *ledger.Quote, listsRefunded bool) {
-	q, listsRefunded = l.Quote, l.Gross
-	if b := p.requested(l.Benefit); b != nil && b.Quote != nil {
-		q, listsRefunded = withUndoneLines(b.Quote, l, a)
+// quoteToApply returns the quote that the commit of a cost carries, or nil. The commit's own goes before the revision's.
+func quoteToApply(p *Change, cost *revision.Cost, a *ledger.Attempt) (q *ledger.Quote, listsRefunded bool) {
+	q, listsRefunded = cost.Quote, cost.Gross
+	if b := p.requested(cost.Benefit); b != nil && b.Quote != nil {
+		q, listsRefunded = withUndoneLines(b.Quote, cost, a)
 	}
 	if q == nil {
 		return nil, listsRefunded
@@ -74,25 +74,25 @@ func quoteToApply(p *Change, l *revision.Line, a *ledger.Attempt) (q *ledger.Quo
 
 // withUndoneLines completes the quote of a commit whose sender does not know that a refund was undone since the hold.
 // The result then lists all lines, and the ledger deducts those that are still refunded.
-func withUndoneLines(q *ledger.Quote, l *revision.Line, a *ledger.Attempt) (_ *ledger.Quote, listsRefunded bool) {
-	unaware := l.StillRefunded(a) < l.Refunded && sum(amountsOfLines(*q)) == l.Amount-l.Refunded
-	if !unaware || l.Returned == nil {
+func withUndoneLines(q *ledger.Quote, cost *revision.Cost, a *ledger.Attempt) (_ *ledger.Quote, listsRefunded bool) {
+	unaware := cost.StillRefunded(a) < cost.Refunded && sum(amountsOfLines(*q)) == cost.Amount-cost.Refunded
+	if !unaware || cost.Returned == nil {
 		return q, false
 	}
 
-	all := withLines(*q, l.Returned)
+	all := withLines(*q, cost.Returned)
 	if len(all.Lines) > ledger.MaxQuoteLines {
 		return q, false
 	}
 	return &all, true
 }
 
-// awaitsQuote reports whether a line that has nothing to commit still needs the quote q.
-func awaitsQuote(p *Change, l *revision.Line, a *ledger.Attempt, q *ledger.Quote) bool {
-	paidInFull := revision.IsPaid(a) && a.State.HoldsMoney() && a.Leg.Committed == l.Amount
+// awaitsQuote reports whether a cost that has nothing to commit still needs the quote q.
+func awaitsQuote(p *Change, cost *revision.Cost, a *ledger.Attempt, q *ledger.Quote) bool {
+	paidInFull := revision.IsPaid(a) && a.State.HoldsMoney() && a.Leg.Committed == cost.Amount
 
 	applied := a.HasQuote(q)
-	if l.Gross {
+	if cost.Gross {
 		applied = hasQuoteSinceRefunds(a, q)
 	}
 	return paidInFull && !applied && !hasReceipt(a, ledger.OpCommit, quoteID(p.Revision))
@@ -127,15 +127,15 @@ func endSpend(o *Order, refusals []ledger.Refusal) outcome {
 		shortfall = all[0].Rejection.Code
 	}
 
-	// A commit that only spends what a paid revision still owed is no new purchase.
-	isOwed := func(l revision.Line) bool { return l.State == revision.Owed }
+	// A commit that only spends what a paid revision was short of is no new purchase.
+	isShort := func(cost revision.Cost) bool { return cost.State == revision.Short }
 	triesAgain := isRepairing(o) || p.Command.By.Resent
-	collects := triesAgain && slices.ContainsFunc(o.History.Find(p.Revision).Lines, isOwed)
+	collects := triesAgain && slices.ContainsFunc(o.History.Find(p.Revision).Costs, isShort)
 	if p.cause() == bySuccess && !collects || o.History.Unpaid(p.Revision) {
 		announcePaid(o, &p.Command, p.Revision)
 	}
 
-	o.History.Spent(p.Command.ID, p.Revision, shortfall, o.Benefits)
+	o.History.RecordSpent(p.Command.ID, p.Revision, shortfall, o.Benefits)
 	o.History.StateAmount(p.Command.ID, amountOf(&p.Command, p.Revision))
 	return passed
 }

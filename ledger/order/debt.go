@@ -25,7 +25,7 @@ func (o *Order) CheckCredit(grant *ledger.Command) *ledger.Rejection {
 			Code: ledger.RefundExceedsPaid, Field: "order_id", Value: ledger.Excerpt(o.ID),
 			Message: "has not paid for priced lines, so it owes nothing", Instead: "grant the credits without the order",
 		}
-	case len(h.Debt.Credits) >= revision.MaxCredits:
+	case len(h.Owing.Credits) >= revision.MaxCredits:
 		return &ledger.Rejection{
 			Code: ledger.OperationLimit, Field: "order_id", Value: ledger.Excerpt(o.ID), Limit: fmt.Sprint(revision.MaxCredits, " grants"),
 			Message: "has too many grants of store credit", Instead: "pay the rest out through a payment",
@@ -48,8 +48,8 @@ func (o *Order) CheckCredit(grant *ledger.Command) *ledger.Rejection {
 
 // AnnounceDebt adds a milestone if the order owes another amount than it has last reported. No change may be pending.
 func (o *Order) AnnounceDebt() (changed bool) {
-	owed := o.History.Owes(o.Benefits)
-	if owed == o.History.Debt.Reported {
+	owed := o.History.Owed(o.Benefits)
+	if owed == o.History.Owing.Reported {
 		return false
 	}
 

@@ -29,7 +29,7 @@
 //
 //   - retry: A revision's number is used once, and its retry gets the same answer. (checkRetry, useUp)
 //   - amounts: Amounts exclude refunds, and cannot fall below what was paid. (amount, checkAmount, isAmbiguous)
-//   - paid-benefit: A paid benefit keeps its budget and code, and stays if it is omitted. (checkSameSource, line)
+//   - paid-benefit: A paid benefit keeps its budget and code, and stays if it is omitted. (checkSameSource, cost)
 //   - shared-total: Up-to benefits share a total in the order given. (shareOfTotal)
 //   - total: A total caps the up-to benefits, and cannot fall below the others and the payments. (findRoom)
 //   - code-type: A code of the wrong type is unknown. The store sees to that before the order runs.
@@ -40,7 +40,7 @@
 //   - commit: A commit is all or nothing, unless the customer has paid. (endRetake)
 //   - release: A release ends what is unpaid, and is rejected if all is paid. (beginRelease)
 //   - check-code: CheckCode answers as the next revision would. (Trial)
-//   - refund: A refund fits as a whole. A provider's report waits until it does. (divide, hearRefund)
+//   - refund: A refund fits as a whole. A provider's report waits until it does. (divide, recordRefund)
 //   - repair-beside-a-fact: A case's repair and a fact never both move the same money. The store and package fact see to that.
 //   - repair-late-commit: The repair of a late commit takes what the rejected commits asked for, once. (package ledger)
 //   - repair-once: A repair that returns an excess is needed once, and is no refund to the customer. (package difference)

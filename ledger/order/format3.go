@@ -44,9 +44,9 @@ func (format3) checkAmount(c cart, b *ledger.CartBenefit, a *ledger.Attempt) *le
 		r.Instead = "refund the difference (coffer order refund)"
 		return r
 
-	case b.Amount > revision.Total(a) && revision.HasRefunds(a):
+	case b.Amount > revision.Taken(a) && revision.HasRefunds(a):
 		r := refuseAmount(ledger.IllegalState, b, a, "cannot be raised after a refund")
-		r.Limit = fmt.Sprint(revision.Total(a))
+		r.Limit = fmt.Sprint(revision.Taken(a))
 		r.Instead = "commit the difference as an increase (coffer order commit --increase)"
 		return r
 

@@ -113,7 +113,7 @@ func checkFormat3Commit(p *Change, res *ledger.Reservation) *ledger.Rejection {
 	if _, due := format3CommitID(p, a); !due {
 		return nil
 	}
-	return checkQuoteSum(b.Quote, revision.Total(a)+a.Leg.Lapsed)
+	return checkQuoteSum(b.Quote, revision.Taken(a)+a.Leg.Lapsed)
 }
 
 // format3CommitID returns the command ID under which p commits attempt a, which may be nil, and whether there is

@@ -31,7 +31,7 @@ func lowerSteps(o *Order) (steps []ledger.Command) {
 // update returns the step that brings an attempt in line with b, and whether it would change anything.
 func (c cart) update(res *ledger.Reservation, a *ledger.Attempt, b *ledger.CartBenefit) (step ledger.Command, needed bool) {
 	step = c.adjust(res, a, b)
-	step.Amount = min(b.Amount, revision.Total(a)) // an up-to benefit may have got less
+	step.Amount = min(b.Amount, revision.Taken(a)) // an up-to benefit may have got less
 
 	if isHeld(a) && c.rules().quotesAtOnce(c, res, a, b.Quote) {
 		step.Quote = b.Quote
@@ -44,7 +44,7 @@ func (c cart) update(res *ledger.Reservation, a *ledger.Attempt, b *ledger.CartB
 		step.Step.Relabel = true
 	}
 
-	lowers := step.Amount < revision.Total(a)
+	lowers := step.Amount < revision.Taken(a)
 	renews := a.Expires.Before(step.Step.Expires)
 	requotes := step.Quote != nil && !a.HasQuote(step.Quote)
 	dropsExpiredEdit := a.Leg.Lapsed > 0
@@ -80,8 +80,8 @@ func (withHistory) recordRevision(c cart) {
 	o := c.order
 	r := revision.Revision{Number: c.Revision, Price: c.price()}
 	for _, res := range o.Benefits {
-		if l, ok := c.line(res); ok {
-			r.Lines = append(r.Lines, l)
+		if cost, ok := c.cost(res); ok {
+			r.Costs = append(r.Costs, cost)
 		}
 	}
 
@@ -98,26 +98,26 @@ func (withHistory) recordRevision(c cart) {
 	}
 }
 
-// line returns a benefit's line of the revision, if it has one. A paid benefit has one even if the cart omits it.
-func (c cart) line(res *ledger.Reservation) (revision.Line, bool) {
+// cost returns a benefit's cost of the revision, if it has one. A paid benefit has one even if the cart omits it.
+func (c cart) cost(res *ledger.Reservation) (revision.Cost, bool) {
 	a := revision.Active(res)
 	if a == nil {
-		return revision.Line{}, false
+		return revision.Cost{}, false
 	}
-	l := revision.Line{Benefit: res.Key.Benefit, Attempt: a.Number, Amount: a.Leg.Committed, Refunded: a.Leg.Reversed}
+	cost := revision.Cost{Benefit: res.Key.Benefit, Attempt: a.Number, Amount: a.Leg.Committed, Refunded: a.Leg.Reversed}
 
 	b := c.wanted(res, a)
 	if b != nil {
-		l.Amount = min(b.Amount, revision.Total(a))
-		l.Quote = b.Quote
+		cost.Amount = min(b.Amount, revision.Taken(a))
+		cost.Quote = b.Quote
 	}
 	if !revision.IsPaid(a) {
-		return l, b != nil
+		return cost, b != nil
 	}
 
-	sameQuote := l.Quote == nil || a.HasQuote(l.Quote)
-	if l.Amount == a.Leg.Committed && sameQuote {
-		l.State, l.Quote = revision.Spent, nil
+	sameQuote := cost.Quote == nil || a.HasQuote(cost.Quote)
+	if cost.Amount == a.Leg.Committed && sameQuote {
+		cost.State, cost.Quote = revision.Spent, nil
 	}
-	return l, true
+	return cost, true
 }

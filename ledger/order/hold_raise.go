@@ -25,7 +25,7 @@ func (c cart) increaseOf(b *ledger.CartBenefit) increase {
 		return newHold
 	case !c.continues(b, a):
 		return replacement
-	case c.amount(b) > revision.Total(a):
+	case c.amount(b) > revision.Taken(a):
 		return largerHold
 	default:
 		return noIncrease
@@ -42,7 +42,7 @@ func (c cart) runsIn(phase Phase, b *ledger.CartBenefit, kind increase) bool {
 	case phase == Raise:
 		return true
 	default: // a second try
-		return c.returnsTo(b.Budget) || kind == newHold && c.sharesTotal(b)
+		return c.freesFundsOf(b.Budget) || kind == newHold && c.sharesTotal(b)
 	}
 }
 
@@ -87,7 +87,7 @@ func (c cart) increaseStep(b *ledger.CartBenefit, kind increase) ledger.Command 
 	}
 
 	// A hold that only moves takes nothing new, so a revoked code does not stop it.
-	if kind == replacement && sameSource(b, a) && b.Amount <= revision.Total(a) {
+	if kind == replacement && sameSource(b, a) && b.Amount <= revision.Taken(a) {
 		step.Step.Continues = a
 	}
 
@@ -137,7 +137,7 @@ func (c cart) isFinal(f ledger.Refusal) bool {
 	}
 
 	mayBecomeUnneeded := c.sharesTotal(b) && c.active(b) == nil
-	mayGetFunds := f.Rejection.Code == ledger.InsufficientBudget && c.returnsTo(b.Budget)
+	mayGetFunds := f.Rejection.Code == ledger.InsufficientBudget && c.freesFundsOf(b.Budget)
 	return !mayBecomeUnneeded && !mayGetFunds
 }
 

@@ -18,7 +18,7 @@ func (c cart) decreases(visit func(res *ledger.Reservation, a, after *ledger.Att
 			continue
 		}
 		b := c.remaining(res, a)
-		if b != nil && b.Amount >= revision.Total(a) {
+		if b != nil && b.Amount >= revision.Taken(a) {
 			continue
 		}
 
@@ -49,8 +49,8 @@ func (c cart) credits() (credits []ledger.LimitCredit) {
 	return credits
 }
 
-// returnsTo reports whether the cart's decreases will return money to a budget.
-func (c cart) returnsTo(budget ledger.BudgetID) (found bool) {
+// freesFundsOf reports whether the cart's decreases will return money to a budget.
+func (c cart) freesFundsOf(budget ledger.BudgetID) (found bool) {
 	c.decreases(func(_ *ledger.Reservation, a, after *ledger.Attempt) {
 		if a.Leg.Bucket.Budget == budget && after.Leg.Held < a.Leg.Held {
 			found = true

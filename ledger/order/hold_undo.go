@@ -9,7 +9,7 @@ import (
 
 // save returns the state to which an attempt can be rolled back.
 func save(a *ledger.Attempt) Hold {
-	return Hold{Attempt: a.Number, Live: a.State.HoldsMoney(), Amount: revision.Total(a), Expires: a.Expires}
+	return Hold{Attempt: a.Number, Live: a.State.HoldsMoney(), Amount: revision.Taken(a), Expires: a.Expires}
 }
 
 // undoSteps returns the steps that roll back the increases of a rejected revision.
@@ -23,7 +23,7 @@ func undoSteps(o *Order) (steps []ledger.Command) {
 		}
 
 		opened := !before.Live || a.Number != before.Attempt
-		raised := revision.Total(a) > before.Amount || !a.Expires.Equal(before.Expires)
+		raised := revision.Taken(a) > before.Amount || !a.Expires.Equal(before.Expires)
 		if opened || raised {
 			steps = append(steps, restoreStep(o, res, a, before))
 		}

@@ -17,8 +17,8 @@ func announce(o *Order, c *ledger.Command, m event.Milestone) {
 
 // announcePaid announces that the commit c has bought a revision. It leaves out what could not be spent.
 func announcePaid(o *Order, c *ledger.Command, number uint64) {
-	spent := func(l *revision.Line, a *ledger.Attempt) int64 { return min(l.Amount, a.Leg.Committed) }
-	m := event.Milestone{Kind: event.OrderPaid, Revision: number, Payment: c.ID, Benefits: costs(o, o.History.Find(number), spent)}
+	spent := func(cost *revision.Cost, a *ledger.Attempt) int64 { return min(cost.Amount, a.Leg.Committed) }
+	m := event.Milestone{Kind: event.OrderPaid, Revision: number, Payment: c.ID, Benefits: amountsOfCosts(o, o.History.Find(number), spent)}
 
 	p := o.History.Payment(c.ID)
 	if p != nil && p.Anonymous {
@@ -37,8 +37,8 @@ func announcePaid(o *Order, c *ledger.Command, number uint64) {
 // announceRelease announces the pending release if it ends an unpaid order. That of an edit leaves the order paid.
 func announceRelease(o *Order) {
 	if r := o.History.Current(); r != nil && r.End != revision.Released && !o.paid() {
-		stated := func(l *revision.Line, _ *ledger.Attempt) int64 { return l.Amount }
-		announce(o, &o.Pending.Command, event.Milestone{Kind: event.OrderReleased, Revision: r.Number, Benefits: costs(o, r, stated)})
+		stated := func(cost *revision.Cost, _ *ledger.Attempt) int64 { return cost.Amount }
+		announce(o, &o.Pending.Command, event.Milestone{Kind: event.OrderReleased, Revision: r.Number, Benefits: amountsOfCosts(o, r, stated)})
 	}
 }
 
@@ -60,12 +60,12 @@ func announceRefund(o *Order, r *revision.Refund, moved []ledger.BenefitAmount) 
 	announce(o, &o.Pending.Command, m)
 }
 
-// costs returns an amount for each line of a revision, net of the refunds before it.
-func costs(o *Order, r *revision.Revision, gross func(*revision.Line, *ledger.Attempt) int64) (amounts []ledger.BenefitAmount) {
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		if a := o.attempt(l); a != nil {
-			amounts = append(amounts, shareOf(o.benefit(l.Benefit), a, gross(l, a)-l.StillRefunded(a)).BenefitAmount)
+// amountsOfCosts returns an amount for each cost of a revision, net of the refunds before it.
+func amountsOfCosts(o *Order, r *revision.Revision, gross func(*revision.Cost, *ledger.Attempt) int64) (amounts []ledger.BenefitAmount) {
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		if a := o.attempt(cost); a != nil {
+			amounts = append(amounts, shareOf(o.benefit(cost.Benefit), a, gross(cost, a)-cost.StillRefunded(a)).BenefitAmount)
 		}
 	}
 	return amounts

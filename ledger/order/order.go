@@ -68,14 +68,14 @@ func (o *Order) benefit(key string) *ledger.Reservation {
 	return revision.Benefits(o.Benefits).Get(key)
 }
 
-// attempt returns the attempt that spends a line, or nil if its benefit is archived.
-func (o *Order) attempt(l *revision.Line) *ledger.Attempt {
-	return revision.Benefits(o.Benefits).Attempt(l)
+// attempt returns the attempt that spends a cost, or nil if its benefit is archived.
+func (o *Order) attempt(cost *revision.Cost) *ledger.Attempt {
+	return revision.Benefits(o.Benefits).Attempt(cost)
 }
 
 // lacks is [revision.Benefits.Lacks] for the order's benefits.
-func (o *Order) lacks(l *revision.Line) (amount int64, due bool) {
-	return revision.Benefits(o.Benefits).Lacks(l)
+func (o *Order) lacks(cost *revision.Cost) (amount int64, unspent bool) {
+	return revision.Benefits(o.Benefits).Lacks(cost)
 }
 
 // exists reports whether the order has had a revision, or a command on a single benefit.

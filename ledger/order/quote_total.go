@@ -92,7 +92,7 @@ func (d *draft) limits(total int64) []int64 {
 	quoted := amountsOfLines(d.quote)
 
 	switch {
-	case d.line.State == revision.Spent:
+	case d.cost.State == revision.Spent:
 		return ledger.Apportion(d.amount(), quoted)
 	case sum(quoted) < d.amount(): // an earlier quote, which gives only the proportions
 		return ledger.Apportion(max(total, d.amount()), quoted)

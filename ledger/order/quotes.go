@@ -15,7 +15,7 @@ const maxRevisionQuoteBytes = ledger.MaxCartQuoteBytes * 3 / 2
 
 // draft is the quote of one benefit while its revision is being recorded.
 type draft struct {
-	line    *revision.Line
+	cost    *revision.Cost
 	attempt *ledger.Attempt
 	// paid is the attempt's allocation. It is nil unless [revision.ShapesNextQuote].
 	paid *ledger.Allocation
@@ -27,7 +27,7 @@ type draft struct {
 }
 
 // amount returns what the unrefunded lines are to be worth together.
-func (d *draft) amount() int64 { return d.line.Amount - d.line.Refunded }
+func (d *draft) amount() int64 { return d.cost.Amount - d.cost.Refunded }
 
 // readAllocations reads what fixQuotes needs of the pending cart's paid benefits. The store has prefetched them.
 func readAllocations(c call) (byBenefit map[string]*ledger.Allocation, _ error) {
@@ -63,7 +63,7 @@ func (c cart) fixQuotes(r *revision.Revision) {
 	var all, sharing []*draft
 	for i := range c.benefits() {
 		b := &c.benefits()[i]
-		d := c.draft(b, r.Line(b.Key))
+		d := c.draft(b, r.Cost(b.Key))
 		if d == nil {
 			continue
 		}
@@ -79,30 +79,30 @@ func (c cart) fixQuotes(r *revision.Revision) {
 	}
 
 	for _, d := range all {
-		if d.line.State == revision.Open && (d.divided || revision.HasRefunds(d.attempt)) {
+		if d.cost.State == revision.Open && (d.divided || revision.HasRefunds(d.attempt)) {
 			d.record(r)
 		}
 
 		returned := slices.DeleteFunc(refundedLines(d.paid), func(l ledger.QuoteLine) bool { return l.Quantity+l.Amount == 0 })
-		if c.order.History.Format6 && d.line.State == revision.Open && len(returned) > 0 && hasRoom(r, linesSize(returned)) {
-			d.line.Returned = returned
+		if c.order.History.Format6 && d.cost.State == revision.Open && len(returned) > 0 && hasRoom(r, linesSize(returned)) {
+			d.cost.Returned = returned
 		}
 	}
 }
 
-// draft returns the draft for a benefit and its line, or nil if it has no line or no quote. Without a new quote, the
+// draft returns the draft for a benefit and its cost, or nil if it has no cost or no quote. Without a new quote, the
 // lines keep the proportions of the last one.
-func (c cart) draft(b *ledger.CartBenefit, l *revision.Line) *draft {
-	if l == nil {
+func (c cart) draft(b *ledger.CartBenefit, cost *revision.Cost) *draft {
+	if cost == nil {
 		return nil
 	}
-	d := &draft{line: l, attempt: c.order.attempt(l), paid: c.order.allocations[b.Key]}
+	d := &draft{cost: cost, attempt: c.order.attempt(cost), paid: c.order.allocations[b.Key]}
 
 	switch {
-	case l.Quote != nil && l.Gross:
-		d.quote = withoutRefunds(*l.Quote, d.paid)
-	case l.Quote != nil:
-		d.quote, d.requested = *l.Quote, b.Quote != nil
+	case cost.Quote != nil && cost.Gross:
+		d.quote = withoutRefunds(*cost.Quote, d.paid)
+	case cost.Quote != nil:
+		d.quote, d.requested = *cost.Quote, b.Quote != nil
 	case d.paid != nil:
 		d.quote = unrefunded(d.paid)
 	}
@@ -113,18 +113,18 @@ func (c cart) draft(b *ledger.CartBenefit, l *revision.Line) *draft {
 	return d
 }
 
-// record makes the draft the quote of its line. That includes the refunded lines, and the commit deducts whatever is
+// record makes the draft the quote of its cost. That includes the refunded lines, and the commit deducts whatever is
 // refunded by then. An undo in the meantime thus adds its amount and its lines to the edit.
 func (d *draft) record(r *revision.Revision) {
-	l, a := d.line, d.attempt
+	cost, a := d.cost, d.attempt
 	q := withRefunds(scaled(d.quote, d.amount()), d.paid)
 
-	unchanged := revision.IsPaid(a) && l.Amount == a.Leg.Committed && hasQuoteSinceRefunds(a, &q)
+	unchanged := revision.IsPaid(a) && cost.Amount == a.Leg.Committed && hasQuoteSinceRefunds(a, &q)
 	switch {
 	case unchanged:
-		l.State, l.Quote, l.Gross = revision.Spent, nil, false
-	case fits(r, l, &q): // otherwise the commit scales the quote as it came
-		l.Quote, l.Gross = &q, revision.HasRefunds(a)
+		cost.State, cost.Quote, cost.Gross = revision.Spent, nil, false
+	case fits(r, cost, &q): // otherwise the commit scales the quote as it came
+		cost.Quote, cost.Gross = &q, revision.HasRefunds(a)
 	}
 }
 
@@ -133,16 +133,16 @@ func hasQuoteSinceRefunds(a *ledger.Attempt, q *ledger.Quote) bool {
 	return a.Quoted() && a.HasQuote(q) && a.QuotedBy().Outcome.Reversed == a.Leg.Reversed
 }
 
-// fits reports whether the row of r has room for q as the quote of l.
-func fits(r *revision.Revision, l *revision.Line, q *ledger.Quote) bool {
-	return len(q.Lines) <= ledger.MaxQuoteLines && hasRoom(r, quoteSize(q)-quoteSize(l.Quote))
+// fits reports whether the row of r has room for q as the quote of a cost.
+func fits(r *revision.Revision, cost *revision.Cost, q *ledger.Quote) bool {
+	return len(q.Lines) <= ledger.MaxQuoteLines && hasRoom(r, quoteSize(q)-quoteSize(cost.Quote))
 }
 
 // hasRoom reports whether the row of r can grow by order lines of the given size.
 func hasRoom(r *revision.Revision, size int) bool {
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		size += quoteSize(l.Quote) + linesSize(l.Returned) + linesSize(l.Before)
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		size += quoteSize(cost.Quote) + linesSize(cost.Returned) + linesSize(cost.Before)
 	}
 	return size <= maxRevisionQuoteBytes
 }

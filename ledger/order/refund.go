@@ -16,7 +16,7 @@ var errNoRefunds = errors.New("refund order: the transaction does not support re
 type refunder struct {
 	*Order
 	tx revision.RefundTransaction
-	// repair is that of the command which is being heard, or nil.
+	// repair is that of the command which is being recorded, or nil.
 	repair *ledger.Repair
 }
 
@@ -36,7 +36,7 @@ func runRefund(c call) (ledger.Result, error) {
 	}
 
 	f.repair = c.command.Cart.Repair
-	replayed, err := f.hear(c.command)
+	replayed, err := f.record(c.command)
 	if err != nil {
 		return ledger.Result{}, err
 	}
@@ -53,11 +53,11 @@ func runRefund(c call) (ledger.Result, error) {
 	return res, nil
 }
 
-// hear records a refund or an undo. An undo is final, so a refund that arrives after it counts as a repeat.
-func (f refunder) hear(c *ledger.Command) (replayed bool, err error) {
+// record records a refund or an undo. An undo is final, so a refund that arrives after it counts as a repeat.
+func (f refunder) record(c *ledger.Command) (replayed bool, err error) {
 	known := f.History.Refund(c.ID)
 	if known != nil && (c.Op == ledger.OpRefundOrder || known.Cancelled()) {
-		return true, f.hearRepeat(c, known)
+		return true, f.recordRepeat(c, known)
 	}
 
 	if known == nil {
@@ -68,11 +68,11 @@ func (f refunder) hear(c *ledger.Command) (replayed bool, err error) {
 
 	switch {
 	case c.Op == ledger.OpRefundOrder:
-		return false, f.hearRefund(c)
+		return false, f.recordRefund(c)
 	case known != nil && known.Reversal != nil:
 		err = f.cancelReversal(c, known)
 	default:
-		err = f.hearUndo(c, known)
+		err = f.recordUndo(c, known)
 	}
 
 	if err == nil {
@@ -99,8 +99,8 @@ func (f refunder) checkRoom(c *ledger.Command) *ledger.Rejection {
 	}
 }
 
-// hearRepeat checks a repeated command, and has any steps that were rejected tried again.
-func (f refunder) hearRepeat(c *ledger.Command, r *revision.Refund) error {
+// recordRepeat checks a repeated command, and has any steps that were rejected tried again.
+func (f refunder) recordRepeat(c *ledger.Command, r *revision.Refund) error {
 	// A refund has no request if its undo came first.
 	statesMoney := r.Request.PaymentAmount != nil || r.Request.Goodwill > 0
 	requested := r.Request.Everything || statesMoney || len(r.Request.Lines)+len(r.Request.Amounts) > 0
@@ -148,8 +148,8 @@ func refundConflict(id string, fields ...string) *ledger.Rejection {
 	}
 }
 
-// hearRefund records a new refund. A provider's report is priced later, so that it waits instead of being rejected.
-func (f refunder) hearRefund(c *ledger.Command) error {
+// recordRefund records a new refund. A provider's report is priced later, so that it waits instead of being rejected.
+func (f refunder) recordRefund(c *ledger.Command) error {
 	r := revision.Refund{ID: c.ID, Request: *c.Cart.Refund, By: c.By.Person, Correlation: c.Correlation, Resent: c.By.Resent}
 
 	if c.RepairsOrder() {
@@ -172,8 +172,8 @@ func (f refunder) hearRefund(c *ledger.Command) error {
 	return nil
 }
 
-// hearUndo marks a refund as undone. known is nil if the undo is the first that the order hears of it.
-func (f refunder) hearUndo(c *ledger.Command, known *revision.Refund) error {
+// recordUndo marks a refund as undone. known is nil if the undo arrives before its refund.
+func (f refunder) recordUndo(c *ledger.Command, known *revision.Refund) error {
 	r := revision.Refund{ID: c.ID}
 	if known != nil {
 		r = *known
@@ -204,7 +204,7 @@ func (f refunder) hearUndo(c *ledger.Command, known *revision.Refund) error {
 // admitUndo checks the approval of an undo.
 func (f refunder) admitUndo(r *revision.Refund, by ledger.Caller) error {
 	shares := r.Shares
-	if repair := f.standingRepair(r.ID); repair != nil {
+	if repair := f.repairToUndo(r.ID); repair != nil {
 		shares = slices.Concat(repair.Shares, shares)
 	}
 	return f.tx.Admit(f.undoCommand(r, by), amountsOf(shares))

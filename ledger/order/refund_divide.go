@@ -17,9 +17,9 @@ type division struct {
 	spare bool
 	scope revision.Scope
 	// plan is nil unless the refund is a reversal.
-	plan *revision.Plan
+	plan *revision.ReversalPlan
 	// goods is nil unless the refund is a return of priced lines.
-	goods *revision.Goods
+	goods *revision.Return
 	// abandoned lists the unpaid edits that the refund voids.
 	abandoned []*revision.Revision
 

@@ -157,7 +157,7 @@ func (f refunder) mayHaveShare(request *ledger.RefundRequest, benefit string) bo
 
 	number, _ := f.History.Paid()
 	bought := f.History.Find(number)
-	mayBeSpent := bought == nil || bought.Line(benefit) != nil
+	mayBeSpent := bought == nil || bought.Cost(benefit) != nil
 	return mayBeSpent && (request.Everything || len(request.Lines) > 0)
 }
 

@@ -19,7 +19,7 @@ func (d *division) isReturn() bool {
 
 // isPayout reports whether r only gives money back, on an order with priced lines.
 func isPayout(o *Order, r *revision.Refund) bool {
-	takesGoods := r.Goods != nil || r.Request.Everything
+	takesGoods := r.Return != nil || r.Request.Everything
 	return o.History.HasLines() && !takesGoods && len(r.Shares) == 0
 }
 
@@ -45,7 +45,7 @@ func (d *division) planReturn() error {
 	if rejection != nil {
 		return rejection
 	}
-	d.goods, d.matched, d.partial = plan.Goods, revision.AllLines(request.Lines), !plan.LastGoods
+	d.goods, d.matched, d.partial = plan.Return, revision.AllLines(request.Lines), !plan.LastGoods
 
 	// The return of everything cancels the order, and with it every edit.
 	d.abandoned = lines.EditsWithout(request)
@@ -72,7 +72,7 @@ func (d *division) amountsToApprove() []ledger.BenefitAmount {
 		return amounts
 	}
 
-	planned := revision.Refund{Request: d.refund.Request, Goods: d.goods, Shares: d.shares}
+	planned := revision.Refund{Request: d.refund.Request, Return: d.goods, Shares: d.shares}
 	currency := d.History.Accounted().Price.Currency
 	inMoney := planned.InMoney(currency)
 
@@ -100,8 +100,8 @@ func errNoLines(request *ledger.RefundRequest) *ledger.Rejection {
 
 // returnView describes a return, or returns nil for any other refund.
 func returnView(r *revision.Refund) *ledger.OrderReturn {
-	if r.Goods == nil {
+	if r.Return == nil {
 		return nil
 	}
-	return &ledger.OrderReturn{Lines: r.Goods.All(), Price: r.Goods.Price() + r.Request.Goodwill, Fee: r.Request.Fee, Owed: r.Goods.Owed}
+	return &ledger.OrderReturn{Lines: r.Return.All(), Price: r.Return.Price() + r.Request.Goodwill, Fee: r.Request.Fee, Owed: r.Return.Owed}
 }

@@ -22,7 +22,7 @@ func startRefundWork(c call) error {
 	}
 
 	// Undos go before the refunds that wait, which may fit afterwards.
-	r := f.latestDue()
+	r := f.latestReady()
 	if r == nil {
 		r, err = f.priceWaiting()
 	}
@@ -56,10 +56,10 @@ func (f refunder) startUndo(r *revision.Refund) error {
 	return nil
 }
 
-// latestDue returns the last refund or undo whose shares are fixed and whose steps have not run, or nil.
-func (f refunder) latestDue() *revision.Refund {
+// latestReady returns the last refund or undo whose shares are fixed and whose steps have not run, or nil.
+func (f refunder) latestReady() *revision.Refund {
 	for i := range slices.Backward(f.History.Refunds) {
-		if r := &f.History.Refunds[i]; r.Due() {
+		if r := &f.History.Refunds[i]; r.Ready() {
 			return r
 		}
 	}

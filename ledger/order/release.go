@@ -53,8 +53,8 @@ func hasOffer(o *Order) bool {
 // offers reports whether the current revision, which may be nil, still offers a benefit whose hold has ended. It does
 // not if the hold was that of an earlier revision, or was bought and could not be spent.
 func offers(current *revision.Revision, benefit string) bool {
-	l := current.Line(benefit)
-	return current == nil || l != nil && l.State == revision.Open
+	cost := current.Cost(benefit)
+	return current == nil || cost != nil && cost.State == revision.Open
 }
 
 // releasable reports whether a release would have any effect on a, which is an attempt in the cart or nil.

@@ -76,14 +76,14 @@ func admitRepair(c call, tx revision.RefundTransaction) error {
 	}
 
 	var shares []revision.Share
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		lacks, due := c.lacks(l)
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		lacks, unspent := c.lacks(cost)
 
 		// The rules for reclaims do not concern what is still held. The approvers of a proposal see all of it.
-		needsApproval := c.command.By.Proposes || lacksHold(c.Order, l) != nil
-		if a := c.attempt(l); a != nil && due && needsApproval {
-			shares = append(shares, shareOf(c.benefit(l.Benefit), a, lacks))
+		needsApproval := c.command.By.Proposes || lacksHold(c.Order, cost) != nil
+		if a := c.attempt(cost); a != nil && unspent && needsApproval {
+			shares = append(shares, shareOf(c.benefit(cost.Benefit), a, lacks))
 		}
 	}
 	return tx.Admit(c.command, amountsOf(shares))

@@ -9,8 +9,8 @@ import (
 
 // This file decides what becomes of a repair when the real call, or its undo, arrives.
 
-// standingRepair returns the repair that the undo of the given ID takes along, or nil.
-func (f refunder) standingRepair(id string) *revision.Refund {
+// repairToUndo returns the repair that the undo of the given ID takes along, or nil.
+func (f refunder) repairToUndo(id string) *revision.Refund {
 	r := f.History.RepairFor(id)
 	if r == nil || r.Cancelled() {
 		return nil
@@ -30,13 +30,13 @@ func (f refunder) standingRepair(id string) *revision.Refund {
 // A statement has deducted all 40, and the repair has returned the coupon's 10 and the gift card's 50. The real call
 // pays the 40 for half of the goods. So the 10 and the 50 are spent again, and the call then returns 5 and 25.
 func (f refunder) withdrawRepair(r *revision.Refund) error {
-	repair := f.standingRepair(r.ID)
+	repair := f.repairToUndo(r.ID)
 	if repair == nil || repair.Reversal == nil || !r.Waits() {
 		return nil
 	}
 
 	// The repair stays only so that no share moves twice. Without shares, it would just keep r from returning its own.
-	covered, err := f.returnsAll(&r.Request, repair.Shares)
+	covered, err := f.refundsAll(&r.Request, repair.Shares)
 	onlyBlocks := len(repair.Shares) == 0 && !r.Request.Everything
 	if covered && !onlyBlocks || err != nil {
 		return err
@@ -46,8 +46,8 @@ func (f refunder) withdrawRepair(r *revision.Refund) error {
 	return nil
 }
 
-// returnsAll reports whether a request would have returned all of the given shares.
-func (f refunder) returnsAll(request *ledger.RefundRequest, shares []revision.Share) (bool, error) {
+// refundsAll reports whether a request would have returned all of the given shares.
+func (f refunder) refundsAll(request *ledger.RefundRequest, shares []revision.Share) (bool, error) {
 	if request.Everything {
 		wallets, err := f.wallets()
 		isKept := func(s revision.Share) bool { return request.KeepWallets && slices.Contains(wallets, s.Benefit) }
@@ -74,7 +74,7 @@ func (f refunder) returnsAll(request *ledger.RefundRequest, shares []revision.Sh
 
 // undoRepair takes back the repair that has stood in for what c undoes, if there is one.
 func (f refunder) undoRepair(c *ledger.Command) {
-	r := f.standingRepair(c.ID)
+	r := f.repairToUndo(c.ID)
 	if r == nil {
 		return
 	}
@@ -96,7 +96,7 @@ func (f refunder) undoRepairLate(c *ledger.Command, r *revision.Refund) error {
 	if c.Op == ledger.OpRefundOrder && !c.By.Proposes {
 		f.History.ClaimRepair(&revision.Refund{ID: r.ID, Request: *c.Cart.Refund})
 	}
-	if f.standingRepair(r.ID) == nil {
+	if f.repairToUndo(r.ID) == nil {
 		return nil
 	}
 

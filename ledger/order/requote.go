@@ -21,19 +21,19 @@ func recordEarlierLines(c call) error {
 	}
 
 	r := c.History.Find(c.Pending.Revision)
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		a := c.attempt(l)
-		if l.State != revision.Open || a == nil || !revision.IsPaid(a) {
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		a := c.attempt(cost)
+		if cost.State != revision.Open || a == nil || !revision.IsPaid(a) {
 			continue
 		}
 
-		paid, err := f.allocation(c.benefit(l.Benefit), a)
+		paid, err := f.allocation(c.benefit(cost.Benefit), a)
 		if err != nil {
 			return err
 		}
 		if lines := withReturnedUnits(paid); hasRoom(r, linesSize(lines)) {
-			l.Before = lines
+			cost.Before = lines
 		}
 	}
 	return nil
@@ -54,9 +54,9 @@ func (d *division) requoteWithoutPurchases(benefit string, a *ledger.Attempt, pa
 	}
 
 	purchases := d.History.PurchasesOf(d.refund.Request.Payment)
-	var fallback *revision.Line
+	var fallback *revision.Cost
 	if d.plan != nil {
-		purchases, fallback = d.plan.Purchases, d.plan.Fallback.Line(benefit)
+		purchases, fallback = d.plan.Purchases, d.plan.Fallback.Cost(benefit)
 	}
 
 	next := now

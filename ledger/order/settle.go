@@ -86,7 +86,7 @@ func trimSteps(o *Order) (steps []ledger.Command) {
 	for _, t := range p.Targets {
 		res := o.benefit(t.Benefit)
 		a := res.Attempt(t.Attempt)
-		reached := !isHeld(a) || t.Keep && revision.Total(a) <= t.Amount
+		reached := !isHeld(a) || t.Keep && revision.Taken(a) <= t.Amount
 		if reached {
 			continue
 		}

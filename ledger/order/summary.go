@@ -70,7 +70,7 @@ func (o *Order) Summarize() (*Summary, error) {
 	s.Successes = successesOf(h, s.Order.Bill.Currency)
 
 	if lines := h.Lines(o.Benefits); lines != nil {
-		s.Lines, s.Fees, s.Credits = sharesOf(lines.Table()), lines.Fees(), h.Debt.Credits
+		s.Lines, s.Fees, s.Credits = sharesOf(lines.Table()), lines.Fees(), h.Owing.Credits
 	}
 
 	s.Paid, _ = h.Paid()
@@ -82,7 +82,7 @@ func (o *Order) Summarize() (*Summary, error) {
 	movesMoney := s.Changing && (o.Pending == nil || o.Pending.Command.Op != ledger.OpHoldOrder)
 	if bill := &s.Order.Bill; movesMoney && len(s.Successes) > 0 {
 		bill.Verdict, bill.Difference = ledger.VerdictReview, 0
-		bill.Owed = min(bill.Owed, h.Debt.Reported)
+		bill.Owed = min(bill.Owed, h.Owing.Reported)
 	}
 
 	for i := range h.Payments {
@@ -124,12 +124,12 @@ func successesOf(h *revision.History, currency string) (all []Success) {
 	for _, p := range h.Successes() {
 		m := h.MoneyOf(p)
 		balance := m.Balance()
-		s := Success{Revision: p.Revision, Currency: cmp.Or(h.CurrencyOf(p), currency), Returned: balance.Returned}
+		s := Success{Revision: p.Revision, Currency: cmp.Or(h.CurrencyOf(p), currency), Returned: balance.GoneBack}
 		if !p.Anonymous {
 			s.ID = p.ID
 		}
 		if m.Known {
-			s.Amount, s.Standing = &m.Amount, &balance.Standing
+			s.Amount, s.Standing = &m.Amount, &balance.Left
 		}
 		all = append(all, s)
 	}

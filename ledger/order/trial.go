@@ -42,5 +42,5 @@ func amountToKeep(a *ledger.Attempt, tried int64) int64 {
 	if revision.IsPaid(a) {
 		return revision.NetSpent(a)
 	}
-	return min(tried, revision.Total(a))
+	return min(tried, revision.Taken(a))
 }

@@ -46,9 +46,9 @@ func viewOfBenefits(o *Order) *ledger.Order {
 			continue
 		}
 
-		switch l := r.Line(res.Key.Benefit); {
-		case l != nil && r.End != revision.Released:
-			view.Benefits = append(view.Benefits, lineView(r, l, o.attempt(l)))
+		switch cost := r.Cost(res.Key.Benefit); {
+		case cost != nil && r.End != revision.Released:
+			view.Benefits = append(view.Benefits, costView(r, cost, o.attempt(cost)))
 		case revision.IsPaid(a):
 			view.Benefits = append(view.Benefits, benefitView(res.Key.Benefit, a, a.Leg.Committed))
 		}
@@ -69,12 +69,12 @@ func viewOfReservations(o *Order) *ledger.Order {
 	return view
 }
 
-// lineView returns the state of a benefit of the current revision r.
-func lineView(r *revision.Revision, l *revision.Line, a *ledger.Attempt) ledger.OrderBenefit {
-	b := benefitView(l.Benefit, a, l.Amount)
-	b.Leg.Amount -= l.StillRefunded(a)
+// costView returns the state of a benefit of the current revision r.
+func costView(r *revision.Revision, cost *revision.Cost, a *ledger.Attempt) ledger.OrderBenefit {
+	b := benefitView(cost.Benefit, a, cost.Amount)
+	b.Leg.Amount -= cost.StillRefunded(a)
 
-	if a.Removed() && r.End == revision.Live && l.State == revision.Open {
+	if a.Removed() && r.End == revision.Live && cost.State == revision.Open {
 		b.State = ledger.StateExpired // a rejected commit has taken the expired hold and returned it
 	}
 	return b

@@ -47,9 +47,9 @@ func checkCredit(c *ledger.Command, o *rows.Order) *ledger.Rejection {
 func (b *batch) recordCredit(c *ledger.Command, d *ledger.BudgetDecision, o *rows.Order) {
 	h := o.History
 	if c.Op == ledger.OpFund {
-		h.Debt.Credits = append(h.Debt.Credits, revision.Credit{Wallet: c.Budget.String(), Grant: c.ID, Amount: c.Amount})
+		h.Owing.Credits = append(h.Owing.Credits, revision.Credit{Wallet: c.Budget.String(), Grant: c.ID, Amount: c.Amount})
 	} else {
-		h.Debt.Void(c.NamedGrant(), d.Receipt.Removed)
+		h.Owing.Void(c.NamedGrant(), d.Receipt.Removed)
 	}
 
 	h.Changed = b.now

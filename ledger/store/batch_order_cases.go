@@ -49,7 +49,7 @@ func (b *batch) reportGaps() error {
 			continue
 		}
 
-		hasDebt := o.AnnounceDebt() || h.Debt.Reported > 0
+		hasDebt := o.AnnounceDebt() || h.Owing.Reported > 0
 		hasGap := cmp.Or(h.Case.Reported, h.OpenGap(o.Benefits)) != account.Gap{}
 		if hasDebt || hasGap {
 			unbalanced = append(unbalanced, jobs.Unbalanced{Tenant: o.Tenant, Order: o.ID, View: b.factView(o)})

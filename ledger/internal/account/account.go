@@ -90,7 +90,7 @@ func solve(o Order) Account {
 
 	a.Settled = o.Money.sum(currency, func(p Payment) bool { return p.Settled })
 	if o.Returns.HasLines {
-		a.Owed = owedOf(a.surplus(), a.claim())
+		a.Owed = owedOf(a.surplus(), a.awaitingPayout())
 	}
 
 	a.Gap = Gap{Amount: a.surplus() - a.Owed, Doubts: a.doubts()}

@@ -28,7 +28,7 @@ func (a Account) Explains(net int64) bool {
 // reversals divides what has gone back of the payment without goods into its events.
 func (p Payment) reversals() (amounts []int64) {
 	b := p.Balance()
-	rest := p.Amount - b.Refunded - b.PaidOut - b.Standing
+	rest := p.Amount - b.Refunded - b.PaidOut - b.Left
 
 	for _, item := range p.Match().booked.Items {
 		isPart := item.Kind == Reversal && !item.Undone && item.Amount < rest

@@ -62,8 +62,8 @@ const (
 
 // Balance is what has become of a payment.
 type Balance struct {
-	// Standing is what the customer is still charged.
-	Standing int64
+	// Left is what the customer is still charged.
+	Left int64
 	// Refunded is what has gone back for goods, and Reversed what has gone back without.
 	Refunded, Reversed int64
 	// PaidOut is what payouts have given back, other than an overpayment.
@@ -73,8 +73,8 @@ type Balance struct {
 	Captured bool
 	// FullyReversed is set if a reversal has left nothing of the payment.
 	FullyReversed bool
-	// Returned is set if all of the payment has gone back, by any means.
-	Returned bool
+	// GoneBack is set if all of the payment has gone back, by any means.
+	GoneBack bool
 }
 
 // Balance adds up the payment's items and rows. Rows change only amounts: no benefit moves on a statement's word alone.
@@ -85,11 +85,11 @@ func (p Payment) Balance() Balance {
 		b.Refunded = m.completed.sumItems().Refunded
 
 		booked := m.booked.sumItems()
-		b.Standing, b.PaidOut = booked.Standing, booked.PaidOut
+		b.Left, b.PaidOut = booked.Left, booked.PaidOut
 	}
 
 	// Nothing stands of a payment of 0 either, although it has not gone back.
-	b.Returned = b.Standing == 0 && (p.Amount > 0 || !b.Captured)
+	b.GoneBack = b.Left == 0 && (p.Amount > 0 || !b.Captured)
 	return b
 }
 
@@ -117,10 +117,10 @@ func (p Payment) sumItems() (b Balance) {
 	}
 
 	// A bank may dispute all 40 after a refund of 16. Together, the items never count for more than the payment.
-	b.Standing = max(0, p.Amount-b.Refunded-b.Reversed-b.PaidOut)
+	b.Left = max(0, p.Amount-b.Refunded-b.Reversed-b.PaidOut)
 
 	// Disputes of 15 and 25 act as one dispute of 40. So does one of 24 after a refund of 16.
-	if p.Known && b.Reversed > 0 && b.Standing == 0 {
+	if p.Known && b.Reversed > 0 && b.Left == 0 {
 		b.FullyReversed = true
 	}
 
@@ -128,7 +128,7 @@ func (p Payment) sumItems() (b Balance) {
 		b.deductRest(rest, p.Amount)
 	}
 	if p.Emptied {
-		b.Standing = 0
+		b.Left = 0
 	}
 
 	b.Captured = rest == nil && !b.FullyReversed && !p.Emptied
@@ -140,17 +140,17 @@ func (b *Balance) deductRest(rest *Item, amount int64) {
 	// 15 of the 40 were disputed, so the refund has paid out 25. If the shop wins the dispute, the 15 stand again.
 	disputed := min(rest.Disputed, amount)
 	won := max(0, disputed-b.Reversed-b.PaidOut)
-	b.Standing = min(b.Standing, won)
+	b.Left = min(b.Left, won)
 
 	if rest.Kind == Refund {
 		b.Refunded = amount - disputed
 	}
 }
 
-// Unreturned returns how much of the payment no call has given back.
-func (p Payment) Unreturned() int64 {
+// LeftByCalls returns how much of the payment no call has given back.
+func (p Payment) LeftByCalls() int64 {
 	p.Emptied = false
-	return p.sumItems().Standing
+	return p.sumItems().Left
 }
 
 // HasFunds reports whether the payment is captured and has brought money. A commit for which nothing was due rests on the
@@ -189,9 +189,9 @@ func (m Money) sum(currency string, selected func(Payment) bool) (s Sum) {
 		}
 
 		switch b := p.Balance(); {
-		case b.Returned:
+		case b.GoneBack:
 		case p.Known && p.isIn(currency):
-			s.Amount += b.Standing
+			s.Amount += b.Left
 		default:
 			s.Unknown++
 		}

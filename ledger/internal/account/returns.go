@@ -34,8 +34,8 @@ type Returns struct {
 // surplus returns what the customer has given beyond the total. It is negative for a shortfall.
 func (a Account) surplus() int64 { return a.given() - a.Total }
 
-// claim returns the money of the returns that has not been paid out. It is negative if a payout has come first.
-func (a Account) claim() int64 {
+// awaitingPayout returns the money of the returns that has not been paid out. It is negative if a payout has come first.
+func (a Account) awaitingPayout() int64 {
 	r := &a.Returns
 	if r.HasLines && a.RefundedAsWhole { // the customer is to get everything back
 		return a.surplus()
@@ -45,23 +45,23 @@ func (a Account) claim() int64 {
 	return r.InMoney + r.PricedIn - max(0, settled)
 }
 
-// owedOf returns the debt of an order. The return of b gives a claim of 16. If the customer has paid 10 too little, only 6
+// owedOf returns what an order owes. After the return of b, 16 await their payout. If the customer has paid 10 too little, only 6
 // are owed. If they have paid twice, the surplus is 56, of which 40 are an overpayment.
-func owedOf(surplus, claim int64) int64 { return max(0, min(surplus, claim)) }
+func owedOf(surplus, awaiting int64) int64 { return max(0, min(surplus, awaiting)) }
 
 // UnrelatedPayouts returns the payouts that wait for no return. The shop has paid out 5 as goodwill, and a person has
 // accepted that. They must not count as an advance on the next return, which therefore records this amount.
-func (a Account) UnrelatedPayouts() int64 { return max(0, min(0, a.surplus())-a.claim()) }
+func (a Account) UnrelatedPayouts() int64 { return max(0, min(0, a.surplus())-a.awaitingPayout()) }
 
-// OwedFor returns what a return adds to the debt, given the part of its value that no benefit gets.
+// OwedFor returns what a return adds to what is owed, given the part of its value that no benefit gets.
 func (a Account) OwedFor(inMoney int64) int64 {
-	return owedOf(a.surplus()+inMoney, a.claim()+a.UnrelatedPayouts()+inMoney) - a.Owed
+	return owedOf(a.surplus()+inMoney, a.awaitingPayout()+a.UnrelatedPayouts()+inMoney) - a.Owed
 }
 
 // Exchanges returns Returns.Exchanged for a new edit of an order that owes the given amount. b has come back, and goods of
 // 10 replace it. They use 10 of the 16.
 func (a Account) Exchanges(owed int64) int64 {
-	return a.claim() - owedOf(a.surplus()+a.Benefits.Offered, owed)
+	return a.awaitingPayout() - owedOf(a.surplus()+a.Benefits.Offered, owed)
 }
 
 // PaidBack returns what the payments have given back for goods, or as payouts.

@@ -33,7 +33,7 @@ func (a Account) SpendsAgain(p Payment, value int64) bool {
 	// b has come back since, so 16 of a payment that stands again are the customer's, and replace no benefit.
 	captured := p.Balance().Captured
 	if captured {
-		missing += max(0, a.claim())
+		missing += max(0, a.awaitingPayout())
 	}
 
 	// The customer has paid all 100 in money since, so the gift card is not charged again. A benefit outside the equation,

@@ -9,7 +9,7 @@ import (
 )
 
 // HasAccount reports whether the paid revision, or else the current one, states a total. h may be nil.
-func (h *History) HasAccount() bool { return h.Started() && h.Accounted().priced() }
+func (h *History) HasAccount() bool { return h.Started() && h.Accounted().hasTotal() }
 
 // Accounted returns the revision that the order's account is about.
 func (h *History) Accounted() *Revision { return cmp.Or(h.judged(), h.Current()) }
@@ -39,10 +39,10 @@ func (h *History) sumBenefits(r *Revision, benefits Benefits) account.Benefits {
 		}
 	})
 
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		if a := benefits.Attempt(l); a != nil && a.Leg.Currency == currency && l.State == Open {
-			lacks, _ := benefits.Lacks(l)
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		if a := benefits.Attempt(cost); a != nil && a.Leg.Currency == currency && cost.State == Open {
+			lacks, _ := benefits.Lacks(cost)
 			sum.Offered += lacks
 		}
 	}
@@ -68,22 +68,22 @@ func (h *History) IsForGoods(id string) bool {
 		return (r.ofGoods() || claimedForGoods) && !r.Undone
 	}
 
-	registered := h.registeredReturn(id)
+	registered := h.registeredRefund(id)
 	return registered == nil || registered.Kind != OfPayment
 }
 
 // lowersTotal is like IsForGoods, but leaves out the returns of priced lines, which count with their whole price.
 func (h *History) lowersTotal(id string) bool {
 	r := h.Refund(id)
-	ofLines := r != nil && r.Goods != nil
+	ofLines := r != nil && r.Return != nil
 	return !ofLines && h.IsForGoods(id)
 }
 
 // lacksArchived reports whether a benefit that was bought is in the archive, so that its amounts are not at hand. A later
-// revision has no line for it, but its total still counts it.
+// revision has no cost for it, but its total still counts it.
 func (h *History) lacksArchived(benefits Benefits) bool {
 	return slices.ContainsFunc(benefits, func(res *ledger.Reservation) bool {
-		boughtIt := func(r Revision) bool { return r.Line(res.Key.Benefit) != nil && h.bought(r.Number) }
+		boughtIt := func(r Revision) bool { return r.Cost(res.Key.Benefit) != nil && h.bought(r.Number) }
 		return len(res.Attempts) == 0 && slices.ContainsFunc(h.Revisions, boughtIt)
 	})
 }

@@ -15,8 +15,8 @@ func Amended(res *ledger.Reservation) bool {
 // the benefit all the same, so the release amends the revision only if the payment does not succeed.
 func (h *History) Postpones(res *ledger.Reservation) bool {
 	r := h.Current()
-	l := r.Line(res.Key.Benefit)
-	if l == nil || l.State != Open || !justReleased(Latest(res)) {
+	cost := r.Cost(res.Key.Benefit)
+	if cost == nil || cost.State != Open || !justReleased(Latest(res)) {
 		return false
 	}
 
@@ -66,7 +66,7 @@ func isActive(res *ledger.Reservation) bool { return Active(res) != nil }
 // reopen makes an ended revision live again. What the caller has released is no longer part of it.
 func (r *Revision) reopen(benefits Benefits) {
 	if r.End == Released {
-		r.dropOpenLines()
+		r.dropOpenCosts()
 		for _, res := range benefits {
 			if isActive(res) {
 				r.amend(res)
@@ -76,40 +76,40 @@ func (r *Revision) reopen(benefits Benefits) {
 	r.End = Live
 }
 
-// amend makes the line of a benefit say what its reservation does.
+// amend makes the cost of a benefit say what its reservation does.
 func (r *Revision) amend(res *ledger.Reservation) {
 	key := res.Key.Benefit
 
-	switch a, l := InCart(res), r.Line(key); {
+	switch a, cost := InCart(res), r.Cost(key); {
 	case a == nil:
-		r.Lines = slices.DeleteFunc(r.Lines, func(l Line) bool { return l.Benefit == key })
-	case l != nil:
-		*l = l.amended(a)
+		r.Costs = slices.DeleteFunc(r.Costs, func(cost Cost) bool { return cost.Benefit == key })
+	case cost != nil:
+		*cost = cost.amended(a)
 	default:
-		r.Lines = append(r.Lines, Line{Benefit: key}.amended(a))
-		r.sortLines()
+		r.Costs = append(r.Costs, Cost{Benefit: key}.amended(a))
+		r.sortCosts()
 	}
 }
 
-// amended returns the line as it follows from the benefit's attempt.
-func (l Line) amended(a *ledger.Attempt) Line {
-	next := Line{Benefit: l.Benefit, Attempt: a.Number, Amount: Total(a) + a.Leg.Lapsed, Refunded: a.Leg.Reversed, Before: l.Before}
+// amended returns the cost as it follows from the benefit's attempt.
+func (cost Cost) amended(a *ledger.Attempt) Cost {
+	next := Cost{Benefit: cost.Benefit, Attempt: a.Number, Amount: Taken(a) + a.Leg.Lapsed, Refunded: a.Leg.Reversed, Before: cost.Before}
 	if !a.State.HoldsMoney() {
 		next.Amount = a.Leg.Amount
 	}
 
-	switch same := l.Attempt == a.Number; {
-	case same && l.State == Owed: // an operator may spend what is missing in several steps
-		next.Amount = max(l.Amount, a.Leg.Committed)
-		next.Refunded = l.Refunded
-		next.State = Owed
+	switch same := cost.Attempt == a.Number; {
+	case same && cost.State == Short: // an operator may spend what is missing in several steps
+		next.Amount = max(cost.Amount, a.Leg.Committed)
+		next.Refunded = cost.Refunded
+		next.State = Short
 
 	case IsPaid(a) && next.Amount == a.Leg.Committed:
 		next.State = Spent
 
-	case same && l.State == Open: // the rest of the hold may belong to a pinned revision
-		next.Amount = max(min(l.Amount, next.Amount), a.Leg.Committed)
-		next.Refunded = l.Refunded
+	case same && cost.State == Open: // the rest of the hold may belong to a pinned revision
+		next.Amount = max(min(cost.Amount, next.Amount), a.Leg.Committed)
+		next.Refunded = cost.Refunded
 	}
 	return next
 }
@@ -125,7 +125,7 @@ func (h *History) ensureCommit(id string, r *Revision, benefits Benefits) {
 	}
 
 	// The ID of a reclaim may be the operator's own. If it counted as a payment of 40, the webhook would bring 40 too much.
-	provisional := h.Format7 && r.priced() && h.Payment(id) == nil && !slices.Contains(benefits.paymentIDs(isCommit), id)
+	provisional := h.Format7 && r.hasTotal() && h.Payment(id) == nil && !slices.Contains(benefits.paymentIDs(isCommit), id)
 	if provisional && !purchase {
 		return
 	}
@@ -134,7 +134,7 @@ func (h *History) ensureCommit(id string, r *Revision, benefits Benefits) {
 	p.Provisional = p.Provisional || provisional
 
 	// As a buyer, a repair would keep the order paid after its real payment has gone back.
-	isRepair := p.Outcome != Succeeded && r.reclaimsOwed(id, benefits)
+	isRepair := p.Outcome != Succeeded && r.reclaimsMissing(id, benefits)
 	if isRepair {
 		return
 	}
@@ -145,10 +145,10 @@ func (h *History) ensureCommit(id string, r *Revision, benefits Benefits) {
 	}
 }
 
-// reclaimsOwed reports whether id is that of a reclaim of something that the purchase of r could not spend.
-func (r *Revision) reclaimsOwed(id string, benefits Benefits) bool {
-	return slices.ContainsFunc(r.Lines, func(l Line) bool {
-		return l.State == Owed && Receipt(benefits.Attempt(&l), ledger.OpReclaim, id) != nil
+// reclaimsMissing reports whether id is that of a reclaim of something that the purchase of r could not spend.
+func (r *Revision) reclaimsMissing(id string, benefits Benefits) bool {
+	return slices.ContainsFunc(r.Costs, func(cost Cost) bool {
+		return cost.State == Short && Receipt(benefits.Attempt(&cost), ledger.OpReclaim, id) != nil
 	})
 }
 
@@ -165,7 +165,7 @@ func (h *History) Adopt(benefits Benefits, released bool) {
 	switch {
 	case h.Accepted > 0:
 		h.Revisions, buyers = fromFormat3(r, benefits, released)
-	case len(r.Lines) > 0:
+	case len(r.Costs) > 0:
 		h.Revisions, buyers = []Revision{r}, benefits.paymentIDs(anyCommit)
 	default:
 		return
@@ -189,7 +189,7 @@ func (h *History) Folded(benefits Benefits) *History {
 	folded := *h
 	folded.Payments, folded.Revisions = slices.Clone(h.Payments), slices.Clone(h.Revisions)
 	for i := range folded.Revisions {
-		folded.Revisions[i].Lines = slices.Clone(h.Revisions[i].Lines)
+		folded.Revisions[i].Costs = slices.Clone(h.Revisions[i].Costs)
 	}
 
 	folded.Amend(benefits)

@@ -45,7 +45,7 @@ func (h *History) StateAmount(id string, amount Amount) {
 
 // CurrencyOf returns the currency of a payment, or "" if it is unknown.
 func (h *History) CurrencyOf(p *Payment) string {
-	if r := h.Find(p.Revision); r.priced() {
+	if r := h.Find(p.Revision); r.hasTotal() {
 		return cmp.Or(p.Amount.Currency, r.Price.Currency)
 	}
 	return p.Amount.Currency
@@ -65,7 +65,7 @@ func (h *History) amountOf(p *Payment) (amount int64, known bool) {
 		}
 
 		r := h.Find(binding.Revision)
-		if !r.priced() || r.Price.Unclear {
+		if !r.hasTotal() || r.Price.Unclear {
 			return 0, false
 		}
 		amount += r.Price.Due

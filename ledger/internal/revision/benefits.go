@@ -33,11 +33,11 @@ func (b Benefits) Get(key string) *ledger.Reservation {
 	return b[i]
 }
 
-// Attempt returns the attempt that spends a line: its own, or a later hold of the same budget and code. It returns nil
+// Attempt returns the attempt that spends a cost: its own, or a later hold of the same budget and code. It returns nil
 // if the benefit is archived.
-func (b Benefits) Attempt(l *Line) *ledger.Attempt {
-	res := b.Get(l.Benefit)
-	own := res.Attempt(l.Attempt)
+func (b Benefits) Attempt(cost *Cost) *ledger.Attempt {
+	res := b.Get(cost.Benefit)
+	own := res.Attempt(cost.Attempt)
 	if own == nil || IsPaid(own) {
 		return own
 	}
@@ -47,30 +47,30 @@ func (b Benefits) Attempt(l *Line) *ledger.Attempt {
 	return own
 }
 
-// Lacks returns how much of a line is still to be committed. due is also set for an unspent benefit that costs nothing.
-func (b Benefits) Lacks(l *Line) (amount int64, due bool) {
-	if l.State == Spent {
+// Lacks returns how much of a cost is still to be committed. unspent is also set for a cost of 0 that lacks its commit.
+func (b Benefits) Lacks(cost *Cost) (amount int64, unspent bool) {
+	if cost.State == Spent {
 		return 0, false
 	}
-	a := b.Attempt(l)
+	a := b.Attempt(cost)
 	if a == nil {
-		return l.Amount, true
+		return cost.Amount, true
 	}
-	amount = max(0, l.Amount-a.Leg.Committed)
+	amount = max(0, cost.Amount-a.Leg.Committed)
 	return amount, amount > 0 || !IsPaid(a)
 }
 
-// Covers reports whether all that a line lacks is held.
-func (b Benefits) Covers(l *Line) bool {
-	_, due := b.Lacks(l)
-	a := b.Attempt(l)
-	return !due || a != nil && a.State == ledger.StateReserved && Total(a) >= l.Amount
+// IsHeld reports whether all that a cost lacks is held.
+func (b Benefits) IsHeld(cost *Cost) bool {
+	_, unspent := b.Lacks(cost)
+	a := b.Attempt(cost)
+	return !unspent || a != nil && a.State == ledger.StateReserved && Taken(a) >= cost.Amount
 }
 
-// refundedInFull reports whether all of a line was spent and has come back, as that of a new quote may have.
-func (b Benefits) refundedInFull(l *Line) bool {
-	a := b.Attempt(l)
-	return a != nil && a.State == ledger.StateReversed && l.Amount <= a.Leg.Committed
+// refundedInFull reports whether all of a cost was spent and has come back, as that of a new quote may have.
+func (b Benefits) refundedInFull(cost *Cost) bool {
+	a := b.Attempt(cost)
+	return a != nil && a.State == ledger.StateReversed && cost.Amount <= a.Leg.Committed
 }
 
 // AnySpent reports whether a benefit is paid and not refunded in full.
@@ -111,8 +111,8 @@ func (b Benefits) eachRefund(visit func(*ledger.Attempt, *ledger.Receipt)) {
 	}
 }
 
-// sameSource reports whether two lines of one benefit have the same budget and code.
-func (b Benefits) sameSource(x, y *Line) bool {
+// sameSource reports whether two costs of one benefit have the same budget and code.
+func (b Benefits) sameSource(x, y *Cost) bool {
 	res := b.Get(x.Benefit)
 	first, second := res.Attempt(x.Attempt), res.Attempt(y.Attempt)
 	return first != nil && second != nil && sameSource(first, second)
@@ -153,8 +153,8 @@ func Active(res *ledger.Reservation) *ledger.Attempt {
 	return nil
 }
 
-// Total returns the held and committed amount of an attempt.
-func Total(a *ledger.Attempt) int64 { return a.Leg.Held + a.Leg.Committed }
+// Taken returns the held and committed amount of an attempt.
+func Taken(a *ledger.Attempt) int64 { return a.Leg.Held + a.Leg.Committed }
 
 // NetSpent returns what an attempt has committed and not refunded.
 func NetSpent(a *ledger.Attempt) int64 { return a.Leg.Committed - a.Leg.Reversed }

@@ -14,13 +14,13 @@ type commit struct {
 	// id and named are the command's payment and revision, and may be zero.
 	id    string
 	named uint64
-	// payment is nil if the order has not heard of it.
+	// payment is nil if the order has no record of it.
 	payment *Payment
 }
 
 // Commit decides a CommitOrder that is not a reported success, and so can be rejected. id and named are its payment and
 // revision, and may be zero. It returns the revision to spend, or nil if there is nothing to spend. Call
-// [History.Spent] once all of the revision is spent.
+// [History.RecordSpent] once all of the revision is spent.
 func (h *History) Commit(id string, named uint64, benefits Benefits) (*Revision, *ledger.Rejection) {
 	p := h.Payment(id)
 	if id == "" && named != 0 {
@@ -49,7 +49,7 @@ func (h *History) Commit(id string, named uint64, benefits Benefits) (*Revision,
 	case c.paysOtherVersion(r):
 		c.recordSecond(number)
 		return nil, nil
-	case r.open(benefits) || r.owes(benefits):
+	case r.open(benefits) || r.isShort(benefits):
 		return r, nil
 	}
 
@@ -112,7 +112,7 @@ func (c commit) recordWithoutSpending(number uint64) {
 
 	switch {
 	case !c.bought(number), replacesRefunded:
-		c.Spent(c.id, number, "", c.benefits)
+		c.RecordSpent(c.id, number, "", c.benefits)
 	case c.id != "":
 		c.move(c.ensure(c.id, number), number) // so that a retry cannot spend a later edit
 	}
@@ -141,7 +141,7 @@ func (c commit) buyEdit() (*Revision, *ledger.Rejection) {
 		return r, nil
 	}
 
-	c.Spent(c.id, c.named, "", c.benefits)
+	c.RecordSpent(c.id, c.named, "", c.benefits)
 	return nil, nil
 }
 

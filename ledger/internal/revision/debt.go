@@ -5,11 +5,11 @@ import "github.com/coffer-ledger/coffer/ledger/internal/account"
 // MaxCredits is the maximum number of grants of store credit for one order.
 const MaxCredits = 32
 
-// Debt holds what settles the returns of an order, apart from payouts. It requires store format 7, and priced lines.
-type Debt struct {
+// Owing holds what settles the returns of an order, apart from payouts. It requires store format 7, and priced lines.
+type Owing struct {
 	Credits []Credit
-	// Settled is what a person has declared to be settled outside Coffer.
-	Settled int64
+	// PaidElsewhere is what a person has declared to be settled outside Coffer.
+	PaidElsewhere int64
 	account.Concessions
 
 	// Reported is the amount owed that the latest fact reports. Reports counts those facts.
@@ -23,25 +23,25 @@ type Credit struct {
 	Amount        int64
 }
 
-func (d *Debt) credited() int64 {
-	sum := d.Settled
-	for _, c := range d.Credits {
+func (owing *Owing) credited() int64 {
+	sum := owing.PaidElsewhere
+	for _, c := range owing.Credits {
 		sum += c.Amount
 	}
 	return sum
 }
 
 // Void makes the order owe again what a void has taken back of a grant.
-func (d *Debt) Void(grant string, amount int64) {
-	for i := range d.Credits {
-		if c := &d.Credits[i]; c.Grant == grant {
+func (owing *Owing) Void(grant string, amount int64) {
+	for i := range owing.Credits {
+		if c := &owing.Credits[i]; c.Grant == grant {
 			c.Amount = max(0, c.Amount-amount)
 		}
 	}
 }
 
-// Owes returns what the order owes its customer.
-func (h *History) Owes(benefits Benefits) int64 {
+// Owed returns what the order owes its customer.
+func (h *History) Owed(benefits Benefits) int64 {
 	if !h.HasLines() {
 		return 0
 	}

@@ -47,7 +47,7 @@ func (p *Payment) paysTwice() bool { return p.Fault == SecondPayment || p.Fault 
 // counts reports whether a payer's money still pays for its purchase. One whose refund has returned the benefits does
 // count, so that the other payment keeps its case: its customer has not been charged for those benefits.
 func (h *History) counts(p *Payment) bool {
-	returnedAsSpare := func(r *Refund) bool { return r.Spare && !r.Undone && r.returns(p) }
+	returnedAsSpare := func(r *Refund) bool { return r.Spare && !r.Undone && r.givesBack(p) }
 	return !p.Refunded && !h.isReversed(p) && h.findRefund(returnedAsSpare) == nil
 }
 
@@ -90,13 +90,13 @@ func (h *History) IsSpare(payment string) bool {
 	return !p.Pays() || len(h.duplicates(p, p.purchase())) > 0
 }
 
-// IsReturnedByCall reports whether a refund or reversal has named a payment, and nothing of that payment stands. h may be nil.
-func (h *History) IsReturnedByCall(payment string) bool {
+// IsGivenBackByCall reports whether a refund or reversal has named a payment, and nothing of that payment stands. h may be nil.
+func (h *History) IsGivenBackByCall(payment string) bool {
 	named := func(r *Refund) bool { return r.Request.Payment == payment }
 	if h.findRefund(named) == nil {
 		return false
 	}
 
 	p := h.Payment(payment)
-	return p != nil && h.MoneyOf(p).Balance().Returned
+	return p != nil && h.MoneyOf(p).Balance().GoneBack
 }

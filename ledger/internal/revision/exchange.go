@@ -19,11 +19,11 @@ func (h *History) IsOnOffer(r *Revision, now time.Time, benefits Benefits) bool 
 		return false
 	}
 
-	needsHold := func(l Line) bool {
-		_, due := benefits.Lacks(&l)
-		return l.State == Open && due
+	needsHold := func(cost Cost) bool {
+		_, unspent := benefits.Lacks(&cost)
+		return cost.State == Open && unspent
 	}
-	if slices.ContainsFunc(r.Lines, needsHold) {
+	if slices.ContainsFunc(r.Costs, needsHold) {
 		return !h.holdsEnded(r, now, benefits)
 	}
 
@@ -57,9 +57,9 @@ func (l Lines) EditsWithout(request *ledger.RefundRequest) []*Revision {
 	})
 }
 
-// WaitsInVain reports whether r waits for an edit that has been abandoned since. The expiry of a hold does not run its
+// WaitsForAbandonedEdit reports whether r waits for an edit that has been abandoned since. The expiry of a hold does not run its
 // order, so somebody must resume it.
-func (h *History) WaitsInVain(r *Refund, now time.Time, benefits Benefits) bool {
+func (h *History) WaitsForAbandonedEdit(r *Refund, now time.Time, benefits Benefits) bool {
 	waitsForEdit := r.Waits() && r.Code == ledger.IllegalState && len(r.Request.Lines) > 0 && !h.Awaits(&r.Request)
 	if !waitsForEdit {
 		return false
@@ -74,7 +74,7 @@ func (h *History) WaitsInVain(r *Refund, now time.Time, benefits Benefits) bool 
 // capUnstated keeps a commit without a payment and an amount from counting for more than is still due. An edit had 10 due,
 // until the return of b covered them. If the commit counted as 10, the order would owe 16 instead of 6.
 func (h *History) capUnstated(p *Payment, r *Revision, benefits Benefits) {
-	if p.Amount.Stated || !r.priced() {
+	if p.Amount.Stated || !r.hasTotal() {
 		return
 	}
 

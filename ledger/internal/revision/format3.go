@@ -39,10 +39,10 @@ func (r *Revision) wasCommittedInPart(benefits Benefits) bool {
 		}
 	})
 
-	return slices.ContainsFunc(r.Lines, func(l Line) bool {
-		a := benefits.Attempt(&l)
+	return slices.ContainsFunc(r.Costs, func(cost Cost) bool {
+		a := benefits.Attempt(&cost)
 		if IsPaid(a) {
-			return l.State == Open && last.Held > 0 && a.Edit() == nil
+			return cost.State == Open && last.Held > 0 && a.Edit() == nil
 		}
 		return a.Created.Before(last.At)
 	})
@@ -54,20 +54,20 @@ func (r *Revision) addReleased(benefits Benefits) {
 		a := Latest(res)
 		ended := a != nil && (a.State == ledger.StateReleased || a.State == ledger.StateExpired)
 		if ended && !a.Removed() {
-			r.Lines = append(r.Lines, Line{Benefit: res.Key.Benefit, Attempt: a.Number, Amount: a.Leg.Amount})
+			r.Costs = append(r.Costs, Cost{Benefit: res.Key.Benefit, Attempt: a.Number, Amount: a.Leg.Amount})
 			r.End = Released
 		}
 	}
-	r.sortLines()
+	r.sortCosts()
 }
 
 // paidPart returns the revision that was paid, given the unpaid edit r that followed it.
 func (r *Revision) paidPart(benefits Benefits) Revision {
 	paid := Revision{Number: r.Number - 1}
-	for _, l := range r.Lines {
-		if a := benefits.Attempt(&l); IsPaid(a) {
-			l.Amount, l.State = a.Leg.Committed, Spent
-			paid.Lines = append(paid.Lines, l)
+	for _, cost := range r.Costs {
+		if a := benefits.Attempt(&cost); IsPaid(a) {
+			cost.Amount, cost.State = a.Leg.Committed, Spent
+			paid.Costs = append(paid.Costs, cost)
 		}
 	}
 	return paid

@@ -24,7 +24,7 @@ type Case struct {
 // hasOneCase reports whether the order has this case, instead of one for each problem.
 func (h *History) hasOneCase() bool {
 	r := h.judged()
-	return r != nil && (r.priced() || h.HasReversal() || h.Case.Reports > 0)
+	return r != nil && (r.hasTotal() || h.HasReversal() || h.Case.Reports > 0)
 }
 
 // OpenGap returns the gap that needs the order's case, or zero.
@@ -48,7 +48,7 @@ func (h *History) AcceptGap(benefits Benefits) {
 	}
 
 	if h.HasLines() {
-		h.Debt.Concessions = h.Account(benefits).Accept()
+		h.Owing.Concessions = h.Account(benefits).Accept()
 		gap = h.OpenGap(benefits)
 	}
 	h.Case.Accepted, h.Case.Reported = gap, account.Gap{}
@@ -57,7 +57,7 @@ func (h *History) AcceptGap(benefits Benefits) {
 // ForgetAccepted ends the acceptance of a gap that has changed, so that it does not cover a later one of the same size.
 func (h *History) ForgetAccepted(benefits Benefits) {
 	if h.HasLines() {
-		h.Debt.Concessions = h.Account(benefits).Returns.Concessions
+		h.Owing.Concessions = h.Account(benefits).Returns.Concessions
 	}
 	if !h.isAccepted(benefits) {
 		h.Case.Accepted = account.Gap{}
@@ -93,7 +93,7 @@ func (h *History) problems(benefits Benefits) (found []*Problem) {
 
 // showsAs returns the verdict by which the equation of r shows the problem, or 0 if it cannot show it.
 func (p *Problem) showsAs(r *Revision) ledger.Verdict {
-	if !r.priced() {
+	if !r.hasTotal() {
 		return 0
 	}
 	outside := func(m Missing) bool {
@@ -120,7 +120,7 @@ func (h *History) inOneCase(problem *Problem, benefits Benefits) *Problem {
 		return nil
 	}
 
-	problem.Covered = true
+	problem.InOrderCase = true
 	return problem
 }
 
@@ -130,8 +130,8 @@ func (p *Problem) explains(gap account.Gap, r *Revision) bool {
 	return gap != account.Gap{} && (shown == 0 || shown == gap.Verdict || gap.Verdict == ledger.VerdictReview)
 }
 
-// Owed returns what a payment has bought and the ledger has not spent, as far as the order lacks it, or nil.
-func (h *History) Owed(benefits Benefits) (*Payment, []Missing) {
+// Missing returns what a payment has bought and the ledger has not spent, as far as the order lacks it, or nil.
+func (h *History) Missing(benefits Benefits) (*Payment, []Missing) {
 	for _, p := range slices.Backward(h.Successes()) {
 		if problem := h.Problem(p, benefits); problem != nil && len(problem.Missing) > 0 {
 			return p, problem.Missing
@@ -146,7 +146,7 @@ func (h *History) DescribeGap(gap account.Gap, benefits Benefits) (evidence, cur
 
 	var parts []string
 	switch {
-	case r.priced():
+	case r.hasTotal():
 		currency = r.Price.Currency
 		parts = describeAccount(r.Number, h.accountOf(r, benefits))
 	case gap.Verdict == ledger.VerdictUnderpaid:

@@ -29,9 +29,9 @@ type Message struct {
 	Retry bool
 }
 
-// Hear records a message, and returns the payment's binding. work reports whether [History.Next] may now have something
+// Record records a message, and returns the payment's binding. work reports whether [History.Next] may now have something
 // to do. A repeated message changes nothing.
-func (h *History) Hear(m Message) (p *Payment, work bool) {
+func (h *History) Record(m Message) (p *Payment, work bool) {
 	if m.ID == "" {
 		m.Revision = cmp.Or(m.Revision, h.currentNumber())
 		m.ID = AnonymousID(m.Revision)
@@ -50,11 +50,11 @@ func (h *History) Hear(m Message) (p *Payment, work bool) {
 
 	before := *p
 	p.Amount.raise(m.Amount)
-	p.hearSender(&m, isNew)
+	p.recordSender(&m, isNew)
 	if m.Registered {
 		p.copyRegistration(&m)
 	}
-	if p.heeds(&m) {
+	if p.isChangedBy(&m) {
 		h.update(p, &m)
 	}
 
@@ -84,9 +84,9 @@ func (p *Payment) copyRegistration(m *Message) {
 	p.Refunded = m.Refunded
 }
 
-// heeds reports whether m can change the payment's outcome or revision. Messages arrive in any order, so a decline after
+// isChangedBy reports whether m can change the payment's outcome or revision. Messages arrive in any order, so a decline after
 // a final word is old news.
-func (p *Payment) heeds(m *Message) bool {
+func (p *Payment) isChangedBy(m *Message) bool {
 	switch p.Outcome {
 	case Succeeded:
 		return false

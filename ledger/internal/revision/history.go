@@ -27,20 +27,20 @@ type History struct {
 	Format5, Format6, Format7 bool
 	// Revisions is sorted by number. Revision 0 is what the order had before its first HoldOrder.
 	Revisions []Revision
-	// Refunds is in the order in which they were first heard of.
+	// Refunds is in the order in which they were first recorded.
 	Refunds []Refund
 	Bindings
 }
 
 // Bindings holds an order's payments.
 type Bindings struct {
-	// Payments is in the order in which they were first heard of, or succeeded.
+	// Payments is in the order in which they were first recorded, or succeeded.
 	Payments []Payment
 	// Cause describes the latest message whose work is not done yet.
 	Cause Cause
-	// Returns lists what the registered payments have given back.
-	Returns []Return
-	Case    Case
+	// Registered lists what the registered payments have given back.
+	Registered []RegisteredRefund
+	Case       Case
 
 	// The remaining fields require store format 7, and an order with a total.
 
@@ -50,7 +50,7 @@ type Bindings struct {
 	Repairs []uint64
 	// Changed is when a call last changed the order's money, which need not move a benefit.
 	Changed time.Time
-	Debt    Debt
+	Owing   Owing
 }
 
 // HasBindings reports whether there is anything to store.
@@ -123,7 +123,7 @@ func (h *History) Accept(r Revision, benefits Benefits) {
 	if r.hasLines() {
 		Lines{h, &r, benefits}.complete()
 	}
-	if r.priced() {
+	if r.hasTotal() {
 		h.completePrice(&r, benefits)
 	}
 
@@ -140,7 +140,7 @@ func (h *History) Release() {
 		r := &h.Revisions[i]
 		switch {
 		case h.bought(r.Number): // commands on single benefits may have added to a paid revision
-			r.dropOpenLines()
+			r.dropOpenCosts()
 		case h.Unpaid(r.Number) && r.End != Void:
 			r.End = Released
 		}

@@ -76,7 +76,7 @@ func (h *History) ended(number uint64) bool {
 		}
 
 		chargeback := r.inEffect() && r.Request.KeepWallets && !r.Spare && len(r.Kept) == 0
-		return chargeback && slices.ContainsFunc(h.payers(number), r.returns)
+		return chargeback && slices.ContainsFunc(h.payers(number), r.givesBack)
 	}
 	return h.findRefund(ends) != nil && !h.isFunded(number)
 }

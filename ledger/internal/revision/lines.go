@@ -45,10 +45,10 @@ func (h *History) Lines(benefits Benefits) *Lines {
 // complete records the circumstances under which a new revision states its lines.
 func (l Lines) complete() {
 	h, b := l.history, l.revision.Basket
-	h.Debt.Revocable = 0
+	h.Owing.Revocable = 0
 
 	for i := range h.Refunds {
-		if h.Refunds[i].isStandingReturn() {
+		if h.Refunds[i].isReturnInEffect() {
 			b.Returned = append(b.Returned, i)
 		}
 	}
@@ -58,15 +58,15 @@ func (l Lines) complete() {
 }
 
 // changes returns the goods that have come back since the revision was held, and those whose earlier return is undone.
-func (l Lines) changes() (returned, restored []*Goods) {
+func (l Lines) changes() (returned, restored []*Return) {
 	for i := range l.history.Refunds {
 		r := &l.history.Refunds[i]
 
-		switch before, now := slices.Contains(l.revision.Basket.Returned, i), r.isStandingReturn(); {
+		switch before, now := slices.Contains(l.revision.Basket.Returned, i), r.isReturnInEffect(); {
 		case now && !before:
-			returned = append(returned, r.Goods)
+			returned = append(returned, r.Return)
 		case before && !now:
-			restored = append(restored, r.Goods)
+			restored = append(restored, r.Return)
 		}
 	}
 	return returned, restored
@@ -77,11 +77,11 @@ func (l Lines) listed() *basket.Table {
 	t := l.revision.Basket.Clone()
 	returned, restored := l.changes()
 
-	for _, g := range restored {
-		t.Add(g.Table)
+	for _, goods := range restored {
+		t.Add(goods.Table)
 	}
-	for _, g := range returned {
-		t.Remove(g.asListedBy(l.revision))
+	for _, goods := range returned {
+		t.Remove(goods.asListedBy(l.revision))
 	}
 
 	if l.history.refundedAsWhole(l.revision) {
@@ -130,11 +130,11 @@ func (l Lines) shareOf(benefit string) int64 {
 		share = b.Share(column) - refundedSince
 	}
 
-	for _, g := range restored {
-		share += g.Share(g.Column(benefit))
+	for _, goods := range restored {
+		share += goods.Share(goods.Column(benefit))
 	}
-	for _, g := range returned {
-		share -= g.Share(g.Column(benefit))
+	for _, goods := range returned {
+		share -= goods.Share(goods.Column(benefit))
 	}
 	return max(0, share)
 }
@@ -165,13 +165,13 @@ func (l Lines) Fees() int64 { return l.sumFees(func(r *Refund) int64 { return r.
 
 // FeesOf returns the part of the fees that a benefit has paid.
 func (l Lines) FeesOf(benefit string) int64 {
-	return l.sumFees(func(r *Refund) int64 { return r.Goods.feeOf(benefit) })
+	return l.sumFees(func(r *Refund) int64 { return r.Return.feeOf(benefit) })
 }
 
 func (l Lines) sumFees(fee func(*Refund) int64) (sum int64) {
 	for i := range l.history.Refunds {
 		switch r := &l.history.Refunds[i]; {
-		case r.isStandingReturn():
+		case r.isReturnInEffect():
 			sum += fee(r)
 		case r.Whole() && r.ofGoods(): // it has given the earlier fees back
 			sum = 0
@@ -185,7 +185,7 @@ func (l Lines) figures() account.Returns {
 	h, b := l.history, l.revision.Basket
 	f := account.Returns{
 		HasLines: true, Paid: l.revision == h.judged(), ListPrice: b.Price() + l.Fees(),
-		Credited: h.Debt.credited(), Concessions: h.Debt.Concessions, Exchanged: b.Exchanged,
+		Credited: h.Owing.credited(), Concessions: h.Owing.Concessions, Exchanged: b.Exchanged,
 	}
 
 	// Only the paid revision shows whether an accepted difference still exists.
@@ -195,11 +195,11 @@ func (l Lines) figures() account.Returns {
 
 	for i := range h.Refunds {
 		r := &h.Refunds[i]
-		if r.Goods != nil {
-			f.Unrelated += r.Goods.Unrelated
+		if r.Return != nil {
+			f.Unrelated += r.Return.Unrelated
 		}
 
-		if r.isStandingReturn() {
+		if r.isReturnInEffect() {
 			f.Value += r.value()
 			f.InMoney += r.InMoney(l.revision.Price.Currency)
 		}
@@ -207,13 +207,13 @@ func (l Lines) figures() account.Returns {
 
 	units := b.Goods()
 	returned, restored := l.changes()
-	for _, g := range restored {
-		units += g.Goods()
-		f.ListPrice += g.Price()
+	for _, goods := range restored {
+		units += goods.Goods()
+		f.ListPrice += goods.Price()
 	}
-	for _, g := range returned {
-		units -= g.Goods()
-		f.ListPrice -= g.asListedBy(l.revision).Price()
+	for _, goods := range returned {
+		units -= goods.Goods()
+		f.ListPrice -= goods.asListedBy(l.revision).Price()
 	}
 
 	boughtGoods := func(r Revision) bool { return r.hasLines() && r.Basket.Goods() > 0 && h.bought(r.Number) }

@@ -7,9 +7,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 )
 
-// Goods is the part of a [Refund] that only the return of priced lines has. Goodwill is a return without lines. It requires
+// Return is the part of a [Refund] that only the return of priced lines has. Goodwill is a return without lines. It requires
 // store format 7.
-type Goods struct {
+type Return struct {
 	// Table has the units that came back, with what each payer has paid for them.
 	*basket.Table
 	// Listed has the same units as the revision Revision lists them, which is before any goodwill.
@@ -21,27 +21,29 @@ type Goods struct {
 	Owed, Unrelated int64
 }
 
-func (g *Goods) asListedBy(r *Revision) *basket.Table {
-	if r.Number == g.Revision {
-		return g.Listed
+func (goods *Return) asListedBy(r *Revision) *basket.Table {
+	if r.Number == goods.Revision {
+		return goods.Listed
 	}
-	return g.Table
+	return goods.Table
 }
 
-func (g *Goods) feeOf(benefit string) int64 {
-	if column := g.Column(benefit); column >= 0 {
-		return g.Fees[column]
+func (goods *Return) feeOf(benefit string) int64 {
+	if column := goods.Column(benefit); column >= 0 {
+		return goods.Fees[column]
 	}
 	return 0
 }
 
-// dueTo returns what a benefit is to get back.
-func (g *Goods) dueTo(benefit string) int64 { return g.Share(g.Column(benefit)) - g.feeOf(benefit) }
+// refundTo returns what a benefit is to get back.
+func (goods *Return) refundTo(benefit string) int64 {
+	return goods.Share(goods.Column(benefit)) - goods.feeOf(benefit)
+}
 
-func (r *Refund) isStandingReturn() bool { return r.Goods != nil && r.inEffect() }
+func (r *Refund) isReturnInEffect() bool { return r.Return != nil && r.inEffect() }
 
 // value returns by how much a return lowers the total.
-func (r *Refund) value() int64 { return r.Goods.Price() + r.Request.Goodwill - r.Request.Fee }
+func (r *Refund) value() int64 { return r.Return.Price() + r.Request.Goodwill - r.Request.Fee }
 
 // InMoney returns the part of a return's value that no benefit has got.
 func (r *Refund) InMoney(currency string) int64 {
@@ -56,7 +58,7 @@ func (r *Refund) InMoney(currency string) int64 {
 
 // ReturnPlan is the result of pricing a return.
 type ReturnPlan struct {
-	Goods *Goods
+	Return *Return
 	// Amounts is what each benefit gets back now, by its key.
 	Amounts map[string]int64
 	// LastGoods is set if it takes back the order's last goods.
@@ -74,24 +76,24 @@ func (l Lines) PlanReturn(request *ledger.RefundRequest) (*ReturnPlan, *ledger.R
 	}
 
 	part := t.Part(units)
-	g := &Goods{Table: part, Listed: l.listed().PartLike(part, t), Revision: l.revision.Number}
-	if r := l.checkAmounts(request, g.MaxFee(), t.Share(basket.MoneyColumn)); r != nil {
+	goods := &Return{Table: part, Listed: l.listed().PartLike(part, t), Revision: l.revision.Number}
+	if r := l.checkAmounts(request, goods.MaxFee(), t.Share(basket.MoneyColumn)); r != nil {
 		return nil, r
 	}
-	g.Fees = g.DivideFee(request.Fee)
+	goods.Fees = goods.DivideFee(request.Fee)
 
 	// A chargeback has returned the coupon's 10, so it cannot get 4 more for b. See releaseShares.
-	t.Remove(g.Table)
-	plan := &ReturnPlan{Goods: g, Amounts: map[string]int64{}, LastGoods: g.Goods() > 0 && t.Goods() == 0}
+	t.Remove(goods.Table)
+	plan := &ReturnPlan{Return: goods, Amounts: map[string]int64{}, LastGoods: goods.Goods() > 0 && t.Goods() == 0}
 	for _, p := range t.Payers {
-		spare := l.spare(p.Benefit, t) - g.feeOf(p.Benefit)
-		plan.Amounts[p.Benefit] = max(0, min(g.dueTo(p.Benefit), spare))
+		spare := l.spentBeyondShare(p.Benefit, t) - goods.feeOf(p.Benefit)
+		plan.Amounts[p.Benefit] = max(0, min(goods.refundTo(p.Benefit), spare))
 	}
 	return plan, nil
 }
 
-// spare returns what a benefit has spent beyond its share of a table.
-func (l Lines) spare(benefit string, t *basket.Table) int64 {
+// spentBeyondShare returns what a benefit has spent beyond its share of a table.
+func (l Lines) spentBeyondShare(benefit string, t *basket.Table) int64 {
 	return l.spentOnLines(benefit) - t.Share(t.Column(benefit))
 }
 
@@ -102,7 +104,7 @@ func (l Lines) checkUnits(units []ledger.RefundLine, t *basket.Table) *ledger.Re
 			continue
 		}
 
-		hadLine := func(r *Refund) bool { return r.Goods != nil && r.Goods.Line(u.ID) != nil }
+		hadLine := func(r *Refund) bool { return r.Return != nil && r.Return.Line(u.ID) != nil }
 		if l.revision.Basket.Line(u.ID) == nil && l.history.findRefund(hadLine) == nil {
 			return &ledger.Rejection{
 				Code: ledger.QuoteLineNotFound, Field: fmt.Sprintf("lines[%d].line_id", i), Value: ledger.Excerpt(u.ID),
@@ -136,14 +138,14 @@ func (l Lines) checkAmounts(request *ledger.RefundRequest, maxFee, maxGoodwill i
 }
 
 // RecordReturn makes r the return that was planned for it. r must not be in effect yet.
-func (l Lines) RecordReturn(r *Refund, g *Goods, shares []Share) {
+func (l Lines) RecordReturn(r *Refund, goods *Return, shares []Share) {
 	before := l.account()
 
-	debt := &l.history.Debt
-	debt.Concessions = before.Returns.Concessions
-	debt.Revocable = 0
+	owing := &l.history.Owing
+	owing.Concessions = before.Returns.Concessions
+	owing.Revocable = 0
 
-	r.Goods, r.Shares = g, shares
-	g.Unrelated = before.UnrelatedPayouts()
-	g.Owed = before.OwedFor(r.InMoney(before.Price.Currency))
+	r.Return, r.Shares = goods, shares
+	goods.Unrelated = before.UnrelatedPayouts()
+	goods.Owed = before.OwedFor(r.InMoney(before.Price.Currency))
 }

@@ -19,32 +19,32 @@ func (l Lines) lacking(shares []Share) (sum int64) {
 	return sum
 }
 
-// releaseShares has one return give a benefit the share that it could not get at the time. The shop has won the dispute, and
+// refundWithheldShares has one return give a benefit the share that it could not get at the time. The shop has won the dispute, and
 // the coupon has spent its 10 again. It now gets its 4 for b, which would otherwise be owed to the customer.
-func (l Lines) releaseShares() {
+func (l Lines) refundWithheldShares() {
 	h := l.history
-	if h.findRefund((*Refund).Due) != nil {
+	if h.findRefund((*Refund).Ready) != nil {
 		return
 	}
 
 	for i := range h.Refunds {
 		r := &h.Refunds[i]
-		if !r.isStandingReturn() {
+		if !r.isReturnInEffect() {
 			continue
 		}
 
 		l.benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
-			due := r.Goods.dueTo(benefit)
+			due := r.Return.refundTo(benefit)
 			if withheld := due > 0 && r.Share(benefit) == nil; !withheld {
 				return
 			}
 
-			if amount := min(due, l.spare(benefit, l.Table())); amount > 0 {
+			if amount := min(due, l.spentBeyondShare(benefit, l.Table())); amount > 0 {
 				r.Shares = append(r.Shares, ShareOf(benefit, a, amount))
 				r.Advance(Retry)
 			}
 		})
-		if r.Due() {
+		if r.Ready() {
 			return
 		}
 	}
@@ -56,14 +56,14 @@ func (l Lines) hasLaterReturns() bool {
 	returned, _ := l.changes()
 	own := l.listed()
 
-	return slices.ContainsFunc(returned, func(g *Goods) bool {
-		edit := l.history.Find(g.Revision)
+	return slices.ContainsFunc(returned, func(goods *Return) bool {
+		edit := l.history.Find(goods.Revision)
 		if edit == nil || edit.Number <= l.revision.Number {
 			return false
 		}
 
 		edited := Lines{l.history, edit, l.benefits}.listed()
-		return slices.ContainsFunc(g.Lines, func(line basket.Line) bool {
+		return slices.ContainsFunc(goods.Lines, func(line basket.Line) bool {
 			return edit.Basket.Units(line.ID) > l.revision.Basket.Units(line.ID) || edited.Units(line.ID) > own.Units(line.ID)
 		})
 	})

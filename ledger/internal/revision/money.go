@@ -14,15 +14,15 @@ import (
 // Successes returns the payments for which the customer was charged, each once.
 func (h *History) Successes() (found []*Payment) {
 	for i := range h.Payments {
-		if p := &h.Payments[i]; h.isCharge(p) {
+		if p := &h.Payments[i]; h.isOwnSuccess(p) {
 			found = append(found, p)
 		}
 	}
 	return found
 }
 
-// isCharge reports whether p is a success of its own. One without an ID may be another word on an earlier payment.
-func (h *History) isCharge(p *Payment) bool {
+// isOwnSuccess reports whether p is a success of its own. One without an ID may be another word on an earlier payment.
+func (h *History) isOwnSuccess(p *Payment) bool {
 	if p.Outcome != Succeeded || p.Claimed {
 		return false
 	}
@@ -39,7 +39,7 @@ func (h *History) isCharge(p *Payment) bool {
 // Money returns the order's list of money.
 func (h *History) Money() (all account.Money) {
 	for i := range h.Payments {
-		if p := &h.Payments[i]; h.isCharge(p) {
+		if p := &h.Payments[i]; h.isOwnSuccess(p) {
 			all = append(all, h.MoneyOf(p))
 		}
 	}
@@ -62,7 +62,7 @@ func (h *History) MoneyOf(p *Payment) account.Payment {
 		}
 	}
 
-	for _, registered := range h.Returns {
+	for _, registered := range h.Registered {
 		if item, ok := registered.item(p, h.Refunds); ok {
 			m.Items = append(m.Items, item)
 		}
@@ -105,7 +105,7 @@ func (r *Refund) item(p *Payment, hasLines bool) (_ account.Item, ok bool) {
 	unfitPayout := hasLines && named && r.Waits() && r.Code != "" && !r.Request.Reversal
 
 	switch amount := r.Request.PaymentAmount; {
-	case r.returns(p):
+	case r.givesBack(p):
 		return r.restOf(p), true
 	case unfitPayout && amount != nil:
 		return account.Item{Kind: account.Payout, Amount: *amount}, true
@@ -133,14 +133,14 @@ func (r *Refund) providerID() string {
 // mayMatchByAmount reports whether a row of p can be the money of r without having its ID.
 func (h *History) mayMatchByAmount(r *Refund, p *Payment) bool {
 	switch request := &r.Request; {
-	case h.registeredReturn(r.ID) != nil: // the payment has matched its row
+	case h.registeredRefund(r.ID) != nil: // the payment has matched its row
 		return false
 	case request.Everything, request.PaymentAmount != nil:
 		return true
 	case r.OnlyWallets: // a gift card alone needs no bank
 		return false
 	default: // a refund that names no payment must not explain a row of each
-		return request.Payment != "" || p == h.findPayment(h.isCharge)
+		return request.Payment != "" || p == h.findPayment(h.isOwnSuccess)
 	}
 }
 
@@ -157,7 +157,7 @@ func (r *Refund) restOf(p *Payment) account.Item {
 }
 
 // item returns what a registered refund gives back of p. One event counts once, so a call with its ID takes precedence.
-func (r Return) item(p *Payment, calls []Refund) (_ account.Item, ok bool) {
+func (r RegisteredRefund) item(p *Payment, calls []Refund) (_ account.Item, ok bool) {
 	if r.Payment != ledger.Hash64(0, p.ID) {
 		return account.Item{}, false
 	}

@@ -33,14 +33,14 @@ func (h *History) Pins(benefits Benefits) (pins []Target) {
 	return pins
 }
 
-// surplus returns the holds that exceed what the current revision and the pinned ones need.
-func (h *History) surplus(benefits Benefits) (lower []Target) {
+// unneeded returns the holds that exceed what the current revision and the pinned ones need.
+func (h *History) unneeded(benefits Benefits) (lower []Target) {
 	current := h.Current()
 	counts := func(r *Revision) bool { return r == current && r.End == Live || h.pinned(r) }
 
 	for _, res := range benefits {
 		t, held := h.needed(res, benefits, counts)
-		if held && (!t.Keep || t.Amount < Total(Active(res))) {
+		if held && (!t.Keep || t.Amount < Taken(Active(res))) {
 			lower = append(lower, t)
 		}
 	}
@@ -57,15 +57,15 @@ func (h *History) needed(res *ledger.Reservation, benefits Benefits, selected fu
 	t = Target{Benefit: res.Key.Benefit, Attempt: a.Number}
 	for i := range h.Revisions {
 		r := &h.Revisions[i]
-		l := r.Line(t.Benefit)
-		wantsHold := l != nil && l.State == Open && benefits.Attempt(l) == a
+		cost := r.Cost(t.Benefit)
+		wantsHold := cost != nil && cost.State == Open && benefits.Attempt(cost) == a
 		if !wantsHold || !selected(r) {
 			continue
 		}
 
 		// A revision keeps what is held, and takes nothing.
-		if _, due := benefits.Lacks(l); due {
-			t.Amount, t.Keep = max(t.Amount, min(l.Amount, Total(a))), true
+		if _, unspent := benefits.Lacks(cost); unspent {
+			t.Amount, t.Keep = max(t.Amount, min(cost.Amount, Taken(a))), true
 		}
 	}
 	return t, true

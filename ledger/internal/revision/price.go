@@ -8,16 +8,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// priced reports whether r, which may be nil, states a total.
-func (r *Revision) priced() bool { return r != nil && r.Price != nil }
+// hasTotal reports whether r, which may be nil, states a total.
+func (r *Revision) hasTotal() bool { return r != nil && r.Price != nil }
 
 // HasTotal reports whether the paid revision states a total.
-func (h *History) HasTotal() bool { return h.judged().priced() }
+func (h *History) HasTotal() bool { return h.judged().hasTotal() }
 
 // RaisesTotal reports whether the current revision costs more than the paid one.
 func (h *History) RaisesTotal() bool {
 	current, paid := h.Current(), h.InForce()
-	return current.priced() && paid.priced() && current.Price.Gross() > paid.Price.Gross()
+	return current.hasTotal() && paid.hasTotal() && current.Price.Gross() > paid.Price.Gross()
 }
 
 // completePrice records the circumstances under which a new revision states its total.
@@ -29,7 +29,7 @@ func (h *History) completePrice(r *Revision, benefits Benefits) {
 	r.Price.Due, _ = h.due(r, benefits)
 
 	if r.hasLines() && h.HasLines() {
-		r.Basket.Exchanged = h.accountOf(r, benefits).Exchanges(h.Owes(benefits))
+		r.Basket.Exchanged = h.accountOf(r, benefits).Exchanges(h.Owed(benefits))
 	}
 }
 
@@ -41,7 +41,7 @@ func (h *History) Received(currency string, benefits Benefits) (amount int64, kn
 	if arrived.Unknown > 0 || mayBeLess || h.lacksArchived(benefits) {
 		return 0, false
 	}
-	return arrived.Amount - h.Debt.credited() + h.notToCharge(currency, benefits), true
+	return arrived.Amount - h.Owing.credited() + h.notToCharge(currency, benefits), true
 }
 
 // notToCharge returns what the order lacks, and must not ask the customer for.
@@ -56,12 +56,12 @@ func (h *History) HasRefundWithoutAmount(benefits Benefits) (found bool) {
 	}
 
 	benefits.eachRefund(func(_ *ledger.Attempt, rc *ledger.Receipt) {
-		found = found || rc.ByLines() && h.Refund(rc.ID) == nil && h.registeredReturn(rc.ID) == nil
+		found = found || rc.ByLines() && h.Refund(rc.ID) == nil && h.registeredRefund(rc.ID) == nil
 	})
 
 	for i := range h.Refunds {
 		r := &h.Refunds[i]
-		stated := r.Request.PaymentAmount != nil || h.registeredReturn(r.ID) != nil
+		stated := r.Request.PaymentAmount != nil || h.registeredRefund(r.ID) != nil
 
 		switch {
 		case r.Whole(): // nothing is left of the payments that earlier refunds have lowered
@@ -81,7 +81,7 @@ func (h *History) due(r *Revision, benefits Benefits) (amount int64, known bool)
 // CheckCurrency rejects a total in another currency than the order was paid in.
 func (h *History) CheckCurrency(currency string) *ledger.Rejection {
 	paid := h.InForce()
-	if !paid.priced() || paid.Price.Currency == currency {
+	if !paid.hasTotal() || paid.Price.Currency == currency {
 		return nil
 	}
 	return OtherCurrency(currency, paid.Price)
@@ -103,7 +103,7 @@ func (h *History) CheckAmount(id string, cart *ledger.Cart, benefits Benefits) (
 
 	c := commit{History: h, id: id, named: cart.Revision, payment: p}
 	r := h.Find(max(c.number(), cart.Revision))
-	if !r.priced() || r != h.Current() && !h.pinned(r) {
+	if !r.hasTotal() || r != h.Current() && !h.pinned(r) {
 		return false, nil
 	}
 
@@ -112,7 +112,7 @@ func (h *History) CheckAmount(id string, cart *ledger.Cart, benefits Benefits) (
 		return further, nil
 	}
 
-	onlyCollects := further && (id == "" || cart.Amount == nil && r.owes(benefits))
+	onlyCollects := further && (id == "" || cart.Amount == nil && r.isShort(benefits))
 	if onlyCollects {
 		return false, nil
 	}

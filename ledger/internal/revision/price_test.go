@@ -13,16 +13,16 @@ func TestEditBesideAnArchivedBenefit(t *testing.T) {
 	benefits := Benefits{{Key: ledger.OrderKey{Benefit: "coupon"}, Archive: 1}}
 	h := History{Accepted: 1, Decided: 1, Format5: true, Format6: true, Revisions: []Revision{{
 		Number: 1, Price: &account.Price{Total: 100, Currency: "USD", Due: 90},
-		Lines: []Line{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
+		Costs: []Cost{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
 	}}}
-	h.Spent("p1", 1, "", benefits)
+	h.RecordSpent("p1", 1, "", benefits)
 
 	h.Accept(Revision{Number: 2, Price: &account.Price{Total: 120, Currency: "USD"}}, benefits)
 	if due := h.Bill(time.Time{}, benefits).Due; due != nil {
 		t.Errorf("%d is due, although the discount is unknown", *due)
 	}
 
-	h.Spent("p2", 2, "", benefits)
+	h.RecordSpent("p2", 2, "", benefits)
 	h.StateAmount("p2", AmountOf(new(int64(30)), "", 2))
 	if got := h.Bill(time.Time{}, benefits).Verdict; got != ledger.VerdictReview {
 		t.Errorf("verdict = %d, want %d", got, ledger.VerdictReview)
@@ -33,9 +33,9 @@ func TestReversalBesideAnArchivedBenefitLeavesReview(t *testing.T) {
 	benefits := Benefits{{Key: ledger.OrderKey{Benefit: "coupon"}, Archive: 1}}
 	h := History{Accepted: 1, Decided: 1, Format5: true, Format6: true, Revisions: []Revision{{
 		Number: 1, Price: &account.Price{Total: 100, Currency: "USD", Due: 90},
-		Lines: []Line{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
+		Costs: []Cost{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
 	}}}
-	h.Spent("p", 1, "", benefits)
+	h.RecordSpent("p", 1, "", benefits)
 	h.Refunds = []Refund{{ID: "back", Code: ledger.Gone, Request: ledger.RefundRequest{Reversal: true, Everything: true, Payment: "p"}}}
 
 	r := h.Refund("back")

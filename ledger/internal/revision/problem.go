@@ -18,8 +18,8 @@ type Problem struct {
 	Code  ledger.Code
 	// Missing lists what the customer received and the ledger has not spent.
 	Missing []Missing
-	// Covered is set if the order's one case reports it; see [Case].
-	Covered bool
+	// InOrderCase is set if the order's one case reports it; see [Case].
+	InOrderCase bool
 
 	// unneeded is set if the payment has bought nothing.
 	unneeded bool
@@ -28,7 +28,7 @@ type Problem struct {
 // CodePaidTwice is the code of the problem of a second payment, by which its fact opens a critical case.
 const CodePaidTwice = ledger.PaymentIllegalState
 
-// Missing is the unspent part of a line that was bought. Attempt is nil if the benefit is archived.
+// Missing is the unspent part of a cost that was bought. Attempt is nil if the benefit is archived.
 type Missing struct {
 	Benefit string
 	Attempt *ledger.Attempt
@@ -50,11 +50,11 @@ func (h *History) Problem(p *Payment, benefits Benefits) *Problem {
 }
 
 // NeedsCase reports whether p, which may be nil, needs a case of its own.
-func (p *Problem) NeedsCase() bool { return p != nil && !p.Covered }
+func (p *Problem) NeedsCase() bool { return p != nil && !p.InOrderCase }
 
 // problemOf is like Problem, but knows nothing of totals.
 func (h *History) problemOf(p *Payment, benefits Benefits) *Problem {
-	moneyReturned := p.Refunded && !h.otherPartStands(p) || h.owesNothing(p)
+	moneyReturned := p.Refunded && !h.otherPartStands(p) || h.isGivenBack(p)
 
 	switch {
 	case moneyReturned:
@@ -125,7 +125,7 @@ func (h *History) inherited(p *Payment, benefits Benefits) *Problem {
 	first := h.findPayment(func(other *Payment) bool { return other.Bought && other.Revision == p.Original })
 
 	asBuyer := Payment{ID: p.ID, Bought: true, Revision: p.Original}
-	if first == nil || h.owesNothing(&asBuyer) {
+	if first == nil || h.isGivenBack(&asBuyer) {
 		return nil
 	}
 	return h.missing(p, first.Refusal, benefits)
@@ -134,22 +134,22 @@ func (h *History) inherited(p *Payment, benefits Benefits) *Problem {
 // missing returns the problem of a payment that pays for a purchase, or nil if all that it has paid for is spent.
 func (h *History) missing(p *Payment, refusal ledger.Code, benefits Benefits) *Problem {
 	r := h.Find(p.purchase())
-	if r == nil || !r.owes(benefits) {
+	if r == nil || !r.isShort(benefits) {
 		return nil
 	}
 
 	problem := Problem{Code: refusal}
 	var texts []string
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		amount, due := benefits.Lacks(l)
-		if notBought := h.beyond(p, l); notBought > 0 {
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		amount, unspent := benefits.Lacks(cost)
+		if notBought := h.beyond(p, cost); notBought > 0 {
 			amount -= notBought
-			due = amount > 0
+			unspent = amount > 0
 		}
 
-		if l.State == Owed && due {
-			m := Missing{Benefit: l.Benefit, Attempt: benefits.Attempt(l), Amount: amount}
+		if cost.State == Short && unspent {
+			m := Missing{Benefit: cost.Benefit, Attempt: benefits.Attempt(cost), Amount: amount}
 			problem.Missing = append(problem.Missing, m)
 			texts = append(texts, m.describe())
 		}
@@ -195,20 +195,20 @@ func (m Missing) describe() string {
 }
 
 // Unspent returns how much of a benefit is not spent although the order is said to be paid, by a source that names no
-// payment. Only the paid revision counts if there is one: an unpaid edit is nobody's debt.
+// payment. Only the paid revision counts if there is one: an unpaid edit obliges nobody.
 func (h *History) Unspent(benefit string, attempt uint32, benefits Benefits) int64 {
 	r := h.Current()
 	if paid, ok := h.Paid(); ok {
 		r = h.Find(paid)
 	}
-	l := r.Line(benefit)
-	if l == nil || r.End == Released {
+	cost := r.Cost(benefit)
+	if cost == nil || r.End == Released {
 		return 0
 	}
-	if a := benefits.Attempt(l); a == nil || a.Number != attempt {
+	if a := benefits.Attempt(cost); a == nil || a.Number != attempt {
 		return 0
 	}
-	amount, _ := benefits.Lacks(l)
+	amount, _ := benefits.Lacks(cost)
 	return amount
 }
 

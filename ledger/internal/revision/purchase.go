@@ -52,39 +52,39 @@ func (h *History) RemembersPurchases() bool {
 	return !slices.ContainsFunc(h.purchases(), func(number uint64) bool { return h.Find(number) == nil })
 }
 
-// cost is the part of a benefit that one purchase has added.
-type cost struct {
+// portion is the part of a benefit that one purchase has added.
+type portion struct {
 	purchase uint64
-	line     *Line
+	cost     *Cost
 	payers   []*Payment
 	// left is what is not refunded of it.
 	left int64
 }
 
 // deduct takes up to amount from what is left, and returns how much it took.
-func (c *cost) deduct(amount int64) int64 {
-	taken := max(0, min(amount, c.left))
-	c.left -= taken
+func (part *portion) deduct(amount int64) int64 {
+	taken := max(0, min(amount, part.left))
+	part.left -= taken
 	return taken
 }
 
 // refunded reports whether every payer is a registered payment that is refunded in full.
-func (c *cost) refunded() bool {
-	return len(c.payers) > 0 && !slices.ContainsFunc(c.payers, func(p *Payment) bool { return !p.Refunded })
+func (part *portion) refunded() bool {
+	return len(part.payers) > 0 && !slices.ContainsFunc(part.payers, func(p *Payment) bool { return !p.Refunded })
 }
 
-// costs divides what an attempt has spent over the purchases. registered gives the payments of registered refunds, by
+// portions divides what an attempt has spent over the purchases. registered gives the payments of registered refunds, by
 // refund ID, and may be nil.
-func (h *History) costs(benefit string, a *ledger.Attempt, registered map[string]string) (costs []cost) {
+func (h *History) portions(benefit string, a *ledger.Attempt, registered map[string]string) (parts []portion) {
 	var before int64
 	for _, number := range h.purchases() {
-		l := h.Find(number).Line(benefit)
-		if l == nil || l.Attempt != a.Number {
+		cost := h.Find(number).Cost(benefit)
+		if cost == nil || cost.Attempt != a.Number {
 			continue
 		}
 
-		after := max(before, min(l.Amount, a.Leg.Committed))
-		costs = append(costs, cost{purchase: number, line: l, payers: h.payers(number), left: after - before})
+		after := max(before, min(cost.Amount, a.Leg.Committed))
+		parts = append(parts, portion{purchase: number, cost: cost, payers: h.payers(number), left: after - before})
 		before = after
 	}
 
@@ -93,9 +93,9 @@ func (h *History) costs(benefit string, a *ledger.Attempt, registered map[string
 	for _, rc := range a.StandingRefunds() {
 		p := h.Payment(cmp.Or(registered[rc.ID], h.paymentOfRefund(rc.ID)))
 		amount := rc.Outcome.Amount
-		for i := range costs {
-			if slices.Contains(costs[i].payers, p) || h.Refund(rc.ID).ends(costs[i].purchase) {
-				taken := costs[i].deduct(amount)
+		for i := range parts {
+			if slices.Contains(parts[i].payers, p) || h.Refund(rc.ID).ends(parts[i].purchase) {
+				taken := parts[i].deduct(amount)
 				amount -= taken
 				rest -= taken
 			}
@@ -103,17 +103,17 @@ func (h *History) costs(benefit string, a *ledger.Attempt, registered map[string
 	}
 
 	// Any other refund since a purchase is taken to follow that purchase's money, if that has gone back.
-	for i := range costs {
-		if c := &costs[i]; c.refunded() {
-			rest -= c.deduct(min(rest, a.Leg.Reversed-c.line.Refunded))
+	for i := range parts {
+		if part := &parts[i]; part.refunded() {
+			rest -= part.deduct(min(rest, a.Leg.Reversed-part.cost.Refunded))
 		}
 	}
 
 	// The rest is for the oldest goods.
-	for i := range costs {
-		rest -= costs[i].deduct(rest)
+	for i := range parts {
+		rest -= parts[i].deduct(rest)
 	}
-	return costs
+	return parts
 }
 
 func (h *History) paymentOfRefund(id string) string {

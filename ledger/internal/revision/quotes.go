@@ -10,7 +10,7 @@ import (
 // amount then allows for their return, and a refund would count them twice.
 func (h *History) Exchanges(benefit string, lines []ledger.RefundLine, paid *ledger.Allocation) bool {
 	r := h.Current()
-	edit := r.Line(benefit)
+	edit := r.Cost(benefit)
 	hasOpenQuote := edit != nil && edit.Quote != nil && edit.State == Open
 	if !hasOpenQuote || r.End != Live {
 		return false
@@ -39,9 +39,9 @@ func (h *History) Exchanges(benefit string, lines []ledger.RefundLine, paid *led
 // does that for a quote of all lines. returned holds the refund's lines by benefit key.
 func (h *History) DeductFromEdits(returned map[string][]ledger.QuoteLine) {
 	for _, r := range h.Revisions {
-		for i := range r.Lines {
-			if l := &r.Lines[i]; l.Quote != nil && l.Refunded > 0 && !l.Gross {
-				l.Quote = deduct(*l.Quote, returned[l.Benefit])
+		for i := range r.Costs {
+			if cost := &r.Costs[i]; cost.Quote != nil && cost.Refunded > 0 && !cost.Gross {
+				cost.Quote = deduct(*cost.Quote, returned[cost.Benefit])
 			}
 		}
 	}
@@ -70,24 +70,24 @@ func Deduct(quoted, returned []ledger.QuoteLine) (lines []ledger.QuoteLine) {
 	return lines
 }
 
-// inheritQuotes gives each line of r without a quote the one that the previous revision has yet to apply.
+// inheritQuotes gives each cost of r without a quote the one that the previous revision has yet to apply.
 func (h *History) inheritQuotes(r, previous *Revision, benefits Benefits) {
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		old := previous.Line(l.Benefit)
-		lacksQuote := l.Quote == nil && l.State == Open
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		old := previous.Cost(cost.Benefit)
+		lacksQuote := cost.Quote == nil && cost.State == Open
 		hadQuote := old != nil && old.Quote != nil
-		if !lacksQuote || !hadQuote || !benefits.sameSource(old, l) {
+		if !lacksQuote || !hadQuote || !benefits.sameSource(old, cost) {
 			continue
 		}
 
 		// A refund outdates a quote of the unrefunded lines, but not a quote of all lines.
 		allLines := old.Gross || old.Refunded == 0
 		switch {
-		case h.Format5 && allLines && old.Attempt == l.Attempt:
-			l.Quote, l.Gross = old.Quote, HasRefunds(benefits.Attempt(l))
-		case old.Refunded == l.Refunded:
-			l.Quote = old.Quote
+		case h.Format5 && allLines && old.Attempt == cost.Attempt:
+			cost.Quote, cost.Gross = old.Quote, HasRefunds(benefits.Attempt(cost))
+		case old.Refunded == cost.Refunded:
+			cost.Quote = old.Quote
 		}
 	}
 }

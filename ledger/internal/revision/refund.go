@@ -61,8 +61,8 @@ type Refund struct {
 	Repair *Repair
 	// OnlyWallets is set if the request names nothing but amounts of wallets.
 	OnlyWallets bool
-	// Goods is nil unless the refund is a return of priced lines, or goodwill on them.
-	Goods *Goods
+	// Return is nil unless the refund is a return of priced lines, or goodwill on them.
+	Return *Return
 
 	// The remaining fields keep a side effect from being repeated when the steps run again.
 
@@ -149,7 +149,7 @@ func (h *History) HasWaitingRefund() bool { return h.findRefund((*Refund).Waits)
 // Whole reports whether r is a refund of the whole order, with its money, that is in effect.
 func (r *Refund) Whole() bool {
 	coversOrder := r.Request.Everything && !r.Spare && (r.Scope == WholeOrder || r.Scope == LastPayment)
-	return coversOrder && r.inEffect() && r.Goods == nil
+	return coversOrder && r.inEffect() && r.Return == nil
 }
 
 // Has reports whether op has taken effect on a share of r. It returns false if the benefit is archived.

@@ -11,7 +11,7 @@ func (h *History) Awaits(request *ledger.RefundRequest) bool {
 	payment := request.Payment
 	needsBalance := request.Reversal || request.PaymentAmount != nil && h.HasTotal()
 	if payment != "" && needsBalance {
-		return !h.succeeded(payment)
+		return !h.isSettledSuccess(payment)
 	}
 
 	if payment == "" || !h.Started() {
@@ -30,19 +30,19 @@ func (h *History) Awaits(request *ledger.RefundRequest) bool {
 	}
 }
 
-// owesNothing reports whether a refund has returned all of p, so that nothing is owed for it.
-func (h *History) owesNothing(p *Payment) bool {
-	owed := func(benefit string) bool {
-		l := h.Find(p.Revision).Line(benefit)
-		return l != nil && l.State == Owed
+// isGivenBack reports whether a refund has given back all of p, so that nothing need be spent for it.
+func (h *History) isGivenBack(p *Payment) bool {
+	isShort := func(benefit string) bool {
+		cost := h.Find(p.Revision).Cost(benefit)
+		return cost != nil && cost.State == Short
 	}
 	return h.isReversed(p) || h.findRefund(func(r *Refund) bool {
-		return !r.Undone && (r.returns(p) || r.takesBackPurchase(p)) && !slices.ContainsFunc(r.Kept, owed)
+		return !r.Undone && (r.givesBack(p) || r.takesBackPurchase(p)) && !slices.ContainsFunc(r.Kept, isShort)
 	}) != nil
 }
 
-// returns reports whether r, unless it is undone, returns all of p. For reversals, see isReversed.
-func (r *Refund) returns(p *Payment) bool {
+// givesBack reports whether r, unless it is undone, gives back all of p. For reversals, see isReversed.
+func (r *Refund) givesBack(p *Payment) bool {
 	named := r.Request.Payment == p.ID || r.repaid(p.ID) != nil
 	return r.ofEverything() && named || r.takesBackPurchase(p) && !r.OnlyRepaid
 }
@@ -56,6 +56,6 @@ func (r *Refund) takesBackPurchase(p *Payment) bool {
 
 // ofEverything reports whether r takes back both the goods and the money.
 func (r *Refund) ofEverything() bool {
-	onlyOneSide := r.Reversal != nil || r.Goods != nil
+	onlyOneSide := r.Reversal != nil || r.Return != nil
 	return r.Priced && r.Request.Everything && !onlyOneSide
 }

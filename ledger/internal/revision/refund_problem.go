@@ -32,7 +32,7 @@ func (h *History) unmovedProblem(r *Refund, benefits Benefits) *Problem {
 	if r.Reversal != nil && r.Undone && !h.wantsRest(r) {
 		return nil
 	}
-	if r.Due() || len(shares) == 0 {
+	if r.Ready() || len(shares) == 0 {
 		return nil
 	}
 
@@ -98,13 +98,13 @@ func (h *History) ReportedByUndo(p *Payment, benefits Benefits) bool {
 
 // lastUndoOf returns the last undone refund of all of p, or nil. Only that one reports the problem, in one case.
 func (h *History) lastUndoOf(p *Payment) *Refund {
-	return h.lastUndo(func(r *Refund) bool { return r.returns(p) })
+	return h.lastUndo(func(r *Refund) bool { return r.givesBack(p) })
 }
 
 // lastSpareUndoOf is like lastUndoOf for the duplicate payments of a purchase.
 func (h *History) lastSpareUndoOf(purchase uint64) *Refund {
 	payers := h.payers(purchase)
-	return h.lastUndo(func(r *Refund) bool { return r.Spare && slices.ContainsFunc(payers, r.returns) })
+	return h.lastUndo(func(r *Refund) bool { return r.Spare && slices.ContainsFunc(payers, r.givesBack) })
 }
 
 func (h *History) lastUndo(match func(*Refund) bool) *Refund {

@@ -6,9 +6,9 @@ type RefundState uint8
 // States of refunds.
 const (
 	RefundWaiting RefundState = iota + 1 // it does not fit yet
-	RefundDue                            // its shares are fixed, and their steps are to run
+	RefundReady                          // its shares are fixed, and their steps are to run
 	RefundTried                          // the steps have run; a share that is still outstanding is its problem
-	UndoDue                              // it is undone, and what it has returned is to be taken back
+	UndoReady                            // it is undone, and what it has returned is to be taken back
 	UndoTried                            // like RefundTried, for the steps of the undo
 )
 
@@ -27,11 +27,11 @@ const (
 
 // refundTransitions is the state machine of a refund. An event that is not listed changes nothing, so an undo is final.
 var refundTransitions = [...][refundEvents]RefundState{
-	RefundWaiting: {Fits: RefundDue, Undo: UndoDue},
-	RefundDue:     {StepsRan: RefundTried, Uncovered: RefundWaiting, Undo: UndoDue},
-	RefundTried:   {Retry: RefundDue, Uncovered: RefundWaiting, Undo: UndoDue},
-	UndoDue:       {StepsRan: UndoTried},
-	UndoTried:     {Retry: UndoDue},
+	RefundWaiting: {Fits: RefundReady, Undo: UndoReady},
+	RefundReady:   {StepsRan: RefundTried, Uncovered: RefundWaiting, Undo: UndoReady},
+	RefundTried:   {Retry: RefundReady, Uncovered: RefundWaiting, Undo: UndoReady},
+	UndoReady:     {StepsRan: UndoTried},
+	UndoTried:     {Retry: UndoReady},
 }
 
 // State returns the state of the refund. A new one is waiting.
@@ -40,13 +40,13 @@ func (r *Refund) State() RefundState {
 	case r.Undone && r.Tried:
 		return UndoTried
 	case r.Undone:
-		return UndoDue
+		return UndoReady
 	case !r.Priced:
 		return RefundWaiting
 	case r.Tried:
 		return RefundTried
 	default:
-		return RefundDue
+		return RefundReady
 	}
 }
 
@@ -57,7 +57,7 @@ func (r *Refund) Advance(e RefundEvent) {
 		return
 	}
 
-	r.Undone = next == UndoDue || next == UndoTried
+	r.Undone = next == UndoReady || next == UndoTried
 	r.Tried = next == RefundTried || next == UndoTried
 
 	// An undone refund remembers whether it was priced, because only then can it have closed a payment's case.
@@ -69,17 +69,17 @@ func (r *Refund) Advance(e RefundEvent) {
 // Waits reports whether the refund has yet to be priced.
 func (r *Refund) Waits() bool { return r.State() == RefundWaiting }
 
-// Due reports whether the steps of the refund, or of its undo, are to run.
-func (r *Refund) Due() bool { return r.State() == RefundDue || r.State() == UndoDue }
+// Ready reports whether the steps of the refund, or of its undo, are to run.
+func (r *Refund) Ready() bool { return r.State() == RefundReady || r.State() == UndoReady }
 
 // inEffect reports whether the refund is priced and not undone.
 func (r *Refund) inEffect() bool {
-	return (r.State() == RefundDue || r.State() == RefundTried) && !r.Cancelled()
+	return (r.State() == RefundReady || r.State() == RefundTried) && !r.Cancelled()
 }
 
 // BeginUndo has what the refund has returned taken back.
 func (r *Refund) BeginUndo() {
 	r.Advance(Undo)
 	r.Reported = false
-	r.Announced = !r.Announced // subscribers need no undo of a refund that they have not heard of
+	r.Announced = !r.Announced // subscribers need no undo of a refund that they were not told of
 }

@@ -7,69 +7,69 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
 
-// Return is a successful refund or chargeback of a registered payment. It requires store format 6.
-type Return struct {
-	// Payment and ID are hashes, because an order can have two thousand returns.
+// RegisteredRefund is a successful refund or chargeback of a registered payment. It requires store format 6.
+type RegisteredRefund struct {
+	// Payment and ID are hashes, because an order can have two thousand of these.
 	Payment, ID uint64
 	Amount      int64
-	Kind        ReturnKind
+	Kind        RegisteredKind
 	// Excess is as in [Refund]. It is fixed once Counted is set.
 	Excess  int64
 	Counted bool
 }
 
-// ReturnKind says what has gone back.
-type ReturnKind uint8
+// RegisteredKind says what has gone back.
+type RegisteredKind uint8
 
-// Kinds of returns. Their numbers are stored.
+// Kinds of registered refunds. Their numbers are stored.
 const (
-	OfGoods   ReturnKind = iota // benefits return with it
-	OfMoney                     // a part of the payment alone
-	OfPayment                   // it counts as a reversal
+	OfGoods   RegisteredKind = iota // benefits return with it
+	OfMoney                         // a part of the payment alone
+	OfPayment                       // it counts as a reversal
 )
 
-// NewReturn returns the record of a refund or chargeback.
-func NewReturn(payment, id string, amount int64, kind ReturnKind) Return {
-	return Return{Payment: ledger.Hash64(0, payment), ID: ledger.Hash64(0, id), Amount: amount, Kind: kind}
+// NewRegisteredRefund returns the record of a refund or chargeback.
+func NewRegisteredRefund(payment, id string, amount int64, kind RegisteredKind) RegisteredRefund {
+	return RegisteredRefund{Payment: ledger.Hash64(0, payment), ID: ledger.Hash64(0, id), Amount: amount, Kind: kind}
 }
 
-// HearReturns replaces the returns of a registered payment. work reports whether the verdict may have changed.
-func (h *History) HearReturns(payment string, returns []Return) (work bool) {
+// RecordRegistered replaces the refunds of a registered payment. work reports whether the verdict may have changed.
+func (h *History) RecordRegistered(payment string, refunds []RegisteredRefund) (work bool) {
 	hash := ledger.Hash64(0, payment)
-	before := len(h.Returns)
-	h.Returns = slices.DeleteFunc(h.Returns, func(old Return) bool {
-		return old.Payment == hash && !slices.ContainsFunc(returns, old.same)
+	before := len(h.Registered)
+	h.Registered = slices.DeleteFunc(h.Registered, func(old RegisteredRefund) bool {
+		return old.Payment == hash && !slices.ContainsFunc(refunds, old.same)
 	})
-	changed := len(h.Returns) < before
+	changed := len(h.Registered) < before
 
-	for _, r := range returns {
-		if !slices.ContainsFunc(h.Returns, r.same) {
-			h.Returns = append(h.Returns, r)
+	for _, r := range refunds {
+		if !slices.ContainsFunc(h.Registered, r.same) {
+			h.Registered = append(h.Registered, r)
 			changed = true
 		}
 	}
 	return changed && h.hasOneCase()
 }
 
-func (r Return) same(other Return) bool {
+func (r RegisteredRefund) same(other RegisteredRefund) bool {
 	return r.Payment == other.Payment && r.ID == other.ID && r.Amount == other.Amount && r.Kind == other.Kind
 }
 
-// countReturns fixes how much of each new return has paid back an excess.
-func (h *History) countReturns(benefits Benefits) {
-	for i := range h.Returns {
-		if r := &h.Returns[i]; r.Kind == OfMoney && !r.Counted {
+// countRegistered fixes how much of each new registered refund has paid back an excess.
+func (h *History) countRegistered(benefits Benefits) {
+	for i := range h.Registered {
+		if r := &h.Registered[i]; r.Kind == OfMoney && !r.Counted {
 			r.Excess = min(r.Amount, h.compare(benefits).Excess())
 			r.Counted = true
 		}
 	}
 }
 
-// registeredReturn returns the return with the given refund ID, or nil.
-func (h *History) registeredReturn(id string) *Return {
+// registeredRefund returns the registered refund with the given ID, or nil.
+func (h *History) registeredRefund(id string) *RegisteredRefund {
 	hash := ledger.Hash64(0, id)
-	if i := slices.IndexFunc(h.Returns, func(r Return) bool { return r.ID == hash }); i >= 0 {
-		return &h.Returns[i]
+	if i := slices.IndexFunc(h.Registered, func(r RegisteredRefund) bool { return r.ID == hash }); i >= 0 {
+		return &h.Registered[i]
 	}
 	return nil
 }
@@ -78,7 +78,7 @@ func (h *History) registeredReturn(id string) *Return {
 // statement may have reported that refund already.
 func (h *History) ExcessBefore(id string, amount int64, benefits Benefits) int64 {
 	without := *h
-	without.Returns = slices.DeleteFunc(slices.Clone(h.Returns), func(r Return) bool { return r.ID == ledger.Hash64(0, id) })
+	without.Registered = slices.DeleteFunc(slices.Clone(h.Registered), func(r RegisteredRefund) bool { return r.ID == ledger.Hash64(0, id) })
 	without.Rows = slices.DeleteFunc(slices.Clone(h.Rows), func(r account.Row) bool { return r.Amount == -amount })
 	return without.compare(benefits).Excess()
 }
@@ -96,14 +96,14 @@ func (h *History) ExplainsRefunds() bool {
 	}
 
 	// A dispute takes no goods back, so the verdict shows what is missing.
-	disputed := slices.ContainsFunc(h.Returns, func(r Return) bool { return r.Kind == OfPayment })
+	disputed := slices.ContainsFunc(h.Registered, func(r RegisteredRefund) bool { return r.Kind == OfPayment })
 	if len(h.Rows) > 0 || disputed && h.Format7 && h.HasTotal() {
 		return true
 	}
 
-	namesBenefits := slices.ContainsFunc(h.Returns, func(r Return) bool { return r.Kind == OfGoods })
+	namesBenefits := slices.ContainsFunc(h.Registered, func(r RegisteredRefund) bool { return r.Kind == OfGoods })
 	toldToOrder := h.findRefund((*Refund).statesMoney) != nil
-	toldToPayment := h.HasTotal() && len(h.Returns) > 0
+	toldToPayment := h.HasTotal() && len(h.Registered) > 0
 	return !namesBenefits && (toldToOrder || toldToPayment)
 }
 

@@ -33,7 +33,7 @@ func (h *History) Version(benefits Benefits) uint64 {
 	for i := range h.Refunds {
 		parts = append(parts, fmt.Sprint(h.Refunds[i].Priced, h.Refunds[i].Cancelled()))
 	}
-	for _, c := range h.Debt.Credits {
+	for _, c := range h.Owing.Credits {
 		parts = append(parts, fmt.Sprint(c.Amount))
 	}
 	benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
@@ -44,8 +44,8 @@ func (h *History) Version(benefits Benefits) uint64 {
 	return ledger.Hash64(0, parts...)>>11 | 1
 }
 
-// hearSender records whether a repair or the shop itself has reported the success of p.
-func (p *Payment) hearSender(m *Message, isNew bool) {
+// recordSender records whether a repair or the shop itself has reported the success of p.
+func (p *Payment) recordSender(m *Message, isNew bool) {
 	switch {
 	case m.Repair:
 		// A payment that is settled already gets another try at what it could not spend.
@@ -74,8 +74,8 @@ func (h *History) ClaimCommits() {
 		h.claim(p, h.unclaimedOf(p.Revision)) // ensure may have moved the commit
 	}
 
-	for _, unheard := range h.Unheard() {
-		claim(unheard.ID, h.oldestUnclaimed())
+	for _, uncommitted := range h.Uncommitted() {
+		claim(uncommitted.ID, h.oldestUnclaimed())
 	}
 
 	for i := range h.Refunds {
@@ -92,7 +92,7 @@ func NewRepair(money account.Money, payment string) *Repair {
 
 	for _, p := range money {
 		if payment == "" || p.ID == payment {
-			repair.Amount += p.Unreturned()
+			repair.Amount += p.LeftByCalls()
 			unreported = append(unreported, p.Match().Unreported...)
 		}
 	}
@@ -153,7 +153,7 @@ func (h *History) withdrawForRegistered() {
 			continue
 		}
 
-		if registered := h.registeredReturn(r.Repair.For); registered != nil && registered.Kind == OfMoney {
+		if registered := h.registeredRefund(r.Repair.For); registered != nil && registered.Kind == OfMoney {
 			h.Withdraw(r)
 		}
 	}

@@ -64,8 +64,8 @@ func (h *History) keepsPaymentAway(r *Refund) bool {
 	return r.Reversal != nil && r.Reversal.Completes && (p == nil || h.isReversed(p))
 }
 
-// succeeded reports whether the order has dealt with the success of a payment.
-func (h *History) succeeded(payment string) bool {
+// isSettledSuccess reports whether the order has dealt with the success of a payment.
+func (h *History) isSettledSuccess(payment string) bool {
 	p := h.Payment(payment)
 	return p != nil && p.Outcome == Succeeded && p.Settled
 }
@@ -76,7 +76,7 @@ func (h *History) IsReversal(request *ledger.RefundRequest, benefits Benefits) b
 	if request.Reversal {
 		return true
 	}
-	if !request.Everything || !h.HasTotal() || !h.succeeded(request.Payment) {
+	if !request.Everything || !h.HasTotal() || !h.isSettledSuccess(request.Payment) {
 		return false
 	}
 
@@ -87,7 +87,7 @@ func (h *History) IsReversal(request *ledger.RefundRequest, benefits Benefits) b
 }
 
 // RecordReversal makes r the reversal that was planned for it.
-func (h *History) RecordReversal(r *Refund, plan *Plan) {
+func (h *History) RecordReversal(r *Refund, plan *ReversalPlan) {
 	// A revision that was paid again is no longer ended by an earlier reversal, whatever becomes of its new payment.
 	inForce := h.fallbacks()
 	paidAgain := func(number uint64) bool { return slices.Contains(inForce, h.Find(number)) }
@@ -108,7 +108,7 @@ func (h *History) IsBlockedReversal(r *Refund, benefits Benefits) bool {
 // KeepBenefits counts a blocked reversal against its payment, and leaves the benefits spent. The verdict then says what
 // the order lacks.
 func (h *History) KeepBenefits(r *Refund) {
-	h.RecordReversal(r, &Plan{Reversal: Reversal{LastHeld: h.Accepted}})
+	h.RecordReversal(r, &ReversalPlan{Reversal: Reversal{LastHeld: h.Accepted}})
 
 	r.Advance(Fits)
 	r.Scope = NoBenefit
@@ -118,7 +118,7 @@ func (h *History) KeepBenefits(r *Refund) {
 
 // retakeShares has the shares of one reversal spent again, if the paid revision lacks them.
 func (h *History) retakeShares(benefits Benefits) {
-	if h.findRefund((*Refund).Due) != nil {
+	if h.findRefund((*Refund).Ready) != nil {
 		return
 	}
 	r := h.findRefund(func(r *Refund) bool { return h.needsShares(r, benefits) })
@@ -167,7 +167,7 @@ func (h *History) needsShares(r *Refund, benefits Benefits) bool {
 	if slices.ContainsFunc(r.Shares, func(s Share) bool { return !paid.lacksShare(&s, benefits) }) {
 		return false
 	}
-	if !paid.priced() {
+	if !paid.hasTotal() {
 		paidAsOtherVersion := paid.Number > r.Revision && !paid.adds(h.Find(r.Revision))
 		return captured || h.isFunded(p.purchase()) || paidAsOtherVersion
 	}
@@ -197,14 +197,14 @@ func (h *History) wantsRest(r *Refund) bool {
 
 // lacksShare reports whether r states enough of a benefit for a returned share to be spent again.
 func (r *Revision) lacksShare(s *Share, benefits Benefits) bool {
-	l, a := r.Line(s.Benefit), benefits.Get(s.Benefit).Attempt(s.Attempt)
-	return l != nil && a != nil && l.Attempt == s.Attempt && NetSpent(a)+s.Amount <= l.Amount-l.Refunded
+	cost, a := r.Cost(s.Benefit), benefits.Get(s.Benefit).Attempt(s.Attempt)
+	return cost != nil && a != nil && cost.Attempt == s.Attempt && NetSpent(a)+s.Amount <= cost.Amount-cost.Refunded
 }
 
 // adds reports whether r states more of any benefit than an earlier revision, which may be nil.
 func (r *Revision) adds(earlier *Revision) bool {
-	return slices.ContainsFunc(r.Lines, func(l Line) bool {
-		old := earlier.Line(l.Benefit)
-		return old == nil || l.Amount > old.Amount
+	return slices.ContainsFunc(r.Costs, func(cost Cost) bool {
+		old := earlier.Cost(cost.Benefit)
+		return old == nil || cost.Amount > old.Amount
 	})
 }

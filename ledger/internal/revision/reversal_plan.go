@@ -6,8 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Plan says which benefits a reversal returns.
-type Plan struct {
+// ReversalPlan says which benefits a reversal returns.
+type ReversalPlan struct {
 	Reversal
 	Scope Scope
 	// Amounts is by benefit key. It lists a zero-cost benefit if its use returns.
@@ -18,8 +18,8 @@ type Plan struct {
 }
 
 // PlanReversal decides a reversal whose payment has succeeded. kept lists the benefits that must stay spent.
-func (h *History) PlanReversal(r *Refund, kept []string, benefits Benefits) *Plan {
-	plan := &Plan{Scope: NoBenefit, Reversal: Reversal{LastHeld: h.Accepted}}
+func (h *History) PlanReversal(r *Refund, kept []string, benefits Benefits) *ReversalPlan {
+	plan := &ReversalPlan{Scope: NoBenefit, Reversal: Reversal{LastHeld: h.Accepted}}
 	p, paid := h.Payment(r.Request.Payment), h.judged()
 
 	after := *h
@@ -43,14 +43,14 @@ func (h *History) PlanReversal(r *Refund, kept []string, benefits Benefits) *Pla
 
 	// A first payment has bought a coupon of 10, and a second has raised it to 13. If the first goes back, 10 return.
 	if after.isFunded(paid.Number) {
-		after.returnOwnPurchases(plan, p, benefits)
+		after.reverseOwnPurchases(plan, p, benefits)
 		return plan
 	}
 	// If the second goes back, 3 return, and the first revision applies again. Without any payment left, all 13 return.
 	after.fallBack(plan, p, h.fallbacks(), benefits)
 
 	if r := plan.Fallback; r.hasLines() && (Lines{h, r, benefits}).hasLaterReturns() {
-		return &Plan{Scope: NoBenefit, Reversal: Reversal{LastHeld: h.Accepted}}
+		return &ReversalPlan{Scope: NoBenefit, Reversal: Reversal{LastHeld: h.Accepted}}
 	}
 
 	// An exchange has cost the 16 that were owed, and 9 that are disputed. The customer may have its goods, so the order lacks
@@ -66,8 +66,8 @@ func (h *History) PlanReversal(r *Refund, kept []string, benefits Benefits) *Pla
 	return plan
 }
 
-// returnOwnPurchases plans the return of what only p has paid for, while the paid revision keeps a payment of its own.
-func (h *History) returnOwnPurchases(plan *Plan, p *Payment, benefits Benefits) {
+// reverseOwnPurchases plans the return of what only p has paid for, while the paid revision keeps a payment of its own.
+func (h *History) reverseOwnPurchases(plan *ReversalPlan, p *Payment, benefits Benefits) {
 	plan.Purchases = slices.DeleteFunc(h.PurchasesOf(p.ID), h.hasCapturedPayer)
 	if len(plan.Purchases) == 0 {
 		return
@@ -75,16 +75,16 @@ func (h *History) returnOwnPurchases(plan *Plan, p *Payment, benefits Benefits) 
 
 	plan.Scope, plan.Amounts = OnePayment, map[string]int64{}
 	benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
-		for _, c := range h.costs(benefit, a, nil) {
-			if c.left > 0 && slices.Contains(plan.Purchases, c.purchase) {
-				plan.Amounts[benefit] += c.left
+		for _, part := range h.portions(benefit, a, nil) {
+			if part.left > 0 && slices.Contains(plan.Purchases, part.purchase) {
+				plan.Amounts[benefit] += part.left
 			}
 		}
 	})
 }
 
 // fallBack ends the given revisions in turn, until one has a payment of its own or is covered by the others.
-func (h *History) fallBack(plan *Plan, reversed *Payment, revisions []*Revision, benefits Benefits) {
+func (h *History) fallBack(plan *ReversalPlan, reversed *Payment, revisions []*Revision, benefits Benefits) {
 	for _, r := range revisions {
 		amounts := h.spentBeyond(r, benefits)
 
@@ -105,19 +105,19 @@ func (h *History) fallBack(plan *Plan, reversed *Payment, revisions []*Revision,
 func (h *History) spentBeyond(r *Revision, benefits Benefits) map[string]int64 {
 	amounts := map[string]int64{}
 	benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
-		l := r.Line(benefit)
-		if l == nil || l.Attempt != a.Number {
+		cost := r.Cost(benefit)
+		if cost == nil || cost.Attempt != a.Number {
 			amounts[benefit] = NetSpent(a)
 			return
 		}
 
 		var stays int64
-		for _, c := range h.costs(benefit, a, nil) {
-			if c.purchase <= h.purchaseOf(r.Number) {
-				stays += c.left
+		for _, part := range h.portions(benefit, a, nil) {
+			if part.purchase <= h.purchaseOf(r.Number) {
+				stays += part.left
 			}
 		}
-		stays = min(stays, l.Amount-l.StillRefunded(a))
+		stays = min(stays, cost.Amount-cost.StillRefunded(a))
 
 		if r.hasLines() {
 			lines := Lines{h, r, benefits}
@@ -133,7 +133,7 @@ func (h *History) spentBeyond(r *Revision, benefits Benefits) map[string]int64 {
 
 // coversWithout reports whether the total of r is paid, once the given amounts of its benefits have returned.
 func (h *History) coversWithout(r *Revision, returned map[string]int64, benefits Benefits) bool {
-	if !r.priced() {
+	if !r.hasTotal() {
 		return false
 	}
 
@@ -157,12 +157,12 @@ func (h *History) PurchasesOf(payment string) []uint64 {
 func (h *History) LinesBefore(number uint64, benefit string, attempt uint32) (lines []ledger.QuoteLine, changed bool) {
 	first := true
 	for _, purchase := range h.purchases() {
-		l := h.Find(purchase).Line(benefit)
-		if l == nil || l.Attempt != attempt {
+		cost := h.Find(purchase).Cost(benefit)
+		if cost == nil || cost.Attempt != attempt {
 			continue
 		}
-		if purchase >= number && (first || l.Before != nil) {
-			return l.Before, true
+		if purchase >= number && (first || cost.Before != nil) {
+			return cost.Before, true
 		}
 		first = false
 	}

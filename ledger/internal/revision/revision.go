@@ -14,8 +14,8 @@ import (
 type Revision struct {
 	Number uint64
 	End    End
-	// Lines is sorted by benefit. It includes the paid benefits that the request omitted.
-	Lines []Line
+	// Costs is sorted by benefit. It includes the paid benefits that the request omitted.
+	Costs []Cost
 	// Price is nil if the revision states no total.
 	Price *account.Price
 
@@ -32,76 +32,76 @@ type End uint8
 
 // Ends of revisions. Their numbers are stored.
 const (
-	Live     End = iota
-	Unpaid       // its payment failed; it can still be bought
-	Released     // the order was released; only a reported success can still buy it
-	Void         // an earlier revision was paid instead
+	Live          End = iota
+	PaymentFailed     // its payment failed; it can still be bought
+	Released          // the order was released; only a reported success can still buy it
+	Void              // an earlier revision was paid instead
 )
 
-// Line is one benefit of a revision.
-type Line struct {
+// Cost is what a revision states of one benefit.
+type Cost struct {
 	Benefit string
-	// Attempt is the attempt that held the line, which gives its budget and code.
+	// Attempt is the attempt that held the cost, which gives its budget and code.
 	Attempt uint32
 	// Amount is what the benefit is to have committed in the end. Refunded is the part of it that had been refunded when
 	// the revision was made.
 	Amount, Refunded int64
-	// Quote takes effect when the line is spent. It may be nil.
+	// Quote takes effect when the cost is spent. It may be nil.
 	Quote *ledger.Quote
 	// Gross is set if Quote includes the refunded lines. Otherwise it omits what Refunded counts. It requires store
 	// format 5.
 	Gross bool
-	State LineState
+	State CostState
 
 	// The remaining fields require store format 6.
 
-	// Returned lists the order lines that Refunded counts, until the line is spent.
+	// Returned lists the order lines that Refunded counts, until the cost is spent.
 	Returned []ledger.QuoteLine
 	// Before lists the order lines that the benefit had paid for when this revision was bought. Units that had come back
 	// by then are included, at the price of the others.
 	Before []ledger.QuoteLine
 }
 
-// LineState says whether a line was bought.
-type LineState uint8
+// CostState says whether a cost was bought.
+type CostState uint8
 
-// States of lines. Their numbers are stored.
+// States of costs. Their numbers are stored.
 const (
-	Open  LineState = iota
+	Open  CostState = iota
 	Spent           // bought and committed
-	Owed            // bought, but not all of it could be committed
+	Short           // bought, but not all of it could be committed
 )
 
-// Line returns the line of a benefit, or nil. r may be nil.
-func (r *Revision) Line(benefit string) *Line {
+// Cost returns the cost of a benefit, or nil. r may be nil.
+func (r *Revision) Cost(benefit string) *Cost {
 	if r == nil {
 		return nil
 	}
-	if i := slices.IndexFunc(r.Lines, func(l Line) bool { return l.Benefit == benefit }); i >= 0 {
-		return &r.Lines[i]
+	if i := slices.IndexFunc(r.Costs, func(cost Cost) bool { return cost.Benefit == benefit }); i >= 0 {
+		return &r.Costs[i]
 	}
 	return nil
 }
 
 // open reports whether r has anything that nobody has bought yet. r may be nil.
 func (r *Revision) open(benefits Benefits) bool {
-	return r != nil && slices.ContainsFunc(r.Lines, func(l Line) bool {
-		_, due := benefits.Lacks(&l)
-		return l.State == Open && (due || l.Quote != nil)
+	return r != nil && slices.ContainsFunc(r.Costs, func(cost Cost) bool {
+		_, unspent := benefits.Lacks(&cost)
+		return cost.State == Open && (unspent || cost.Quote != nil)
 	})
 }
 
-// owes reports whether part of r was bought and is still not spent.
-func (r *Revision) owes(benefits Benefits) bool {
-	return slices.ContainsFunc(r.Lines, func(l Line) bool {
-		_, due := benefits.Lacks(&l)
-		return l.State == Owed && due
+// isShort reports whether part of r was bought and is still not spent.
+func (r *Revision) isShort(benefits Benefits) bool {
+	return slices.ContainsFunc(r.Costs, func(cost Cost) bool {
+		_, unspent := benefits.Lacks(&cost)
+		return cost.State == Short && unspent
 	})
 }
 
 // held reports whether all that r has yet to spend is held.
 func (r *Revision) held(benefits Benefits) bool {
-	return !slices.ContainsFunc(r.Lines, func(l Line) bool { return !benefits.Covers(&l) })
+	return !slices.ContainsFunc(r.Costs, func(cost Cost) bool { return !benefits.IsHeld(&cost) })
 }
 
 // includes reports whether r has at least the total of the earlier revision, and what that has yet to spend.
@@ -110,39 +110,39 @@ func (r *Revision) includes(earlier *Revision, benefits Benefits) bool {
 		return false
 	}
 
-	if r.priced() && earlier.priced() {
+	if r.hasTotal() && earlier.hasTotal() {
 		if r.Price.Gross() < earlier.Price.Gross() || r.Price.Currency != earlier.Price.Currency {
 			return false
 		}
 	}
 
-	for i := range earlier.Lines {
-		old := &earlier.Lines[i]
+	for i := range earlier.Costs {
+		old := &earlier.Costs[i]
 		if old.State != Open || benefits.refundedInFull(old) {
 			continue
 		}
-		l := r.Line(old.Benefit)
-		if l == nil || l.Amount < old.Amount || !benefits.sameSource(l, old) {
+		cost := r.Cost(old.Benefit)
+		if cost == nil || cost.Amount < old.Amount || !benefits.sameSource(cost, old) {
 			return false
 		}
 	}
 	return true
 }
 
-// StillRefunded returns how much of Refunded is not undone, given the line's attempt. An undo adds to an unpaid edit.
-func (l *Line) StillRefunded(a *ledger.Attempt) int64 {
-	if l.State != Open || a == nil {
-		return l.Refunded
+// StillRefunded returns how much of Refunded is not undone, given the cost's attempt. An undo adds to an unpaid edit.
+func (cost *Cost) StillRefunded(a *ledger.Attempt) int64 {
+	if cost.State != Open || a == nil {
+		return cost.Refunded
 	}
-	return min(l.Refunded, a.Leg.Reversed)
+	return min(cost.Refunded, a.Leg.Reversed)
 }
 
-func (r *Revision) dropOpenLines() {
-	r.Lines = slices.DeleteFunc(r.Lines, func(l Line) bool { return l.State == Open })
+func (r *Revision) dropOpenCosts() {
+	r.Costs = slices.DeleteFunc(r.Costs, func(cost Cost) bool { return cost.State == Open })
 }
 
-func (r *Revision) sortLines() {
-	slices.SortFunc(r.Lines, func(x, y Line) int { return cmp.Compare(x.Benefit, y.Benefit) })
+func (r *Revision) sortCosts() {
+	slices.SortFunc(r.Costs, func(x, y Cost) int { return cmp.Compare(x.Benefit, y.Benefit) })
 }
 
 // Stale returns the rejection for a revision that is not the order's current one.

@@ -52,44 +52,44 @@ func (h *History) ScopeOf(request *ledger.RefundRequest) (scope Scope, covered b
 // spent as its own revision states, which is all of it unless that customer paid more for a smaller discount.
 func (h *History) BoughtBy(payment, benefit string, a *ledger.Attempt) (amount int64) {
 	p := h.Payment(payment)
-	for _, c := range h.costs(benefit, a, nil) {
-		if !slices.Contains(c.payers, p) {
+	for _, part := range h.portions(benefit, a, nil) {
+		if !slices.Contains(part.payers, p) {
 			continue
 		}
 
-		own := c.left
-		for _, other := range h.duplicates(p, c.purchase) {
-			unspent := max(0, c.line.Amount-a.Leg.Committed) // after a late payment
-			own = min(own, max(0, h.beyond(other, c.line)-unspent))
+		own := part.left
+		for _, other := range h.duplicates(p, part.purchase) {
+			unspent := max(0, part.cost.Amount-a.Leg.Committed) // after a late payment
+			own = min(own, max(0, h.beyond(other, part.cost)-unspent))
 		}
 		amount += own
 	}
 	return amount
 }
 
-// beyond returns how much more a paid line states than the revision of another of its payers.
-func (h *History) beyond(other *Payment, paid *Line) int64 {
+// beyond returns how much more a paid cost states than the revision of another of its payers.
+func (h *History) beyond(other *Payment, paid *Cost) int64 {
 	r := h.Find(other.Revision)
 	if other.Bought || r == nil {
 		return 0
 	}
 
-	if l := r.Line(paid.Benefit); l != nil {
-		return max(0, paid.Amount-l.Amount)
+	if cost := r.Cost(paid.Benefit); cost != nil {
+		return max(0, paid.Amount-cost.Amount)
 	}
 	return paid.Amount
 }
 
-// Unreturned returns how much of a benefit is still spent for purchases whose registered payments have all gone back.
+// SpentWithoutPayment returns how much of a benefit is still spent for purchases whose registered payments have all gone back.
 // registered gives the payment of each registered refund. h may be nil.
-func (h *History) Unreturned(benefit string, a *ledger.Attempt, registered map[string]string) (amount int64) {
+func (h *History) SpentWithoutPayment(benefit string, a *ledger.Attempt, registered map[string]string) (amount int64) {
 	if !h.Started() || len(h.purchases()) < 2 || !h.RemembersPurchases() {
 		return 0
 	}
 
-	for _, c := range h.costs(benefit, a, registered) {
-		if c.refunded() {
-			amount += c.left
+	for _, part := range h.portions(benefit, a, registered) {
+		if part.refunded() {
+			amount += part.left
 		}
 	}
 	return amount

@@ -6,11 +6,11 @@ import "github.com/coffer-ledger/coffer/ledger"
 type Work struct {
 	// Lower lists the holds to lower or end.
 	Lower []Target
-	// Spend is a success whose revision is to be spent. Call [History.Spent] afterwards.
+	// Spend is a success whose revision is to be spent. Call [History.RecordSpent] afterwards.
 	Spend *Payment
 }
 
-// Next decides what the messages heard so far mean, and returns the next work. Holds are lowered before a revision is
+// Next decides what the messages recorded so far mean, and returns the next work. Holds are lowered before a revision is
 // spent, because the revision may need the funds or the limits that a void one frees.
 func (h *History) Next(benefits Benefits) Work {
 	h.ClaimCommits()
@@ -20,16 +20,16 @@ func (h *History) Next(benefits Benefits) Work {
 	buyer := h.nextBuyer(benefits)
 
 	if buyer == nil && h.Format6 {
-		h.countReturns(benefits)
+		h.countRegistered(benefits)
 		h.retryUndos(benefits)
 		h.retakeShares(benefits)
 	}
 	if buyer == nil && h.HasLines() {
-		h.Lines(benefits).releaseShares()
+		h.Lines(benefits).refundWithheldShares()
 	}
 
 	if h.Started() {
-		if lower := h.surplus(benefits); len(lower) > 0 {
+		if lower := h.unneeded(benefits); len(lower) > 0 {
 			return Work{Lower: lower}
 		}
 	}
@@ -83,7 +83,7 @@ func (h *History) BuysAlthoughRefunded(payment string) bool {
 	}
 
 	r := h.Find(p.Revision)
-	return r.priced() && r.End == Live
+	return r.hasTotal() && r.End == Live
 }
 
 // fail ends the revision of a failed payment, unless another payment may still buy it.
@@ -93,7 +93,7 @@ func (h *History) fail(p *Payment) {
 	r := h.Find(p.Revision)
 	onOffer := r != nil && r.End == Live && h.Unpaid(r.Number)
 	if onOffer && !h.hasPayment(r.Number, (*Payment).undecided) {
-		r.End = Unpaid
+		r.End = PaymentFailed
 	}
 }
 
@@ -150,7 +150,7 @@ func (h *History) faultOf(p *Payment, benefits Benefits) Fault {
 // buy records that p pays for r.
 func (h *History) buy(p *Payment, r *Revision, benefits Benefits) {
 	// A commit that only spends more for a paid revision, as a manual repair does, is no word that money has arrived.
-	if p.Outcome != Succeeded && r.priced() && h.bought(r.Number) {
+	if p.Outcome != Succeeded && r.hasTotal() && h.bought(r.Number) {
 		p.Amount.Stated = true
 	}
 
@@ -181,9 +181,9 @@ func (h *History) voidLesser(paid *Revision, benefits Benefits) {
 	}
 }
 
-// Spent records that a revision was spent for a payment, as far as that was possible. id is empty for a commit without a
+// RecordSpent records that a revision was spent for a payment, as far as that was possible. id is empty for a commit without a
 // payment ID. refusal is the reason for anything that is missing.
-func (h *History) Spent(id string, number uint64, refusal ledger.Code, benefits Benefits) {
+func (h *History) RecordSpent(id string, number uint64, refusal ledger.Code, benefits Benefits) {
 	p, r := h.buyerOf(id, number), h.Find(number)
 	if !p.Bought {
 		p.Revision = number
@@ -191,18 +191,18 @@ func (h *History) Spent(id string, number uint64, refusal ledger.Code, benefits 
 	}
 	p.Settled, p.Refusal, p.Reclaims = true, refusal, false
 
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		if a := benefits.Attempt(l); a != nil && IsPaid(a) && l.State != Spent {
-			l.Refunded = l.StillRefunded(a)
-			h.follow(*l, a.Number, benefits)
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		if a := benefits.Attempt(cost); a != nil && IsPaid(a) && cost.State != Spent {
+			cost.Refunded = cost.StillRefunded(a)
+			h.follow(*cost, a.Number, benefits)
 		}
 
-		_, due := benefits.Lacks(l)
-		l.State, l.Quote, l.Gross = Spent, nil, false
-		l.Returned = nil
-		if due {
-			l.State = Owed
+		_, unspent := benefits.Lacks(cost)
+		cost.State, cost.Quote, cost.Gross = Spent, nil, false
+		cost.Returned = nil
+		if unspent {
+			cost.State = Short
 		}
 	}
 }
@@ -220,13 +220,13 @@ func (h *History) buyerOf(id string, number uint64) *Payment {
 	return edit
 }
 
-// follow points the unspent lines of all revisions to the attempt that has paid for the same benefit, so that they
+// follow points the unspent costs of all revisions to the attempt that has paid for the same benefit, so that they
 // still count its commits after it is refunded.
-func (h *History) follow(paid Line, attempt uint32, benefits Benefits) {
+func (h *History) follow(paid Cost, attempt uint32, benefits Benefits) {
 	for i := range h.Revisions {
-		l := h.Revisions[i].Line(paid.Benefit)
-		if l != nil && benefits.sameSource(l, &paid) && !IsPaid(benefits.Get(l.Benefit).Attempt(l.Attempt)) {
-			l.Attempt = attempt
+		cost := h.Revisions[i].Cost(paid.Benefit)
+		if cost != nil && benefits.sameSource(cost, &paid) && !IsPaid(benefits.Get(cost.Benefit).Attempt(cost.Attempt)) {
+			cost.Attempt = attempt
 		}
 	}
 }

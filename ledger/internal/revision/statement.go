@@ -49,9 +49,9 @@ func (b *Bindings) RowsOf(payment string) (rows []account.Row) {
 	return rows
 }
 
-// Unheard returns the payments that statements have, and whose success has not reached the order. Those with the most
+// Uncommitted returns the payments that statements have, and whose success has not reached the order. Those with the most
 // money left come first.
-func (h *History) Unheard() (found account.Money) {
+func (h *History) Uncommitted() (found account.Money) {
 	for _, r := range h.Rows {
 		listed := slices.ContainsFunc(found, func(p account.Payment) bool { return p.ID == r.Payment })
 		if !listed && !h.hasSucceeded(r.Payment) {
@@ -106,7 +106,7 @@ func describeRows(p account.Payment, currency string) (parts []string) {
 		add("a statement credits %s of payment %s again, which no undo has reported", d.Amount, d.ID())
 	}
 
-	if p.IsOverdrawn() || parts == nil && p.Balance().Standing != p.Unreturned() && p.Charge() != nil {
+	if p.IsOverdrawn() || parts == nil && p.Balance().Left != p.LeftByCalls() && p.Charge() != nil {
 		add("the statements add up to %s for payment %s", p.Net(), "")
 	}
 	return parts

@@ -102,33 +102,33 @@ func (h *History) MarkMoved(r *Refund, benefits Benefits) (moved []ledger.Benefi
 		if benefit != s.Benefit {
 			h.stateStandIn(r.Revision, benefit, heir)
 		}
-		h.addToLines(benefit, heir, s.Amount)
+		h.addToCosts(benefit, heir, s.Amount)
 	}
 	return moved
 }
 
-// stateStandIn gives a stand-in its line in the refunded revision and all later ones, so that it belongs to that purchase.
+// stateStandIn gives a stand-in its cost in the refunded revision and all later ones, so that it belongs to that purchase.
 func (h *History) stateStandIn(refunded uint64, benefit string, a *ledger.Attempt) {
-	line := Line{Benefit: benefit, Attempt: a.Number, State: Spent}
+	cost := Cost{Benefit: benefit, Attempt: a.Number, State: Spent}
 
 	for i := range h.Revisions {
 		r := &h.Revisions[i]
-		switch old := r.Line(benefit); {
+		switch old := r.Cost(benefit); {
 		case r.Number < refunded:
 		case old == nil:
-			r.Lines = append(r.Lines, line)
-			r.sortLines()
+			r.Costs = append(r.Costs, cost)
+			r.sortCosts()
 		case old.Attempt != a.Number:
-			*old = line
+			*old = cost
 		}
 	}
 }
 
-// addToLines adds a share to every revision that states the attempt which has taken it back.
-func (h *History) addToLines(benefit string, heir *ledger.Attempt, amount int64) {
+// addToCosts adds a share to every revision that states the attempt which has taken it back.
+func (h *History) addToCosts(benefit string, heir *ledger.Attempt, amount int64) {
 	for i := range h.Revisions {
-		if l := h.Revisions[i].Line(benefit); l != nil && l.Attempt == heir.Number {
-			l.Amount += amount
+		if cost := h.Revisions[i].Cost(benefit); cost != nil && cost.Attempt == heir.Number {
+			cost.Amount += amount
 		}
 	}
 }

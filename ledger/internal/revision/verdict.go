@@ -11,14 +11,14 @@ import (
 // Bill returns the order's total, what is due, and the verdict. The history must be started.
 func (h *History) Bill(now time.Time, benefits Benefits) ledger.Bill {
 	current, paid := h.Current(), h.judged()
-	bill := ledger.Bill{HoldsEnded: h.holdsEnded(current, now, benefits), Owed: h.Owes(benefits)}
+	bill := ledger.Bill{HoldsEnded: h.holdsEnded(current, now, benefits), Owed: h.Owed(benefits)}
 
 	shown := current
 	onOffer := h.Unpaid(current.Number) && current.End != Released
 	if paid != nil && !onOffer {
 		shown = paid
 	}
-	if shown.priced() {
+	if shown.hasTotal() {
 		a := h.accountOf(shown, benefits)
 		bill.Total, bill.Currency = new(a.Total), shown.Price.Currency
 		if due, known := a.Due(h.notToCharge(bill.Currency, benefits)); known {
@@ -43,9 +43,9 @@ func (h *History) holdsEnded(r *Revision, now time.Time, benefits Benefits) bool
 		return true
 	}
 
-	return slices.ContainsFunc(r.Lines, func(l Line) bool {
-		_, due := benefits.Lacks(&l)
-		return l.State == Open && due && (!benefits.Covers(&l) || benefits.Attempt(&l).Overdue(now))
+	return slices.ContainsFunc(r.Costs, func(cost Cost) bool {
+		_, unspent := benefits.Lacks(&cost)
+		return cost.State == Open && unspent && (!benefits.IsHeld(&cost) || benefits.Attempt(&cost).Overdue(now))
 	})
 }
 
@@ -70,7 +70,7 @@ func (h *History) verdict(gap account.Gap, benefits Benefits) ledger.Verdict {
 
 // isBlocked reports whether a payment has gone back with r, which cannot be booked yet, as for lack of an approval.
 func (h *History) isBlocked(r *Refund) bool {
-	return r.Waits() && r.Request.Everything && h.succeeded(r.Request.Payment)
+	return r.Waits() && r.Request.Everything && h.isSettledSuccess(r.Request.Payment)
 }
 
 // hasUndecided reports whether money has moved in a way that compare does not count. Each has a case of its own.
@@ -91,7 +91,7 @@ func (h *History) compare(benefits Benefits) (gap account.Gap) {
 	switch {
 	case r == nil:
 		return account.Gap{Verdict: ledger.VerdictUnpaid}
-	case r.priced():
+	case r.hasTotal():
 		gap = h.accountOf(r, benefits).Gap
 	case h.Case.Reported.Amount != 0 && !h.refundedAsWhole(r): // an edit without a total settles no difference
 		return h.Case.Reported
@@ -117,7 +117,7 @@ func (h *History) compare(benefits Benefits) (gap account.Gap) {
 
 // comparePayers judges a revision without a total, by which payments stand.
 func (h *History) comparePayers(r *Revision, benefits Benefits) account.Gap {
-	untouched := len(h.Refunds)+len(h.Returns) == 0 && benefits.AnySpent() && h.Money().AllCaptured()
+	untouched := len(h.Refunds)+len(h.Registered) == 0 && benefits.AnySpent() && h.Money().AllCaptured()
 	if untouched {
 		return account.Gap{Verdict: ledger.VerdictShip}
 	}
@@ -129,7 +129,7 @@ func (h *History) comparePayers(r *Revision, benefits Benefits) account.Gap {
 		ofEarlier := refund.Scope == OnePayment && p != nil && p.purchase() < purchase && refund.Revision == purchase
 		return ofEarlier && refund.inEffect() && !h.hasCapturedPayer(p.purchase())
 	}) != nil
-	allRefunded := len(r.Lines) > 0 && !slices.ContainsFunc(r.Lines, func(l Line) bool { return !benefits.refundedInFull(&l) })
+	allRefunded := len(r.Costs) > 0 && !slices.ContainsFunc(r.Costs, func(cost Cost) bool { return !benefits.refundedInFull(&cost) })
 
 	switch {
 	case h.refundedAsWhole(r):
@@ -144,7 +144,7 @@ func (h *History) comparePayers(r *Revision, benefits Benefits) account.Gap {
 
 	gap := account.Gap{Verdict: ledger.VerdictShip}
 	for _, p := range h.Money() {
-		if b := p.Balance(); b.Reversed > 0 && !b.Returned {
+		if b := p.Balance(); b.Reversed > 0 && !b.GoneBack {
 			gap.Doubts++
 		}
 	}

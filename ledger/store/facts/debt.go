@@ -17,12 +17,12 @@ func (s *Store) planDebt(o Unbalanced, stored []fact.Row) (changes []factChange)
 	open := openFacts(stored, fact.OrderOwes)
 	v.Facts = open
 
-	owed := h.Owes(revision.BenefitsOf(v.Reservations))
-	needsFact := owed > h.Debt.Reported || owed > 0 && len(open) == 0
-	h.Debt.Reported = owed
+	owed := h.Owed(revision.BenefitsOf(v.Reservations))
+	needsFact := owed > h.Owing.Reported || owed > 0 && len(open) == 0
+	h.Owing.Reported = owed
 
 	if needsFact {
-		h.Debt.Reports++
+		h.Owing.Reports++
 		next := s.newInternal(v.Now, fact.OfDebt(o.Tenant, o.Order, h))
 		next.Deadline = v.Now.Add(cmp.Or(s.internalSchedule().PayoutDeadline, fact.DefaultSchedule().PayoutDeadline))
 
@@ -50,7 +50,7 @@ func (s *Store) settleDebt(tx kv.Tx, now time.Time, f *fact.Fact) error {
 	}
 
 	// The order has yet to announce that it owes nothing.
-	o.History.Debt.Settled += o.History.Debt.Reported
+	o.History.Owing.PaidElsewhere += o.History.Owing.Reported
 	o.Store(tx, now, true)
 	return nil
 }

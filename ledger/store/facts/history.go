@@ -76,7 +76,7 @@ func (l *listener) hear(now time.Time, f *fact.Fact) error {
 			return err
 		}
 	}
-	o.Hear(l.tx, now, m)
+	o.Record(l.tx, now, m)
 	return nil
 }
 
@@ -92,7 +92,7 @@ func (l *listener) hearEarlierClaim(now time.Time, o *history.Order, f *fact.Fac
 		earlier := &stored[i]
 		m, ok := earlier.Message()
 		if ok && earlier.Kind == fact.PaymentSucceeded && earlier.State == fact.Applied && o.History.Payment(m.ID) == nil {
-			o.Hear(l.tx, now, m)
+			o.Record(l.tx, now, m)
 			break
 		}
 	}

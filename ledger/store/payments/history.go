@@ -64,18 +64,18 @@ func (d *paymentTxn) tellHistory(tx kv.Tx, view *payment.View, old *payment.Paym
 		if h.Format6 && m.Outcome == revision.Succeeded {
 			m.Amount = revision.AmountOf(&p.Amount, p.Currency, p.Revision)
 		}
-		d.history.Hear(tx, d.now, m)
+		d.history.Record(tx, d.now, m)
 		d.result.Unsettled = d.history.Unsettled()
 	}
 
-	if h.Format6 && len(p.Refunds)+len(h.Returns) > 0 && !d.history.Overfull {
-		d.history.Store(tx, d.now, tellReturns(view, p))
+	if h.Format6 && len(p.Refunds)+len(h.Registered) > 0 && !d.history.Overfull {
+		d.history.Store(tx, d.now, tellRefunds(view, p))
 		d.result.Unsettled = d.history.Unsettled()
 	}
 }
 
-// tellReturns passes what p has given back to its order's history. work reports whether the verdict may have changed.
-func tellReturns(view *payment.View, p *payment.Payment) (work bool) {
+// tellRefunds passes what p has given back to its order's history. work reports whether the verdict may have changed.
+func tellRefunds(view *payment.View, p *payment.Payment) (work bool) {
 	h, refunds := view.History, p.Refunds
 
 	// What only a statement has told the payment may be a refund that the shop has told the order.
@@ -87,12 +87,12 @@ func tellReturns(view *payment.View, p *payment.Payment) (work bool) {
 			refunds = registered
 		}
 	}
-	return h.HearReturns(p.ID, returnsOf(p, refunds)) || work
+	return h.RecordRegistered(p.ID, registeredRefunds(p, refunds)) || work
 }
 
-// returnsOf converts some of a payment's refunds. If all of it is refunded, and no benefit with it, nothing says that
+// registeredRefunds converts some of a payment's refunds. If all of it is refunded, and no benefit with it, nothing says that
 // goods have.
-func returnsOf(p *payment.Payment, refunds []payment.Refund) (returns []revision.Return) {
+func registeredRefunds(p *payment.Payment, refunds []payment.Refund) (converted []revision.RegisteredRefund) {
 	withBenefits := func(r payment.Refund) bool { return r.State == payment.Succeeded && len(r.Lines) > 0 }
 
 	// Goodwill of 2 stays goodwill when a chargeback takes the other 4.
@@ -114,9 +114,9 @@ func returnsOf(p *payment.Payment, refunds []payment.Refund) (returns []revision
 		case withBenefits(r):
 			kind = revision.OfGoods
 		}
-		returns = append(returns, revision.NewReturn(p.ID, r.ID, min(r.Amount, p.Amount), kind))
+		converted = append(converted, revision.NewRegisteredRefund(p.ID, r.ID, min(r.Amount, p.Amount), kind))
 	}
-	return returns
+	return converted
 }
 
 // announce writes the event of a payment that has just succeeded or failed. old is its previous state, or nil.

@@ -156,7 +156,7 @@ func (o *accountOrder) currentCases() []casefile.Case {
 // hasWork reports whether the order has a new verdict or debt to report, or a refund whose payment a row may have named.
 func (o *accountOrder) hasWork() bool {
 	h := o.History
-	hasNews := h.OpenGap(o.benefits) != o.gap || h.Owes(o.benefits) != h.Debt.Reported
+	hasNews := h.OpenGap(o.benefits) != o.gap || h.Owed(o.benefits) != h.Owing.Reported
 	return hasNews || h.HasWaitingRefund()
 }
 

@@ -95,8 +95,8 @@ func (o *order) boughtWithout(benefit string, attempt uint32) bool {
 
 	paid, isPaid := o.History.Paid()
 	return isPaid && !slices.ContainsFunc(o.History.Revisions, func(r revision.Revision) bool {
-		l := r.Line(benefit)
-		return r.Number >= paid && l != nil && l.Attempt == attempt
+		cost := r.Cost(benefit)
+		return r.Number >= paid && cost != nil && cost.Attempt == attempt
 	})
 }
 

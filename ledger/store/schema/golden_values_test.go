@@ -73,7 +73,7 @@ func (f filler) fillParts(v reflect.Value, path string) {
 	case reflect.Struct:
 		for field, part := range v.Fields() {
 			if field.IsExported() {
-				f.fill(part, path+"."+field.Name)
+				f.fill(part, path+"."+recordedName(v.Type(), field))
 			}
 		}
 	case reflect.Slice:
@@ -108,7 +108,7 @@ func fieldsOf(v reflect.Value, path string) (all []string) {
 	case v.Kind() == reflect.Struct:
 		for field, part := range v.Fields() {
 			if field.IsExported() {
-				all = append(all, fieldsOf(part, path+"."+field.Name)...)
+				all = append(all, fieldsOf(part, path+"."+recordedName(v.Type(), field))...)
 			}
 		}
 		return all
@@ -140,4 +140,20 @@ func fieldsOf(v reflect.Value, path string) (all []string) {
 		return nil
 	}
 	return []string{strings.TrimPrefix(path, ".") + "=" + text}
+}
+
+// recordedNames has the names under which the golden files know the fields that have been renamed.
+var recordedNames = map[string]string{
+	"revision.Revision.Costs":      "Lines",
+	"revision.Refund.Return":       "Goods",
+	"revision.Bindings.Registered": "Returns",
+	"revision.Bindings.Owing":      "Debt",
+	"revision.Owing.PaidElsewhere": "Settled",
+}
+
+func recordedName(owner reflect.Type, field reflect.StructField) string {
+	if name, renamed := recordedNames[owner.String()+"."+field.Name]; renamed {
+		return name
+	}
+	return field.Name
 }

@@ -83,24 +83,24 @@ const revisionGross tag = 1
 
 // EncodeRevision encodes a revision.
 func EncodeRevision(r *revision.Revision) []byte {
-	e := enc(make([]byte, 0, 8+32*len(r.Lines)))
+	e := enc(make([]byte, 0, 8+32*len(r.Costs)))
 	e.uvarint(CodecVersion)
 	e.uvarint(uint64(r.End))
-	e.uvarint(uint64(len(r.Lines)))
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		e.str(l.Benefit)
-		e.uvarint(uint64(l.Attempt))
-		e.svarint(l.Amount)
-		e.svarint(l.Refunded)
-		e.uvarint(uint64(l.State))
-		if e.flag(l.Quote != nil); l.Quote != nil {
-			e.quote(l.Quote)
+	e.uvarint(uint64(len(r.Costs)))
+	for i := range r.Costs {
+		cost := &r.Costs[i]
+		e.str(cost.Benefit)
+		e.uvarint(uint64(cost.Attempt))
+		e.svarint(cost.Amount)
+		e.svarint(cost.Refunded)
+		e.uvarint(uint64(cost.State))
+		if e.flag(cost.Quote != nil); cost.Quote != nil {
+			e.quote(cost.Quote)
 		}
 	}
-	e.tagged(revisionGross, slices.ContainsFunc(r.Lines, func(l revision.Line) bool { return l.Gross }), func() {
-		for i := range r.Lines {
-			e.flag(r.Lines[i].Gross)
+	e.tagged(revisionGross, slices.ContainsFunc(r.Costs, func(cost revision.Cost) bool { return cost.Gross }), func() {
+		for i := range r.Costs {
+			e.flag(r.Costs[i].Gross)
 		}
 	})
 	e.revisionTotal(r)
@@ -113,16 +113,16 @@ func DecodeRevision(number uint64, v []byte) (revision.Revision, error) {
 	d := newDec(v)
 	r := revision.Revision{Number: number, End: revision.End(d.bounded(uint64(revision.Void)))}
 	for range d.bounded(2 * order.MaxBenefits) {
-		l := revision.Line{Benefit: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts)), Amount: d.svarint(), Refunded: d.svarint()}
-		l.State = revision.LineState(d.bounded(uint64(revision.Owed)))
+		cost := revision.Cost{Benefit: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts)), Amount: d.svarint(), Refunded: d.svarint()}
+		cost.State = revision.CostState(d.bounded(uint64(revision.Short)))
 		if d.flag() {
-			l.Quote = d.quote()
+			cost.Quote = d.quote()
 		}
-		r.Lines = append(r.Lines, l)
+		r.Costs = append(r.Costs, cost)
 	}
 	d.tagged(revisionGross, func() {
-		for i := range r.Lines {
-			r.Lines[i].Gross = d.flag()
+		for i := range r.Costs {
+			r.Costs[i].Gross = d.flag()
 		}
 	})
 	d.revisionTotal(&r)
@@ -173,7 +173,7 @@ func EncodeBindings(b *revision.Bindings) []byte {
 	})
 	e.bindingsTotal(b)
 	e.bindingsAccount(b)
-	e.debt(&b.Debt)
+	e.debt(&b.Owing)
 	e.mark(bindingsResent, b.Cause.Resent)
 	return e
 }
@@ -200,7 +200,7 @@ func DecodeBindings(v []byte) (revision.Bindings, error) {
 	})
 	d.bindingsTotal(&b)
 	d.bindingsAccount(&b)
-	d.debt(&b.Debt)
+	d.debt(&b.Owing)
 	b.Cause.Resent = d.mark(bindingsResent)
 	return b, d.end()
 }

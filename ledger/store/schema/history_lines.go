@@ -105,15 +105,15 @@ func (d *dec) shares(t *basket.Table) []int64 {
 func (e *enc) refundLines(r *revision.Refund) {
 	e.feeAndGoodwill(refundFee, &r.Request)
 
-	e.tagged(refundGoods, r.Goods != nil, func() {
-		g := r.Goods
-		e.lineTable(g.Table)
-		e.uvarint(g.Revision)
-		e.shares(g.Fees)
-		e.svarint(g.Owed)
-		e.svarint(g.Unrelated)
+	e.tagged(refundGoods, r.Return != nil, func() {
+		goods := r.Return
+		e.lineTable(goods.Table)
+		e.uvarint(goods.Revision)
+		e.shares(goods.Fees)
+		e.svarint(goods.Owed)
+		e.svarint(goods.Unrelated)
 
-		for _, l := range g.Listed.Lines {
+		for _, l := range goods.Listed.Lines {
 			e.shares(l.Shares)
 		}
 	})
@@ -124,10 +124,10 @@ func (d *dec) refundLines(r *revision.Refund) {
 
 	d.tagged(refundGoods, func() {
 		t := d.lineTable()
-		r.Goods = &revision.Goods{Table: t, Listed: t.Clone(), Revision: d.uvarint(), Fees: d.shares(t), Owed: d.svarint(), Unrelated: d.svarint()}
+		r.Return = &revision.Return{Table: t, Listed: t.Clone(), Revision: d.uvarint(), Fees: d.shares(t), Owed: d.svarint(), Unrelated: d.svarint()}
 
 		for i := range t.Lines {
-			r.Goods.Listed.Lines[i].Shares = d.shares(t)
+			r.Return.Listed.Lines[i].Shares = d.shares(t)
 		}
 	})
 }
@@ -143,17 +143,17 @@ func (d *dec) feeAndGoodwill(t tag, r *ledger.RefundRequest) {
 	d.tagged(t, func() { r.Fee, r.Goodwill = d.svarint(), d.svarint() })
 }
 
-func (e *enc) debt(debt *revision.Debt) {
-	e.tagged(bindingsDebt, debt.Reports > 0 || debt.Concessions != account.Concessions{} || len(debt.Credits) > 0, func() {
-		e.svarint(debt.Settled)
-		e.svarint(debt.Waived)
-		e.svarint(debt.Revocable)
-		e.svarint(debt.PricedIn)
-		e.svarint(debt.Reported)
-		e.uvarint(uint64(debt.Reports))
+func (e *enc) debt(owing *revision.Owing) {
+	e.tagged(bindingsDebt, owing.Reports > 0 || owing.Concessions != account.Concessions{} || len(owing.Credits) > 0, func() {
+		e.svarint(owing.PaidElsewhere)
+		e.svarint(owing.Waived)
+		e.svarint(owing.Revocable)
+		e.svarint(owing.PricedIn)
+		e.svarint(owing.Reported)
+		e.uvarint(uint64(owing.Reports))
 
-		e.uvarint(uint64(len(debt.Credits)))
-		for _, c := range debt.Credits {
+		e.uvarint(uint64(len(owing.Credits)))
+		for _, c := range owing.Credits {
 			e.str(c.Wallet)
 			e.str(c.Grant)
 			e.svarint(c.Amount)
@@ -161,14 +161,14 @@ func (e *enc) debt(debt *revision.Debt) {
 	})
 }
 
-func (d *dec) debt(debt *revision.Debt) {
+func (d *dec) debt(owing *revision.Owing) {
 	d.tagged(bindingsDebt, func() {
-		debt.Settled = d.svarint()
-		debt.Concessions = account.Concessions{Waived: d.svarint(), Revocable: d.svarint(), PricedIn: d.svarint()}
-		debt.Reported, debt.Reports = d.svarint(), d.u32()
+		owing.PaidElsewhere = d.svarint()
+		owing.Concessions = account.Concessions{Waived: d.svarint(), Revocable: d.svarint(), PricedIn: d.svarint()}
+		owing.Reported, owing.Reports = d.svarint(), d.u32()
 
 		for range d.bounded(revision.MaxCredits) {
-			debt.Credits = append(debt.Credits, revision.Credit{Wallet: d.str(), Grant: d.str(), Amount: d.svarint()})
+			owing.Credits = append(owing.Credits, revision.Credit{Wallet: d.str(), Grant: d.str(), Amount: d.svarint()})
 		}
 	})
 }

@@ -27,11 +27,11 @@ func (e *enc) revisionTotal(r *revision.Revision) {
 		e.flag(r.Price.Unclear)
 	})
 
-	hasOrderLines := func(l revision.Line) bool { return len(l.Returned)+len(l.Before) > 0 }
-	e.tagged(revisionOrderLines, slices.ContainsFunc(r.Lines, hasOrderLines), func() {
-		for i := range r.Lines {
-			e.quoteLines(r.Lines[i].Returned)
-			e.quoteLines(r.Lines[i].Before)
+	hasOrderLines := func(cost revision.Cost) bool { return len(cost.Returned)+len(cost.Before) > 0 }
+	e.tagged(revisionOrderLines, slices.ContainsFunc(r.Costs, hasOrderLines), func() {
+		for i := range r.Costs {
+			e.quoteLines(r.Costs[i].Returned)
+			e.quoteLines(r.Costs[i].Before)
 		}
 	})
 }
@@ -42,9 +42,9 @@ func (d *dec) revisionTotal(r *revision.Revision) {
 	})
 
 	d.tagged(revisionOrderLines, func() {
-		for i := range r.Lines {
-			r.Lines[i].Returned = d.quoteLines()
-			r.Lines[i].Before = d.quoteLines()
+		for i := range r.Costs {
+			r.Costs[i].Returned = d.quoteLines()
+			r.Costs[i].Before = d.quoteLines()
 		}
 	})
 }
@@ -68,9 +68,9 @@ func (e *enc) bindingsTotal(b *revision.Bindings) {
 		}
 	})
 
-	e.tagged(bindingsReturns, len(b.Returns) > 0, func() {
-		e.uvarint(uint64(len(b.Returns)))
-		for _, r := range b.Returns {
+	e.tagged(bindingsReturns, len(b.Registered) > 0, func() {
+		e.uvarint(uint64(len(b.Registered)))
+		for _, r := range b.Registered {
 			e.uvarint(r.Payment)
 			e.uvarint(r.ID)
 			e.svarint(r.Amount)
@@ -96,9 +96,9 @@ func (d *dec) bindingsTotal(b *revision.Bindings) {
 
 	d.tagged(bindingsReturns, func() {
 		for range d.bounded(payment.MaxPerOrder * (payment.MaxRefunds + payment.MaxBooked)) {
-			b.Returns = append(b.Returns, revision.Return{
+			b.Registered = append(b.Registered, revision.RegisteredRefund{
 				Payment: d.uvarint(), ID: d.uvarint(), Amount: d.svarint(),
-				Kind: revision.ReturnKind(d.bounded(uint64(revision.OfPayment))), Excess: d.svarint(), Counted: d.flag(),
+				Kind: revision.RegisteredKind(d.bounded(uint64(revision.OfPayment))), Excess: d.svarint(), Counted: d.flag(),
 			})
 		}
 	})

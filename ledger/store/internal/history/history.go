@@ -202,15 +202,15 @@ func (o *Order) Unrecorded() bool { return o.History.Accepted > 0 && !o.History.
 // Unsettled reports whether the order has a pending change, or work that a payment has left.
 func (o *Order) Unsettled() bool { return o.row != nil && !o.row.Due.IsZero() }
 
-// Hear records a message about a payment. If that leaves work for the order, it makes the order due, so that the scanner
-// does the work if nobody else has. An overfull order hears nothing, which leaves the payment to the rules for single
+// Record records a message about a payment. If that leaves work for the order, it makes the order due, so that the scanner
+// does the work if nobody else has. An overfull order records nothing, which leaves the payment to the rules for single
 // benefits.
-func (o *Order) Hear(tx kv.Tx, now time.Time, m revision.Message) {
+func (o *Order) Record(tx kv.Tx, now time.Time, m revision.Message) {
 	if o.Overfull {
 		return
 	}
 
-	_, work := o.History.Hear(m)
+	_, work := o.History.Record(m)
 	o.Store(tx, now, work)
 }
 
