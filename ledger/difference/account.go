@@ -12,18 +12,18 @@ import (
 )
 
 // HasAccount reports whether the order is compared and repaired as a whole. That takes a total and store format 7.
-func (o *Order) HasAccount() bool { return o.History.HasAccount() && o.History.Format7 }
+func (o *Order) HasAccount() bool { return o.History.Funding().HasAccount() && o.History.Format7 }
 
 // Version returns the fingerprint of an order that has an account. A repair is refused once it has changed.
 func (o *Order) Version() uint64 {
-	w := wholeOf(o)
-	return w.history.Version(w.benefits)
+	return wholeOf(o).standing.Version()
 }
 
 // whole is an order with its account.
 type whole struct {
 	*Order
 	history  *revision.History
+	standing revision.Standing
 	benefits revision.Benefits
 	account  account.Account
 }
@@ -31,7 +31,8 @@ type whole struct {
 func wholeOf(o *Order) *whole {
 	benefits := revision.BenefitsOf(o.Reservations)
 	h := o.History.Folded(benefits)
-	return &whole{Order: o, history: h, benefits: benefits, account: h.Account(benefits)}
+	standing := h.Standing(benefits)
+	return &whole{Order: o, history: h, standing: standing, benefits: benefits, account: standing.Account}
 }
 
 // finding is one difference of a whole order. Its zero value is none.
@@ -81,7 +82,8 @@ func duplicatesInFile(o *Order) []casefile.Case {
 // OfStatements returns the cases of the payments that only an order has, or only its statements. Any other difference
 // between the two shows in the order's verdict.
 func OfStatements(tenant, order string, h *revision.History) (cases []casefile.Case) {
-	currency := h.Accounted().Price.Currency
+	funding := h.Funding()
+	currency := funding.Accounted().Price.Currency
 	add := func(kind casefile.Kind, payment string, amount int64, format string) {
 		cases = append(cases, casefile.Case{
 			Tenant: tenant, Kind: kind, Subject: subjectOfPayment(order, payment), Order: order, Amount: max(amount, -amount), Currency: currency,
@@ -89,15 +91,15 @@ func OfStatements(tenant, order string, h *revision.History) (cases []casefile.C
 		})
 	}
 
-	for _, p := range h.Uncommitted() {
+	for _, p := range funding.Uncommitted {
 		if p.Net() != 0 {
 			add(casefile.PaidNotCommitted, p.ID, p.Net(), "the statements add up to %s for payment %s, which no commit has reported")
 		}
 	}
 
 	for i := range h.Payments {
-		if p := &h.Payments[i]; h.IsMissing(p) {
-			add(casefile.NotInStatement, p.ID, h.MoneyOf(p).Amount, "%s was committed as payment %s, which the statements of its channel lack")
+		if p := &h.Payments[i]; funding.IsMissing(p) {
+			add(casefile.NotInStatement, p.ID, funding.MoneyOf(p).Amount, "%s was committed as payment %s, which the statements of its channel lack")
 		}
 	}
 	return cases
@@ -173,8 +175,8 @@ func (w *whole) unspent(r *revision.Revision) (stakes []stake) {
 
 // offers returns the revisions with a total that a payment can still buy, latest first.
 func (w *whole) offers() (found []*revision.Revision) {
-	for i := range slices.Backward(w.history.Revisions) {
-		if r := &w.history.Revisions[i]; r.Price != nil && r.End != revision.Void && w.history.Unpaid(r.Number) {
+	for _, r := range slices.Backward(w.standing.Offers()) {
+		if r.Price != nil {
 			found = append(found, r)
 		}
 	}
@@ -183,7 +185,7 @@ func (w *whole) offers() (found []*revision.Revision) {
 
 // isUnpaid reports whether no payment has bought the order, or its purchase has gone back with the payment.
 func (w *whole) isUnpaid() bool {
-	return !w.history.HasTotal() || w.account.Gap.Verdict == ledger.VerdictUnpaid
+	return !w.standing.HasTotal() || w.account.Gap.Verdict == ledger.VerdictUnpaid
 }
 
 func (w *whole) isWallet(a *ledger.Attempt) bool {

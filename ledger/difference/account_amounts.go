@@ -23,7 +23,7 @@ func (w *whole) moneyAgrees() bool {
 		return true
 	default:
 		// The order does not know what a refund has paid back, so only the payments themselves can be compared.
-		refundUnknown := refundInFlight || w.history.HasRefundWithoutAmount(w.benefits)
+		refundUnknown := refundInFlight || w.standing.HasRefundWithoutAmount()
 		return refundUnknown && w.explains(l.Paid-w.refunded())
 	}
 }
@@ -35,7 +35,7 @@ func (w *whole) explains(net int64) bool {
 	}
 
 	// The file need not know that a dispute has returned the gift card's 50, or that a late payment could not spend them.
-	for _, wallets := range [][]stake{w.spent(), w.afterRefunds(), slices.Concat(w.spent(), w.owed())} {
+	for _, wallets := range [][]stake{w.spent(), w.afterRefunds(), slices.Concat(w.spent(), w.missing())} {
 		if w.account.Explains(net - w.sumWallets(wallets)) {
 			return true
 		}
@@ -73,11 +73,11 @@ func (w *whole) paysFor(r *revision.Revision) bool {
 func (w *whole) discountAgrees() bool {
 	// A coupon of 10 has returned 4 for goods, has paid 4 again for their replacement, and has returned 6 since. It has
 	// spent 14 before refunds and 4 after them, and its paid revision states 10.
-	versions := [][]stake{w.beforeRefunds(), w.afterRefunds(), w.spent(), w.statedBy(w.history.Accounted())}
+	versions := [][]stake{w.beforeRefunds(), w.afterRefunds(), w.spent(), w.statedBy(w.standing.Accounted())}
 
 	// The file need not know that the payment of an edit was disputed.
-	last, _ := w.history.Paid()
-	if r := w.history.Find(last); r != nil {
+	last, _ := w.history.Payments.Paid()
+	if r := w.history.Revisions.Find(last); r != nil {
 		versions = append(versions, w.statedBy(r))
 	}
 	return slices.ContainsFunc(versions, w.lists)
@@ -117,7 +117,7 @@ func (w *whole) distance(stakes []stake) (sum int64) {
 // difference returns the amount at stake if the file disagrees with a paid order.
 func (w *whole) difference() int64 {
 	if w.moneyAgrees() {
-		return w.distance(w.statedBy(w.history.Accounted()))
+		return w.distance(w.statedBy(w.standing.Accounted()))
 	}
 
 	own := w.account.Settled.Amount
@@ -146,12 +146,12 @@ func (w *whole) statedBy(r *revision.Revision) (stakes []stake) {
 	return stakes
 }
 
-// owed returns what the paid revision could not spend.
-func (w *whole) owed() []stake {
-	if !w.history.HasTotal() {
+// missing returns what the paid revision could not spend.
+func (w *whole) missing() []stake {
+	if !w.standing.HasTotal() {
 		return nil
 	}
-	return w.unspent(w.history.Accounted())
+	return w.unspent(w.standing.Accounted())
 }
 
 // beforeRefunds returns all that the benefits have ever spent.
@@ -170,7 +170,7 @@ func (w *whole) afterRefunds() []stake {
 	stakes := w.beforeRefunds()
 	for i := range stakes {
 		for _, rc := range stakes[i].attempt.StandingRefunds() {
-			if w.history.IsForGoods(rc.ID) {
+			if w.standing.IsForGoods(rc.ID) {
 				stakes[i].amount -= rc.Outcome.Amount
 			}
 		}

@@ -61,18 +61,18 @@ func (w *whole) saysNothingPaidOut() bool {
 
 // hasRefundWithoutPayment reports whether a refund waits for a commit, which is then the call that was missed.
 func (w *whole) hasRefundWithoutPayment() bool {
-	return slices.ContainsFunc(w.history.Refunds, func(r revision.Refund) bool { return r.Waits() && w.history.Awaits(&r.Request) })
+	return slices.ContainsFunc(w.history.Refunds, func(r revision.Refund) bool { return r.Waits() && w.standing.Awaits(&r.Request) })
 }
 
 // hasNothingLeft reports whether the customer has everything back, or has never given anything.
 func (w *whole) hasNothingLeft() bool {
-	linesCameBack := w.spent() == nil && w.history.HasRefundWithoutAmount(w.benefits)
+	linesCameBack := w.spent() == nil && w.standing.HasRefundWithoutAmount()
 	return w.isUnpaid() || w.account.Total == 0 && w.spent() == nil || linesCameBack
 }
 
 func (w *whole) compareRefunded() finding {
 	// A statement alone may have left the order unpaid. It still asks for its total, until a call says that the goods are back.
-	lacksCall := w.history.HasTotal() && w.isUnpaid() && slices.ContainsFunc(w.account.Money, func(p account.Payment) bool { return p.LeftByCalls() > 0 })
+	lacksCall := w.standing.HasTotal() && w.isUnpaid() && slices.ContainsFunc(w.account.Money, func(p account.Payment) bool { return p.LeftByCalls() > 0 })
 
 	if w.hasNothingLeft() && !lacksCall {
 		return w.compareEnded("refunded")
@@ -138,7 +138,7 @@ func (w *whole) compareEnded(state string) finding {
 }
 
 func (w *whole) comparePaid() finding {
-	agrees := w.history.HasTotal() && w.moneyAgrees() && w.discountAgrees()
+	agrees := w.standing.HasTotal() && w.moneyAgrees() && w.discountAgrees()
 
 	// An unpaid edit is nobody's debt, so it matters only if the file has more than the paid revision.
 	fitting := slices.DeleteFunc(w.offers(), func(r *revision.Revision) bool { return !w.paysFor(r) })
@@ -152,7 +152,7 @@ func (w *whole) comparePaid() finding {
 	switch {
 	case agrees:
 		return finding{}
-	case !w.history.HasTotal():
+	case !w.standing.HasTotal():
 		r := w.history.Current()
 		evidence := fmt.Sprintf("%s, but the order is unpaid, with %s due and discounts of %s",
 			w.describeFile(), w.money(r.Price.Due), w.money(w.sumDiscounts(w.statedBy(r))))

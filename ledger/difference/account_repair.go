@@ -36,7 +36,7 @@ func (o *Order) Repair(c *casefile.Case, single *ledger.Command) (_ *ledger.Comm
 
 	cmd := &p.command
 	cmd.Key, cmd.Correlation = ledger.OrderKey{Tenant: o.Tenant, Order: o.ID}, ledger.Truncate(c.ID(), ledger.MaxIDBytes)
-	cmd.Cart.Repair.Version = cmp.Or(p.version, w.history.Version(w.benefits))
+	cmd.Cart.Repair.Version = cmp.Or(p.version, w.standing.Version())
 	if cmd.Op == ledger.OpRefundOrder {
 		cmd.ID = fmt.Sprintf("repair-%016x", ledger.Hash64(cmd.Cart.Repair.Version, o.ID))
 	}
@@ -50,7 +50,7 @@ func (w *whole) propose(c *casefile.Case, single *ledger.Command) (_ *proposal, 
 		inFile.repair.version = w.File.Version
 	}
 
-	uncommitted := w.history.Uncommitted()
+	uncommitted := w.standing.Uncommitted
 	i := slices.IndexFunc(uncommitted, func(p account.Payment) bool { return c.Subject == subjectOfPayment(w.ID, p.ID) })
 
 	switch {
@@ -81,7 +81,7 @@ func (w *whole) propose(c *casefile.Case, single *ledger.Command) (_ *proposal, 
 // proposeForGap returns the repair of the order's own case, or nil. ofFile is that of its order file, or nil.
 func (w *whole) proposeForGap(ofFile *proposal) *proposal {
 	// A statement shows only that 40 went back. The order file knows whether the goods did.
-	if ofFile != nil && ofFile.command.Op == ledger.OpRefundOrder && ofFile.version == w.history.Version(w.benefits) {
+	if ofFile != nil && ofFile.command.Op == ledger.OpRefundOrder && ofFile.version == w.standing.Version() {
 		return ofFile
 	}
 
@@ -101,12 +101,12 @@ func (w *whole) proposeForGap(ofFile *proposal) *proposal {
 
 // proposeCollection repeats the commit of a payment that came too late to spend all of its revision, if there is one.
 func (w *whole) proposeCollection() *proposal {
-	p, _ := w.history.Missing(w.benefits)
+	p, _ := w.standing.Problems().Missing()
 	if p == nil || !p.Bought {
 		return nil
 	}
 
-	text := fmt.Sprintf("spend %s, which the payment of order %s has bought", describeStakes(w.unspent(w.history.Find(p.Revision))), w.ID)
+	text := fmt.Sprintf("spend %s, which the payment of order %s has bought", describeStakes(w.unspent(w.history.Revisions.Find(p.Revision))), w.ID)
 	return newProposal(ledger.OpCommitOrder, p.ID, ledger.Cart{Paid: true, Revision: p.Revision}, text)
 }
 
@@ -136,7 +136,7 @@ func (w *whole) proposeUncommitted(p account.Payment) *proposal {
 
 	fitting := slices.DeleteFunc(w.offers(), func(r *revision.Revision) bool { return r.Price.Due != charge.Amount })
 	if len(fitting) == 0 {
-		fitting = append(fitting, w.history.Accounted())
+		fitting = append(fitting, w.standing.Accounted())
 	}
 	return w.proposeCommit(fitting, p.ID, charge.Amount)
 }
@@ -203,7 +203,7 @@ func (w *whole) proposeReturn(request ledger.RefundRequest, text string) *propos
 
 // canUndo reports whether a refund or reversal of the order stands under the given ID.
 func (w *whole) canUndo(id string) bool {
-	r := cmp.Or(w.history.Refund(id), w.history.RepairFor(id))
+	r := cmp.Or(w.history.Refund(id), w.history.Refunds.RepairFor(id))
 	return id != "" && r != nil && !r.Cancelled()
 }
 

@@ -46,8 +46,8 @@ func (f *finder) exchanged(b *benefit) (sum int64) {
 		return 0
 	}
 
-	paid, _ := f.History.Paid()
-	cost := f.History.Find(paid).Cost(b.key)
+	paid, _ := f.History.Payments.Paid()
+	cost := f.History.Revisions.Find(paid).Cost(b.key)
 	if cost == nil || cost.Attempt != b.Number {
 		return 0
 	}

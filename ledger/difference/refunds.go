@@ -54,7 +54,7 @@ func (f *finder) checkRefunds(b *benefit) {
 // unreturned returns how much of b is still spent for one of an edited order's payments that has gone back in full.
 func (f *finder) unreturned(b *benefit) int64 {
 	refunded := func(p payment.Payment) bool { return p.Message().Refunded }
-	if f.History.ExplainsRefunds() || f.isWallet(b) || !slices.ContainsFunc(f.Payments, refunded) || f.anyRefundPending() {
+	if f.History.Funding().ExplainsRefunds() || f.isWallet(b) || !slices.ContainsFunc(f.Payments, refunded) || f.anyRefundPending() {
 		return 0
 	}
 
@@ -64,7 +64,7 @@ func (f *finder) unreturned(b *benefit) int64 {
 			payments[r.ID] = f.Payments[i].ID
 		}
 	}
-	return f.History.SpentWithoutPayment(b.key, b.Attempt, payments)
+	return f.History.Funding().SpentWithoutPayment(b.key, b.Attempt, payments)
 }
 
 // refunded returns the total refunded for a benefit, and the source of the last refund.
@@ -91,7 +91,7 @@ func (f *finder) refunded(b *benefit) (sum int64, source string) {
 	}
 
 	for id, amount := range refunds {
-		if r := f.History.Refund(id); r == nil || !r.Cancelled() || !f.History.HasTotal() {
+		if r := f.History.Refund(id); r == nil || !r.Cancelled() || !f.History.Funding().HasTotal() {
 			sum += amount
 		}
 	}
@@ -123,10 +123,10 @@ func (f *finder) refundExtent(b *benefit) extent {
 	if l := f.File; l != nil && l.Money && b.current {
 		return extentOf(l.Paid, l.Refunded)
 	}
-	if f.History.ExplainsRefunds() {
+	if f.History.Funding().ExplainsRefunds() {
 		return inconclusive
 	}
-	if slices.ContainsFunc(f.History.Buyers(), f.unregistered) {
+	if slices.ContainsFunc(f.History.Funding().Buyers(), f.unregistered) {
 		return inconclusive // nothing is known about the refunds of that payment
 	}
 

@@ -72,7 +72,7 @@ func (f *finder) owed(b *benefit) (owed int64, source string) {
 func (f *finder) unspent(s *claim, b *benefit) (sum int64) {
 	// An unpaid edit is nobody's debt.
 	if s.fromFile && f.History.Started() {
-		return f.History.Unspent(b.key, b.Number, revision.BenefitsOf(f.Reservations))
+		return f.History.Standing(revision.BenefitsOf(f.Reservations)).Unspent(b.key, b.Number)
 	}
 	if f.view.ExcludesEdit(&fact.Row{Fact: s.Fact, Received: s.at}, b.key, b.Attempt) {
 		return 0
@@ -162,7 +162,7 @@ func (f *finder) wasFor(s *claim, b *benefit) bool {
 	if !s.bound || p == nil {
 		return true
 	}
-	cost := f.History.Find(p.Revision).Cost(b.key)
+	cost := f.History.Revisions.Find(p.Revision).Cost(b.key)
 	return cost != nil && cost.Attempt == b.Number
 }
 
@@ -234,7 +234,7 @@ func (f *finder) closes(s *claim, b *benefit) bool {
 
 func (f *finder) hasPaidRevision() (paid bool) {
 	if f.History.Started() {
-		_, paid = f.History.Paid()
+		_, paid = f.History.Payments.Paid()
 	}
 	return paid
 }

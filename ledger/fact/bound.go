@@ -64,15 +64,20 @@ func (v *View) binding(f *Fact) *revision.Payment {
 	return nil
 }
 
+// standing returns the standing of the order, without its archived benefits.
+func (v *View) standing() revision.Standing {
+	return v.History.Standing(revision.BenefitsOf(v.Reservations))
+}
+
 // Bound reports whether the order's history decides the effect of a fact, and whether its payment has bought anything.
 func (v *View) Bound(f *Fact) (bound, bought bool) {
 	p := v.binding(f)
-	return p != nil, p != nil && v.History.Commits(p)
+	return p != nil, p != nil && v.History.Payments.Commits(p)
 }
 
 // bought returns the attempts that a payment has paid for.
 func (v *View) bought(p *revision.Payment) (lines []Line) {
-	r := v.History.Find(p.Revision)
+	r := v.History.Revisions.Find(p.Revision)
 	if r == nil || !p.Bought {
 		return nil
 	}
@@ -115,10 +120,10 @@ func (p *planner) failureSteps(f *Row, binding *revision.Payment) (steps []lineS
 
 // successSteps returns the commits that a success has led to, and its problem.
 func (p *planner) successSteps(f *Row, binding *revision.Payment) (steps []lineStep, stake Stake) {
-	if problem := p.view.History.Problem(binding, revision.BenefitsOf(p.view.Reservations)); problem != nil {
+	if problem := p.view.standing().Problems().OfPayment(binding); problem != nil {
 		st := p.reportOnce(f, binding, problem)
 		if st.permanent {
-			stake = stakeOf(p.view.History.Problem(binding, p.withArchived()))
+			stake = stakeOf(p.view.History.Standing(p.withArchived()).Problems().OfPayment(binding))
 		}
 		steps = append(steps, lineStep{step: st})
 	}
@@ -159,8 +164,7 @@ func (p *planner) reopenedByUndo(binding *revision.Payment) bool {
 	closed := func(f Row) bool {
 		return f.Kind == PaymentSucceeded && f.State == Applied && p.view.binding(&f.Fact) == binding
 	}
-	benefits := revision.BenefitsOf(p.view.Reservations)
-	return slices.ContainsFunc(p.facts, closed) && p.view.History.ReportedByUndo(binding, benefits)
+	return slices.ContainsFunc(p.facts, closed) && p.view.standing().Problems().ReportedByUndo(binding)
 }
 
 // firstReport returns the fact that carries the problem of a payment, so that one problem opens one case. That is the
@@ -189,7 +193,7 @@ func (p *planner) firstReport(binding *revision.Payment) (first *Row) {
 // Missing returns what the payment of a fact has bought and the ledger has not spent.
 func (v *View) Missing(f *Fact) []revision.Missing {
 	if f.Kind == OrderUnbalanced && v.History.Started() {
-		_, missing := v.History.Missing(revision.BenefitsOf(v.Reservations))
+		_, missing := v.standing().Problems().Missing()
 		return missing
 	}
 
@@ -197,7 +201,7 @@ func (v *View) Missing(f *Fact) []revision.Missing {
 	if binding == nil || f.Kind != PaymentSucceeded {
 		return nil
 	}
-	if problem := v.History.Problem(binding, revision.BenefitsOf(v.Reservations)); problem != nil {
+	if problem := v.standing().Problems().OfPayment(binding); problem != nil {
 		return problem.Missing
 	}
 	return nil

@@ -37,17 +37,16 @@ func (p *planner) planGap(f *Row) Verdict {
 		return v
 	}
 
-	benefits := p.withArchived()
-	gap := h.OpenGap(benefits)
+	standing := h.Standing(p.withArchived())
+	gap := standing.OpenGap
 	if gap == (account.Gap{}) || OfGap(f.Tenant, f.Order, h).ID != f.ID {
 		v.State, v.Reason = Applied, "the order no longer has this difference"
 		return v
 	}
 
-	evidence, currency := h.DescribeGap(gap, benefits)
-	v.Code, v.Reason = gapCodes[gap.Verdict], ledger.Truncate("order "+excerpt(f.Order)+": "+evidence, maxReasonText)
-	if currency != "" {
-		v.Stake.add(gap.Size(), currency)
+	v.Code, v.Reason = gapCodes[gap.Verdict], ledger.Truncate("order "+excerpt(f.Order)+": "+standing.DescribeGap(), maxReasonText)
+	if standing.HasTotal() {
+		v.Stake.add(gap.Size(), standing.Account.Price.Currency)
 	}
 	return v
 }

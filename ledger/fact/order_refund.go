@@ -35,14 +35,14 @@ func (v *View) orderRefund(f *Fact) *revision.Refund {
 func (p *planner) planOrderRefund(f *Row, r *revision.Refund) Verdict {
 	v := Verdict{ID: f.ID, Version: f.Version, State: Applied}
 
-	problem := p.view.History.RefundProblem(r, revision.BenefitsOf(p.view.Reservations))
+	problem := p.view.standing().Problems().OfRefund(r)
 	superseded := OfOrderRefund(f.Tenant, f.Order, r).ID != f.ID // a later problem has its own fact
 	if !problem.NeedsCase() || superseded {
 		return v
 	}
 
 	resume := ledger.ResumeOrder(f.Tenant, f.Order)
-	if p.view.History.WaitsForAbandonedEdit(r, p.view.Now, revision.BenefitsOf(p.view.Reservations)) && p.view.refusal(&resume) == nil {
+	if p.view.standing().WaitsForAbandonedEdit(r, p.view.Now) && p.view.refusal(&resume) == nil {
 		return p.awaitRevision(f)
 	}
 
@@ -51,7 +51,7 @@ func (p *planner) planOrderRefund(f *Row, r *revision.Refund) Verdict {
 		st.code = ""
 	}
 
-	v.Stake = stakeOf(p.view.History.RefundProblem(r, p.withArchived()))
+	v.Stake = stakeOf(p.view.History.Standing(p.withArchived()).Problems().OfRefund(r))
 	return p.conclude(f, v, []lineStep{{step: st}})
 }
 

@@ -52,7 +52,7 @@ func (v *View) RefundedInFull() bool {
 	unregistered := func(id string) bool {
 		return !slices.ContainsFunc(v.Payments, func(p Payment) bool { return p.ID == id })
 	}
-	return hasOutcome(Refunded) && !hasOutcome(Paid) && !slices.ContainsFunc(v.History.Buyers(), unregistered)
+	return hasOutcome(Refunded) && !hasOutcome(Paid) && !slices.ContainsFunc(v.History.Funding().Buyers(), unregistered)
 }
 
 // CoveredBy returns the ID of an open or succeeded payment whose cart includes attempt a of the benefit, or "" if there

@@ -112,6 +112,6 @@ func (p *planner) inOtherCurrency(f *Row) bool {
 		return false
 	}
 
-	currency := p.view.History.CurrencyOf(payment)
+	currency := p.view.History.Funding().CurrencyOf(payment)
 	return currency != "" && currency != f.Currency
 }

@@ -55,10 +55,6 @@ func findRefund(res *ledger.Reservation, id string) (*ledger.Attempt, *ledger.Re
 	return nil, nil
 }
 
-func shareOf(res *ledger.Reservation, a *ledger.Attempt, amount int64) revision.Share {
-	return revision.ShareOf(res.Key.Benefit, a, amount)
-}
-
 // setAmount makes an Adjust or a Reverse state an amount. An Adjust to zero would otherwise end a free benefit's hold.
 func setAmount(step *ledger.Command, amount int64) {
 	step.Amount = amount

@@ -41,7 +41,7 @@ func (o *Order) paidLines() *revision.Lines {
 	if !o.History.HasLines() {
 		return nil
 	}
-	return o.History.Lines(o.Benefits)
+	return o.standing().Lines()
 }
 
 // fees returns what earlier returns have kept. It stays in the total, although the cart has no line for it.
@@ -55,7 +55,8 @@ func (c cart) fees() int64 {
 // checkLines rejects a cart whose priced lines do not fit the order, or its benefits.
 func (c cart) checkLines() *ledger.Rejection {
 	h := c.order.History
-	_, isEdit := h.Paid()
+	paid := h.Funding().Paid
+	_, isEdit := h.Payments.Paid()
 
 	switch {
 	case h.HasLines() && !c.hasLines() && !c.order.onTrial:
@@ -64,8 +65,8 @@ func (c cart) checkLines() *ledger.Rejection {
 		return nil
 	case isEdit && !h.HasLines():
 		return ledger.Invalid("lines", "given", "none", "cannot be added to an order that was paid without priced lines")
-	case isEdit && c.Command.Cart.Currency != h.Accounted().Price.Currency:
-		return revision.OtherCurrency(c.Command.Cart.Currency, h.Accounted().Price)
+	case isEdit && c.Command.Cart.Currency != paid.Price.Currency:
+		return revision.OtherCurrency(c.Command.Cart.Currency, paid.Price)
 	}
 	return c.checkDivision()
 }
@@ -165,13 +166,13 @@ func (c cart) divide(benefits []basket.Benefit) (_ *basket.Table, unfit []string
 
 // omittedLineNote warns the sender of an edit that lacks units which are paid and have not come back. Unlike an omitted
 // benefit, they do not stay.
-func omittedLineNote(c call) string {
-	paid, lines := c.paidLines(), c.command.Cart.Lines
-	if paid == nil || len(lines) == 0 || !c.History.HasUnpaidEdit() {
+func omittedLineNote(c call, standing revision.Standing) string {
+	lines := c.command.Cart.Lines
+	if len(lines) == 0 || !c.History.HasLines() || !c.History.HasUnpaidEdit() {
 		return ""
 	}
 
-	for _, l := range paid.Table().Lines {
+	for _, l := range standing.Lines().Table().Lines {
 		keeps := func(listed ledger.PricedLine) bool { return listed.ID == l.ID && listed.Quantity >= l.Quantity }
 		if !slices.ContainsFunc(lines, keeps) {
 			return "the revision leaves out paid units of line " + ledger.Excerpt(l.ID) + ", so their price pays for its other lines"

@@ -25,22 +25,22 @@ func (c cart) paysTotal(currency string) bool {
 
 // findRoom returns what the order's total leaves for its up-to benefits, or rejects a total that is too low.
 func (c cart) findRoom() (room int64, _ *ledger.Rejection) {
-	request, h := c.Command.Cart, c.order.History
+	request, standing := c.Command.Cart, c.order.standing()
 	if request.Total == nil {
 		return 0, nil
 	}
-	if r := h.CheckCurrency(request.Currency); r != nil {
+	if r := standing.CheckCurrency(request.Currency); r != nil {
 		return 0, r
 	}
 
-	received, known := h.Received(request.Currency, c.order.Benefits)
+	received, known := standing.Received(request.Currency)
 	fixed, paidUpTo := c.leastBenefits()
 
 	total := *request.Total
 
 	// b has come back, and 16 are owed. Goods of 10 may replace it, although the customer has given 6 more.
 	received -= c.fees()
-	least := received - h.Owed(c.order.Benefits) + fixed + paidUpTo
+	least := received - standing.Owed + fixed + paidUpTo
 	if total < least {
 		return 0, &ledger.Rejection{
 			Code: ledger.TotalTooLow, Field: "total_minor", Value: fmt.Sprint(total), Limit: fmt.Sprint("at least ", least),
@@ -76,7 +76,7 @@ func (c cart) leastBenefits() (fixed, paidUpTo int64) {
 // oldQuoteNote warns the sender of an edit that has raised the total and a quoted benefit, without a new quote. The old
 // lines would share what the benefit pays for the new ones.
 func oldQuoteNote(c call) string {
-	if c.command.Cart.Total == nil || c.History.HasLines() || !c.History.RaisesTotal() {
+	if c.command.Cart.Total == nil || c.History.HasLines() || !c.History.Funding().RaisesTotal() {
 		return ""
 	}
 

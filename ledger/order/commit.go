@@ -10,7 +10,7 @@ import (
 
 // runCommit runs a CommitOrder that can be rejected.
 func runCommit(c call) (ledger.Result, error) {
-	further, short := c.History.CheckAmount(c.command.ID, c.command.Cart, c.Benefits)
+	further, short := revision.CheckAmount(c.standing(), c.command.ID, c.command.Cart)
 
 	switch {
 	case short != nil:
@@ -53,9 +53,9 @@ func beginCommit(c call) (*Change, error) {
 
 // chooseRevision returns the revision that a CommitOrder is to spend, or nil if there is nothing to spend.
 func chooseRevision(c call) (*revision.Revision, *ledger.Rejection) {
-	before, wasPaid := c.History.Paid()
-	r, rejection := c.History.Commit(c.command.ID, c.command.Cart.Revision, c.Benefits)
-	after, isPaid := c.History.Paid()
+	before, wasPaid := c.History.Payments.Paid()
+	r, rejection := revision.DecideCommit(c.standing(), c.command.ID, c.command.Cart.Revision)
+	after, isPaid := c.History.Payments.Paid()
 
 	// A revision with nothing to spend is bought without a change.
 	if isPaid != wasPaid || after != before {
@@ -67,8 +67,7 @@ func chooseRevision(c call) (*revision.Revision, *ledger.Rejection) {
 
 // checkSpend returns the reasons why r cannot be committed that do not depend on a budget.
 func checkSpend(c call, r *revision.Revision) (refusals refusalList) {
-	for i := range r.Costs {
-		cost := &r.Costs[i]
+	for cost := range r.EachCost() {
 		refusals.add(cost.Benefit, checkCost(c, cost))
 	}
 
@@ -81,7 +80,7 @@ func checkSpend(c call, r *revision.Revision) (refusals refusalList) {
 }
 
 func checkCost(c call, cost *revision.Cost) *ledger.Rejection {
-	if _, unspent := c.lacks(cost); !unspent {
+	if _, unspent := c.benefits().Lacks(cost); !unspent {
 		return nil
 	}
 
@@ -141,7 +140,7 @@ func checkQuoteSum(q *ledger.Quote, want int64) *ledger.Rejection {
 }
 
 // commitNote tells the sender of a CommitOrder that its payment is one too many, or has spent credits that were void.
-func commitNote(c call) string {
+func commitNote(c call, standing revision.Standing) string {
 	if c.command.Op != ledger.OpCommitOrder || !c.History.Started() {
 		return ""
 	}
@@ -151,7 +150,7 @@ func commitNote(c call) string {
 		return ""
 	}
 
-	problem := c.History.Problem(p, c.Benefits)
+	problem := standing.Problems().OfPayment(p)
 	if problem == nil || p.Fault != revision.SecondPayment && problem.Code != ledger.Voided {
 		return ""
 	}
@@ -181,16 +180,17 @@ func reportSuccess(c call) (ledger.Result, error) {
 		return c.ownPending(elsewhere, number, replayed), err
 	}
 
-	res := c.result(replayed)
+	standing := c.standing()
+	res := c.result(standing, replayed)
 	if p := h.Payment(m.ID); p != nil {
-		res.Order.Note = h.Problem(p, c.Benefits).Note()
+		res.Order.Note = standing.Problems().OfPayment(p).Note()
 	}
 	return res, nil
 }
 
 // wasLate reports whether the order still lacks a benefit because its hold had ended when p arrived.
 func wasLate(c call, p *revision.Payment) bool {
-	problem := c.History.Problem(p, c.Benefits)
+	problem := c.standing().Problems().OfPayment(p)
 	return p.Bought && problem != nil && problem.Code == ledger.LateCommitRejected
 }
 

@@ -12,7 +12,7 @@ const retakeTTL = time.Minute
 
 // lacksHold returns the attempt of a cost if it does not hold all that the cost is to spend.
 func lacksHold(o *Order, cost *revision.Cost) *ledger.Attempt {
-	if revision.Benefits(o.Benefits).IsHeld(cost) {
+	if o.benefits().IsHeld(cost) {
 		return nil
 	}
 	return o.attempt(cost)
@@ -20,8 +20,7 @@ func lacksHold(o *Order, cost *revision.Cost) *ledger.Attempt {
 
 // holdsBeforeRetake returns what Untake restores if the commit of r is rejected.
 func holdsBeforeRetake(o *Order, r *revision.Revision) (targets []revision.Target) {
-	for i := range r.Costs {
-		cost := &r.Costs[i]
+	for cost := range r.EachCost() {
 		if a := lacksHold(o, cost); a != nil {
 			t := revision.Target{Benefit: cost.Benefit, Attempt: a.Number, Amount: revision.Taken(a), Keep: isHeld(a)}
 			targets = append(targets, t)
@@ -34,10 +33,9 @@ func holdsBeforeRetake(o *Order, r *revision.Revision) (targets []revision.Targe
 // by the budget's late_commit, its funds, a limit or a code.
 func retakeSteps(o *Order) (steps []ledger.Command) {
 	p := o.Pending
-	r := o.History.Find(p.Revision)
+	r := o.History.Revisions.Find(p.Revision)
 
-	for i := range r.Costs {
-		cost := &r.Costs[i]
+	for cost := range r.EachCost() {
 		a := lacksHold(o, cost)
 		if a == nil {
 			continue

@@ -11,7 +11,7 @@ import (
 // spendSteps returns the steps that commit what is held for the revision, and apply its quotes. What a later revision
 // has added stays held.
 func spendSteps(o *Order) (steps []ledger.Command) {
-	r := o.History.Find(o.Pending.Revision)
+	r := o.History.Revisions.Find(o.Pending.Revision)
 	for i := range r.Costs {
 		if step, needed := spendStep(o, &r.Costs[i]); needed {
 			steps = append(steps, step)
@@ -35,7 +35,7 @@ func spendStep(o *Order, cost *revision.Cost) (step ledger.Command, needed bool)
 		step.Step.Refunded = cost.Refunded
 	}
 
-	switch lacks, unspent := o.lacks(cost); {
+	switch lacks, unspent := o.benefits().Lacks(cost); {
 	case unspent && isHeld(a):
 		step.ID = spendID(p, a)
 		step.Amount = min(lacks, a.Leg.Held)
@@ -130,12 +130,12 @@ func endSpend(o *Order, refusals []ledger.Refusal) outcome {
 	// A commit that only spends what a paid revision was short of is no new purchase.
 	isShort := func(cost revision.Cost) bool { return cost.State == revision.Short }
 	triesAgain := isRepairing(o) || p.Command.By.Resent
-	collects := triesAgain && slices.ContainsFunc(o.History.Find(p.Revision).Costs, isShort)
-	if p.cause() == bySuccess && !collects || o.History.Unpaid(p.Revision) {
+	collects := triesAgain && slices.ContainsFunc(o.History.Revisions.Find(p.Revision).Costs, isShort)
+	if p.cause() == bySuccess && !collects || o.History.Payments.Unpaid(p.Revision) {
 		announcePaid(o, &p.Command, p.Revision)
 	}
 
-	o.History.RecordSpent(p.Command.ID, p.Revision, shortfall, o.Benefits)
+	o.settlement().RecordSpent(p.Command.ID, p.Revision, shortfall)
 	o.History.StateAmount(p.Command.ID, amountOf(&p.Command, p.Revision))
 	return passed
 }

@@ -32,7 +32,7 @@ func (o *Order) CheckCredit(grant *ledger.Command) *ledger.Rejection {
 		}
 	}
 
-	a := h.Account(o.Benefits)
+	a := o.standing().Account
 	if grant.Currency != a.Price.Currency {
 		return revision.OtherCurrency(grant.Currency, &a.Price)
 	}
@@ -48,14 +48,14 @@ func (o *Order) CheckCredit(grant *ledger.Command) *ledger.Rejection {
 
 // AnnounceDebt adds a milestone if the order owes another amount than it has last reported. No change may be pending.
 func (o *Order) AnnounceDebt() (changed bool) {
-	owed := o.History.Owed(o.Benefits)
-	if owed == o.History.Owing.Reported {
+	standing := o.standing()
+	if standing.Owed == o.History.Owing.Reported {
 		return false
 	}
 
 	o.Fence++
-	r := o.History.Accounted()
+	r := standing.Accounted()
 	cause := &ledger.Command{By: ledger.Caller{Resent: o.Resent}}
-	announce(o, cause, event.Milestone{Kind: event.OrderOwed, Revision: r.Number, Amount: owed, Currency: r.Price.Currency})
+	announce(o, cause, event.Milestone{Kind: event.OrderOwed, Revision: r.Number, Amount: standing.Owed, Currency: r.Price.Currency})
 	return true
 }

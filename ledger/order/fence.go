@@ -22,7 +22,7 @@ func mayChange(o *Order, res *ledger.Reservation) bool {
 	case p.Phase == Refund: // an undo reaches a benefit that was refunded in full
 		return hasAttempts(res)
 	case p.Recorded && p.Command.Op == ledger.OpCommitOrder: // a success takes again what a later revision removed
-		return o.History.Find(p.Revision).Cost(res.Key.Benefit) != nil
+		return o.History.Revisions.Find(p.Revision).Cost(res.Key.Benefit) != nil
 	default:
 		return false
 	}

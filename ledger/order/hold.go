@@ -18,7 +18,7 @@ func beginHold(c call) (_ *Change, err error) {
 
 	next := newCart(c)
 	next.Recorded = true
-	next.Targets = c.History.Pins(c.Benefits)
+	next.Targets = c.settlement().Pins()
 	if next.hasLines() {
 		next.takeQuotedLines()
 	}

@@ -90,7 +90,7 @@ func (withHistory) recordRevision(c cart) {
 		r.Expires = c.Started.Add(c.Command.TTL)
 	}
 
-	o.History.Accept(r, o.Benefits)
+	revision.Accept(o.standing(), r)
 	o.folded = true // the revision states all that the order holds
 
 	if o.History.Format5 {

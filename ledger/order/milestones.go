@@ -18,17 +18,19 @@ func announce(o *Order, c *ledger.Command, m event.Milestone) {
 // announcePaid announces that the commit c has bought a revision. It leaves out what could not be spent.
 func announcePaid(o *Order, c *ledger.Command, number uint64) {
 	spent := func(cost *revision.Cost, a *ledger.Attempt) int64 { return min(cost.Amount, a.Leg.Committed) }
-	m := event.Milestone{Kind: event.OrderPaid, Revision: number, Payment: c.ID, Benefits: amountsOfCosts(o, o.History.Find(number), spent)}
+	m := event.Milestone{Kind: event.OrderPaid, Revision: number, Payment: c.ID, Benefits: amountsOfCosts(o, o.History.Revisions.Find(number), spent)}
 
 	p := o.History.Payment(c.ID)
 	if p != nil && p.Anonymous {
 		m.Payment = ""
 	}
 
-	if price := o.History.Find(number).Price; price != nil && o.History.Format7 {
+	if price := o.History.Revisions.Find(number).Price; price != nil && o.History.Format7 {
 		m.Total, m.Currency = new(price.Total), price.Currency
-		if p != nil && cmp.Or(o.History.CurrencyOf(p), m.Currency) == m.Currency {
-			m.Amount = o.History.MoneyOf(p).Amount
+
+		funding := o.History.Funding()
+		if p != nil && cmp.Or(funding.CurrencyOf(p), m.Currency) == m.Currency {
+			m.Amount = funding.MoneyOf(p).Amount
 		}
 	}
 	announce(o, c, m)
@@ -62,10 +64,9 @@ func announceRefund(o *Order, r *revision.Refund, moved []ledger.BenefitAmount) 
 
 // amountsOfCosts returns an amount for each cost of a revision, net of the refunds before it.
 func amountsOfCosts(o *Order, r *revision.Revision, gross func(*revision.Cost, *ledger.Attempt) int64) (amounts []ledger.BenefitAmount) {
-	for i := range r.Costs {
-		cost := &r.Costs[i]
+	for cost := range r.EachCost() {
 		if a := o.attempt(cost); a != nil {
-			amounts = append(amounts, shareOf(o.benefit(cost.Benefit), a, gross(cost, a)-cost.StillRefunded(a)).BenefitAmount)
+			amounts = append(amounts, revision.ShareOf(o.benefit(cost.Benefit), a, gross(cost, a)-cost.StillRefunded(a)).BenefitAmount)
 		}
 	}
 	return amounts

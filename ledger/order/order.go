@@ -63,20 +63,22 @@ func (s *Scratch) newChange(c Change) *Change {
 
 func (o *Order) key() ledger.OrderKey { return ledger.OrderKey{Tenant: o.Tenant, Order: o.ID} }
 
-// benefit returns the reservation of a benefit of the command or of the pending change.
-func (o *Order) benefit(key string) *ledger.Reservation {
-	return revision.Benefits(o.Benefits).Get(key)
+func (o *Order) benefits() revision.Benefits { return o.Benefits }
+
+// standing returns the order's standing. It is valid until the history changes, or a step runs.
+func (o *Order) standing() revision.Standing { return o.History.Standing(o.Benefits) }
+
+func (o *Order) settlement() revision.Settlement { return revision.Settle(o.History, o.Benefits) }
+
+func (o *Order) progress(r *revision.Refund) revision.Progress {
+	return revision.ProgressOf(r, o.History, o.Benefits)
 }
+
+// benefit returns the reservation of a benefit of the command or of the pending change.
+func (o *Order) benefit(key string) *ledger.Reservation { return o.benefits().Get(key) }
 
 // attempt returns the attempt that spends a cost, or nil if its benefit is archived.
-func (o *Order) attempt(cost *revision.Cost) *ledger.Attempt {
-	return revision.Benefits(o.Benefits).Attempt(cost)
-}
-
-// lacks is [revision.Benefits.Lacks] for the order's benefits.
-func (o *Order) lacks(cost *revision.Cost) (amount int64, unspent bool) {
-	return revision.Benefits(o.Benefits).Lacks(cost)
-}
+func (o *Order) attempt(cost *revision.Cost) *ledger.Attempt { return o.benefits().Attempt(cost) }
 
 // exists reports whether the order has had a revision, or a command on a single benefit.
 func (o *Order) exists() bool {
@@ -85,7 +87,7 @@ func (o *Order) exists() bool {
 
 // paid reports whether a revision was bought, or a single benefit committed.
 func (o *Order) paid() bool {
-	_, bought := o.History.Paid()
+	_, bought := o.History.Payments.Paid()
 	return bought || slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool { return lastPaid(res) != nil })
 }
 

@@ -140,8 +140,7 @@ func fits(r *revision.Revision, cost *revision.Cost, q *ledger.Quote) bool {
 
 // hasRoom reports whether the row of r can grow by order lines of the given size.
 func hasRoom(r *revision.Revision, size int) bool {
-	for i := range r.Costs {
-		cost := &r.Costs[i]
+	for cost := range r.EachCost() {
 		size += quoteSize(cost.Quote) + linesSize(cost.Returned) + linesSize(cost.Before)
 	}
 	return size <= maxRevisionQuoteBytes

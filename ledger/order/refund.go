@@ -12,7 +12,7 @@ import (
 
 var errNoRefunds = errors.New("refund order: the transaction does not support refunds")
 
-// refunder records and prices the refunds of an order.
+// refunder prices the refunds of an order, and starts their steps.
 type refunder struct {
 	*Order
 	tx revision.RefundTransaction
@@ -28,6 +28,9 @@ func newRefunder(c call) (refunder, error) {
 	return refunder{Order: c.Order, tx: tx}, nil
 }
 
+// refundIntake records the call of a refund or an undo in the history.
+type refundIntake struct{ refunder }
+
 // runRefund runs a RefundOrder or its undo. It records the request, and leaves the steps to startRefundWork.
 func runRefund(c call) (ledger.Result, error) {
 	f, err := newRefunder(c)
@@ -36,7 +39,7 @@ func runRefund(c call) (ledger.Result, error) {
 	}
 
 	f.repair = c.command.Cart.Repair
-	replayed, err := f.record(c.command)
+	replayed, err := refundIntake{f}.record(c.command)
 	if err != nil {
 		return ledger.Result{}, err
 	}
@@ -46,15 +49,15 @@ func runRefund(c call) (ledger.Result, error) {
 		return c.ownPending(elsewhere, 0, replayed), err
 	}
 
-	r := c.History.Refund(c.command.ID)
-	res := c.result(replayed)
-	res.Order.Refund = refundView(c.Order, r)
+	r, standing := c.History.Refund(c.command.ID), c.standing()
+	res := c.result(standing, replayed)
+	res.Order.Refund = refundView(c.Order, standing, r)
 	noteProposedAmount(res.Order.Refund, c.command, r)
 	return res, nil
 }
 
 // record records a refund or an undo. An undo is final, so a refund that arrives after it counts as a repeat.
-func (f refunder) record(c *ledger.Command) (replayed bool, err error) {
+func (f refundIntake) record(c *ledger.Command) (replayed bool, err error) {
 	known := f.History.Refund(c.ID)
 	if known != nil && (c.Op == ledger.OpRefundOrder || known.Cancelled()) {
 		return true, f.recordRepeat(c, known)
@@ -82,7 +85,7 @@ func (f refunder) record(c *ledger.Command) (replayed bool, err error) {
 }
 
 // checkRoom rejects a new refund ID that the order cannot record. The last place is kept for a refund of everything.
-func (f refunder) checkRoom(c *ledger.Command) *ledger.Rejection {
+func (f refundIntake) checkRoom(c *ledger.Command) *ledger.Rejection {
 	if !f.exists() {
 		return errNotFound(f.ID)
 	}
@@ -100,7 +103,7 @@ func (f refunder) checkRoom(c *ledger.Command) *ledger.Rejection {
 }
 
 // recordRepeat checks a repeated command, and has any steps that were rejected tried again.
-func (f refunder) recordRepeat(c *ledger.Command, r *revision.Refund) error {
+func (f refundIntake) recordRepeat(c *ledger.Command, r *revision.Refund) error {
 	// A refund has no request if its undo came first.
 	statesMoney := r.Request.PaymentAmount != nil || r.Request.Goodwill > 0
 	requested := r.Request.Everything || statesMoney || len(r.Request.Lines)+len(r.Request.Amounts) > 0
@@ -127,14 +130,14 @@ func (f refunder) recordRepeat(c *ledger.Command, r *revision.Refund) error {
 	sameDirection := r.Cancelled() == (c.Op == ledger.OpUndoRefund)
 	if !resent && sameDirection {
 		f.retry(r)
-		f.retry(f.History.RepairFor(r.ID))
+		f.retry(f.History.Refunds.RepairFor(r.ID))
 	}
 	return nil
 }
 
 // retry has the rejected steps of r, which may be nil, tried again.
-func (f refunder) retry(r *revision.Refund) {
-	incomplete := r != nil && len(f.History.Outstanding(r, f.Benefits)) > 0 && f.History.RefundProblem(r, f.Benefits) != nil
+func (f refundIntake) retry(r *revision.Refund) {
+	incomplete := r != nil && len(f.progress(r).Outstanding()) > 0 && f.standing().Problems().OfRefund(r) != nil
 	if incomplete {
 		r.Advance(revision.Retry)
 	}
@@ -149,11 +152,11 @@ func refundConflict(id string, fields ...string) *ledger.Rejection {
 }
 
 // recordRefund records a new refund. A provider's report is priced later, so that it waits instead of being rejected.
-func (f refunder) recordRefund(c *ledger.Command) error {
+func (f refundIntake) recordRefund(c *ledger.Command) error {
 	r := revision.Refund{ID: c.ID, Request: *c.Cart.Refund, By: c.By.Person, Correlation: c.Correlation, Resent: c.By.Resent}
 
 	if c.RepairsOrder() {
-		r.Repair = revision.NewRepair(f.History.Money(), r.Request.Payment)
+		r.Repair = revision.NewRepair(f.standing().Money, r.Request.Payment)
 	}
 
 	mayWait := r.Request.Payment != "" && !c.By.Proposes && r.Repair == nil && f.History.Started()
@@ -173,13 +176,13 @@ func (f refunder) recordRefund(c *ledger.Command) error {
 }
 
 // recordUndo marks a refund as undone. known is nil if the undo arrives before its refund.
-func (f refunder) recordUndo(c *ledger.Command, known *revision.Refund) error {
+func (f refundIntake) recordUndo(c *ledger.Command, known *revision.Refund) error {
 	r := revision.Refund{ID: c.ID}
 	if known != nil {
 		r = *known
 	}
 	if r.Waits() {
-		r.Revision, _ = f.History.Paid()
+		r.Revision, _ = f.History.Payments.Paid()
 	}
 
 	r.BeginUndo()
@@ -196,13 +199,13 @@ func (f refunder) recordUndo(c *ledger.Command, known *revision.Refund) error {
 		*known = r
 	}
 	if r.Request.Everything {
-		f.History.Uncover()
+		f.History.Refunds.Uncover()
 	}
 	return nil
 }
 
 // admitUndo checks the approval of an undo.
-func (f refunder) admitUndo(r *revision.Refund, by ledger.Caller) error {
+func (f refundIntake) admitUndo(r *revision.Refund, by ledger.Caller) error {
 	shares := r.Shares
 	if repair := f.repairToUndo(r.ID); repair != nil {
 		shares = slices.Concat(repair.Shares, shares)
@@ -211,14 +214,14 @@ func (f refunder) admitUndo(r *revision.Refund, by ledger.Caller) error {
 }
 
 // refunded returns what the benefits have refunded under the ID of r, by whichever command.
-func (f refunder) refunded(r *revision.Refund) (shares []revision.Share) {
+func (f refundIntake) refunded(r *revision.Refund) (shares []revision.Share) {
 	for _, res := range f.Benefits {
 		a, rc := findRefund(res, r.ID)
 		recorded := r.Share(res.Key.Benefit)
 
 		switch {
 		case rc != nil && !rc.Void:
-			shares = append(shares, shareOf(res, a, rc.Outcome.Amount))
+			shares = append(shares, revision.ShareOf(res, a, rc.Outcome.Amount))
 		case isArchived(res) && recorded != nil:
 			share := *recorded
 			share.Done = false

@@ -13,6 +13,8 @@ import (
 type division struct {
 	refunder
 	refund *revision.Refund
+	// before is the order's standing without the refund.
+	before revision.Standing
 	// spare and scope are the refund's new Spare and Scope.
 	spare bool
 	scope revision.Scope
@@ -124,7 +126,7 @@ func (d *division) addPriced(res *ledger.Reservation, a *ledger.Attempt, allocat
 	case d.plan != nil:
 		amount = d.plan.Amounts[res.Key.Benefit]
 	case request.Everything:
-		amount = d.History.BoughtBy(request.Payment, res.Key.Benefit, a)
+		amount = d.before.BoughtBy(request.Payment, res.Key.Benefit, a)
 	}
 
 	var returned int64
@@ -135,10 +137,10 @@ func (d *division) addPriced(res *ledger.Reservation, a *ledger.Attempt, allocat
 		d.unquoted = append(d.unquoted, res.Key.Benefit)
 	case excluded, amount == 0 && lines == 0:
 		// The benefit has no share.
-	case d.History.Cover(d.refund, res) != nil:
+	case d.progress(d.refund).IsCovered(res):
 		d.postponed = true
 	case lines == 0:
-		returned, _ = d.add(res, shareOf(res, a, amount), allocation)
+		returned, _ = d.add(res, revision.ShareOf(res, a, amount), allocation)
 	default:
 		returned = d.addLines(res, a, lines, allocation)
 	}
@@ -151,8 +153,7 @@ func (d *division) addPriced(res *ledger.Reservation, a *ledger.Attempt, allocat
 // addLines adds a benefit's share of some lines, and returns its amount.
 func (d *division) addLines(res *ledger.Reservation, a *ledger.Attempt, lines revision.LineSet, allocation *ledger.Allocation) int64 {
 	request, key := &d.refund.Request, res.Key.Benefit
-	if d.History.Exchanges(key, lines.Of(request.Lines), allocation) {
-		edit := d.History.Current()
+	if edit := d.History.Current(); edit.Exchanges(key, lines.Of(request.Lines), allocation) {
 		if d.isOnOffer(edit) {
 			d.refusals.add(key, errEditFirst("an unpaid edit has already taken units of these lines out of its quote"))
 			return 0
@@ -160,7 +161,7 @@ func (d *division) addLines(res *ledger.Reservation, a *ledger.Attempt, lines re
 		d.abandoned = append(d.abandoned, edit)
 	}
 
-	share := shareOf(res, a, 0)
+	share := revision.ShareOf(res, a, 0)
 	share.Lines = lines
 	price, fits := d.add(res, share, allocation)
 
@@ -185,14 +186,14 @@ func (d *division) addFree(res *ledger.Reservation, a *ledger.Attempt) {
 	switch {
 	case d.refundedAlone(res):
 		d.adopt(res)
-	case d.History.Cover(d.refund, res) != nil:
+	case d.progress(d.refund).IsCovered(res):
 		d.postponed = d.postponed || named
 	case a.State == ledger.StateReversed && amount == 0:
 		// The use has already returned.
 	case named && isHeld(a):
 		d.refusals.add(res.Key.Benefit, errEditFirst("a held edit needs its use"))
 	case named, d.ofWholeOrder(), (lastLines || withPurchase) && !isHeld(a):
-		d.add(res, shareOf(res, a, amount), nil)
+		d.add(res, revision.ShareOf(res, a, amount), nil)
 	}
 }
 
@@ -233,7 +234,7 @@ func (d *division) adopt(res *ledger.Reservation) {
 	case named && amount != rc.Outcome.Amount, d.ofWholeOrder() && revision.NetSpent(a) > 0:
 		d.refusals.add(key, refundConflict(rc.ID, "amounts_minor"))
 	default:
-		share := shareOf(res, a, rc.Outcome.Amount)
+		share := revision.ShareOf(res, a, rc.Outcome.Amount)
 		share.Done = d.refund.Share(key) != nil // a postponed refund is priced twice, and announces each share once
 		d.shares = append(d.shares, share)
 	}

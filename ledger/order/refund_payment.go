@@ -15,7 +15,7 @@ func (d *division) planReversal() error {
 		return err
 	}
 
-	d.plan = d.History.PlanReversal(d.refund, d.kept, d.Benefits)
+	d.plan = revision.PlanReversal(d.before, d.refund, d.kept)
 	d.scope = d.plan.Scope
 	if d.scope == revision.NoBenefit {
 		return nil
@@ -24,14 +24,14 @@ func (d *division) planReversal() error {
 }
 
 // cancelReversal makes a reversal's payment stand again. The history decides whether its shares are spent again.
-func (f refunder) cancelReversal(c *ledger.Command, r *revision.Refund) error {
+func (f refundIntake) cancelReversal(c *ledger.Command, r *revision.Refund) error {
 	if err := f.admitUndo(r, c.By); err != nil {
 		return err
 	}
 
 	r.Reversal.Cancelled = true
 	r.By, r.Correlation, r.Resent = c.By.Person, c.Correlation, c.By.Resent
-	f.History.Uncover()
+	f.History.Refunds.Uncover()
 	return nil
 }
 
@@ -42,7 +42,7 @@ func (f refunder) checkPaymentAmount(request *ledger.RefundRequest) *ledger.Reje
 		return nil
 	}
 
-	refundable, known := f.History.Refundable(p)
+	refundable, known := f.History.Funding().Refundable(p)
 	if !known || *request.PaymentAmount <= refundable {
 		return nil
 	}
@@ -53,7 +53,7 @@ func (f refunder) checkPaymentAmount(request *ledger.RefundRequest) *ledger.Reje
 }
 
 // addPaymentAmount records the payment's amount if only the repeat of a refund states it.
-func (f refunder) addPaymentAmount(c *ledger.Command, r *revision.Refund) *ledger.Rejection {
+func (f refundIntake) addPaymentAmount(c *ledger.Command, r *revision.Refund) *ledger.Rejection {
 	repeat := c.Cart.Refund
 	if !addsPaymentAmount(repeat, r) || c.By.Proposes {
 		return nil
@@ -87,15 +87,15 @@ func noteProposedAmount(view *ledger.OrderRefund, c *ledger.Command, r *revision
 	view.Note += "the payment's amount is not recorded, because a proposer cannot add it; have an operator repeat the refund"
 }
 
-// excessOf returns how much of a refund pays back an overpayment. If money alone lowered the total, the order would
+// excess returns how much of the refund pays back an overpayment. If money alone lowered the total, the order would
 // stay overpaid, and ask for the same refund again.
-func (f refunder) excessOf(r *revision.Refund) int64 {
-	request := &r.Request
-	setsPrice := len(request.Lines)+len(request.Amounts) > 0 && !f.History.HasLines()
+func (d *division) excess() int64 {
+	request := &d.refund.Request
+	setsPrice := len(request.Lines)+len(request.Amounts) > 0 && !d.History.HasLines()
 	if request.PaymentAmount == nil || request.Reversal || setsPrice {
 		return 0
 	}
-	return min(*request.PaymentAmount, f.History.ExcessBefore(r.ID, *request.PaymentAmount, f.Benefits))
+	return min(*request.PaymentAmount, d.before.ExcessBefore(d.refund.ID, *request.PaymentAmount))
 }
 
 // namesOnlyWallets reports whether the request names nothing but amounts of wallets, so that no bank need pay anything.

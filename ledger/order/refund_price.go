@@ -16,9 +16,9 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 		return rejection
 	}
 
-	d := division{refunder: f, refund: r, returned: map[string][]ledger.QuoteLine{}}
+	d := division{refunder: f, refund: r, before: f.standing(), returned: map[string][]ledger.QuoteLine{}}
 	findShares := d.planRefund
-	if f.History.IsReversal(&r.Request, f.Benefits) {
+	if d.before.IsReversal(&r.Request) {
 		findShares = d.planReversal
 	} else if d.isReturn() {
 		findShares = d.planReturn
@@ -39,11 +39,11 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 	r.Advance(revision.Fits)
 	r.Spare, r.Scope = d.spare, d.scope
 	r.Shares, r.Kept, r.Postponed = d.shares, d.kept, d.postponed
-	r.Revision, _ = f.History.Paid()
+	r.Revision, _ = f.History.Payments.Paid()
 	r.Unmatched = revision.AllLines(r.Request.Lines) &^ d.matched
 	r.Code, r.Reason = "", ""
 
-	f.History.DeductFromEdits(d.returned)
+	f.History.Revisions.DeductFromEdits(d.returned)
 	for _, edit := range d.abandoned {
 		edit.End = revision.Void
 	}
@@ -53,12 +53,7 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 // planRefund finds the shares of a refund that is no reversal.
 func (d *division) planRefund() error {
 	request := &d.refund.Request
-
-	// With a total, the equation has already said that the order needs this payment.
-	d.spare = request.Everything && !d.History.HasTotal() && d.History.IsSpare(request.Payment)
-	if !d.spare {
-		d.scope, d.postponed = d.History.ScopeOf(request)
-	}
+	d.scope, d.spare, d.postponed = d.before.ScopeOf(request)
 
 	if d.spare && !d.boughtMoreThanDuplicate(request.Payment) {
 		return nil
@@ -86,7 +81,7 @@ func (d *division) recordCircumstances() error {
 	}
 
 	r.Requotes = d.requotes
-	r.Excess = d.excessOf(r)
+	r.Excess = d.excess()
 
 	if r.OnlyWallets, err = d.namesOnlyWallets(); err != nil {
 		return err
@@ -94,26 +89,26 @@ func (d *division) recordCircumstances() error {
 
 	switch {
 	case d.plan != nil:
-		d.History.RecordReversal(r, d.plan)
+		revision.RecordReversal(d.before.Funding, r, d.plan)
 	case d.goods != nil:
-		d.paidLines().RecordReturn(r, d.goods, d.shares)
+		d.before.Lines().RecordReturn(r, d.goods, d.shares)
 	case d.ofWholeOrder() && d.scope == revision.WholeOrder:
-		d.History.RecordRepaid(r, d.Benefits)
+		revision.RecordRepaid(d.before, r)
 	}
 	return nil
 }
 
 // boughtMoreThanDuplicate reports whether the refund of a spare payment returns anything after all.
-func (f refunder) boughtMoreThanDuplicate(payment string) bool {
-	return slices.ContainsFunc(f.Benefits, func(res *ledger.Reservation) bool {
+func (d *division) boughtMoreThanDuplicate(payment string) bool {
+	return slices.ContainsFunc(d.Benefits, func(res *ledger.Reservation) bool {
 		a := lastPaid(res)
-		return a != nil && f.History.BoughtBy(payment, res.Key.Benefit, a) > 0
+		return a != nil && d.before.BoughtBy(payment, res.Key.Benefit, a) > 0
 	})
 }
 
 // checkPaymentArrived rejects a refund that has overtaken its payment. It would return what another payment bought.
 func (f refunder) checkPaymentArrived(request *ledger.RefundRequest) *ledger.Rejection {
-	if !f.History.Awaits(request) {
+	if !f.History.Funding().Awaits(request) {
 		return nil
 	}
 	return &ledger.Rejection{
@@ -155,8 +150,8 @@ func (f refunder) mayHaveShare(request *ledger.RefundRequest, benefit string) bo
 		return amount > 0
 	}
 
-	number, _ := f.History.Paid()
-	bought := f.History.Find(number)
+	number, _ := f.History.Payments.Paid()
+	bought := f.History.Revisions.Find(number)
 	mayBeSpent := bought == nil || bought.Cost(benefit) != nil
 	return mayBeSpent && (request.Everything || len(request.Lines) > 0)
 }

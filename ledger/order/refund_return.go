@@ -30,13 +30,13 @@ func (d *division) planReturn() error {
 		return r
 	}
 
-	lines := d.paidLines()
-	if lines == nil {
+	lines := d.before.Lines()
+	if !d.History.HasLines() {
 		return errNoLines(request)
 	}
 
 	// A refund of everything, such as a repair, has overtaken the return. The return applies if that refund is undone.
-	if len(request.Lines) > 0 && d.History.Account(d.Benefits).RefundedAsWhole {
+	if len(request.Lines) > 0 && d.before.Account.RefundedAsWhole {
 		d.postponed, d.matched = true, revision.AllLines(request.Lines)
 		return nil
 	}
@@ -59,7 +59,7 @@ func (d *division) planReturn() error {
 		case d.refundedAlone(res):
 			d.refusals.add(res.Key.Benefit, refundConflict(d.refund.ID, "lines"))
 		case amount > 0:
-			d.add(res, shareOf(res, lastPaid(res), amount), nil)
+			d.add(res, revision.ShareOf(res, lastPaid(res), amount), nil)
 		}
 	}
 	return d.finish(free)
@@ -73,7 +73,7 @@ func (d *division) amountsToApprove() []ledger.BenefitAmount {
 	}
 
 	planned := revision.Refund{Request: d.refund.Request, Return: d.goods, Shares: d.shares}
-	currency := d.History.Accounted().Price.Currency
+	currency := d.before.Accounted().Price.Currency
 	inMoney := planned.InMoney(currency)
 
 	// Goodwill of 5 comes with its payout of 5. That money has moved, so a denial would only keep it out of the books.
@@ -84,7 +84,7 @@ func (d *division) amountsToApprove() []ledger.BenefitAmount {
 }
 
 func (d *division) isOnOffer(edit *revision.Revision) bool {
-	return !d.History.Format7 || d.History.IsOnOffer(edit, d.Now, d.Benefits)
+	return !d.History.Format7 || d.before.IsOnOffer(edit, d.Now)
 }
 
 func errNoLines(request *ledger.RefundRequest) *ledger.Rejection {

@@ -11,7 +11,7 @@ import (
 )
 
 // refundView describes a refund to the caller.
-func refundView(o *Order, r *revision.Refund) *ledger.OrderRefund {
+func refundView(o *Order, s revision.Standing, r *revision.Refund) *ledger.OrderRefund {
 	view := &ledger.OrderRefund{ID: r.ID, State: refundState(o, r), Shares: amountsOf(r.Shares), Return: returnView(r)}
 	if r.Spare || r.Scope == revision.NoBenefit && r.Reversal.Completes {
 		view.SparePayment = r.Request.Payment
@@ -21,14 +21,14 @@ func refundView(o *Order, r *revision.Refund) *ledger.OrderRefund {
 	if o.History.Format6 {
 		view.Payment, view.PaymentAmount = r.Request.Payment, r.Request.PaymentAmount
 		view.Reversal = r.Request.Reversal || r.Reversal != nil
-		view.OtherPayments = o.History.OtherPayments(r)
+		view.OtherPayments = o.History.Payments.AlsoRepaidBy(r)
 	}
 
 	// The caller learns what has moved for its refund, even if a repair has moved it.
-	notes := notesOf(o, r)
-	if repair := o.History.RepairFor(r.ID); repair != nil {
+	notes := notesOf(o, s, r)
+	if repair := o.History.Refunds.RepairFor(r.ID); repair != nil {
 		view.Shares = append(amountsOf(repair.Shares), view.Shares...)
-		notes = append(notes, notesOf(o, repair)...)
+		notes = append(notes, notesOf(o, s, repair)...)
 	}
 	view.Note = strings.Join(notes, "; ")
 
@@ -38,9 +38,9 @@ func refundView(o *Order, r *revision.Refund) *ledger.OrderRefund {
 	return view
 }
 
-func notesOf(o *Order, r *revision.Refund) []string {
+func notesOf(o *Order, s revision.Standing, r *revision.Refund) []string {
 	notes := append(expiryNotes(o, r), benefitNotes(r)...)
-	if note := refundNote(o, r); note != "" {
+	if note := refundNote(o, s, r); note != "" {
 		notes = slices.Insert(notes, 0, note)
 	}
 	return notes
@@ -60,13 +60,13 @@ func refundState(o *Order, r *revision.Refund) ledger.RefundState {
 }
 
 // refundNote returns the foremost reason why a refund or its undo has moved less than was asked, or "".
-func refundNote(o *Order, r *revision.Refund) string {
-	if problem := o.History.RefundProblem(r, o.Benefits); problem != nil {
+func refundNote(o *Order, s revision.Standing, r *revision.Refund) string {
+	if problem := s.Problems().OfRefund(r); problem != nil {
 		return problem.Reason
 	}
 
 	switch reinstated := reinstatedShares(o, r); {
-	case isPostponed(o, r) && o.History.RepairFor(r.ID) == nil:
+	case isPostponed(o, r) && o.History.Refunds.RepairFor(r.ID) == nil:
 		return "another refund has refunded everything; its benefits stay as they are unless it is undone"
 	case refundState(o, r) != ledger.RefundApplied, r.Undone:
 		return ""
@@ -120,7 +120,7 @@ func reinstatedShares(o *Order, r *revision.Refund) (n int) {
 	return n
 }
 
-// isPostponed reports whether part of a refund, or of its undo, waits behind a [revision.History.Cover].
+// isPostponed reports whether part of a refund, or of its undo, waits behind a refund of everything.
 func isPostponed(o *Order, r *revision.Refund) bool {
 	if r.Postponed && !r.Undone {
 		return true
@@ -128,6 +128,6 @@ func isPostponed(o *Order, r *revision.Refund) bool {
 
 	return slices.ContainsFunc(r.Shares, func(s revision.Share) bool {
 		moved := s.Done || r.Has(ledger.OpReinstate, &s, o.Benefits)
-		return !moved && o.History.Cover(r, o.benefit(s.Benefit)) != nil
+		return !moved && o.progress(r).IsCovered(o.benefit(s.Benefit))
 	})
 }

@@ -22,7 +22,7 @@ func startRefundWork(c call) error {
 	}
 
 	// Undos go before the refunds that wait, which may fit afterwards.
-	r := f.latestReady()
+	r := c.History.Refunds.Last((*revision.Refund).Ready)
 	if r == nil {
 		r, err = f.priceWaiting()
 	}
@@ -53,16 +53,6 @@ func (f refunder) startUndo(r *revision.Refund) error {
 	f.tx.AddBenefits(command)
 
 	f.start(&Change{Command: *command, Revision: r.Revision, Phase: Refund})
-	return nil
-}
-
-// latestReady returns the last refund or undo whose shares are fixed and whose steps have not run, or nil.
-func (f refunder) latestReady() *revision.Refund {
-	for i := range slices.Backward(f.History.Refunds) {
-		if r := &f.History.Refunds[i]; r.Ready() {
-			return r
-		}
-	}
 	return nil
 }
 
@@ -110,7 +100,7 @@ func (f refunder) startRefund(r *revision.Refund) {
 
 // hasUnpaid reports whether the order has a hold, or a revision that is not paid.
 func (f refunder) hasUnpaid() bool {
-	if r := f.History.Current(); r != nil && f.History.Unpaid(r.Number) {
+	if r := f.History.Current(); r != nil && f.History.Payments.Unpaid(r.Number) {
 		return true
 	}
 	return slices.ContainsFunc(f.Benefits, func(res *ledger.Reservation) bool { return isHeld(revision.Active(res)) })
@@ -118,7 +108,7 @@ func (f refunder) hasUnpaid() bool {
 
 func refundSteps(o *Order) (steps []ledger.Command) {
 	r := o.History.Refund(o.Pending.Command.ID)
-	for _, s := range o.History.Outstanding(r, o.Benefits) {
+	for _, s := range o.progress(r).Outstanding() {
 		res := o.benefit(s.Benefit)
 		a := res.Attempt(s.Attempt)
 		if a == nil { // archived
@@ -129,13 +119,13 @@ func refundSteps(o *Order) (steps []ledger.Command) {
 		step.ID = r.ID
 
 		standIn := o.Pending.requested(s.StandIn())
-		home, heir := revision.Benefits(o.Benefits).Heir(&s)
+		home, heir := o.benefits().Heir(&s)
 		switch {
 		case standIn != nil:
 			step = standInStep(o, r, standIn, a)
 		case r.Undone && heir != nil && o.History.Format6:
 			step = o.step(ledger.OpCommit, home, heir)
-			step.ID, step.Amount, step.Increase = o.History.StepID(r), s.Amount, true
+			step.ID, step.Amount, step.Increase = o.History.Refunds.StepID(r), s.Amount, true
 		case r.Undone: // the refund's receipt has the amount and the lines
 		case s.Lines != 0:
 			step.Lines = s.Lines.Of(r.Request.Lines)
@@ -161,7 +151,7 @@ func endRefund(o *Order, refusals []ledger.Refusal) outcome {
 		r.Code = refusals[0].Rejection.Code
 	}
 
-	announceRefund(o, r, o.History.MarkMoved(r, o.Benefits))
+	announceRefund(o, r, o.progress(r).MarkMoved())
 
 	if len(requoteSteps(o)) > 0 {
 		return needsQuotes

@@ -40,7 +40,7 @@ func paidInCart(res *ledger.Reservation) bool {
 // hasOffer reports whether the order has anything that a commit could still buy.
 func hasOffer(o *Order) bool {
 	current := o.History.Current()
-	if current != nil && current.End != revision.Released && o.History.Unpaid(current.Number) {
+	if current != nil && current.End != revision.Released && o.History.Payments.Unpaid(current.Number) {
 		return true // even if it holds nothing
 	}
 

@@ -21,7 +21,7 @@ func runRepair(c call) (ledger.Result, error) {
 	if err != nil {
 		return ledger.Result{}, err
 	}
-	if repair.Outdated || !h.HasAccount() || h.Version(c.Benefits) != repair.Version {
+	if s := c.standing(); repair.Outdated || !s.HasAccount() || s.Version() != repair.Version {
 		return ledger.Result{}, refuseOutdated(c, f.tx)
 	}
 
@@ -70,20 +70,19 @@ func refuseOutdated(c call, tx revision.RefundTransaction) error {
 func admitRepair(c call, tx revision.RefundTransaction) error {
 	h, number := c.History, c.command.Cart.Revision
 
-	r := h.Find(number)
-	if r == nil || r.End == revision.Void || c.command.ID == "" && !h.Unpaid(number) {
+	r := h.Revisions.Find(number)
+	if r == nil || r.End == revision.Void || c.command.ID == "" && !h.Payments.Unpaid(number) {
 		return revision.Stale(number, "an unpaid revision", "is not one that the order can still sell")
 	}
 
 	var shares []revision.Share
-	for i := range r.Costs {
-		cost := &r.Costs[i]
-		lacks, unspent := c.lacks(cost)
+	for cost := range r.EachCost() {
+		lacks, unspent := c.benefits().Lacks(cost)
 
 		// The rules for reclaims do not concern what is still held. The approvers of a proposal see all of it.
 		needsApproval := c.command.By.Proposes || lacksHold(c.Order, cost) != nil
 		if a := c.attempt(cost); a != nil && unspent && needsApproval {
-			shares = append(shares, shareOf(c.benefit(cost.Benefit), a, lacks))
+			shares = append(shares, revision.ShareOf(c.benefit(cost.Benefit), a, lacks))
 		}
 	}
 	return tx.Admit(c.command, amountsOf(shares))

@@ -10,14 +10,14 @@ import (
 // This file decides what becomes of a repair when the real call, or its undo, arrives.
 
 // repairToUndo returns the repair that the undo of the given ID takes along, or nil.
-func (f refunder) repairToUndo(id string) *revision.Refund {
-	r := f.History.RepairFor(id)
+func (f refundIntake) repairToUndo(id string) *revision.Refund {
+	r := f.History.Refunds.RepairFor(id)
 	if r == nil || r.Cancelled() {
 		return nil
 	}
 
 	// The goods stay returned if only their payout fails.
-	claimant := f.History.ClaimantOf(r)
+	claimant := f.History.Refunds.ClaimantOf(r)
 	claimedAsWhole := claimant != nil && claimant.Request.Everything
 	if f.History.HasLines() && r.Reversal == nil && !claimedAsWhole {
 		return nil
@@ -29,7 +29,7 @@ func (f refunder) repairToUndo(id string) *revision.Refund {
 //
 // A statement has deducted all 40, and the repair has returned the coupon's 10 and the gift card's 50. The real call
 // pays the 40 for half of the goods. So the 10 and the 50 are spent again, and the call then returns 5 and 25.
-func (f refunder) withdrawRepair(r *revision.Refund) error {
+func (f refundIntake) withdrawRepair(r *revision.Refund) error {
 	repair := f.repairToUndo(r.ID)
 	if repair == nil || repair.Reversal == nil || !r.Waits() {
 		return nil
@@ -42,12 +42,12 @@ func (f refunder) withdrawRepair(r *revision.Refund) error {
 		return err
 	}
 
-	f.History.Withdraw(repair)
+	f.History.Refunds.Withdraw(repair)
 	return nil
 }
 
 // refundsAll reports whether a request would have returned all of the given shares.
-func (f refunder) refundsAll(request *ledger.RefundRequest, shares []revision.Share) (bool, error) {
+func (f refundIntake) refundsAll(request *ledger.RefundRequest, shares []revision.Share) (bool, error) {
 	if request.Everything {
 		wallets, err := f.wallets()
 		isKept := func(s revision.Share) bool { return request.KeepWallets && slices.Contains(wallets, s.Benefit) }
@@ -73,7 +73,7 @@ func (f refunder) refundsAll(request *ledger.RefundRequest, shares []revision.Sh
 }
 
 // undoRepair takes back the repair that has stood in for what c undoes, if there is one.
-func (f refunder) undoRepair(c *ledger.Command) {
+func (f refundIntake) undoRepair(c *ledger.Command) {
 	r := f.repairToUndo(c.ID)
 	if r == nil {
 		return
@@ -87,12 +87,12 @@ func (f refunder) undoRepair(c *ledger.Command) {
 	}
 
 	r.By, r.Correlation, r.Resent = c.By.Person, c.Correlation, c.By.Resent
-	f.History.Uncover()
+	f.History.Refunds.Uncover()
 }
 
 // undoRepairLate is like undoRepair for a refund r whose undo came first. Only the refund itself shows that a repair has
 // stood in for it.
-func (f refunder) undoRepairLate(c *ledger.Command, r *revision.Refund) error {
+func (f refundIntake) undoRepairLate(c *ledger.Command, r *revision.Refund) error {
 	if c.Op == ledger.OpRefundOrder && !c.By.Proposes {
 		f.History.ClaimRepair(&revision.Refund{ID: r.ID, Request: *c.Cart.Refund})
 	}

@@ -12,7 +12,7 @@ import (
 
 // recordEarlierLines records, in the edit that is about to be spent, which lines its benefits have paid for so far.
 func recordEarlierLines(c call) error {
-	if !c.History.Format6 || !revision.Benefits(c.Benefits).AnySpent() {
+	if !c.History.Format6 || !c.benefits().AnySpent() {
 		return nil
 	}
 	f, err := newRefunder(c)
@@ -20,9 +20,8 @@ func recordEarlierLines(c call) error {
 		return err
 	}
 
-	r := c.History.Find(c.Pending.Revision)
-	for i := range r.Costs {
-		cost := &r.Costs[i]
+	r := c.History.Revisions.Find(c.Pending.Revision)
+	for cost := range r.EachCost() {
 		a := c.attempt(cost)
 		if cost.State != revision.Open || a == nil || !revision.IsPaid(a) {
 			continue
@@ -53,7 +52,7 @@ func (d *division) requoteWithoutPurchases(benefit string, a *ledger.Attempt, pa
 		return now.Lines
 	}
 
-	purchases := d.History.PurchasesOf(d.refund.Request.Payment)
+	purchases := d.History.Payments.PurchasesOf(d.refund.Request.Payment)
 	var fallback *revision.Cost
 	if d.plan != nil {
 		purchases, fallback = d.plan.Purchases, d.plan.Fallback.Cost(benefit)
@@ -93,7 +92,7 @@ func (f refunder) requoteForUndo(r *revision.Refund) error {
 		requotes = addRequote(requotes, revision.Requote{Benefit: old.Benefit, Attempt: a.Number, To: next, OfUndo: true})
 	}
 
-	for _, s := range f.History.Outstanding(r, f.Benefits) {
+	for _, s := range f.progress(r).Outstanding() {
 		requote, err := f.requoteHeir(r, &s)
 		if err != nil {
 			return err
@@ -109,7 +108,7 @@ func (f refunder) requoteForUndo(r *revision.Refund) error {
 
 // requoteHeir returns the requote that adds the lines of a share to the later attempt that takes it back, or nil.
 func (f refunder) requoteHeir(r *revision.Refund, s *revision.Share) (*revision.Requote, error) {
-	home, heir := revision.Benefits(f.Benefits).Heir(s)
+	home, heir := f.benefits().Heir(s)
 	if heir == nil || !heir.Quoted() || !f.benefit(s.Benefit).Attempt(s.Attempt).Quoted() {
 		return nil, nil
 	}
@@ -167,7 +166,7 @@ func requoteSteps(o *Order) (steps []ledger.Command) {
 		requote := &r.Requotes[i]
 		res := o.benefit(requote.Benefit)
 		a := res.Attempt(requote.Attempt)
-		id := o.History.StepID(r) + " quote"
+		id := o.History.Refunds.StepID(r) + " quote"
 
 		moved := !slices.ContainsFunc(r.Shares, func(s revision.Share) bool {
 			return !s.Done && (s.Benefit == requote.Benefit || s.StandIn() == requote.Benefit)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
 // call is one command on an order, within one transaction.
@@ -39,7 +40,7 @@ func (o *Order) recordForReconciliation(c *ledger.Command, replayed bool) {
 	}
 
 	// A statement resumes the order, and must not keep the order file that follows from being compared.
-	if !replayed && !c.Cart.Resume && h.HasTotal() {
+	if !replayed && !c.Cart.Resume && h.Funding().HasTotal() {
 		h.Changed = o.Now
 	}
 }
@@ -62,7 +63,7 @@ func (c call) run() (ledger.Result, error) {
 		return c.pending(elsewhere), err
 	}
 	if c.command.Cart.Resume {
-		return c.result(false), nil
+		return c.result(c.standing(), false), nil
 	}
 
 	if c.overfull {
@@ -121,14 +122,14 @@ func (c call) perform(begin func(call) (*Change, error)) (ledger.Result, error) 
 	}
 
 	// A payment for a total is news even if it spends no benefit.
-	paidNow := c.Fence != fence && c.History.Started() && c.History.HasTotal()
+	paidNow := c.Fence != fence && c.History.Started() && c.History.Funding().HasTotal()
 
 	// A commit with nothing to spend can still end the pins of earlier revisions.
 	elsewhere, err := c.catchUp()
 	if elsewhere != nil || err != nil {
 		return c.pending(elsewhere), err
 	}
-	return c.result(!paidNow), nil
+	return c.result(c.standing(), !paidNow), nil
 }
 
 // complete advances the command's own change p, and then does the work that was waiting for it. replayed is set if an
@@ -153,7 +154,7 @@ func (c call) complete(p *Change, replayed bool) (ledger.Result, error) {
 	if !replayed {
 		c.Scratch.completed = p
 	}
-	return c.result(replayed), nil
+	return c.result(c.standing(), replayed), nil
 }
 
 // checkArchived rejects a command if the whole order is archived, including its row, because a duplicate could not be
@@ -190,9 +191,9 @@ func (c call) ownPending(steps *ledger.PendingSteps, number uint64, replayed boo
 // resendAs implements orderRules. A command that names its revision cannot be taken for a new one.
 func (withHistory) resendAs(number uint64) uint64 { return number }
 
-func (c call) result(replayed bool) ledger.Result {
-	view := c.View()
-	view.Note = cmp.Or(grossNote(c), oldQuoteNote(c), omittedLineNote(c), commitNote(c))
+func (c call) result(standing revision.Standing, replayed bool) ledger.Result {
+	view := viewOf(c.Order, standing)
+	view.Note = cmp.Or(grossNote(c), oldQuoteNote(c), omittedLineNote(c, standing), commitNote(c, standing))
 	if c.command.RepairsOrder() {
 		view.Repair = repairOutcome(c)
 	}

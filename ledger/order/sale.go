@@ -16,16 +16,16 @@ type Sale struct {
 // Sale returns the order's account. It is nil if the order has no total, or if a benefit that it has bought is only a stub.
 // Like [Order.Summarize], it changes o.
 func (o *Order) Sale() *Sale {
-	if !o.History.HasAccount() || o.History.Account(o.Benefits).Benefits.Archived {
+	if s := o.standing(); !s.HasAccount() || s.Account.Benefits.Archived {
 		return nil
 	}
 
 	summary, err := o.Summarize()
-	if missing := err != nil; missing || !o.History.HasAccount() {
+	if missing := err != nil; missing || !o.History.Funding().HasAccount() {
 		return nil
 	}
 
-	a := o.History.Account(o.Benefits)
+	a := o.standing().Account
 	sale := &Sale{
 		Verdict: summary.Order.Bill.Verdict, Currency: a.Price.Currency,
 		Gross: a.Price.Gross(), Total: a.Total, Owed: a.Owed, Difference: a.Gap.Amount,

@@ -34,7 +34,7 @@ func (withHistory) scheduleWork(o *Order) { startPaymentWork(o) }
 func startPaymentWork(o *Order) {
 	updateHistory(o)
 
-	switch work := o.History.Next(o.Benefits); {
+	switch work := o.settlement().Next(); {
 	case work.Spend != nil:
 		command := workCommand(o, ledger.OpCommitOrder, work.Spend.ID)
 		command.Cart.Paid = true
@@ -67,7 +67,7 @@ func updateHistory(o *Order) {
 		adopt(o)
 	}
 	if h.Started() && !o.folded {
-		h.Amend(o.Benefits)
+		o.settlement().Amend()
 		o.folded = true
 	}
 }
@@ -75,7 +75,7 @@ func updateHistory(o *Order) {
 // adopt starts the history of an order that has benefits from before it had one.
 func adopt(o *Order) {
 	if !o.History.Started() {
-		o.History.Adopt(o.Benefits, o.Released)
+		o.settlement().Adopt(o.Released)
 		o.folded = o.History.Started()
 	}
 }

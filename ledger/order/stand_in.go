@@ -21,7 +21,7 @@ func (f refunder) planStandIns(r *revision.Refund) (standIns []ledger.CartBenefi
 	var shares []revision.Share
 	var budgets []ledger.BudgetID
 	room := min(ledger.MaxCartBenefits, MaxBenefits-len(f.Benefits))
-	for _, s := range f.History.Outstanding(r, f.Benefits) {
+	for _, s := range f.progress(r).Outstanding() {
 		if len(shares) < room && f.opensStandIn(&s) {
 			shares = append(shares, s)
 			budgets = append(budgets, s.Budget)
@@ -57,7 +57,7 @@ func (f refunder) planStandIns(r *revision.Refund) (standIns []ledger.CartBenefi
 // opensStandIn reports whether a share is displaced, and the key of its stand-in is free.
 func (f refunder) opensStandIn(s *revision.Share) bool {
 	key := s.StandIn()
-	if s.Amount == 0 || len(key) > ledger.MaxIDBytes || !revision.Benefits(f.Benefits).Displaced(s) {
+	if s.Amount == 0 || len(key) > ledger.MaxIDBytes || !f.benefits().Displaced(s) {
 		return false
 	}
 
@@ -90,7 +90,7 @@ func standInStep(o *Order, r *revision.Refund, b *ledger.CartBenefit, displaced 
 	res := o.benefit(b.Key)
 	if a := revision.Active(res); a != nil {
 		step := o.step(ledger.OpCommit, res, a)
-		step.ID = o.History.StepID(r)
+		step.ID = o.History.Refunds.StepID(r)
 		return step
 	}
 

@@ -60,21 +60,22 @@ func (o *Order) Summarize() (*Summary, error) {
 	case o.Pending != nil:
 		s.Last = max(s.Last, o.Pending.Revision)
 	case h.Started():
-		h.Amend(o.Benefits)
+		o.settlement().Amend()
 	case o.Accepted > 0:
 		adopt(o)
 	}
 
-	s.Order = o.View()
+	standing := o.standing()
+	s.Order = viewOf(o, standing)
 	s.State = stateOf(o, s.Order)
-	s.Successes = successesOf(h, s.Order.Bill.Currency)
+	s.Successes = successesOf(h, standing.Funding, s.Order.Bill.Currency)
 
-	if lines := h.Lines(o.Benefits); lines != nil {
+	if lines := standing.Lines(); lines != nil {
 		s.Lines, s.Fees, s.Credits = sharesOf(lines.Table()), lines.Fees(), h.Owing.Credits
 	}
 
-	s.Paid, _ = h.Paid()
-	if h.HasReversal() {
+	s.Paid, _ = h.Payments.Paid()
+	if h.Refunds.HasReversal() {
 		s.Paid = s.Order.Bill.Revision
 	}
 
@@ -93,13 +94,13 @@ func (o *Order) Summarize() (*Summary, error) {
 
 		// Any other unsettled payment is being spent, or is one of several parts.
 		if p.Outcome == revision.Succeeded && (p.Settled || h.LacksRevisionOf(p)) {
-			s.Order.Note = cmp.Or(h.Problem(p, o.Benefits).Note(), s.Order.Note)
+			s.Order.Note = cmp.Or(standing.Problems().OfPayment(p).Note(), s.Order.Note)
 		}
 	}
 
 	for i := range h.Refunds {
-		if r := &h.Refunds[i]; h.ClaimantOf(r) == nil {
-			s.Refunds = append(s.Refunds, refundView(o, r))
+		if r := &h.Refunds[i]; h.Refunds.ClaimantOf(r) == nil {
+			s.Refunds = append(s.Refunds, refundView(o, standing, r))
 		}
 	}
 	return s, nil
@@ -120,11 +121,11 @@ func sharesOf(t *basket.Table) (all []LineShares) {
 	return all
 }
 
-func successesOf(h *revision.History, currency string) (all []Success) {
-	for _, p := range h.Successes() {
-		m := h.MoneyOf(p)
+func successesOf(h *revision.History, funding revision.Funding, currency string) (all []Success) {
+	for _, p := range h.Payments.Successes() {
+		m := funding.MoneyOf(p)
 		balance := m.Balance()
-		s := Success{Revision: p.Revision, Currency: cmp.Or(h.CurrencyOf(p), currency), Returned: balance.GoneBack}
+		s := Success{Revision: p.Revision, Currency: cmp.Or(funding.CurrencyOf(p), currency), Returned: balance.GoneBack}
 		if !p.Anonymous {
 			s.ID = p.ID
 		}
@@ -159,7 +160,7 @@ func stateOf(o *Order, view *ledger.Order) ledger.State {
 }
 
 func paidState(o *Order) ledger.State {
-	paid, _ := o.History.Paid()
+	paid, _ := o.History.Payments.Paid()
 	whole := slices.ContainsFunc(o.History.Refunds, func(r revision.Refund) bool { return r.Whole() && r.Revision == paid })
 	refunded := slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool {
 		a := lastPaid(res)
@@ -167,7 +168,7 @@ func paidState(o *Order) ledger.State {
 	})
 	// The benefits alone do not tell whether priced lines are left.
 	if o.History.HasLines() && !whole {
-		switch returns := o.History.Account(o.Benefits).Returns; {
+		switch returns := o.standing().Account.Returns; {
 		case returns.AllGoodsBack:
 			return ledger.StateReversed
 		case refunded, returns.Value > 0:
@@ -176,7 +177,7 @@ func paidState(o *Order) ledger.State {
 	}
 
 	switch {
-	case (whole || refunded) && !revision.Benefits(o.Benefits).AnySpent():
+	case (whole || refunded) && !o.benefits().AnySpent():
 		return ledger.StateReversed
 	case refunded:
 		return ledger.StatePartlyReversed

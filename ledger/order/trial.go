@@ -13,7 +13,7 @@ func (o *Order) Trial(c *ledger.Command) (hold *ledger.Command, own int64) {
 		Key: c.Key.Benefit, Budget: c.Budget, Amount: c.Amount, ZeroCost: c.ZeroCost, Currency: c.Currency, CodeID: c.CodeID,
 	}
 	o.onTrial = true
-	pins := o.History.Pins(o.Benefits)
+	pins := o.settlement().Pins()
 
 	for _, res := range o.Benefits {
 		a := revision.Active(res)

@@ -9,20 +9,22 @@ import (
 
 // View returns the order's benefits: those of its current revision, with that revision's amounts, and those that are
 // paid or were refunded.
-func (o *Order) View() *ledger.Order {
-	view := viewOfBenefits(o)
+func (o *Order) View() *ledger.Order { return viewOf(o, o.standing()) }
+
+func viewOf(o *Order, standing revision.Standing) *ledger.Order {
+	view := viewOfBenefits(o, standing.Shown())
 	if o.History != nil && o.History.Format6 {
-		view.Bill = billOf(o)
+		view.Bill = billOf(o, standing)
 	}
 	return view
 }
 
 // billOf returns the order's bill. An order without a recorded revision has only a verdict.
-func billOf(o *Order) ledger.Bill {
+func billOf(o *Order, standing revision.Standing) ledger.Bill {
 	switch {
 	case o.History.Current() != nil:
-		return o.History.Bill(o.Now, o.Benefits)
-	case !o.paid() && len(o.History.Successes()) == 0:
+		return standing.Bill(o.Now)
+	case !o.paid() && len(o.History.Payments.Successes()) == 0:
 		return ledger.Bill{Verdict: ledger.VerdictUnpaid}
 	case paidState(o) == ledger.StateReversed:
 		return ledger.Bill{Verdict: ledger.VerdictRefunded}
@@ -33,8 +35,7 @@ func billOf(o *Order) ledger.Bill {
 	}
 }
 
-func viewOfBenefits(o *Order) *ledger.Order {
-	r := o.History.Shown()
+func viewOfBenefits(o *Order, r *revision.Revision) *ledger.Order {
 	if r == nil {
 		return viewOfReservations(o)
 	}

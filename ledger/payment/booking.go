@@ -79,7 +79,7 @@ func (v *View) Bookings(p *Payment, channel string, bookings []Booking) (changes
 	// If these bookings both paid and fully refunded the payment, publish its success only if it still buys.
 	next := &total.Payment
 	newSuccess := next.toldSuccess() && !p.toldSuccess()
-	if newSuccess && next.Unrefunded() == 0 && !v.History.BuysAlthoughRefunded(p.ID) {
+	if newSuccess && next.Unrefunded() == 0 && !v.History.Funding().BuysAlthoughRefunded(p.ID) {
 		next.Told = p.Told
 		v.updateFacts(next)
 	}

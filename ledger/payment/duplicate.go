@@ -33,7 +33,8 @@ func earlierDuplicate(all []Payment, p *Payment) *Payment {
 // cause is lost when the order alone is told that one of the two payments has gone back. If that is undone, the order
 // reports the duplicate itself.
 func (v *View) SettleDuplicates() (settled []Payment) {
-	standing := slices.DeleteFunc(slices.Clone(v.All), func(p Payment) bool { return v.History.IsGivenBackByCall(p.ID) })
+	funding := v.History.Funding()
+	standing := slices.DeleteFunc(slices.Clone(v.All), func(p Payment) bool { return funding.IsGivenBackByCall(p.ID) })
 	if len(standing) == len(v.All) {
 		return nil
 	}
@@ -42,7 +43,7 @@ func (v *View) SettleDuplicates() (settled []Payment) {
 		p := &v.All[i]
 		duplicate := Accepted{casefile.PartPaidTwice, p.Unrefunded()}
 		hasCase := earlierDuplicate(v.All, p) != nil && !slices.Contains(p.Accepted, duplicate)
-		hasCause := !v.History.IsGivenBackByCall(p.ID) && earlierDuplicate(standing, p) != nil
+		hasCause := !funding.IsGivenBackByCall(p.ID) && earlierDuplicate(standing, p) != nil
 		if !hasCase || hasCause {
 			continue
 		}

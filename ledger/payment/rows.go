@@ -51,10 +51,10 @@ func (v *View) HasUntoldRows(p *Payment) bool {
 	}
 
 	_, rows := v.SplitRefunds(p)
-	return rows != nil && v.History.RowsOf(p.ID) == nil
+	return rows != nil && v.History.Rows.Of(p.ID) == nil
 }
 
-func (v *View) matchesRows() bool { return v.History.HasAccount() && v.History.Format7 }
+func (v *View) matchesRows() bool { return v.History.Funding().HasAccount() && v.History.Format7 }
 
 // refundOf returns the ID of the refund that a booking of p names, or "".
 //

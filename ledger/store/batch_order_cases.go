@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 )
@@ -25,14 +26,16 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 	case archived && reportsRefund(c) && o.History.Format5:
 		reports = append(reports, fact.OfArchivedRefund(o.Tenant, o.ID, c.ID, c.Op == ledger.OpUndoRefund))
 	}
-	for _, p := range o.History.Unreported(o.Benefits) {
+
+	standing := o.History.Standing(o.Benefits)
+	for _, p := range revision.ReportPayments(standing) {
 		reports = append(reports, fact.OfPaidCommit(o.Tenant, o.ID, p.ID, p.Revision))
 	}
-	for _, r := range o.History.UnreportedRefunds(o.Benefits) {
+	for _, r := range revision.ReportRefunds(standing) {
 		reports = append(reports, fact.OfOrderRefund(o.Tenant, o.ID, r))
 	}
 
-	o.History.ForgetAccepted(o.Benefits)
+	revision.ForgetAccepted(standing)
 	if reports == nil {
 		return nil
 	}
@@ -49,8 +52,8 @@ func (b *batch) reportGaps() error {
 			continue
 		}
 
-		hasDebt := o.AnnounceDebt() || h.Owing.Reported > 0
-		hasGap := cmp.Or(h.Case.Reported, h.OpenGap(o.Benefits)) != account.Gap{}
+		hasDebt := h.HasLines() && o.AnnounceDebt() || h.Owing.Reported > 0
+		hasGap := cmp.Or(h.Case.Reported, h.Standing(o.Benefits).OpenGap) != account.Gap{}
 		if hasDebt || hasGap {
 			unbalanced = append(unbalanced, jobs.Unbalanced{Tenant: o.Tenant, Order: o.ID, View: b.factView(o)})
 		}

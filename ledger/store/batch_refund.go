@@ -122,7 +122,7 @@ func (t orderTransaction) Admit(c *ledger.Command, shares []ledger.BenefitAmount
 
 	var returned ledger.BenefitAmount
 	if c.Op == ledger.OpRefundOrder && o.History.HasLines() {
-		a := o.History.Account(o.Benefits)
+		a := o.History.Standing(o.Benefits).Account
 		returned = ledger.BenefitAmount{Currency: a.Price.Currency, Amount: a.Returns.InMoney}
 	}
 	return t.review.AdmitRefund(c, o.Benefits, shares, returned)

@@ -29,7 +29,7 @@
 //   - edits: The account bounds an edit's total, and shows what an undo or a late commit leaves open (package order).
 //   - without-total: A revision without a total is judged by the payments that stand (package revision).
 //   - statement: A row finds its payment through the order, changes the verdict, and moves no benefit (Payment.Balance).
-//   - rows: Each booking counts once, and a credit takes back the debit that it belongs to (AddRow).
+//   - rows: Each booking counts once, and a credit takes back the debit that it belongs to (Rows.Add).
 //   - same-money: A row and a call about the same money count once, in either order (Payment.Match).
 //   - matching: A row belongs to a call by its ID, then by its amount, then for lack of an amount (Payment.Match).
 //   - missing-payment: A payment that names its channel must be in that channel's statements (package difference).

@@ -23,9 +23,22 @@ type Row struct {
 // ID returns the ID that a call about the row's money would have, or "".
 func (r Row) ID() string { return cmp.Or(r.Refund, r.Reference) }
 
-// AddRow returns rows with a further row. added is false if they have that booking already. Overlapping statements repeat
+// Rows lists bookings in the order of their import.
+type Rows []Row
+
+// Of returns the rows of one payment.
+func (rows Rows) Of(payment string) (found Rows) {
+	for _, r := range rows {
+		if r.Payment == payment {
+			found = append(found, r)
+		}
+	}
+	return found
+}
+
+// Add returns rows with a further row. added is false if they have that booking already. Overlapping statements repeat
 // bookings, and one may omit the IDs that the other has.
-func AddRow(rows []Row, row Row) (_ []Row, added bool) {
+func (rows Rows) Add(row Row) (_ Rows, added bool) {
 	var repeats uint32
 	anonymous := -1
 

@@ -60,6 +60,12 @@ func (b Benefits) Lacks(cost *Cost) (amount int64, unspent bool) {
 	return amount, amount > 0 || !IsPaid(a)
 }
 
+// isUnspent reports whether a cost is in the given state, and lacks a commit.
+func (b Benefits) isUnspent(cost *Cost, state CostState) bool {
+	_, unspent := b.Lacks(cost)
+	return unspent && cost.State == state
+}
+
 // IsHeld reports whether all that a cost lacks is held.
 func (b Benefits) IsHeld(cost *Cost) bool {
 	_, unspent := b.Lacks(cost)
@@ -114,8 +120,8 @@ func (b Benefits) eachRefund(visit func(*ledger.Attempt, *ledger.Receipt)) {
 // sameSource reports whether two costs of one benefit have the same budget and code.
 func (b Benefits) sameSource(x, y *Cost) bool {
 	res := b.Get(x.Benefit)
-	first, second := res.Attempt(x.Attempt), res.Attempt(y.Attempt)
-	return first != nil && second != nil && sameSource(first, second)
+	a, other := res.Attempt(x.Attempt), res.Attempt(y.Attempt)
+	return a != nil && other != nil && sameSource(a, other)
 }
 
 func sameSource(x, y *ledger.Attempt) bool {
@@ -124,8 +130,7 @@ func sameSource(x, y *ledger.Attempt) bool {
 
 // Latest returns the attempt that holds or has spent money, or else the latest attempt that was not discarded, or nil.
 func Latest(res *ledger.Reservation) (last *ledger.Attempt) {
-	for i := range res.Attempts {
-		a := &res.Attempts[i]
+	for a := range each(res.Attempts) {
 		if a.State.HoldsMoney() {
 			return a
 		}
@@ -165,12 +170,10 @@ func IsPaid(a *ledger.Attempt) bool { return a.CommitSeq != 0 }
 
 // Receipt returns the receipt of a command on a, or nil. a may be nil.
 func Receipt(a *ledger.Attempt, op ledger.Op, id string) *ledger.Receipt {
-	for i := 0; a != nil && i < len(a.Receipts); i++ {
-		if rc := &a.Receipts[i]; rc.Op == op && rc.ID == id {
-			return rc
-		}
+	if a == nil {
+		return nil
 	}
-	return nil
+	return first(a.Receipts, func(rc *ledger.Receipt) bool { return rc.Op == op && rc.ID == id })
 }
 
 // HasRefunds reports whether an attempt has had a refund, even one that was undone.

@@ -1,12 +1,47 @@
-// Package revision decides what a payment buys. It is pure, and imports ledger, ledger/money and package account.
+// Package revision decides what a payment buys, and what a refund or a reversal takes back. It is pure, and moves no money:
+// package order does that. The arithmetic is in the packages account and basket.
 //
-// An order's [History] holds its recent revisions, and binds each payment to exactly one of them. Every route by which
-// Coffer hears of a payment (a registration, a report, a fact or a CommitOrder) only records a [Message], in the
-// transaction that accepts it. Money moves later, when package order asks [History.Next] for the work that the messages
-// have left:
+// # Parts
 //
-//	Message ──▶ Hear ──▶ binding ──▶ Next ──▶ lower the holds that nothing needs
-//	                                     └──▶ spend a revision ──▶ Spent
+// The lists are what an order stores, in its [History]: [Revisions], [Payments] and [Refunds]. Each list answers the
+// questions that need no other list. A revision has a [Cost] for each benefit, and may have a total and priced lines.
+//
+// The standing is what the lists amount to. [Funding] needs only the history: it says what each payment is worth, and which
+// revision is paid. [Standing] adds the benefits, and has the account and the verdict. [Problems] and [Lines] are views
+// of it. A standing is never stored, and is computed again after each change. Other packages read it instead of the lists.
+//
+// The changes are in the files named change. A message is only recorded, in the transaction that accepts it and by whichever
+// route it comes. Every other change takes the standing, and says what must move.
+//
+// Orders without a total have no equation, and are judged by which payments stand. The interface totalRules in total.go is
+// the seam, and without_total.go has their rules. Skip that file, quotes.go and format3.go to read about priced lines.
+//
+// # One order
+//
+// A cart has the lines a for 60 and b for 40, a coupon of 10 and a gift card of 50:
+//
+//	                total  coupon  gift card  payments  owed  verdict
+//	the hold          100    held       held         0     0  unpaid, with 40 due
+//	the payment       100      10         50        40     0  ship
+//	the return of b    60       6         30        40    16  ship
+//	the chargeback     60       0         30         0     0  underpaid by 30
+//
+// The hold. Package order holds both benefits, and divides them over the lines. [Accept] adds revision 1 to the revisions,
+// with two open costs, and records that 40 are due.
+//
+// The payment. [History.Record] adds the success to the payments, bound to revision 1. [Settlement.Next] decides that it
+// buys that revision, package order commits the holds, and [Settlement.RecordSpent] marks the costs as spent. If the
+// coupon's hold had expired, and its campaign rejected late commits, the gift card would be spent all the same. The
+// coupon's cost would then be short, and the order underpaid by 10.
+//
+// The return. [Lines.PlanReturn] takes b out of the paid lines, which gives the coupon a share of 4 and the gift card one
+// of 20. [Lines.RecordReturn] puts that into a [Refund], package order moves the shares, and [Progress] sees them moved. No
+// payment has changed, so the next standing owes the other 16 until a payout is reported.
+//
+// The chargeback. The bank takes back all 40, which includes the 16, and the shop keeps the gift card spent.
+// [PlanReversal] computes the standing without the payment, finds that nothing else pays for revision 1, and gives the
+// coupon its last 6. If the shop wins the dispute, the payment counts again. [Settlement.Next] then has the 6 spent again,
+// and the order owes 16 as before.
 //
 // # Rules
 //
@@ -14,23 +49,23 @@
 //
 //   - final-cost: A revision states the final cost, so spending it twice spends nothing (Benefits.Lacks).
 //   - bound-payment: A payment is bound to the revision that it names, or the current one (Resolve, bind).
-//   - moved-payment: Until it succeeds, a message that names a higher revision moves it (heeds, move).
+//   - moved-payment: Until it succeeds, a message that names a higher revision moves it (isChangedBy, move).
 //   - claimed-commit: A success claims a commit that named no payment (claim).
 //   - split-payment: A split payment buys when all its parts have succeeded (partsPaid).
 //   - pinned-revision: A payment in flight pins its revision; one that waits does not (pins, pinned).
-//   - largest-need: The order holds the most that its current or a pinned revision needs (surplus).
+//   - largest-need: The order holds the most that its current or a pinned revision needs (unneeded).
 //   - final-failure: A final failure ends its revision, unless another payment may buy it (fail).
-//   - reported-success: A success is never rejected. What it cannot spend is a problem (succeed, faultOf, Problem).
-//   - manual-reclaim: A reclaim of what a purchase could not spend is no further payment (reclaimsOwed).
+//   - reported-success: A success is never rejected. What it cannot spend is a problem (succeed, faultOf, Problems).
+//   - manual-reclaim: A reclaim of what a purchase could not spend is no further payment (reclaimsMissing).
 //   - void-revision: A purchase voids each later revision that lowers or removes anything (voidLesser).
-//   - plain-commit: A plain commit needs the current revision, or one that it pins (Commit, keptByOwnPin).
-//   - unpaid-revision: An unpaid revision is nobody's debt (Release, Unspent).
+//   - plain-commit: A plain commit needs the current revision, or one that it pins (DecideCommit, keptByOwnPin).
+//   - unpaid-revision: An unpaid revision obliges nobody (Release, Unspent).
 //   - same-payment-edit: Only a plain commit that names an edit lets a payment buy it too (buyEdit).
 //   - one-purchase: One cart is bought once, under however many revisions (samePurchase, isOneTooMany).
-//   - reversed-payment: Reversing a payment returns what that payment bought (ScopeOf, BoughtBy, Unreturned).
-//   - spare-payment: The refund of a payment that the order does not need returns nothing (IsSpare).
+//   - reversed-payment: Reversing a payment returns what that payment bought (scopeOf, BoughtBy, portions).
+//   - spare-payment: The refund of a payment that the order does not need returns nothing (isSpare).
 //   - waiting-refund: A refund waits for its payment (Awaits).
-//   - any-order: Refunds and undos have the same outcome in any order (Cover, Uncover).
+//   - any-order: Refunds and undos have the same outcome in any order (IsCovered, Uncover).
 //   - later-attempt: An undo adds to a benefit that was spent again since its refund (Heir).
 //   - stand-in: If another budget or code has taken that benefit's key, the undo uses a key of its own (StandIn).
 //
@@ -42,7 +77,7 @@
 //   - accepted-difference: A difference has one case, in which a person can accept it (OpenGap, AcceptGap).
 //   - blocked-reversal: A person can count a reversal whose benefits may not return (KeepBenefits).
 //   - refunded-goods: A refund of goods lowers both sides (sumBenefits).
-//   - registered-refund: Money goes back once, whether the order or its payment is told (Return.item, statesMoney).
+//   - registered-refund: Money goes back once, whether the order or its payment is told (RegisteredRefund.item, statesMoney).
 //   - refunded-first: From format 7, a payment buys even if its money is back already (BuysAlthoughRefunded).
 //   - reversal: A payment that goes back takes its purchase along, unless the others cover it (PlanReversal).
 //   - paid-again: Those benefits are spent again if the paid revision lacks them (needsShares).
@@ -50,5 +85,5 @@
 // A refund has one of five states; refund_state.go has their table.
 //
 // Commands on single benefits do not read the history, which keeps them fast. They mark their reservation instead, and
-// [History.Amend] folds them into the current revision before anything else happens to the order.
+// [Settlement.Amend] folds them into the current revision before anything else happens to the order.
 package revision

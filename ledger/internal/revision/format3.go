@@ -32,8 +32,8 @@ func fromFormat3(last Revision, benefits Benefits, released bool) (revisions []R
 func (r *Revision) wasCommittedInPart(benefits Benefits) bool {
 	var last ledger.Outcome
 	benefits.eachSpent(func(_ string, a *ledger.Attempt) {
-		for i := range a.Receipts {
-			if rc := &a.Receipts[i]; spends(rc) && !rc.Outcome.At.Before(last.At) {
+		for rc := range each(a.Receipts) {
+			if spends(rc) && !rc.Outcome.At.Before(last.At) {
 				last = rc.Outcome
 			}
 		}

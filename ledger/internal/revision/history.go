@@ -17,7 +17,8 @@ const (
 	maxKept = 40
 )
 
-// History is the record of an order's revisions and payments.
+// History is what an order stores: its revisions, payments and refunds. It records messages, which needs no benefits. What
+// they amount to is the order's [Standing].
 type History struct {
 	// Accepted is the last revision that was accepted. Decided is the last that was accepted, rejected or released. Both
 	// are copied from the order's row.
@@ -25,27 +26,24 @@ type History struct {
 	// Format5 to Format7 are set if the transaction may write that store format, and so decides by its rules. They are
 	// not stored.
 	Format5, Format6, Format7 bool
-	// Revisions is sorted by number. Revision 0 is what the order had before its first HoldOrder.
-	Revisions []Revision
-	// Refunds is in the order in which they were first recorded.
-	Refunds []Refund
+
+	Revisions Revisions
+	Refunds   Refunds
 	Bindings
 }
 
 // Bindings holds an order's payments.
 type Bindings struct {
-	// Payments is in the order in which they were first recorded, or succeeded.
-	Payments []Payment
+	Payments   Payments
+	Registered RegisteredRefunds
 	// Cause describes the latest message whose work is not done yet.
 	Cause Cause
-	// Registered lists what the registered payments have given back.
-	Registered []RegisteredRefund
-	Case       Case
+	Case  Case
 
 	// The remaining fields require store format 7, and an order with a total.
 
 	// Rows lists the bookings of statements, except those that a registered payment has matched.
-	Rows []account.Row
+	Rows account.Rows
 	// Repairs holds the fingerprints of the latest repairs.
 	Repairs []uint64
 	// Changed is when a call last changed the order's money, which need not move a benefit.
@@ -68,14 +66,6 @@ type Cause struct {
 // nil.
 func (h *History) Started() bool { return h != nil && len(h.Revisions) > 0 }
 
-// Find returns a revision, or nil if it is not kept.
-func (h *History) Find(number uint64) *Revision {
-	if i := slices.IndexFunc(h.Revisions, func(r Revision) bool { return r.Number == number }); i >= 0 {
-		return &h.Revisions[i]
-	}
-	return nil
-}
-
 // Current returns the last accepted revision or, if that is void, the paid one. It returns nil if there is none. h may
 // be nil.
 func (h *History) Current() *Revision {
@@ -83,10 +73,9 @@ func (h *History) Current() *Revision {
 		return nil
 	}
 
-	r := h.Find(h.Accepted)
+	r := h.Revisions.Find(h.Accepted)
 	if r != nil && r.End == Void {
-		paid, _ := h.Paid()
-		return h.Find(paid)
+		return h.lastBought()
 	}
 	return r
 }
@@ -98,71 +87,65 @@ func (h *History) currentNumber() uint64 {
 	return 0
 }
 
-// Paid returns the number of the latest revision that was bought, and false if there is none.
-func (h *History) Paid() (number uint64, ok bool) {
-	for i := range h.Payments {
-		if p := &h.Payments[i]; p.Bought {
-			number, ok = max(number, p.Revision), true
-		}
+func (h *History) lastBought() *Revision {
+	if paid, ok := h.Payments.Paid(); ok {
+		return h.Revisions.Find(paid)
 	}
-	return number, ok
+	return nil
 }
 
-// Unpaid reports whether no payment has bought the given revision or a later one.
-func (h *History) Unpaid(number uint64) bool {
-	paid, ok := h.Paid()
-	return !ok || number > paid
+// HasLines reports whether the order has paid for priced lines. All its paid revisions then have them. h may be nil.
+func (h *History) HasLines() bool { return h != nil && h.lastBought().hasLines() }
+
+// HasUnpaidEdit reports whether a payment may yet change a paid order. h may be nil.
+func (h *History) HasUnpaidEdit() bool {
+	if !h.Started() {
+		return false
+	}
+
+	paid, ok := h.Payments.Paid()
+	return ok && h.Accepted > paid
 }
 
-// Accept makes r the current revision.
-func (h *History) Accept(r Revision, benefits Benefits) {
-	if previous := h.Current(); previous != nil && previous.End != Released {
-		h.inheritQuotes(&r, previous, benefits)
-	}
-
-	if r.hasLines() {
-		Lines{h, &r, benefits}.complete()
-	}
-	if r.hasTotal() {
-		h.completePrice(&r, benefits)
-	}
-
-	h.Revisions = append(h.Revisions, r)
-	h.Accepted, h.Decided = r.Number, r.Number
-
-	h.bindWaiting(r.Number)
-	h.forget()
+// RemembersPurchases reports whether the history still has every paid revision.
+func (h *History) RemembersPurchases() bool {
+	return !slices.ContainsFunc(h.Payments.purchases(), func(number uint64) bool { return h.Revisions.Find(number) == nil })
 }
 
-// Release ends every unpaid revision, and with it every pin.
-func (h *History) Release() {
-	for i := range h.Revisions {
-		r := &h.Revisions[i]
-		switch {
-		case h.bought(r.Number): // commands on single benefits may have added to a paid revision
-			r.dropOpenCosts()
-		case h.Unpaid(r.Number) && r.End != Void:
-			r.End = Released
-		}
+// Payment returns a payment's binding, or nil. h may be nil.
+func (h *History) Payment(id string) *Payment {
+	if h == nil {
+		return nil
 	}
+	return h.Payments.get(id)
 }
 
-// forget drops the revisions that no payment can need any more.
-func (h *History) forget() {
-	if len(h.Revisions) <= Recent {
-		return
-	}
-	paid, hasPaid := h.Paid()
+// arrived reports whether the revision of p has arrived. A payment that overtakes its hold must not change that hold.
+func (h *History) arrived(p *Payment) bool { return p.Bound && !h.LacksRevisionOf(p) }
 
-	var kept []Revision
-	for _, r := range slices.Backward(h.Revisions) {
-		needed := len(kept) < Recent || hasPaid && r.Number == paid || h.pinned(&r)
-		useful := h.hasPayment(r.Number, anyPayment)
-		if needed || useful && len(kept) < maxKept {
-			kept = append(kept, r)
-		}
-	}
+// LacksRevisionOf reports whether a payment names a revision that the order has not decided yet.
+func (h *History) LacksRevisionOf(p *Payment) bool { return p.Revision > h.Decided }
 
-	slices.Reverse(kept)
-	h.Revisions = kept
+// Refund returns the refund with the given ID, or nil. h may be nil.
+func (h *History) Refund(id string) *Refund {
+	if h == nil {
+		return nil
+	}
+	return h.Refunds.get(id)
+}
+
+// HasWaitingRefund reports whether any refund has yet to be priced. h may be nil.
+func (h *History) HasWaitingRefund() bool { return h != nil && h.Refunds.has((*Refund).Waits) }
+
+// isBlocked reports whether a payment has gone back with r, which cannot be booked yet, as for lack of an approval.
+func (h *History) isBlocked(r *Refund) bool {
+	return r.Waits() && r.Request.Everything && h.Payments.isSettledSuccess(r.Request.Payment)
+}
+
+// refundedAsWhole reports whether a refund of the whole order has taken back the goods of r.
+func (h *History) refundedAsWhole(r *Revision) bool {
+	purchase := h.Payments.purchaseOf(r.Number)
+	return h.Refunds.has(func(refund *Refund) bool {
+		return refund.Whole() && refund.ofGoods() && refund.Revision >= purchase
+	})
 }

@@ -22,29 +22,23 @@ type Basket struct {
 	Exchanged int64
 }
 
-// HasLines reports whether the order has paid for priced lines. All its paid revisions then have them. h may be nil.
-func (h *History) HasLines() bool { return h != nil && h.lastBought().hasLines() }
-
-func (r *Revision) hasLines() bool { return r != nil && r.Basket != nil }
-
 // Lines is the view of an order with priced lines, as one of its revisions states them.
 type Lines struct {
-	history  *History
+	standing Standing
 	revision *Revision
-	benefits Benefits
 }
 
 // Lines returns the lines of the paid revision, or else of the current one. It returns nil if that has none.
-func (h *History) Lines(benefits Benefits) *Lines {
-	if r := h.Accounted(); r.hasLines() {
-		return &Lines{h, r, benefits}
+func (s Standing) Lines() *Lines {
+	if r := s.Accounted(); r.hasLines() {
+		return &Lines{s, r}
 	}
 	return nil
 }
 
 // complete records the circumstances under which a new revision states its lines.
 func (l Lines) complete() {
-	h, b := l.history, l.revision.Basket
+	h, b := l.standing.history, l.revision.Basket
 	h.Owing.Revocable = 0
 
 	for i := range h.Refunds {
@@ -59,8 +53,8 @@ func (l Lines) complete() {
 
 // changes returns the goods that have come back since the revision was held, and those whose earlier return is undone.
 func (l Lines) changes() (returned, restored []*Return) {
-	for i := range l.history.Refunds {
-		r := &l.history.Refunds[i]
+	for i := range l.standing.history.Refunds {
+		r := &l.standing.history.Refunds[i]
 
 		switch before, now := slices.Contains(l.revision.Basket.Returned, i), r.isReturnInEffect(); {
 		case now && !before:
@@ -84,7 +78,7 @@ func (l Lines) listed() *basket.Table {
 		t.Remove(goods.asListedBy(l.revision))
 	}
 
-	if l.history.refundedAsWhole(l.revision) {
+	if l.standing.history.refundedAsWhole(l.revision) {
 		t.Lines = nil
 	}
 	return t
@@ -116,7 +110,7 @@ func (l Lines) Table() *basket.Table {
 	return t
 }
 
-func (l Lines) account() account.Account { return l.history.accountOf(l.revision, l.benefits) }
+func (l Lines) account() account.Account { return l.standing.accountOf(l.revision) }
 
 // shareOf returns what a benefit is to pay for the remaining lines.
 func (l Lines) shareOf(benefit string) int64 {
@@ -141,9 +135,9 @@ func (l Lines) shareOf(benefit string) int64 {
 
 // refundedByAmount returns what a benefit has got back other than for lines, or with a payment.
 func (l Lines) refundedByAmount(benefit string) (sum int64) {
-	if res := l.benefits.Get(benefit); res != nil {
+	if res := l.standing.Benefits.Get(benefit); res != nil {
 		Benefits{res}.eachRefund(func(_ *ledger.Attempt, rc *ledger.Receipt) {
-			if l.history.lowersTotal(rc.ID) {
+			if l.standing.lowersTotal(rc.ID) {
 				sum += rc.Outcome.Amount
 			}
 		})
@@ -153,7 +147,7 @@ func (l Lines) refundedByAmount(benefit string) (sum int64) {
 
 // spentOnLines returns what a benefit has really spent, other than on fees. A chargeback makes it less than its share.
 func (l Lines) spentOnLines(benefit string) int64 {
-	res := l.benefits.Get(benefit)
+	res := l.standing.Benefits.Get(benefit)
 	if res == nil || Active(res) == nil {
 		return 0
 	}
@@ -169,8 +163,8 @@ func (l Lines) FeesOf(benefit string) int64 {
 }
 
 func (l Lines) sumFees(fee func(*Refund) int64) (sum int64) {
-	for i := range l.history.Refunds {
-		switch r := &l.history.Refunds[i]; {
+	for r := range each(l.standing.history.Refunds) {
+		switch {
 		case r.isReturnInEffect():
 			sum += fee(r)
 		case r.Whole() && r.ofGoods(): // it has given the earlier fees back
@@ -182,19 +176,18 @@ func (l Lines) sumFees(fee func(*Refund) int64) (sum int64) {
 
 // figures returns what the account needs to know of the lines.
 func (l Lines) figures() account.Returns {
-	h, b := l.history, l.revision.Basket
+	h, b := l.standing.history, l.revision.Basket
 	f := account.Returns{
-		HasLines: true, Paid: l.revision == h.judged(), ListPrice: b.Price() + l.Fees(),
+		HasLines: true, Paid: l.revision == l.standing.Paid, ListPrice: b.Price() + l.Fees(),
 		Credited: h.Owing.credited(), Concessions: h.Owing.Concessions, Exchanged: b.Exchanged,
 	}
 
 	// Only the paid revision shows whether an accepted difference still exists.
 	if !f.Paid && f.Revocable != 0 && h.HasLines() {
-		f.Concessions = h.Account(l.benefits).Returns.Concessions
+		f.Concessions = l.standing.Account.Returns.Concessions
 	}
 
-	for i := range h.Refunds {
-		r := &h.Refunds[i]
+	for r := range each(h.Refunds) {
 		if r.Return != nil {
 			f.Unrelated += r.Return.Unrelated
 		}
@@ -216,7 +209,7 @@ func (l Lines) figures() account.Returns {
 		f.ListPrice -= goods.asListedBy(l.revision).Price()
 	}
 
-	boughtGoods := func(r Revision) bool { return r.hasLines() && r.Basket.Goods() > 0 && h.bought(r.Number) }
+	boughtGoods := func(r Revision) bool { return r.hasLines() && r.Basket.Goods() > 0 && h.Payments.bought(r.Number) }
 	f.AllGoodsBack = units <= 0 && slices.ContainsFunc(h.Revisions, boughtGoods)
 	return f
 }

@@ -46,15 +46,7 @@ func (r *Refund) isReturnInEffect() bool { return r.Return != nil && r.inEffect(
 func (r *Refund) value() int64 { return r.Return.Price() + r.Request.Goodwill - r.Request.Fee }
 
 // InMoney returns the part of a return's value that no benefit has got.
-func (r *Refund) InMoney(currency string) int64 {
-	rest := r.value()
-	for _, s := range r.Shares {
-		if s.Currency == currency {
-			rest -= s.Amount
-		}
-	}
-	return rest
-}
+func (r *Refund) InMoney(currency string) int64 { return r.value() - r.sumShares(currency) }
 
 // ReturnPlan is the result of pricing a return.
 type ReturnPlan struct {
@@ -82,7 +74,7 @@ func (l Lines) PlanReturn(request *ledger.RefundRequest) (*ReturnPlan, *ledger.R
 	}
 	goods.Fees = goods.DivideFee(request.Fee)
 
-	// A chargeback has returned the coupon's 10, so it cannot get 4 more for b. See releaseShares.
+	// A chargeback has returned the coupon's 10, so it cannot get 4 more for b. See refundWithheldShares.
 	t.Remove(goods.Table)
 	plan := &ReturnPlan{Return: goods, Amounts: map[string]int64{}, LastGoods: goods.Goods() > 0 && t.Goods() == 0}
 	for _, p := range t.Payers {
@@ -105,7 +97,7 @@ func (l Lines) checkUnits(units []ledger.RefundLine, t *basket.Table) *ledger.Re
 		}
 
 		hadLine := func(r *Refund) bool { return r.Return != nil && r.Return.Line(u.ID) != nil }
-		if l.revision.Basket.Line(u.ID) == nil && l.history.findRefund(hadLine) == nil {
+		if l.revision.Basket.Line(u.ID) == nil && !l.standing.history.Refunds.has(hadLine) {
 			return &ledger.Rejection{
 				Code: ledger.QuoteLineNotFound, Field: fmt.Sprintf("lines[%d].line_id", i), Value: ledger.Excerpt(u.ID),
 				Message: "is not a paid line of the order", Instead: "list its lines (coffer order get)",
@@ -141,7 +133,7 @@ func (l Lines) checkAmounts(request *ledger.RefundRequest, maxFee, maxGoodwill i
 func (l Lines) RecordReturn(r *Refund, goods *Return, shares []Share) {
 	before := l.account()
 
-	owing := &l.history.Owing
+	owing := &l.standing.history.Owing
 	owing.Concessions = before.Returns.Concessions
 	owing.Revocable = 0
 

@@ -13,7 +13,7 @@ import (
 func (l Lines) lacking(shares []Share) (sum int64) {
 	for _, s := range shares {
 		if s.Currency == l.revision.Price.Currency {
-			sum += min(s.Amount, max(0, l.shareOf(s.Benefit)+l.FeesOf(s.Benefit)-l.spentOnLines(s.Benefit)))
+			sum += min(s.Amount, max(0, l.neededOf(s.Benefit)-l.spentOnLines(s.Benefit)))
 		}
 	}
 	return sum
@@ -22,25 +22,15 @@ func (l Lines) lacking(shares []Share) (sum int64) {
 // refundWithheldShares has one return give a benefit the share that it could not get at the time. The shop has won the dispute, and
 // the coupon has spent its 10 again. It now gets its 4 for b, which would otherwise be owed to the customer.
 func (l Lines) refundWithheldShares() {
-	h := l.history
-	if h.findRefund((*Refund).Ready) != nil {
-		return
-	}
-
-	for i := range h.Refunds {
-		r := &h.Refunds[i]
-		if !r.isReturnInEffect() {
-			continue
-		}
-
-		l.benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
-			due := r.Return.refundTo(benefit)
-			if withheld := due > 0 && r.Share(benefit) == nil; !withheld {
+	for _, r := range filter(l.standing.history.Refunds, (*Refund).isReturnInEffect) {
+		l.standing.Benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
+			share := r.Return.refundTo(benefit)
+			if withheld := share > 0 && r.Share(benefit) == nil; !withheld {
 				return
 			}
 
-			if amount := min(due, l.spentBeyondShare(benefit, l.Table())); amount > 0 {
-				r.Shares = append(r.Shares, ShareOf(benefit, a, amount))
+			if amount := min(share, l.spentBeyondShare(benefit, l.Table())); amount > 0 {
+				r.Shares = append(r.Shares, ShareOf(l.standing.Benefits.Get(benefit), a, amount))
 				r.Advance(Retry)
 			}
 		})
@@ -57,14 +47,17 @@ func (l Lines) hasLaterReturns() bool {
 	own := l.listed()
 
 	return slices.ContainsFunc(returned, func(goods *Return) bool {
-		edit := l.history.Find(goods.Revision)
+		edit := l.standing.history.Revisions.Find(goods.Revision)
 		if edit == nil || edit.Number <= l.revision.Number {
 			return false
 		}
 
-		edited := Lines{l.history, edit, l.benefits}.listed()
+		edited := Lines{l.standing, edit}.listed()
 		return slices.ContainsFunc(goods.Lines, func(line basket.Line) bool {
 			return edit.Basket.Units(line.ID) > l.revision.Basket.Units(line.ID) || edited.Units(line.ID) > own.Units(line.ID)
 		})
 	})
 }
+
+// neededOf returns what a benefit is to pay for the remaining lines and the fees.
+func (l Lines) neededOf(benefit string) int64 { return l.shareOf(benefit) + l.FeesOf(benefit) }

@@ -1,9 +1,10 @@
 package revision
 
 import (
-	"slices"
+	"cmp"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
 
 // Payment is the binding of one payment.
@@ -79,76 +80,72 @@ const (
 	SecondPayment // its purchase was paid, under this revision or another; requires store format 5
 )
 
+// Amount is what a payment's messages have said about its amount. It requires store format 6.
+type Amount struct {
+	// Stated is false if they have said nothing.
+	Stated bool
+	Minor  int64
+	// Currency is empty for that of the total.
+	Currency string
+	// Revision is the highest revision that the amount was stated for.
+	Revision uint64
+}
+
+// AmountOf returns the Amount of a message. minor is nil if it states none.
+func AmountOf(minor *int64, currency string, number uint64) Amount {
+	if minor == nil {
+		return Amount{}
+	}
+	return Amount{Stated: true, Minor: *minor, Currency: currency, Revision: number}
+}
+
+// raise merges the amount of another message. An authorization only grows, so a lower amount comes from a delayed one.
+func (a *Amount) raise(other Amount) {
+	a.Stated = a.Stated || other.Stated
+	a.Minor = max(a.Minor, other.Minor)
+	a.Currency = cmp.Or(a.Currency, other.Currency)
+	a.Revision = max(a.Revision, other.Revision)
+}
+
 // final reports whether the channel has decided.
 func (o Outcome) final() bool { return o == Succeeded || o == Failed }
 
 // undecided reports whether the payment may yet buy its revision.
 func (p *Payment) undecided() bool { return !p.Settled && p.Outcome != Failed && !p.Refunded }
 
+// pins reports whether the payment keeps the holds of its revision. A success does until it is spent, which for the
+// part of a split payment is when all parts have succeeded.
+func (p *Payment) pins() bool { return p.undecided() && p.Outcome != Waiting }
+
+func (p *Payment) awaitsSpending() bool { return p.Bought && !p.Settled }
+
 // Pays reports whether the payment has paid for the order, even as the second.
 func (p *Payment) Pays() bool { return p.Bought || p.paysTwice() }
 
-// Payment returns a payment's binding, or nil. h may be nil.
-func (h *History) Payment(id string) *Payment {
-	if h == nil {
-		return nil
+// paysTwice reports whether p succeeded when its purchase was paid already.
+func (p *Payment) paysTwice() bool { return p.Fault == SecondPayment || p.Fault == PaidTwice }
+
+// purchase returns the purchase that p has paid for, given that it [Payment.Pays].
+func (p *Payment) purchase() uint64 {
+	if p.Fault == SecondPayment {
+		return p.Original
 	}
-	return h.findPayment(func(p *Payment) bool { return p.ID == id })
+	return p.Revision
 }
 
-// findPayment returns the oldest payment that satisfies match, or nil.
-func (h *History) findPayment(match func(*Payment) bool) *Payment {
-	for i := range h.Payments {
-		if p := &h.Payments[i]; match(p) {
-			return p
-		}
-	}
-	return nil
+// markSecond settles p as a further payment for a purchase.
+func (p *Payment) markSecond(purchase uint64) {
+	p.Outcome, p.Settled = Succeeded, true
+	p.Fault, p.Original = SecondPayment, purchase
 }
 
-// hasPayment reports whether a payment that satisfies match is bound to the given revision.
-func (h *History) hasPayment(number uint64, match func(*Payment) bool) bool {
-	return h.findPayment(func(p *Payment) bool { return p.Bound && p.Revision == number && match(p) }) != nil
-}
+// IsRegistered reports whether the payment has a record of its own, which statements find.
+func (p *Payment) IsRegistered() bool { return p.Parts > 0 }
 
-func anyPayment(*Payment) bool { return true }
-
-// bought reports whether any payment has bought a revision.
-func (h *History) bought(number uint64) bool {
-	return h.hasPayment(number, func(p *Payment) bool { return p.Bought })
-}
-
-// Buyers returns the IDs of the payments that have paid for the order, even as the second. h may be nil.
-func (h *History) Buyers() (ids []string) {
-	for i := 0; h != nil && i < len(h.Payments); i++ {
-		if p := &h.Payments[i]; p.Bought && !p.Claimed || p.paysTwice() && !p.Anonymous {
-			ids = append(ids, p.ID)
-		}
+// AwaitedChannel returns the channel whose statements have yet to list p, or "".
+func (p *Payment) AwaitedChannel(rows account.Rows) string {
+	if p.Absent || rows.Of(p.ID) != nil {
+		return ""
 	}
-	return ids
-}
-
-// add appends a binding. If the list is full, it forgets the oldest payment that no longer matters, or else the oldest.
-func (h *History) add(p Payment) *Payment {
-	if len(h.Payments) >= MaxPayments {
-		paid, _ := h.Paid()
-		obsolete := func(old Payment) bool { return old.Settled && (!old.Bought || old.Revision < paid) }
-		i := max(0, slices.IndexFunc(h.Payments, obsolete))
-		h.Payments = slices.Delete(h.Payments, i, i+1)
-	}
-
-	h.Payments = append(h.Payments, p)
-	return &h.Payments[len(h.Payments)-1]
-}
-
-// ensure returns the binding of a payment. If there is none, it adds one that waits for the given revision.
-func (h *History) ensure(id string, number uint64) *Payment {
-	anonymous := id == ""
-	if anonymous {
-		id = AnonymousID(number)
-	}
-	if p := h.Payment(id); p != nil {
-		return p
-	}
-	return h.add(Payment{ID: id, Revision: number, Bound: true, Anonymous: anonymous})
+	return p.Channel
 }

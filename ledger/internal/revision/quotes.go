@@ -6,10 +6,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Exchanges reports whether an unpaid edit quotes fewer units of one of the lines than the benefit has paid for. Its
-// amount then allows for their return, and a refund would count them twice.
-func (h *History) Exchanges(benefit string, lines []ledger.RefundLine, paid *ledger.Allocation) bool {
-	r := h.Current()
+// Without priced lines, each benefit has a quote of its own, which says what the benefit pays for each line.
+
+// Exchanges reports whether the unpaid edit r quotes fewer units of one of the lines than the benefit has paid for. Its
+// amount then allows for their return, and a refund would count them twice. r may be nil.
+func (r *Revision) Exchanges(benefit string, lines []ledger.RefundLine, paid *ledger.Allocation) bool {
 	edit := r.Cost(benefit)
 	hasOpenQuote := edit != nil && edit.Quote != nil && edit.State == Open
 	if !hasOpenQuote || r.End != Live {
@@ -37,10 +38,10 @@ func (h *History) Exchanges(benefit string, lines []ledger.RefundLine, paid *led
 
 // DeductFromEdits takes a refund out of the quotes of unpaid edits that list only unrefunded units. The commit itself
 // does that for a quote of all lines. returned holds the refund's lines by benefit key.
-func (h *History) DeductFromEdits(returned map[string][]ledger.QuoteLine) {
-	for _, r := range h.Revisions {
-		for i := range r.Costs {
-			if cost := &r.Costs[i]; cost.Quote != nil && cost.Refunded > 0 && !cost.Gross {
+func (rs Revisions) DeductFromEdits(returned map[string][]ledger.QuoteLine) {
+	for _, r := range rs {
+		for cost := range r.EachCost() {
+			if cost.Quote != nil && cost.Refunded > 0 && !cost.Gross {
 				cost.Quote = deduct(*cost.Quote, returned[cost.Benefit])
 			}
 		}
@@ -70,28 +71,6 @@ func Deduct(quoted, returned []ledger.QuoteLine) (lines []ledger.QuoteLine) {
 	return lines
 }
 
-// inheritQuotes gives each cost of r without a quote the one that the previous revision has yet to apply.
-func (h *History) inheritQuotes(r, previous *Revision, benefits Benefits) {
-	for i := range r.Costs {
-		cost := &r.Costs[i]
-		old := previous.Cost(cost.Benefit)
-		lacksQuote := cost.Quote == nil && cost.State == Open
-		hadQuote := old != nil && old.Quote != nil
-		if !lacksQuote || !hadQuote || !benefits.sameSource(old, cost) {
-			continue
-		}
-
-		// A refund outdates a quote of the unrefunded lines, but not a quote of all lines.
-		allLines := old.Gross || old.Refunded == 0
-		switch {
-		case h.Format5 && allLines && old.Attempt == cost.Attempt:
-			cost.Quote, cost.Gross = old.Quote, HasRefunds(benefits.Attempt(cost))
-		case old.Refunded == cost.Refunded:
-			cost.Quote = old.Quote
-		}
-	}
-}
-
 // ShapesNextQuote reports whether a command on the order may need the allocation of a, which may be nil: to merge a
 // quote with its refunds, or to divide the lines of a shared total.
 func ShapesNextQuote(a *ledger.Attempt, cart *ledger.Cart) bool {
@@ -99,12 +78,40 @@ func ShapesNextQuote(a *ledger.Attempt, cart *ledger.Cart) bool {
 	return hasAllocation && (cart.UpToTotal > 0 || cart.Total != nil || HasRefunds(a))
 }
 
-// HasUnpaidEdit reports whether a payment may yet change a paid order. h may be nil.
-func (h *History) HasUnpaidEdit() bool {
-	if !h.Started() {
-		return false
-	}
+// inheritQuotes gives each cost of r without a quote the one that the previous revision has yet to apply.
+func (r *Revision) inheritQuotes(previous *Revision, s Standing) {
+	for cost := range r.EachCost() {
+		old := previous.Cost(cost.Benefit)
+		lacksQuote := cost.Quote == nil && cost.State == Open
+		hadQuote := old != nil && old.Quote != nil
+		if !lacksQuote || !hadQuote || !s.Benefits.sameSource(old, cost) {
+			continue
+		}
 
-	paid, ok := h.Paid()
-	return ok && h.Accepted > paid
+		// A refund outdates a quote of the unrefunded lines, but not a quote of all lines.
+		allLines := old.Gross || old.Refunded == 0
+		switch {
+		case s.history.Format5 && allLines && old.Attempt == cost.Attempt:
+			cost.Quote, cost.Gross = old.Quote, HasRefunds(s.Benefits.Attempt(cost))
+		case old.Refunded == cost.Refunded:
+			cost.Quote = old.Quote
+		}
+	}
+}
+
+// LinesBefore returns the order lines that an attempt had paid for before the given revision was bought. It returns
+// false if no purchase since then has changed them.
+func (h *History) LinesBefore(number uint64, benefit string, attempt uint32) (lines []ledger.QuoteLine, changed bool) {
+	isFirst := true
+	for _, purchase := range h.Payments.purchases() {
+		cost := h.Revisions.Find(purchase).Cost(benefit)
+		if cost == nil || cost.Attempt != attempt {
+			continue
+		}
+		if purchase >= number && (isFirst || cost.Before != nil) {
+			return cost.Before, true
+		}
+		isFirst = false
+	}
+	return nil, false
 }

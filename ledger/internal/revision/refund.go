@@ -1,10 +1,6 @@
 package revision
 
-import (
-	"slices"
-
-	"github.com/coffer-ledger/coffer/ledger"
-)
+import "github.com/coffer-ledger/coffer/ledger"
 
 // MaxRefunds is the maximum number of refunds of one order. None is ever forgotten.
 const MaxRefunds = 128
@@ -33,9 +29,9 @@ type Refund struct {
 	Unmatched LineSet
 	// Kept lists the wallet benefits that a refund of everything has left spent.
 	Kept []string
-	// Postponed is set if a benefit has no share because of its [History.Cover].
+	// Postponed is set if a benefit has no share yet; see [Progress.IsCovered].
 	Postponed bool
-	// Spare is set if the refund returns a payment that the order does not need; see [History.IsSpare].
+	// Spare is set if the refund returns a payment that the order does not need. Only an order without a total has those.
 	Spare bool
 	Scope Scope
 
@@ -75,6 +71,51 @@ type Refund struct {
 	Reports  uint32
 }
 
+// A reversal says that a payment has gone back. It is stored as a refund, whose shares are the benefits that return with
+// the payment. The two parts end separately: the caller's undo makes the payment stand again, and the order spends the
+// shares again whenever its paid revision lacks them.
+
+// Reversal is the part of a [Refund] that only a reversal has. It requires store format 6.
+type Reversal struct {
+	// Cancelled is set by the caller's undo. Refund.Undone is set once the shares are to be spent again.
+	Cancelled bool
+	// Completes is set if this reversal has taken the last of its payment.
+	Completes bool
+	// Ends lists the revisions that have gone back with the payment.
+	Ends []uint64
+	// LastHeld is the last revision that was held before the shares returned. Later ones do not count on them.
+	LastHeld uint64
+}
+
+// Repair is the part of a [Refund] that only a repair has. It requires store format 7.
+type Repair struct {
+	// Amount is the money that it has given back.
+	Amount int64
+	// For is the ID of the real refund or reversal, once a call or a statement has told it. The undo of that ID takes the
+	// repair back too.
+	For string
+}
+
+// A refund of everything states no amounts, so it records which payments it has given back.
+
+// Repaid is one of those payments. It requires store format 6.
+type Repaid struct {
+	ID string
+	// Reversed is the part that had gone back already. The shop owes it again if that reversal or payout is undone.
+	Reversed int64
+}
+
+// Scope is what a refund of everything returns.
+type Scope uint8
+
+// Scopes of refunds. Their numbers are stored, and all but the first require store format 5.
+const (
+	WholeOrder  Scope = iota // all that is spent
+	OnePayment               // what one of several payments has bought
+	LastPayment              // all that is spent, because the other payments have gone back already
+	NoBenefit                // nothing, for a reversal; requires store format 6
+)
+
 // Share is one benefit's part of a refund.
 type Share struct {
 	ledger.BenefitAmount
@@ -86,9 +127,9 @@ type Share struct {
 }
 
 // ShareOf returns a share of the given amount, for an attempt of a benefit.
-func ShareOf(benefit string, a *ledger.Attempt, amount int64) Share {
+func ShareOf(res *ledger.Reservation, a *ledger.Attempt, amount int64) Share {
 	return Share{
-		BenefitAmount: ledger.BenefitAmount{Benefit: benefit, Budget: a.Leg.Bucket.Budget, Currency: a.Leg.Currency, Amount: amount},
+		BenefitAmount: ledger.BenefitAmount{Benefit: res.Key.Benefit, Budget: a.Leg.Bucket.Budget, Currency: a.Leg.Currency, Amount: amount},
 		Attempt:       a.Number,
 	}
 }
@@ -121,35 +162,9 @@ func (s LineSet) Of(all []ledger.RefundLine) (lines []ledger.RefundLine) {
 // AllLines returns the set of all lines of a request.
 func AllLines(lines []ledger.RefundLine) LineSet { return 1<<len(lines) - 1 }
 
-// Refund returns the refund with the given ID, or nil. h may be nil.
-func (h *History) Refund(id string) *Refund {
-	return h.findRefund(func(r *Refund) bool { return r.ID == id })
-}
-
-func (h *History) findRefund(match func(*Refund) bool) *Refund {
-	for i := 0; h != nil && i < len(h.Refunds); i++ {
-		if r := &h.Refunds[i]; match(r) {
-			return r
-		}
-	}
-	return nil
-}
-
 // Share returns a benefit's share, or nil.
 func (r *Refund) Share(benefit string) *Share {
-	if i := slices.IndexFunc(r.Shares, func(s Share) bool { return s.Benefit == benefit }); i >= 0 {
-		return &r.Shares[i]
-	}
-	return nil
-}
-
-// HasWaitingRefund reports whether any refund has yet to be priced. h may be nil.
-func (h *History) HasWaitingRefund() bool { return h.findRefund((*Refund).Waits) != nil }
-
-// Whole reports whether r is a refund of the whole order, with its money, that is in effect.
-func (r *Refund) Whole() bool {
-	coversOrder := r.Request.Everything && !r.Spare && (r.Scope == WholeOrder || r.Scope == LastPayment)
-	return coversOrder && r.inEffect() && r.Return == nil
+	return first(r.Shares, func(s *Share) bool { return s.Benefit == benefit })
 }
 
 // Has reports whether op has taken effect on a share of r. It returns false if the benefit is archived.
@@ -166,9 +181,17 @@ func (r *Refund) Op() ledger.Op {
 	return ledger.OpReverse
 }
 
-// Outstanding returns the shares that are now to be refunded or, if r is undone, to be taken back.
-func (h *History) Outstanding(r *Refund, benefits Benefits) []Share {
-	return slices.DeleteFunc(slices.Clone(r.Shares), func(s Share) bool {
-		return s.Done || h.moved(r, &s, benefits) || h.Cover(r, benefits.Get(s.Benefit)) != nil
-	})
+// sumShares adds up the shares in a currency.
+func (r *Refund) sumShares(currency string) (sum int64) {
+	for _, s := range r.Shares {
+		if s.Currency == currency {
+			sum += s.Amount
+		}
+	}
+	return sum
+}
+
+// repaid returns the record of a payment, or nil.
+func (r *Refund) repaid(payment string) *Repaid {
+	return first(r.Repaid, func(p *Repaid) bool { return p.ID == payment })
 }

@@ -83,3 +83,11 @@ func (r *Refund) BeginUndo() {
 	r.Reported = false
 	r.Announced = !r.Announced // subscribers need no undo of a refund that they were not told of
 }
+
+// Cancelled reports whether the caller has undone the refund or reversal.
+func (r *Refund) Cancelled() bool {
+	if r.Reversal != nil {
+		return r.Reversal.Cancelled
+	}
+	return r.Undone
+}

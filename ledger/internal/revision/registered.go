@@ -4,8 +4,10 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
+
+// RegisteredRefunds lists what an order's registered payments have given back.
+type RegisteredRefunds []RegisteredRefund
 
 // RegisteredRefund is a successful refund or chargeback of a registered payment. It requires store format 6.
 type RegisteredRefund struct {
@@ -48,7 +50,7 @@ func (h *History) RecordRegistered(payment string, refunds []RegisteredRefund) (
 			changed = true
 		}
 	}
-	return changed && h.hasOneCase()
+	return changed && h.Funding().hasOneCase()
 }
 
 func (r RegisteredRefund) same(other RegisteredRefund) bool {
@@ -56,60 +58,41 @@ func (r RegisteredRefund) same(other RegisteredRefund) bool {
 }
 
 // countRegistered fixes how much of each new registered refund has paid back an excess.
-func (h *History) countRegistered(benefits Benefits) {
-	for i := range h.Registered {
-		if r := &h.Registered[i]; r.Kind == OfMoney && !r.Counted {
-			r.Excess = min(r.Amount, h.compare(benefits).Excess())
+func (st Settlement) countRegistered() {
+	for r := range each(st.Registered) {
+		if r.Kind == OfMoney && !r.Counted {
+			r.Excess = min(r.Amount, st.standing().Gap.Excess())
 			r.Counted = true
 		}
 	}
 }
 
-// registeredRefund returns the registered refund with the given ID, or nil.
-func (h *History) registeredRefund(id string) *RegisteredRefund {
+// get returns the refund with the given ID, or nil.
+func (rs RegisteredRefunds) get(id string) *RegisteredRefund {
 	hash := ledger.Hash64(0, id)
-	if i := slices.IndexFunc(h.Registered, func(r RegisteredRefund) bool { return r.ID == hash }); i >= 0 {
-		return &h.Registered[i]
-	}
-	return nil
-}
-
-// ExcessBefore returns by how much the order was overpaid before a refund of the given amount. A registered payment or a
-// statement may have reported that refund already.
-func (h *History) ExcessBefore(id string, amount int64, benefits Benefits) int64 {
-	without := *h
-	without.Registered = slices.DeleteFunc(slices.Clone(h.Registered), func(r RegisteredRefund) bool { return r.ID == ledger.Hash64(0, id) })
-	without.Rows = slices.DeleteFunc(slices.Clone(h.Rows), func(r account.Row) bool { return r.Amount == -amount })
-	return without.compare(benefits).Excess()
+	return first(rs, func(r *RegisteredRefund) bool { return r.ID == hash })
 }
 
 // ExplainsRefunds reports whether the order's verdict accounts for the money that has gone back, so that reconciliation
 // need not compare the benefits with the registered payments. It does not if those name the benefits that return, which
-// may be too few. h may be nil.
-func (h *History) ExplainsRefunds() bool {
-	if !h.Started() || !h.hasOneCase() {
+// may be too few.
+func (f Funding) ExplainsRefunds() bool {
+	if !f.hasOneCase() {
 		return false
 	}
 
-	if h.HasLines() {
+	if f.history.HasLines() {
 		return true
 	}
 
 	// A dispute takes no goods back, so the verdict shows what is missing.
-	disputed := slices.ContainsFunc(h.Registered, func(r RegisteredRefund) bool { return r.Kind == OfPayment })
-	if len(h.Rows) > 0 || disputed && h.Format7 && h.HasTotal() {
+	disputed := slices.ContainsFunc(f.history.Registered, func(r RegisteredRefund) bool { return r.Kind == OfPayment })
+	if len(f.history.Rows) > 0 || disputed && f.history.Format7 && f.HasTotal() {
 		return true
 	}
 
-	namesBenefits := slices.ContainsFunc(h.Registered, func(r RegisteredRefund) bool { return r.Kind == OfGoods })
-	toldToOrder := h.findRefund((*Refund).statesMoney) != nil
-	toldToPayment := h.HasTotal() && len(h.Registered) > 0
+	namesBenefits := slices.ContainsFunc(f.history.Registered, func(r RegisteredRefund) bool { return r.Kind == OfGoods })
+	toldToOrder := f.history.Refunds.has((*Refund).statesMoney)
+	toldToPayment := f.HasTotal() && len(f.history.Registered) > 0
 	return !namesBenefits && (toldToOrder || toldToPayment)
-}
-
-// statesMoney reports whether r says what a payment has given back.
-func (r *Refund) statesMoney() bool {
-	statesAmount := r.inEffect() && r.Request.PaymentAmount != nil
-	statesAll := r.Whole() && (r.Request.Payment != "" || r.Repair != nil)
-	return r.reversesNow() || statesAmount || statesAll
 }

@@ -15,12 +15,12 @@ const MaxRows = 96
 
 // AddRow records a row of a statement. added is false if the order has it already, and fits if the order is full.
 func (h *History) AddRow(row account.Row) (added, fits bool) {
-	rows, added := account.AddRow(h.Rows, row)
+	rows, added := h.Rows.Add(row)
 	if len(rows) > MaxRows {
 		return false, false
 	}
 
-	if p := h.Payment(row.Payment); p != nil && h.AwaitedChannel(p) != "" {
+	if p := h.Payment(row.Payment); p != nil && p.AwaitedChannel(h.Rows) != "" {
 		p.Indexed = false
 	}
 	h.Rows = rows
@@ -29,59 +29,19 @@ func (h *History) AddRow(row account.Row) (added, fits bool) {
 
 // ReplaceRows sets the rows of a registered payment. fits is false if they are too many, and the payment then has none.
 func (h *History) ReplaceRows(payment string, rows []account.Row) (changed, fits bool) {
-	before := h.RowsOf(payment)
+	before := h.Rows.Of(payment)
 	h.Rows = slices.DeleteFunc(h.Rows, func(r account.Row) bool { return r.Payment == payment })
 
 	fits = len(h.Rows)+len(rows) <= MaxRows
 	if fits {
 		h.Rows = append(h.Rows, rows...)
 	}
-	return !slices.Equal(before, h.RowsOf(payment)), fits
-}
-
-// RowsOf returns the rows of one payment.
-func (b *Bindings) RowsOf(payment string) (rows []account.Row) {
-	for _, r := range b.Rows {
-		if r.Payment == payment {
-			rows = append(rows, r)
-		}
-	}
-	return rows
-}
-
-// Uncommitted returns the payments that statements have, and whose success has not reached the order. Those with the most
-// money left come first.
-func (h *History) Uncommitted() (found account.Money) {
-	for _, r := range h.Rows {
-		listed := slices.ContainsFunc(found, func(p account.Payment) bool { return p.ID == r.Payment })
-		if !listed && !h.hasSucceeded(r.Payment) {
-			found = append(found, account.Payment{ID: r.Payment, Rows: h.RowsOf(r.Payment)})
-		}
-	}
-
-	slices.SortStableFunc(found, func(x, y account.Payment) int { return cmp.Compare(y.Net(), x.Net()) })
-	return found
-}
-
-func (h *History) hasSucceeded(payment string) bool {
-	p := h.Payment(payment)
-	return p != nil && p.Outcome == Succeeded
-}
-
-// IsRegistered reports whether the payment has a record of its own, which statements find.
-func (p *Payment) IsRegistered() bool { return p.Parts > 0 }
-
-// AwaitedChannel returns the channel whose statements have yet to list p, or "".
-func (b *Bindings) AwaitedChannel(p *Payment) string {
-	if p.Absent || b.RowsOf(p.ID) != nil {
-		return ""
-	}
-	return p.Channel
+	return !slices.Equal(before, h.Rows.Of(payment)), fits
 }
 
 // IsMissing reports whether the statements of its channel lack p. They are right to lack a cancelled authorization.
-func (h *History) IsMissing(p *Payment) bool {
-	return p.Absent && !p.IsRegistered() && h.RowsOf(p.ID) == nil && h.MoneyOf(p).HasFunds()
+func (f Funding) IsMissing(p *Payment) bool {
+	return p.Absent && !p.IsRegistered() && f.history.Rows.Of(p.ID) == nil && f.MoneyOf(p).HasFunds()
 }
 
 // describeRows returns the evidence for what statements say of a payment, and its calls do not.
@@ -110,4 +70,24 @@ func describeRows(p account.Payment, currency string) (parts []string) {
 		add("the statements add up to %s for payment %s", p.Net(), "")
 	}
 	return parts
+}
+
+// uncommitted returns the payments that statements have, and whose success has not reached the order. Those with the most
+// money left come first.
+func (h *History) uncommitted() (found account.Money) {
+	for _, r := range h.Rows {
+		listed := slices.ContainsFunc(found, func(p account.Payment) bool { return p.ID == r.Payment })
+		if !listed && !h.Payments.hasSucceeded(r.Payment) {
+			found = append(found, account.Payment{ID: r.Payment, Rows: h.Rows.Of(r.Payment)})
+		}
+	}
+
+	slices.SortStableFunc(found, func(x, y account.Payment) int { return cmp.Compare(y.Net(), x.Net()) })
+	return found
+}
+
+// MatchRows gives the IDs that statements have to the commits and repairs that lack one.
+func (h *History) MatchRows() {
+	h.claimCommits()
+	h.nameRepairs()
 }

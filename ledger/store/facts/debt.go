@@ -17,7 +17,7 @@ func (s *Store) planDebt(o Unbalanced, stored []fact.Row) (changes []factChange)
 	open := openFacts(stored, fact.OrderOwes)
 	v.Facts = open
 
-	owed := h.Owed(revision.BenefitsOf(v.Reservations))
+	owed := h.Standing(revision.BenefitsOf(v.Reservations)).Owed
 	needsFact := owed > h.Owing.Reported || owed > 0 && len(open) == 0
 	h.Owing.Reported = owed
 

@@ -68,7 +68,7 @@ func (s *Store) ReportGaps(tx kv.Tx, orders []Unbalanced) error {
 func (s *Store) planGap(o Unbalanced, stored []fact.Row) (changes []factChange) {
 	open := openFacts(stored, fact.OrderUnbalanced)
 	v, h := o.View, o.View.History
-	gap := h.OpenGap(revision.BenefitsOf(v.Reservations))
+	gap := h.Standing(revision.BenefitsOf(v.Reservations)).OpenGap
 
 	// Only the worker reads archived benefits, so it has the last word on such an order.
 	archived := slices.ContainsFunc(v.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 })

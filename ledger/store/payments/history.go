@@ -79,7 +79,7 @@ func tellRefunds(view *payment.View, p *payment.Payment) (work bool) {
 	h, refunds := view.History, p.Refunds
 
 	// What only a statement has told the payment may be a refund that the shop has told the order.
-	if h.Format7 && h.HasAccount() && len(p.Booked) > 0 {
+	if h.Format7 && h.Funding().HasAccount() && len(p.Booked) > 0 {
 		registered, rows := view.SplitRefunds(p)
 
 		var fits bool

@@ -131,7 +131,7 @@ func (s *Store) pendingHold(h schema.DueKey, reads holdReads) (*PendingHold, err
 	if a == nil || a.State != ledger.StateReserved {
 		return nil, nil
 	}
-	if inFlight == nil && len(revisions.Pins(revision.Benefits{res})) == 0 {
+	if inFlight == nil && len(revision.Settle(revisions, revision.Benefits{res}).Pins()) == 0 {
 		return nil, nil
 	}
 	return &PendingHold{Key: res.Key, Attempt: *a, Payment: *cmp.Or(inFlight, &payment.Payment{})}, nil

@@ -332,7 +332,7 @@ func (s *Store) recordCart(tx kv.Tx, r *payment.Request, moves bool) func(*revis
 			return ledger.OrderIsPending(r.Order)
 		case v.More:
 		case h.Started():
-			h.Amend(revision.BenefitsOf(v.Reservations))
+			revision.Settle(h, revision.BenefitsOf(v.Reservations)).Amend()
 		case hasFormat3 && !moves:
 			tx.Set(s.keys.Cart(r.Tenant, r.Order, r.ID), schema.EncodeCart(v.Cart()))
 		}

@@ -137,9 +137,9 @@ func (s *Store) readAccounts(r kv.Reader, tenant string, ids []string) (orders [
 			o.obstacle = "cannot be read"
 		case err != nil:
 			return nil, err
-		case o.History.HasAccount():
+		case o.History.Funding().HasAccount():
 			o.History.Format7 = true
-			o.cases, o.gap = o.currentCases(), o.History.OpenGap(o.benefits)
+			o.cases, o.gap = o.currentCases(), o.standing().OpenGap
 		case slices.ContainsFunc(o.benefits, func(res *ledger.Reservation) bool { return res.Archive != 0 }):
 			o.obstacle = "is archived"
 		default:
@@ -149,14 +149,16 @@ func (s *Store) readAccounts(r kv.Reader, tenant string, ids []string) (orders [
 	return orders, nil
 }
 
+func (o *accountOrder) standing() revision.Standing { return o.History.Standing(o.benefits) }
+
 func (o *accountOrder) currentCases() []casefile.Case {
 	return difference.OfStatements(o.tenant, o.id, o.History)
 }
 
 // hasWork reports whether the order has a new verdict or debt to report, or a refund whose payment a row may have named.
 func (o *accountOrder) hasWork() bool {
-	h := o.History
-	hasNews := h.OpenGap(o.benefits) != o.gap || h.Owed(o.benefits) != h.Owing.Reported
+	h, standing := o.History, o.standing()
+	hasNews := standing.OpenGap != o.gap || standing.Owed != h.Owing.Reported
 	return hasNews || h.HasWaitingRefund()
 }
 
@@ -170,9 +172,8 @@ func (o *accountOrder) book(bookings []payment.Booking, indexes []int, changes [
 	}
 
 	// Only the final state counts: a dispute and its reversal open no case.
-	o.History.ClaimCommits()
-	o.History.NameRepairs()
-	gap := o.History.OpenGap(o.benefits)
+	o.History.MatchRows()
+	gap := o.standing().OpenGap
 	isNew := func(c casefile.Case) bool { return !slices.Contains(o.cases, c) }
 	opensCase := gap != o.gap && gap.NeedsPerson() || slices.ContainsFunc(o.currentCases(), isNew)
 
@@ -190,19 +191,19 @@ func (o *accountOrder) addRow(b *payment.Booking) (payment.Change, *ledger.Rejec
 		return payment.Change{}, unbookable(b, "is not registered, and its order %s %s", ledger.Excerpt(o.id), o.obstacle)
 	}
 
-	h := o.History
-	before, gap := h.Account(o.benefits), h.OpenGap(o.benefits)
+	before := o.standing()
+	currency := before.Account.Price.Currency
 
-	row, ok := b.Row(before.Price.Currency)
+	row, ok := b.Row(currency)
 	if !ok {
-		return payment.Change{}, unbookable(b, "is booked in %.12s, but its order is in %s", b.Currency, before.Price.Currency)
+		return payment.Change{}, unbookable(b, "is booked in %.12s, but its order is in %s", b.Currency, currency)
 	}
 
 	if max(row.Amount, -row.Amount) > maxRowAmount {
 		return payment.Change{}, unbookable(b, "is booked with more than any order can cost")
 	}
 
-	added, fits := h.AddRow(row)
+	added, fits := o.History.AddRow(row)
 	if !fits {
 		return payment.Change{}, unbookable(b, "belongs to order %s, which has %d bookings already", ledger.Excerpt(o.id), revision.MaxRows)
 	}
@@ -211,7 +212,8 @@ func (o *accountOrder) addRow(b *payment.Booking) (payment.Change, *ledger.Rejec
 	c.Payment.Request = payment.Request{Tenant: o.tenant, Order: o.id, ID: b.Payment}
 
 	known := slices.ContainsFunc(before.Money, func(p account.Payment) bool { return p.ID == b.Payment })
-	isNews := !known || h.Account(o.benefits).Settled != before.Settled || h.OpenGap(o.benefits) != gap
+	after := o.standing()
+	isNews := !known || after.Account.Settled != before.Account.Settled || after.OpenGap != before.OpenGap
 	if added && isNews {
 		c.Standing = payment.Applied
 	}

@@ -60,7 +60,7 @@ func (s *Store) markAbsent(tx kv.Tx, tenant string, overdue []*schema.Commit) (m
 			}
 
 			p.Absent, p.Indexed = true, false
-			if o.History.IsMissing(p) {
+			if o.History.Funding().IsMissing(p) {
 				missing++
 			}
 		}

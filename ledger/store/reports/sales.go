@@ -96,7 +96,7 @@ func (s *Reports) visitSales(ctx context.Context, q *Query, paid []Order, visit 
 	defer files.Close()
 
 	for i, o := range orders {
-		if o.kept == nil && !o.History.HasAccount() {
+		if o.kept == nil && !o.History.Funding().HasAccount() {
 			continue
 		}
 		if err := restoreBenefits(ctx, files, o.Order, paid[i].reservation); err != nil {

@@ -92,7 +92,7 @@ func (m *miss) isHere(view *fact.View) bool {
 	case m.command.Op == ledger.OpHoldOrder:
 		return len(h.Revisions) > 1
 	default:
-		beganHere := h.Find(1) != nil
+		beganHere := h.Revisions.Find(1) != nil
 		return beganHere && m.reply.Err == nil && foundRevision(m.command, &m.reply.Result)
 	}
 }

@@ -166,7 +166,7 @@ func (o *Order) Adopt() error {
 		return err
 	}
 
-	o.History.Adopt(benefits, o.row.Released)
+	revision.Settle(o.History, benefits).Adopt(o.row.Released)
 	return nil
 }
 
@@ -228,7 +228,7 @@ func (o *Order) AcceptGap(tx kv.Tx, now time.Time) error {
 		return err
 	}
 
-	o.History.AcceptGap(benefits)
+	revision.AcceptGap(o.History.Standing(benefits))
 	o.Store(tx, now, false)
 	return nil
 }
@@ -239,7 +239,7 @@ func (o *Order) IsBlockedReversal(r *revision.Refund) (bool, error) {
 	if err != nil || o.Overfull {
 		return false, err
 	}
-	return o.History.IsBlockedReversal(r, benefits), nil
+	return o.History.Standing(benefits).IsBlockedReversal(r), nil
 }
 
 // KeepBenefits counts the blocked reversal r without its benefits.
@@ -248,7 +248,7 @@ func (o *Order) KeepBenefits(tx kv.Tx, now time.Time, r *revision.Refund) error 
 		return ledger.OrderIsPending(o.rows.id)
 	}
 
-	o.History.KeepBenefits(r)
+	revision.KeepBenefits(o.History.Funding(), r)
 	o.Store(tx, now, true)
 	return nil
 }

@@ -17,7 +17,7 @@ func (s *Rows) IndexPayments(tx kv.Tx, now time.Time, h *revision.History) {
 	for i := range h.Payments {
 		p := &h.Payments[i]
 		needsKey := p.Outcome == revision.Succeeded && !p.Anonymous && !p.IsRegistered()
-		if p.Indexed || !needsKey || !h.HasAccount() {
+		if p.Indexed || !needsKey || !h.Funding().HasAccount() {
 			continue
 		}
 
@@ -25,7 +25,7 @@ func (s *Rows) IndexPayments(tx kv.Tx, now time.Time, h *revision.History) {
 			return schema.Commits.Key(s.keys, &schema.Commit{Tenant: s.tenant, Channel: channel, Payment: p.ID, Order: s.id})
 		}
 
-		awaited := h.AwaitedChannel(p)
+		awaited := p.AwaitedChannel(h.Rows)
 		if awaited != p.Channel {
 			tx.Clear(key(p.Channel))
 		}

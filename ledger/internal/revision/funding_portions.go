@@ -1,0 +1,87 @@
+package revision
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// portion is the part of a benefit that one purchase has added.
+type portion struct {
+	purchase uint64
+	cost     *Cost
+	payers   []*Payment
+	// left is what is not refunded of it.
+	left int64
+}
+
+// deduct takes up to amount from what is left, and returns how much it took.
+func (part *portion) deduct(amount int64) int64 {
+	taken := max(0, min(amount, part.left))
+	part.left -= taken
+	return taken
+}
+
+// refunded reports whether every payer is a registered payment that is refunded in full.
+func (part *portion) refunded() bool {
+	return len(part.payers) > 0 && !slices.ContainsFunc(part.payers, func(p *Payment) bool { return !p.Refunded })
+}
+
+// portions divides what an attempt has spent over the purchases. registered gives the payments of registered refunds, by
+// refund ID, and may be nil.
+func (f Funding) portions(benefit string, a *ledger.Attempt, registered map[string]string) (parts []portion) {
+	var before int64
+	for _, number := range f.history.Payments.purchases() {
+		cost := f.history.Revisions.Find(number).Cost(benefit)
+		if cost == nil || cost.Attempt != a.Number {
+			continue
+		}
+
+		after := max(before, min(cost.Amount, a.Leg.Committed))
+		parts = append(parts, portion{purchase: number, cost: cost, payers: f.history.Payments.payers(number), left: after - before})
+		before = after
+	}
+
+	// A refund that names its payment lowers what that payment bought.
+	rest := a.Leg.Reversed
+	for _, rc := range a.StandingRefunds() {
+		p := f.history.Payment(cmp.Or(registered[rc.ID], f.history.Refunds.paymentOf(rc.ID)))
+		amount := rc.Outcome.Amount
+		for i := range parts {
+			if slices.Contains(parts[i].payers, p) || f.history.Refund(rc.ID).ends(parts[i].purchase) {
+				taken := parts[i].deduct(amount)
+				amount -= taken
+				rest -= taken
+			}
+		}
+	}
+
+	// Any other refund since a purchase is taken to follow that purchase's money, if that has gone back.
+	for part := range each(parts) {
+		if part.refunded() {
+			rest -= part.deduct(min(rest, a.Leg.Reversed-part.cost.Refunded))
+		}
+	}
+
+	// The rest is for the oldest goods.
+	for i := range parts {
+		rest -= parts[i].deduct(rest)
+	}
+	return parts
+}
+
+// SpentWithoutPayment returns how much of a benefit is still spent for purchases whose registered payments have all gone back.
+// registered gives the payment of each registered refund.
+func (f Funding) SpentWithoutPayment(benefit string, a *ledger.Attempt, registered map[string]string) (amount int64) {
+	if len(f.history.Payments.purchases()) < 2 || !f.history.RemembersPurchases() {
+		return 0
+	}
+
+	for _, part := range f.portions(benefit, a, registered) {
+		if part.refunded() {
+			amount += part.left
+		}
+	}
+	return amount
+}

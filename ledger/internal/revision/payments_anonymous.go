@@ -1,0 +1,49 @@
+package revision
+
+import "fmt"
+
+// A shop may commit without a payment ID, and its provider then report the same payment by name. That is one purchase, so
+// the first success that fits claims the commit.
+
+// AnonymousID returns the ID of a command that only its revision identifies, such as a commit without a payment ID.
+func AnonymousID(number uint64) string { return fmt.Sprint("revision ", number) }
+
+// unclaimed reports whether p is a commit without a payment ID that no success has claimed.
+func (p *Payment) unclaimed() bool { return (p.Anonymous || p.Provisional) && p.Bought && !p.Claimed }
+
+// oldestUnclaimed returns the oldest unclaimed commit, or nil.
+func (ps Payments) oldestUnclaimed() *Payment { return ps.find((*Payment).unclaimed) }
+
+// unclaimedOf returns the unclaimed commit of a revision, or nil.
+func (ps Payments) unclaimedOf(number uint64) *Payment {
+	return ps.find(func(p *Payment) bool { return p.unclaimed() && p.Revision == number })
+}
+
+// claim records that p is the payment behind a commit without a payment ID.
+func (h *History) claim(p, commit *Payment) {
+	commit.Claimed = true
+	for r := range each(h.Refunds) {
+		if repaid := r.repaid(commit.ID); repaid != nil {
+			repaid.ID = p.ID
+		}
+		if r.Repair != nil && r.Request.Payment == commit.ID {
+			r.Request.Payment = p.ID
+		}
+	}
+
+	p.Bought, p.Settled = true, true
+	p.Refusal = commit.Refusal
+	if !p.Amount.Stated {
+		p.Amount = commit.Amount
+	}
+}
+
+// Commits reports whether anything was spent on the word of p, or by a commit without a payment ID for its revision.
+func (ps Payments) Commits(p *Payment) bool { return p.Bought || ps.unclaimedOf(p.Revision) != nil }
+
+// HasEditBehindCommit reports whether a success that names no revision would claim a commit instead of buying an edit.
+func (h *History) HasEditBehindCommit() bool {
+	return h.HasUnpaidEdit() && h.Payments.oldestUnclaimed() != nil
+}
+
+func (p *Payment) awaitsClaim() bool { return p.Provisional && p.unclaimed() }

@@ -1,0 +1,148 @@
+package revision
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
+)
+
+// A paid order with a total or a reversal has one case for all that keeps it from being shipped.
+
+// Case is the state of that case. It requires store format 6.
+type Case struct {
+	// Reported is the gap that the latest fact reports, or zero once it has closed. Reports counts those facts.
+	Reported account.Gap
+	Reports  uint32
+	// Accepted is the gap that a person has accepted, or zero. It counts for as long as the order has exactly this gap.
+	Accepted account.Gap
+}
+
+// hasOneCase reports whether the order has this case, instead of one for each problem.
+func (f Funding) hasOneCase() bool {
+	return f.Paid != nil && (f.HasTotal() || f.history.Refunds.HasReversal() || f.history.Case.Reports > 0)
+}
+
+// all returns the problems of the settled payments, and of the undos that the order's case covers.
+func (pr Problems) all() (found []*Problem) {
+	for p := range each(pr.history.Payments) {
+		if p.Outcome == Succeeded && p.Settled {
+			found = pr.withoutEquation(p).addTo(found)
+		}
+	}
+	for r := range each(pr.history.Refunds) {
+		if r.Undone && pr.hasOneCase() {
+			found = pr.unmoved(r).addTo(found)
+		}
+	}
+	return found
+}
+
+// addTo appends p to a list, unless it is nil.
+func (p *Problem) addTo(list []*Problem) []*Problem {
+	if p == nil {
+		return list
+	}
+	return append(list, p)
+}
+
+// inOneCase returns a problem, which may be nil, as far as the order's case leaves it one. Payments add up, so a further
+// payment and a missing benefit can make up for each other.
+func (pr Problems) inOneCase(problem *Problem) *Problem {
+	if problem == nil || problem.Waits || !pr.hasOneCase() {
+		return problem
+	}
+	if !problem.explains(pr.openGap, pr.Paid) {
+		return nil
+	}
+
+	problem.InOrderCase = true
+	return problem
+}
+
+// explains reports whether the problem contributes to an open gap of the paid revision r.
+func (p *Problem) explains(gap account.Gap, r *Revision) bool {
+	shown := r.rules().verdictOf(p)
+	return gap != account.Gap{} && (shown == 0 || shown == gap.Verdict || gap.Verdict == ledger.VerdictReview)
+}
+
+// Missing returns what a payment has bought and the ledger has not spent, as far as the order lacks it, or nil.
+func (pr Problems) Missing() (*Payment, []Missing) {
+	for _, p := range slices.Backward(pr.history.Payments.Successes()) {
+		if problem := pr.OfPayment(p); problem != nil && len(problem.Missing) > 0 {
+			return p, problem.Missing
+		}
+	}
+	return nil, nil
+}
+
+// DescribeGap returns the evidence for the open gap.
+func (s Standing) DescribeGap() string {
+	parts := s.Paid.rules().describe(s)
+
+	if twice := s.history.Refunds.find(s.reversesPayout); twice != nil {
+		const format = "payment %s was paid out in full and also reversed (%s), so the customer has got money back twice"
+		parts = append(parts, fmt.Sprintf(format, ledger.Excerpt(twice.Request.Payment), ledger.Excerpt(twice.ID)))
+	}
+
+	for _, problem := range s.Problems().all() {
+		if problem.explains(s.OpenGap, s.Paid) {
+			parts = append(parts, problem.Reason)
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// AcceptGap records that a person accepts the order as it is.
+func AcceptGap(s Standing) {
+	h := s.history
+	if s.OpenGap == (account.Gap{}) {
+		return
+	}
+
+	// Priced lines take the difference into their prices, so that only doubts remain to be accepted.
+	if h.HasLines() {
+		h.Owing.Concessions = s.Account.Accept()
+		s = s.recomputed()
+	}
+	h.Case.Accepted, h.Case.Reported = s.OpenGap, account.Gap{}
+}
+
+// ForgetAccepted ends the acceptance of a gap that has changed, so that it does not cover a later one of the same size.
+func ForgetAccepted(s Standing) {
+	h := s.history
+	if left := s.Account.Returns.Concessions; h.HasLines() && left != h.Owing.Concessions {
+		h.Owing.Concessions = left
+		s = s.recomputed()
+	}
+
+	if !s.isAccepted() {
+		h.Case.Accepted = account.Gap{}
+	}
+}
+
+// ReportPayments returns the successes that have a problem which nothing reports yet, and marks them as reported.
+func ReportPayments(s Standing) (found []Payment) {
+	for p := range each(s.history.Payments) {
+		if !p.Reported && p.Outcome == Succeeded && s.Problems().OfPayment(p).NeedsCase() {
+			p.Tracked, p.Reported = true, true
+			found = append(found, *p)
+		}
+	}
+	return found
+}
+
+// ReportRefunds returns the refunds that have a problem which nothing reports yet, and marks them as reported.
+func ReportRefunds(s Standing) (found []*Refund) {
+	for r := range each(s.history.Refunds) {
+		troubled := s.Problems().OfRefund(r).NeedsCase()
+		if troubled && !r.Reported {
+			r.Reports++
+			found = append(found, r)
+		}
+		r.Reported = troubled
+	}
+	return found
+}

@@ -1,0 +1,98 @@
+package revision
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/money"
+)
+
+// OfRefund returns the reason why a refund or its undo is not carried out, or nil.
+func (pr Problems) OfRefund(r *Refund) *Problem {
+	if r.Waits() {
+		mayFit := r.Code != ledger.Gone // nothing comes back from the archive
+		return &Problem{Waits: mayFit, Code: r.Code, Reason: "refund " + ledger.Excerpt(r.ID) + " waits: " + r.Reason}
+	}
+
+	problem := pr.unmoved(r)
+	if !r.Undone {
+		return problem
+	}
+	if problem == nil {
+		problem = pr.revived(r)
+	}
+	return pr.inOneCase(problem)
+}
+
+// unmoved returns the problem of the shares whose steps were rejected, or nil.
+func (pr Problems) unmoved(r *Refund) *Problem {
+	shares := ProgressOf(r, pr.history, pr.benefits).Outstanding()
+
+	// The shares of a reversal that could not be spent again matter only while the order is paid and counts on them.
+	if r.Reversal != nil && r.Undone && !(pr.countsOnShares(r) && pr.listMoney().HasFunds()) {
+		return nil
+	}
+	if r.Ready() || len(shares) == 0 {
+		return nil
+	}
+
+	problem := Problem{Code: r.Code}
+	var texts []string
+	for _, s := range shares {
+		a := pr.benefits.Get(s.Benefit).Attempt(s.Attempt)
+		problem.Missing = append(problem.Missing, Missing{Benefit: s.Benefit, Attempt: a, Amount: s.Amount})
+		texts = append(texts, money.Text(s.Amount, s.Currency)+" of "+ledger.Excerpt(s.Benefit))
+	}
+
+	format := "refund %s could not return %s (%s); repeat it to try again"
+	switch {
+	case r.Cancelled():
+		format = "refund %s is undone, but %s could not be taken back (%s); repeat the undo to try again"
+	case r.Undone:
+		format = "the order is paid again after reversal %s, but %s could not be spent again (%s); repeat the reversal to try again"
+	}
+	problem.Reason = fmt.Sprintf(format, ledger.Excerpt(r.ID), strings.Join(texts, ", "), r.Code)
+	return &problem
+}
+
+// revived returns the problem of a payment whose case the undone refund r had closed, or nil.
+func (pr Problems) revived(r *Refund) *Problem {
+	if p := pr.history.Payment(r.Request.Payment); r.Spare && p != nil && pr.history.Payments.hasSecondPayment(p) {
+		return pr.paidTwiceAgain(r, p)
+	}
+
+	for p := range each(pr.history.Payments) {
+		if p.Outcome != Succeeded || pr.history.Refunds.lastUndoOf(p) != r {
+			continue
+		}
+		if problem := pr.OfPayment(p); problem != nil {
+			return problem
+		}
+	}
+	return nil
+}
+
+// paidTwiceAgain returns the problem after the refund r of one of two payments has failed, whichever of them was first.
+func (pr Problems) paidTwiceAgain(r *Refund, p *Payment) *Problem {
+	if pr.lastSpareUndoOf(p.purchase()) != r || !pr.counts(p) || len(pr.duplicates(p, p.purchase())) == 0 {
+		return nil
+	}
+	return pr.paidTwice(p)
+}
+
+// ReportedByUndo reports whether the fact of an undone refund has the case for the problem of p.
+func (pr Problems) ReportedByUndo(p *Payment) bool {
+	r := pr.history.Refunds.lastUndoOf(p)
+	if p.Fault == SecondPayment {
+		r = pr.lastSpareUndoOf(p.Original)
+	}
+	return r != nil && r.Reported && pr.revived(r) != nil
+}
+
+// lastSpareUndoOf is like lastUndoOf for the duplicate payments of a purchase.
+func (pr Problems) lastSpareUndoOf(purchase uint64) *Refund {
+	payers := pr.history.Payments.payers(purchase)
+	return pr.history.Refunds.Last(func(r *Refund) bool { return r.Undone && r.Spare && slices.ContainsFunc(payers, r.givesBack) })
+}

@@ -1,0 +1,203 @@
+package revision
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
+)
+
+// Revisions lists the revisions that an order keeps, sorted by number. Revision 0 is what the order had before its first
+// HoldOrder. The list knows nothing of payments.
+type Revisions []Revision
+
+// Find returns a revision, or nil if it is not kept.
+func (rs Revisions) Find(number uint64) *Revision {
+	return first(rs, func(r *Revision) bool { return r.Number == number })
+}
+
+// Revision is an accepted state of the whole order.
+type Revision struct {
+	Number uint64
+	End    End
+	// Costs is sorted by benefit. It includes the paid benefits that the request omitted.
+	Costs []Cost
+	// Price is nil if the revision states no total.
+	Price *account.Price
+
+	// The remaining fields require store format 7.
+
+	// Basket is nil if the revision has no priced lines.
+	Basket *Basket
+	// Expires is when the offer of an edit ends, even if it holds nothing. It is zero for the revisions of an unpaid order.
+	Expires time.Time
+}
+
+// End is the reason why a revision holds nothing any more.
+type End uint8
+
+// Ends of revisions. Their numbers are stored.
+const (
+	Live          End = iota
+	PaymentFailed     // its payment failed; it can still be bought
+	Released          // the order was released; only a reported success can still buy it
+	Void              // an earlier revision was paid instead
+)
+
+// Cost is what a revision states of one benefit.
+type Cost struct {
+	Benefit string
+	// Attempt is the attempt that held the cost, which gives its budget and code.
+	Attempt uint32
+	// Amount is what the benefit is to have committed in the end. Refunded is the part of it that had been refunded when
+	// the revision was made.
+	Amount, Refunded int64
+	// Quote takes effect when the cost is spent. It may be nil.
+	Quote *ledger.Quote
+	// Gross is set if Quote includes the refunded lines. Otherwise it omits what Refunded counts. It requires store
+	// format 5.
+	Gross bool
+	State CostState
+
+	// The remaining fields require store format 6.
+
+	// Returned lists the order lines that Refunded counts, until the cost is spent.
+	Returned []ledger.QuoteLine
+	// Before lists the order lines that the benefit had paid for when this revision was bought. Units that had come back
+	// by then are included, at the price of the others.
+	Before []ledger.QuoteLine
+}
+
+// CostState says whether a cost was bought.
+type CostState uint8
+
+// States of costs. Their numbers are stored.
+const (
+	Open  CostState = iota
+	Spent           // bought and committed
+	Short           // bought, but not all of it could be committed
+)
+
+// hasTotal reports whether r, which may be nil, states a total.
+func (r *Revision) hasTotal() bool { return r != nil && r.Price != nil }
+
+func (r *Revision) hasLines() bool { return r != nil && r.Basket != nil }
+
+// Cost returns the cost of a benefit, or nil. r may be nil.
+func (r *Revision) Cost(benefit string) *Cost {
+	if r == nil {
+		return nil
+	}
+	return first(r.Costs, func(cost *Cost) bool { return cost.Benefit == benefit })
+}
+
+// EachCost yields the costs of r.
+func (r *Revision) EachCost() iter.Seq[*Cost] { return each(r.Costs) }
+
+// open reports whether r has anything that nobody has bought yet. r may be nil.
+func (r *Revision) open(benefits Benefits) bool {
+	return r != nil && slices.ContainsFunc(r.Costs, func(cost Cost) bool {
+		return benefits.isUnspent(&cost, Open) || cost.State == Open && cost.Quote != nil
+	})
+}
+
+// isShort reports whether part of r was bought and is still not spent.
+func (r *Revision) isShort(benefits Benefits) bool {
+	return slices.ContainsFunc(r.Costs, func(cost Cost) bool { return benefits.isUnspent(&cost, Short) })
+}
+
+// held reports whether all that r has yet to spend is held.
+func (r *Revision) held(benefits Benefits) bool {
+	return !slices.ContainsFunc(r.Costs, func(cost Cost) bool { return !benefits.IsHeld(&cost) })
+}
+
+// includes reports whether r has at least the total of the earlier revision, and what that has yet to spend.
+func (r *Revision) includes(earlier *Revision, benefits Benefits) bool {
+	if r.hasLines() != earlier.hasLines() {
+		return false
+	}
+
+	if r.hasTotal() && earlier.hasTotal() {
+		if r.Price.Gross() < earlier.Price.Gross() || r.Price.Currency != earlier.Price.Currency {
+			return false
+		}
+	}
+
+	for old := range earlier.EachCost() {
+		if old.State != Open || benefits.refundedInFull(old) {
+			continue
+		}
+		cost := r.Cost(old.Benefit)
+		if cost == nil || cost.Amount < old.Amount || !benefits.sameSource(cost, old) {
+			return false
+		}
+	}
+	return true
+}
+
+// StillRefunded returns how much of Refunded is not undone, given the cost's attempt. An undo adds to an unpaid edit.
+func (cost *Cost) StillRefunded(a *ledger.Attempt) int64 {
+	if cost.State != Open || a == nil {
+		return cost.Refunded
+	}
+	return min(cost.Refunded, a.Leg.Reversed)
+}
+
+func (r *Revision) dropOpenCosts() {
+	r.Costs = slices.DeleteFunc(r.Costs, func(cost Cost) bool { return cost.State == Open })
+}
+
+func (r *Revision) sortCosts() {
+	slices.SortFunc(r.Costs, func(x, y Cost) int { return cmp.Compare(x.Benefit, y.Benefit) })
+}
+
+// Stale returns the rejection for a revision that is not the order's current one.
+func Stale(number uint64, limit, message string) *ledger.Rejection {
+	return &ledger.Rejection{Code: ledger.StaleRevision, Field: "revision", Value: fmt.Sprint(number), Limit: limit, Message: message}
+}
+
+// adds reports whether r states more of any benefit than an earlier revision, which may be nil.
+func (r *Revision) adds(earlier *Revision) bool {
+	return slices.ContainsFunc(r.Costs, func(cost Cost) bool {
+		old := earlier.Cost(cost.Benefit)
+		return old == nil || cost.Amount > old.Amount
+	})
+}
+
+// beyond returns how much more a paid cost states than the revision of another of its payers.
+func (rs Revisions) beyond(other *Payment, paid *Cost) int64 {
+	r := rs.Find(other.Revision)
+	if other.Bought || r == nil {
+		return 0
+	}
+
+	if cost := r.Cost(paid.Benefit); cost != nil {
+		return max(0, paid.Amount-cost.Amount)
+	}
+	return paid.Amount
+}
+
+// voidLesser voids each later revision that lowers or removes anything of the paid one, which only a refund can do. A
+// later one that only adds remains as an unpaid edit.
+func (rs Revisions) voidLesser(paid *Revision, benefits Benefits) {
+	for later := range each(rs) {
+		if later.Number > paid.Number && !later.includes(paid, benefits) {
+			later.End = Void
+		}
+	}
+}
+
+// follow points the unspent costs of all revisions to the attempt that has paid for the same benefit, so that they
+// still count its commits after it is refunded.
+func (rs Revisions) follow(paid Cost, attempt uint32, benefits Benefits) {
+	for i := range rs {
+		cost := rs[i].Cost(paid.Benefit)
+		if cost != nil && benefits.sameSource(cost, &paid) && !IsPaid(benefits.Get(cost.Benefit).Attempt(cost.Attempt)) {
+			cost.Attempt = attempt
+		}
+	}
+}
