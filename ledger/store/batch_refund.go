@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/review"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -124,6 +125,15 @@ func (t orderTransaction) Admit(c *ledger.Command, shares []ledger.BenefitAmount
 	if c.Op == ledger.OpRefundOrder && o.History.HasLines() {
 		a := o.History.Standing(o.Benefits).Account
 		returned = ledger.BenefitAmount{Currency: a.Price.Currency, Amount: a.Returns.InMoney}
+	}
+
+	if c.Op == ledger.OpUndoRefund && o.History.Funding().HasAccount() {
+		a := o.History.Standing(o.Benefits).Account
+		own, others := review.UndoneMoney(a, o.History.Refunds, c.ID)
+		returned = ledger.BenefitAmount{Currency: a.Price.Currency, Amount: others}
+		if own > 0 {
+			shares = append(shares, ledger.BenefitAmount{Currency: a.Price.Currency, Amount: own})
+		}
 	}
 	return t.review.AdmitRefund(c, o.Benefits, shares, returned)
 }

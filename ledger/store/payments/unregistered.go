@@ -7,14 +7,17 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/review"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -113,6 +116,7 @@ type accountOrder struct {
 	*history.Order
 	tenant, id string
 	benefits   revision.Benefits
+	policy     *approval.Policy
 	// obstacle says why the order can record nothing, or is empty.
 	obstacle string
 	// cases and gap are those of the order as it was read.
@@ -126,7 +130,13 @@ func (s *Store) readAccounts(r kv.Reader, tenant string, ids []string) (orders [
 		orders = append(orders, &accountOrder{Order: history.ReadOrder(s.keys, r, tenant, id), tenant: tenant, id: id})
 	}
 
+	policy, err := approvals.AwaitPolicy(r.Get(s.keys.ApprovalPolicy(tenant)), tenant)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, o := range orders {
+		o.policy = policy
 		err := o.Wait()
 		if err == nil {
 			o.benefits, err = o.Benefits()
@@ -203,9 +213,16 @@ func (o *accountOrder) addRow(b *payment.Booking) (payment.Change, *ledger.Rejec
 		return payment.Change{}, unbookable(b, "is booked with more than any order can cost")
 	}
 
+	rows := o.History.Rows
 	added, fits := o.History.AddRow(row)
 	if !fits {
 		return payment.Change{}, unbookable(b, "belongs to order %s, which has %d bookings already", ledger.Excerpt(o.id), revision.MaxRows)
+	}
+
+	if review.RowNeedsApproval(o.policy, o.History.Refunds, before.Account, o.standing().Account) {
+		o.History.Rows = rows
+		const format = "has a row that takes back a refund of order %s, which needs approval; undo the refund first (coffer order refund --undo)"
+		return payment.Change{}, unbookable(b, format, ledger.Excerpt(o.id))
 	}
 
 	c := payment.Change{Standing: payment.Agrees, Replayed: !added}

@@ -10,7 +10,7 @@ import (
 
 // AdmitRefund is like AdmitBenefit for a RefundOrder or its undo, which moves the given shares of an order's benefits.
 // One request covers all of them. Rules apply to the order's total in each currency, including its earlier refunds.
-// returned is the money of its earlier returns, which no benefit has a receipt for.
+// returned is the money of its earlier returns, or undos, which no benefit has a receipt for.
 func (s *Desk) AdmitRefund(c *ledger.Command, benefits []*ledger.Reservation, shares []ledger.BenefitAmount, returned ledger.BenefitAmount) error {
 	policy, err := s.loadPolicy(c.Key.Tenant)
 	if err != nil {

@@ -1,0 +1,81 @@
+package review
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// A payout of 247.50 moves no benefit. Once it is undone, the order owes the 247.50 again, and the shop pays them unseen.
+// The rules for undos therefore measure money too.
+
+// UndoneMoney returns the money of the refund with the given ID, and that of the order's other refunds that are undone.
+func UndoneMoney(a account.Account, refunds []revision.Refund, id string) (own, others int64) {
+	own = paidBackBy(a.Money, id) // a repair may have stood in for it
+
+	for i := range refunds {
+		r := &refunds[i]
+		if r.ID == id {
+			own = moneyOf(a, r)
+		} else if r.Cancelled() {
+			others = addCapped(others, moneyOf(a, r))
+		}
+	}
+	return own, addCapped(others, bounced(a.Money, id))
+}
+
+// moneyOf returns the money of a refund. A return that owes 16 and has paid out 10 of them counts with 16.
+func moneyOf(a account.Account, r *revision.Refund) int64 {
+	paidBack := paidBackBy(a.Money, r.ID)
+	if r.Return == nil {
+		return paidBack
+	}
+	return max(paidBack, r.InMoney(a.Price.Currency))
+}
+
+func paidBackBy(money account.Money, id string) (sum int64) {
+	hasID := func(item account.Item) bool { return item.ID == id }
+
+	for _, p := range money {
+		switch i := slices.IndexFunc(p.Items, hasID); {
+		case i < 0, p.Items[i].Extent == account.Unstated:
+		case p.Items[i].Extent == account.Part:
+			sum = addCapped(sum, p.Items[i].Amount)
+		default: // all that the other refunds have left
+			p.Items = slices.DeleteFunc(slices.Clone(p.Items), hasID)
+			sum = addCapped(sum, p.LeftByCalls())
+		}
+	}
+	return sum
+}
+
+// bounced adds up the refunds that only statements have undone, apart from the one with the ID except, if that is set.
+func bounced(money account.Money, except string) (sum int64) {
+	for _, p := range money {
+		for _, d := range p.Match().Bounced {
+			if except == "" || d.ID() != except {
+				sum += d.Amount
+			}
+		}
+	}
+	return sum
+}
+
+// RowNeedsApproval reports whether a row of a statement, which has changed an order's account, acts as an undo that the
+// policy guards.
+func RowNeedsApproval(p *approval.Policy, refunds []revision.Refund, before, after account.Account) bool {
+	amount := before.PaidBack() - after.PaidBack()
+	if bounced(after.Money, "") > bounced(before.Money, "") { // a refund of everything is no payout, but is owed again too
+		amount = max(amount, after.Owed-before.Owed)
+	}
+	if amount <= 0 {
+		return false
+	}
+
+	_, earlier := UndoneMoney(before, refunds, "")
+	undo := approval.Request{Command: ledger.Command{Op: ledger.OpUndoRefund}, Currency: after.Price.Currency, Total: addCapped(amount, earlier)}
+	return p.Approvals(&undo) > 0
+}
