@@ -71,21 +71,35 @@ func (c cart) checkLines() *ledger.Rejection {
 	return c.checkDivision()
 }
 
-// checkDivision divides the cart as if each up-to benefit took its whole amount. Less only leaves more room.
-func (c cart) checkDivision() *ledger.Rejection {
-	benefits := c.payers(func(res *ledger.Reservation) (int64, basket.Kind) {
+// requestedPayers returns the benefits that pay for lines, before the cart is held. Unless added has its key, a benefit that
+// its lines cap adds nothing, and any other takes its whole amount. Less only leaves more room.
+func (c cart) requestedPayers(added additions) []basket.Benefit {
+	return c.payers(func(res *ledger.Reservation) (int64, basket.Kind) {
 		if b := c.requested(res.Key.Benefit); b != nil {
-			return c.gross(b) - c.continued(b).Reversed, c.kindOf(b.Currency, b.Wallet)
+			amount := c.gross(b)
+			if more, ok := added[b.Key]; ok || c.isCappedByLines(b) {
+				amount = c.continued(b).Committed + more
+			}
+			return amount - c.continued(b).Reversed, c.kindOf(b.Currency, b.Wallet)
 		}
 		if a := revision.Active(res); a != nil {
 			return revision.NetSpent(a), c.kindOf(a.Leg.Currency, a.Charge != nil)
 		}
 		return 0, 0
 	})
+}
 
-	if r := c.Command.Cart.CheckSize(len(benefits)); r != nil {
+// checkDivision rejects a cart that is too large, or whose lines lack the room for what its benefits take in any case.
+func (c cart) checkDivision() *ledger.Rejection {
+	most := additions{}
+	for _, b := range c.benefits() {
+		most[b.Key] = c.gross(&b) - c.continued(&b).Committed
+	}
+	if r := c.Command.Cart.CheckSize(len(c.requestedPayers(most))); r != nil {
 		return r
 	}
+
+	benefits := c.requestedPayers(nil)
 	if !slices.ContainsFunc(benefits, func(b basket.Benefit) bool { return b.IsRestricted() }) {
 		return nil
 	}
@@ -157,11 +171,14 @@ func (c cart) payers(cost func(*ledger.Reservation) (int64, basket.Kind)) (benef
 }
 
 func (c cart) divide(benefits []basket.Benefit) (_ *basket.Table, unfit []string) {
-	before := &basket.Table{}
+	return basket.Divide(c.Command.Cart.Lines, benefits, c.paidTable())
+}
+
+func (c cart) paidTable() *basket.Table {
 	if paid := c.order.paidLines(); paid != nil {
-		before = paid.Table()
+		return paid.Table()
 	}
-	return basket.Divide(c.Command.Cart.Lines, benefits, before)
+	return &basket.Table{}
 }
 
 // omittedLineNote warns the sender of an edit that lacks units which are paid and have not come back. Unlike an omitted

@@ -31,6 +31,8 @@ func (c cart) sharedTotal() int64 {
 // what those hold now.
 func (c cart) shareOfTotal(b *ledger.CartBenefit) int64 {
 	left := c.sharedTotal() - c.paidOfTotal()
+	added := additions{}
+
 	for i := range c.benefits() {
 		other := &c.benefits()[i]
 		if !c.sharesTotal(other) {
@@ -38,11 +40,14 @@ func (c cart) shareOfTotal(b *ledger.CartBenefit) int64 {
 		}
 
 		leg := c.continued(other)
-		more := min(c.gross(other)-leg.Committed, left)
+		added[other.Key] = min(c.gross(other)-leg.Committed, left)
+		more := c.fitToLines(other, added)
 		if other.Key == b.Key {
 			return leg.Committed + more
 		}
-		left -= min(more, leg.Held)
+
+		added[other.Key] = min(more, leg.Held)
+		left -= added[other.Key]
 	}
 	return 0
 }

@@ -35,6 +35,8 @@ type Order struct {
 
 	// folded is set once the current Run has folded the commands on single benefits into History.
 	folded bool
+	// fitted caches the results of [cart.fitToLines] during one command.
+	fitted map[string]int64
 	// onTrial is set once Trial has made up a cart, which has no prices.
 	onTrial bool
 	// overfull is set once Benefits lacks reservations; see MaxReservations.

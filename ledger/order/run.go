@@ -23,6 +23,7 @@ type call struct {
 // tx. Even if c is rejected, the caller must store o.Row and o.History, and call [Order.Mark] for each reservation.
 func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 	o.folded = false
+	o.fitted = nil
 	o.leaveOutExcess()
 
 	res, err := call{Order: o, command: c, digest: c.CartDigest(), tx: tx}.run()

@@ -23,6 +23,8 @@ func (b *Benefit) IsRestricted() bool { return len(b.Stated)+len(b.Named) > 0 }
 // division is a table whose benefits are being placed. Until then, a line's money share is the room that it has left.
 type division struct {
 	*Table
+	// benefits is in the order of placing.
+	benefits []Benefit
 	// kept has the units of each line that were paid before.
 	kept *Table
 	// rest is what each column has yet to place.
@@ -32,20 +34,11 @@ type division struct {
 // Divide returns the table of a cart. paid has the lines that the order has paid for already, and may be empty. No line is
 // exceeded. unfit lists the restricted benefits whose lines lack the room, so that they pay for other lines too.
 func Divide(lines []ledger.PricedLine, benefits []Benefit, paid *Table) (_ *Table, unfit []string) {
-	// Those with the least choice go first. A wallet pays for what the discounts leave.
-	benefits = slices.Clone(benefits)
-	slices.SortStableFunc(benefits, func(x, y Benefit) int {
-		return cmp.Or(cmp.Compare(x.choice(), y.choice()), cmp.Compare(x.Kind, y.Kind))
-	})
-
 	d := newDivision(lines, benefits, paid)
-	for _, b := range benefits {
-		d.placeFixed(&b)
-	}
-
-	for _, b := range benefits {
-		if !d.placeRest(&b) {
+	for _, b := range d.benefits {
+		if d.placeRest(&b) > 0 {
 			unfit = append(unfit, b.Benefit)
+			d.place(&b, room)
 		}
 	}
 	return d.Table, unfit
@@ -59,8 +52,15 @@ func (b *Benefit) choice() int {
 	return len(b.Named)
 }
 
+// newDivision returns a division in which only the fixed amounts are placed.
 func newDivision(lines []ledger.PricedLine, benefits []Benefit, paid *Table) *division {
-	d := &division{Table: &Table{Payers: []Payer{{Kind: Money}}}, rest: []int64{0}}
+	// Those with the least choice go first. A wallet pays for what the discounts leave.
+	benefits = slices.Clone(benefits)
+	slices.SortStableFunc(benefits, func(x, y Benefit) int {
+		return cmp.Or(cmp.Compare(x.choice(), y.choice()), cmp.Compare(x.Kind, y.Kind))
+	})
+
+	d := &division{Table: &Table{Payers: []Payer{{Kind: Money}}}, benefits: benefits, rest: []int64{0}}
 
 	var kept []ledger.RefundLine
 	for _, l := range lines {
@@ -75,6 +75,7 @@ func newDivision(lines []ledger.PricedLine, benefits []Benefit, paid *Table) *di
 	for _, b := range benefits {
 		d.addPayer(b.Payer)
 		d.rest = append(d.rest, b.Amount)
+		d.placeFixed(&b)
 	}
 	return d
 }
@@ -93,14 +94,13 @@ func (d *division) placeFixed(b *Benefit) {
 	})
 }
 
-// placeRest places what is left of a benefit, and reports whether its own lines had the room.
-func (d *division) placeRest(b *Benefit) (fits bool) {
+// placeRest places what is left of a benefit on its own lines. It returns what a restricted benefit could not place.
+func (d *division) placeRest(b *Benefit) (unplaced int64) {
 	if b.Kind == Points {
 		d.placePoints(b)
-		return true
+		return 0
 	}
 
-	room := func(l *Line) int64 { return l.Shares[MoneyColumn] }
 	unpaid := func(l *Line) int64 { return max(0, room(l)-d.paidBefore(l, "")) }
 
 	// A benefit replaces money that was paid before only if the new lines are full, as when that payment has gone back.
@@ -109,10 +109,13 @@ func (d *division) placeRest(b *Benefit) (fits bool) {
 		d.place(b, only(b.mayPay, limit))
 	}
 
-	fits = d.rest[d.Column(b.Benefit)] == 0 || !b.IsRestricted()
-	d.place(b, room)
-	return fits
+	if !b.IsRestricted() {
+		return 0
+	}
+	return d.rest[d.Column(b.Benefit)]
 }
+
+func room(l *Line) int64 { return l.Shares[MoneyColumn] }
 
 // placePoints spreads points in proportion to the prices, preferably over the goods that are new.
 func (d *division) placePoints(b *Benefit) {

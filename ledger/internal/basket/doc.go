@@ -15,6 +15,7 @@
 // says what is owed.
 //
 //   - division: Discounts pay for the goods or the lines that they name, and wallets for what is left (Divide).
+//   - up-to-lines: An up-to benefit takes at most what the others leave of the lines that it names (Excess).
 //   - return: A return lowers the total by its price, gives each benefit its share, and owes the rest (Table.Part).
 //   - fee: A fee stays in the total, and comes from the money before the wallets (Table.DivideFee).
 //   - payout: A payout moves neither a benefit nor the total, and a failed one is owed again (package account).
