@@ -10,11 +10,17 @@ import (
 )
 
 // A payout of 247.50 moves no benefit. Once it is undone, the order owes the 247.50 again, and the shop pays them unseen.
-// The rules for undos therefore measure money too.
+// The rules for undos therefore measure money too. A dispute that the shop wins costs it nothing, so reversals do not count.
 
 // UndoneMoney returns the money of the refund with the given ID, and that of the order's other refunds that are undone.
 func UndoneMoney(a account.Account, refunds []revision.Refund, id string) (own, others int64) {
 	own = paidBackBy(a.Money, id) // a repair may have stood in for it
+
+	// An undo that comes first voids its payout, which may be for all that the order owes.
+	isKnown := slices.ContainsFunc(refunds, func(r revision.Refund) bool { return r.ID == id || r.Repair != nil && r.Repair.For == id })
+	if !isKnown {
+		own = a.Owed
+	}
 
 	for i := range refunds {
 		r := &refunds[i]
@@ -41,7 +47,7 @@ func paidBackBy(money account.Money, id string) (sum int64) {
 
 	for _, p := range money {
 		switch i := slices.IndexFunc(p.Items, hasID); {
-		case i < 0, p.Items[i].Extent == account.Unstated:
+		case i < 0, p.Items[i].Extent == account.Unstated, p.Items[i].Kind == account.Reversal:
 		case p.Items[i].Extent == account.Part:
 			sum = addCapped(sum, p.Items[i].Amount)
 		default: // all that the other refunds have left
@@ -56,7 +62,13 @@ func paidBackBy(money account.Money, id string) (sum int64) {
 func bounced(money account.Money, except string) (sum int64) {
 	for _, p := range money {
 		for _, d := range p.Match().Bounced {
-			if except == "" || d.ID() != except {
+			isItsReversal := func(item account.Item) bool {
+				debit := money.DebitOf(item.ID)
+				return item.Kind == account.Reversal && debit != nil && *debit == d
+			}
+
+			isExcepted := except != "" && d.ID() == except
+			if !isExcepted && !slices.ContainsFunc(p.Items, isItsReversal) {
 				sum += d.Amount
 			}
 		}
