@@ -100,6 +100,10 @@ const (
 	RefundOwed                     // the customer has been owed money for too long (store format 7)
 )
 
+// RefundUnusable is the kind of case in which a refund has returned value that its customer cannot spend. It requires store
+// format 8.
+const RefundUnusable Kind = 120
+
 // OfFact reports whether the subject of such a case is a fact.
 func (k Kind) OfFact() bool { return k == FactException || k >= PaidTwice && k <= RefundOwed }
 
@@ -164,6 +168,7 @@ var kinds = map[Kind]struct {
 	CardSoldTwice:   {"CARD_SOLD_TWICE", Critical, ""},
 	StoreRestored:   {"STORE_RESTORED", Critical, ""},
 	WalletHistory:   {"WALLET_HISTORY", Warning, ""},
+	RefundUnusable:  {"REFUND_UNUSABLE", Warning, ""},
 	TermsDiffer:     {"TERMS_DIFFER", Warning, ""},
 }
 

@@ -67,6 +67,7 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 		return err
 	}
 	counted := len(b.codeSteps)
+	unusable := b.unusableRefunds(o)
 	out.Result, err = o.Run(c, orderTransaction{b})
 	if o.Pending != nil && o.Pending.Refusals == nil { // the phase goes on, and its rejected steps are decided again
 		accepted := slices.DeleteFunc(b.codeSteps[counted:], func(r ledger.Reply) bool { return r.Err != nil })
@@ -77,7 +78,12 @@ func (b *batch) runOrderPhase(c *ledger.Command, out *Applied) (err error) {
 			b.rows.Row(res.Key).Dirty = true
 		}
 	}
-	if reportErr := b.reportProblems(c, o, err); reportErr != nil {
+
+	reportErr := b.reportProblems(c, o, err)
+	if reportErr == nil {
+		reportErr = b.s.Cases.Change(b.tx, b.now, unusable, b.unusableRefunds(o), "the refund was undone")
+	}
+	if reportErr != nil {
 		b.applying = true // the order has changed, so the attempt must abort
 		return reportErr
 	}

@@ -152,14 +152,15 @@ var caseLabels = map[string]string{
 	"NOT_IN_STATEMENT": "Committed payment missing from statements",
 	factException:      "Order update not applied", "DEAD_LETTERS": "Failed queue tasks", "EVENTS_PARKED": "Events not delivered", "APPROVAL_ASKED": "Approval requested",
 	"TRANSFER_LATE": "Transfer between regions overdue", "REGION_OVERSPENT": "Region overspent", "CARD_SOLD_TWICE": "Gift card sold in two regions",
-	"PAID_TWICE":     "Cart paid twice",
-	"UNDERPAID":      "Order underpaid",
-	"OVERPAID":       "Order overpaid",
-	"TERMS_DIFFER":   "Code or limit differs between regions",
-	"REFUND_OWED":    "Refund is overdue",
-	"ORDER_UNCLEAR":  "Order needs review",
-	"STORE_RESTORED": "Recent changes may be lost",
-	"WALLET_HISTORY": "Too old for the wallet's history",
+	"PAID_TWICE":      "Cart paid twice",
+	"UNDERPAID":       "Order underpaid",
+	"OVERPAID":        "Order overpaid",
+	"TERMS_DIFFER":    "Code or limit differs between regions",
+	"REFUND_UNUSABLE": "Customer cannot spend a refund",
+	"REFUND_OWED":     "Refund is overdue",
+	"ORDER_UNCLEAR":   "Order needs review",
+	"STORE_RESTORED":  "Recent changes may be lost",
+	"WALLET_HISTORY":  "Too old for the wallet's history",
 }
 
 // caseLabel describes a kind of case.

@@ -96,3 +96,15 @@ func (pr Problems) lastSpareUndoOf(purchase uint64) *Refund {
 	payers := pr.history.Payments.payers(purchase)
 	return pr.history.Refunds.Last(func(r *Refund) bool { return r.Undone && r.Spare && slices.ContainsFunc(payers, r.givesBack) })
 }
+
+// UnusablePart returns how much of a share the customer could not spend when it returned, unless r is undone.
+func (r *Refund) UnusablePart(s *Share, benefits Benefits) int64 {
+	switch rc := Receipt(benefits.Get(s.Benefit).Attempt(s.Attempt), ledger.OpReverse, r.ID); {
+	case r.Undone, !s.Done, rc == nil:
+		return 0
+	case slices.Contains(r.Unusable, s.Benefit):
+		return s.Amount
+	default:
+		return rc.Outcome.Expired
+	}
+}

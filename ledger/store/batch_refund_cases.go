@@ -1,0 +1,52 @@
+package store
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/money"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// unusableRefunds returns a case for each refund whose value has not reached the customer. A gift card has paid 40, and has
+// expired when the goods come back: the order is balanced, but the customer has neither the goods nor the 40.
+//
+// Only the command that changes this list opens a case, so an earlier refund gets none, and a closed case stays closed.
+func (b *batch) unusableRefunds(o *rows.Order) (found []casefile.Case) {
+	if b.format < schema.Format8 || b.dryRun {
+		return nil
+	}
+
+	for i := range o.History.Refunds {
+		r := &o.History.Refunds[i]
+		c := casefile.Case{Tenant: o.Tenant, Kind: casefile.RefundUnusable, Order: o.ID}
+
+		var parts []string
+		for _, s := range r.Shares {
+			amount := r.UnusablePart(&s, o.Benefits)
+			if amount == 0 {
+				continue
+			}
+
+			parts = append(parts, money.Text(amount, s.Currency)+" to wallet "+ledger.Excerpt(s.Budget.Key))
+			c.Currency = cmp.Or(c.Currency, s.Currency)
+			if s.Currency == c.Currency {
+				c.Amount += amount
+			}
+		}
+		if parts == nil {
+			continue
+		}
+
+		const format = "refund %s has returned %s, which the customer cannot spend; either make that value usable " +
+			"(coffer card extend, card replace or budget unfreeze) or grant it anew (coffer wallet grant), and close this case"
+		c.Subject = o.ID + "/" + r.ID
+		c.Evidence = ledger.Truncate(fmt.Sprintf(format, ledger.Excerpt(r.ID), strings.Join(parts, " and ")), casefile.MaxText)
+		found = append(found, c)
+	}
+	return found
+}
