@@ -188,14 +188,14 @@ func (p *planner) plan(f *Row) Verdict {
 	if f.isMisdirected() {
 		return p.planMisdirected(f)
 	}
+	if f.isArchivedRefund() || p.isArchivedMoney(f) {
+		return p.planArchivedRefund(f)
+	}
 	if f.givesBack() {
 		return p.planGivingBack(f)
 	}
 	if binding := p.view.binding(&f.Fact); binding != nil {
 		return p.planBound(f, binding)
-	}
-	if f.isArchivedRefund() {
-		return p.planArchivedRefund(f)
 	}
 	if r := p.view.orderRefund(&f.Fact); r != nil {
 		return p.planOrderRefund(f, r)

@@ -94,6 +94,8 @@ func (r *Row) Cases() []casefile.Case {
 	case r.Kind == OrderOwes:
 		c.Kind = casefile.RefundOwed
 		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)
+	case strings.HasPrefix(r.Reason, mayBeRepeat):
+		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)
 	case r.Code == revision.CodePaidTwice:
 		c.Kind = casefile.PaidTwice
 		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)

@@ -24,7 +24,7 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 	case archived && c.Cart.Paid:
 		reports = append(reports, fact.OfPaidCommit(o.Tenant, o.ID, c.ID, 0))
 	case archived && reportsRefund(c) && o.History.Format5:
-		reports = append(reports, fact.OfArchivedRefund(o.Tenant, o.ID, c.ID, c.Op == ledger.OpUndoRefund))
+		reports = append(reports, archivedRefundFact(c))
 	}
 
 	standing := o.History.Standing(o.Benefits)
@@ -68,6 +68,18 @@ func (b *batch) factView(o *rows.Order) *fact.View {
 		v.Reservations = append(v.Reservations, *res)
 	}
 	return v
+}
+
+// archivedRefundFact returns the fact that keeps a refund or undo of an archived order. Only that of a payout has an amount.
+func archivedRefundFact(c *ledger.Command) fact.Fact {
+	f := fact.OfArchivedRefund(c.Key.Tenant, c.Key.Order, c.ID, c.Op == ledger.OpUndoRefund)
+
+	r := c.Cart.Refund
+	onlyMoney := c.Op == ledger.OpRefundOrder && !r.Everything && len(r.Lines)+len(r.Amounts) == 0
+	if onlyMoney && r.PaymentAmount != nil {
+		f.Payment, f.Amount = r.Payment, r.PaymentAmount
+	}
+	return f
 }
 
 // reportsRefund reports whether c passes on a provider's word that money has moved: a refund that names its payment, a
