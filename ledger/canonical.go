@@ -127,6 +127,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "reversal"},
 		{name: "fee_minor", def: "0", omitTrailing: true},
 		{name: "goodwill_minor", def: "0", omitTrailing: true},
+		{name: "goodwill_line_id", omitTrailing: true},
 	},
 	OpCommitOrder: {{name: "revision"}, {name: "payment_amount_minor"}},
 	OpSetPlan:     {{name: "free"}, {name: "price", omitTrailing: true}},

@@ -39,6 +39,8 @@ type OrderReturn struct {
 	Price, Fee int64
 	// Owed is what it has added to the order's debt.
 	Owed int64
+	// GoodwillLine is that of the request.
+	GoodwillLine string
 }
 
 // checkLines checks the priced lines of a HoldOrder.
@@ -158,8 +160,10 @@ func (r *RefundRequest) checkReturn() *Rejection {
 		return Invalid("goodwill_minor", itoa(r.Goodwill), "0", "cannot be combined with lines, amounts_minor or everything")
 	case r.Fee > 0 && !r.ReturnsLines():
 		return Invalid("fee_minor", itoa(r.Fee), "0", "requires lines, or everything without payment_id and keep_wallets")
+	case r.GoodwillLine != "" && r.Goodwill == 0:
+		return Invalid("goodwill_line_id", Excerpt(r.GoodwillLine), "none", "requires goodwill_minor")
 	}
-	return nil
+	return checkOptionalID("goodwill_line_id", r.GoodwillLine)
 }
 
 // ReturnsLines reports whether the request is a return, if its order has priced lines. A refund of everything that names

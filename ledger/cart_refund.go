@@ -24,6 +24,8 @@ type RefundRequest struct {
 	// Fee is what the shop keeps of the lines' price, and Goodwill what it gives back without goods. Both require an order
 	// with priced lines.
 	Fee, Goodwill int64
+	// GoodwillLine, if set, is the only line that bears the goodwill. It requires store format 8.
+	GoodwillLine string
 }
 
 // RefundState is the state of an order's refund.
@@ -92,12 +94,12 @@ func (r *RefundRequest) values() []string {
 	}
 }
 
-// addedValues returns the canonical fields that store formats 6 and 7 add, or nil.
+// addedValues returns the canonical fields that store formats 6 to 8 add, or nil.
 func (r *RefundRequest) addedValues() []string {
 	if r.PaymentAmount == nil && !r.Reversal && r.Fee+r.Goodwill == 0 {
 		return nil
 	}
-	return []string{r.Payment, optionalValue(r.PaymentAmount), flagValue(r.Reversal), itoa(r.Fee), itoa(r.Goodwill)}
+	return []string{r.Payment, optionalValue(r.PaymentAmount), flagValue(r.Reversal), itoa(r.Fee), itoa(r.Goodwill), r.GoodwillLine}
 }
 
 // Differing returns the names of the fields in which a retry differs from r.
@@ -111,6 +113,7 @@ func (r *RefundRequest) Differing(retry *RefundRequest) []string {
 	d.Add("payment_amount_minor", r.mayAddAmount(retry) || optionalValue(r.PaymentAmount) == optionalValue(retry.PaymentAmount))
 	d.Add("fee_minor", r.Fee == retry.Fee)
 	d.Add("goodwill_minor", r.Goodwill == retry.Goodwill)
+	d.Add("goodwill_line_id", r.GoodwillLine == retry.GoodwillLine)
 	d.Add("reversal", r.Reversal == retry.Reversal || r.KeepWallets && retry.KeepWallets) // both are a chargeback
 	return d
 }

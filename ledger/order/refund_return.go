@@ -103,5 +103,8 @@ func returnView(r *revision.Refund) *ledger.OrderReturn {
 	if r.Return == nil {
 		return nil
 	}
-	return &ledger.OrderReturn{Lines: r.Return.All(), Price: r.Return.Price() + r.Request.Goodwill, Fee: r.Request.Fee, Owed: r.Return.Owed}
+	return &ledger.OrderReturn{
+		Lines: r.Return.All(), Price: r.Return.Price() + r.Request.Goodwill, Fee: r.Request.Fee, Owed: r.Return.Owed,
+		GoodwillLine: r.Request.GoodwillLine,
+	}
 }

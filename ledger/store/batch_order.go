@@ -108,6 +108,10 @@ func (b *batch) checkCartFormat(c *ledger.Command) error {
 		}
 	}
 
+	if c.Cart.Refund != nil && c.Cart.Refund.GoodwillLine != "" {
+		return b.require(schema.Format8, "goodwill for one line")
+	}
+
 	needsLines := c.Cart.Refund != nil && c.Cart.Refund.Fee+c.Cart.Refund.Goodwill > 0
 	if len(c.Cart.Lines) > 0 || needsLines {
 		return b.require(schema.Format7, "an order with priced lines")

@@ -102,8 +102,10 @@ func returnFields(s orderSummary) []field {
 	currency := s.GetOrder().GetCurrency()
 	fields := []field{{Name: "extent", Label: "Return", Options: []string{returnPart, returnEverything}}}
 
+	var ids []string
 	for _, shares := range s.GetLines() {
 		l := shares.GetLine()
+		ids = append(ids, l.GetLineId())
 		fields = append(fields, field{
 			Name: keyedField(unitsField, l.GetLineId()), Label: "Units of " + l.GetLineId(), Kind: "number", Optional: true,
 			Hint: fmt.Sprintf("Up to %d, for %s", l.GetQuantity(), money.Text(l.GetPriceMinor(), currency)),
@@ -113,6 +115,7 @@ func returnFields(s orderSummary) []field {
 	return append(fields,
 		field{Name: "fee", Label: "Fee in " + currency, Optional: true, Max: 30, Hint: "What the shop keeps of the price"},
 		field{Name: "goodwill", Label: "Goodwill in " + currency, Optional: true, Max: 30, Hint: "Instead of units, if the customer keeps the goods"},
+		field{Name: "line", Label: "Line of the goodwill", Optional: true, Suggestions: ids, Hint: "Leave empty if it is for the whole order"},
 	)
 }
 
@@ -131,6 +134,8 @@ func (v *visit) returnRequest(s orderSummary) (*cofferv1.RefundOrderRequest, err
 	switch {
 	case goodwill != 0 && (hasGoods || fee != 0):
 		return nil, formError("Enter goodwill by itself, without units or a fee.")
+	case goodwill == 0 && v.arg("line") != "":
+		return nil, formError("Enter the goodwill for that line, or leave the line empty.")
 	case goodwill == 0 && !hasGoods, everything && len(lines) > 0:
 		return nil, formError("Either enter units or goodwill, or choose Everything.")
 	}
@@ -138,7 +143,7 @@ func (v *visit) returnRequest(s orderSummary) (*cofferv1.RefundOrderRequest, err
 	reason, err := v.attributedReason()
 	return &cofferv1.RefundOrderRequest{
 		OrderId: v.arg("id"), RefundId: "console-" + v.key, CorrelationId: reason,
-		Lines: lines, Everything: everything, FeeMinor: fee, GoodwillMinor: goodwill,
+		Lines: lines, Everything: everything, FeeMinor: fee, GoodwillMinor: goodwill, GoodwillLineId: v.arg("line"),
 	}, err
 }
 

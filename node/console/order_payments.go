@@ -101,6 +101,9 @@ func describeReturn(r *cofferv1.OrderReturn, currency string) (parts []string) {
 	if parts == nil && r.GetPriceMinor() > 0 {
 		parts = append(parts, "Goodwill of "+money.Text(r.GetPriceMinor(), currency))
 	}
+	if line := r.GetGoodwillLineId(); line != "" {
+		parts = append(parts, "for "+line)
+	}
 
 	if r.GetFeeMinor() > 0 {
 		parts = append(parts, "less a fee of "+money.Text(r.GetFeeMinor(), currency))

@@ -64,6 +64,16 @@ func TestReturnShowsWhoGetsWhat(t *testing.T) {
 	b.open("owing").omits(t, linedPage)
 }
 
+func TestGoodwillNamesItsLine(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellLined()
+
+	preview := b.preview(b.open("return?id=lined"), "goodwill", "10.00", "line", "socks", "reason", "torn")
+	b.fill(preview).has(t, "Goodwill of 10.00 BRL, for socks")
+	b.open("return?id=lined").has(t, "Up to 1, for 60.00 BRL", "Up to 2, for 30.00 BRL")
+}
+
 func TestReturnRejectsBadInput(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
@@ -77,6 +87,7 @@ func TestReturnRejectsBadInput(t *testing.T) {
 		"have not come back":       {sockUnits, "3"},
 		"the customer has given":   {sockUnits, "1", "fee", "18.01"},
 		"Enter goodwill by itself": {sockUnits, "1", "goodwill", "1"},
+		"leave the line empty":     {sockUnits, "1", "line", "socks"},
 	} {
 		b.preview(form, append(values, "reason", "torn")...).has(t, want)
 	}

@@ -32,7 +32,9 @@ func returnMessage(r *ledger.OrderReturn) *cofferv1.OrderReturn {
 	if r == nil {
 		return nil
 	}
-	return &cofferv1.OrderReturn{Lines: refundLineMessages(r.Lines), PriceMinor: r.Price, FeeMinor: r.Fee, OwedMinor: r.Owed}
+	return &cofferv1.OrderReturn{
+		Lines: refundLineMessages(r.Lines), PriceMinor: r.Price, FeeMinor: r.Fee, OwedMinor: r.Owed, GoodwillLineId: r.GoodwillLine,
+	}
 }
 
 // readReturn is the inverse of returnMessage.
@@ -40,7 +42,10 @@ func readReturn(m *cofferv1.OrderReturn) *ledger.OrderReturn {
 	if m == nil {
 		return nil
 	}
-	return &ledger.OrderReturn{Lines: refundLinesOf(m.GetLines()), Price: m.GetPriceMinor(), Fee: m.GetFeeMinor(), Owed: m.GetOwedMinor()}
+	return &ledger.OrderReturn{
+		Lines: refundLinesOf(m.GetLines()), Price: m.GetPriceMinor(), Fee: m.GetFeeMinor(), Owed: m.GetOwedMinor(),
+		GoodwillLine: m.GetGoodwillLineId(),
+	}
 }
 
 // summarizeLines adds an order's priced lines, fees and store credit to its summary.

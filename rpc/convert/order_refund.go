@@ -18,7 +18,7 @@ func RefundOrderOf(tenant string, m *cofferv1.RefundOrderRequest) ledger.Command
 		c.Cart.Refund = &ledger.RefundRequest{
 			Lines: refundLinesOf(m.GetLines()), Amounts: m.GetAmountsMinor(),
 			Everything: m.GetEverything(), KeepWallets: m.GetKeepWallets(), Payment: m.GetPaymentId(),
-			Fee: m.GetFeeMinor(), Goodwill: m.GetGoodwillMinor(),
+			Fee: m.GetFeeMinor(), Goodwill: m.GetGoodwillMinor(), GoodwillLine: m.GetGoodwillLineId(),
 		}
 		if m != nil {
 			c.Cart.Refund.PaymentAmount = m.PaymentAmountMinor
@@ -78,6 +78,7 @@ func refundOrderMessage(c *ledger.Command) *cofferv1.RefundOrderRequest {
 		m.Everything, m.KeepWallets, m.PaymentId = r.Everything, r.KeepWallets, r.Payment
 		m.PaymentAmountMinor = r.PaymentAmount
 		m.FeeMinor, m.GoodwillMinor = r.Fee, r.Goodwill
+		m.GoodwillLineId = r.GoodwillLine
 	}
 	return m
 }

@@ -19,7 +19,7 @@ type Returns struct {
 	Paid bool
 	// Value is by how much returns and goodwill have lowered the total. InMoney is the part that no benefit has got.
 	Value, InMoney int64
-	// ListPrice is what the remaining lines cost before any goodwill, with the fees.
+	// ListPrice is the most that the remaining lines can cost once goodwill is undone, with the fees.
 	ListPrice int64
 	// AllGoodsBack is set once returns have left nothing but shipping.
 	AllGoodsBack bool

@@ -20,6 +20,7 @@
 //   - fee: A fee stays in the total, and comes from the money before the wallets (Table.DivideFee).
 //   - payout: A payout moves neither a benefit nor the total, and a failed one is owed again (package account).
 //   - goodwill: Goodwill and an accepted difference lower the money shares (Table.ScalePrice).
+//   - goodwill-line: Goodwill that names a line lowers only the money share of that line (Table.LowerMoney).
 //   - chargeback: A chargeback pays what is owed, and no benefit returns twice (package revision).
 //   - debt: An order that owes money is listed, and gets a case at the deadline (package fact).
 //   - store-credit: A grant can pay what is owed, and its void makes that owed again (package store).

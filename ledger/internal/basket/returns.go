@@ -79,6 +79,20 @@ func (t *Table) Remove(part *Table) {
 	t.Lines = slices.DeleteFunc(t.Lines, func(l Line) bool { return l.Quantity <= 0 })
 }
 
+// RemoveLike takes a part of listed out of t, which is listed after goodwill. Each line gives up the same fraction of its
+// money in both.
+func (t *Table) RemoveLike(part, listed *Table) {
+	like := part.Clone()
+	for _, l := range like.Lines {
+		if own := t.Line(l.ID); own != nil {
+			share := l.Shares[MoneyColumn]
+			rest := max(0, listed.Line(l.ID).Shares[MoneyColumn]-share)
+			l.Shares[MoneyColumn] = ledger.Apportion(own.Shares[MoneyColumn], []int64{share, rest})[0]
+		}
+	}
+	t.Remove(like)
+}
+
 // Add is the inverse of Remove.
 func (t *Table) Add(part *Table) {
 	for _, p := range part.Payers {

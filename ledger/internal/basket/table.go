@@ -124,6 +124,15 @@ func (t *Table) ScalePrice(total int64) {
 	}
 }
 
+// LowerMoney lowers the money share of a line, or those of all lines if the table has no such line.
+func (t *Table) LowerMoney(id string, amount int64) {
+	if l := t.Line(id); l != nil {
+		l.Shares[MoneyColumn] = max(0, l.Shares[MoneyColumn]-amount)
+		return
+	}
+	t.ScaleShare(MoneyColumn, max(0, t.Share(MoneyColumn)-amount))
+}
+
 // each returns a figure for each line.
 func (t *Table) each(figure func(*Line) int64) []int64 {
 	figures := make([]int64, len(t.Lines))

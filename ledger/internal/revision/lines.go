@@ -66,14 +66,22 @@ func (l Lines) changes() (returned, restored []*Return) {
 	return returned, restored
 }
 
-// listed returns the units that the customer still has, at the revision's prices.
-func (l Lines) listed() *basket.Table {
+// beforeReturns returns the revision's units, and those whose earlier return is undone.
+func (l Lines) beforeReturns() *basket.Table {
 	t := l.revision.Basket.Clone()
-	returned, restored := l.changes()
+	_, restored := l.changes()
 
 	for _, goods := range restored {
 		t.Add(goods.Table)
 	}
+	return t
+}
+
+// listed returns the units that the customer still has, at the revision's prices.
+func (l Lines) listed() *basket.Table {
+	t := l.beforeReturns()
+	returned, _ := l.changes()
+
 	for _, goods := range returned {
 		t.Remove(goods.asListedBy(l.revision))
 	}
@@ -86,7 +94,7 @@ func (l Lines) listed() *basket.Table {
 
 // Table returns the units that the customer still has, with what each payer would get back for them.
 func (l Lines) Table() *basket.Table {
-	t, a := l.listed(), l.account()
+	t, a := l.afterGoodwill(), l.account()
 
 	// A late payment could not spend the gift card's 50, and a person has accepted that. The card's shares then fall to 0,
 	// and the customer still gets all 40 of their money back.
@@ -178,7 +186,7 @@ func (l Lines) sumFees(fee func(*Refund) int64) (sum int64) {
 func (l Lines) figures() account.Returns {
 	h, b := l.standing.history, l.revision.Basket
 	f := account.Returns{
-		HasLines: true, Paid: l.revision == l.standing.Paid, ListPrice: b.Price() + l.Fees(),
+		HasLines: true, Paid: l.revision == l.standing.Paid, ListPrice: b.Price() + l.Fees() - l.goodwillKept(),
 		Credited: h.Owing.credited(), Concessions: h.Owing.Concessions, Exchanged: b.Exchanged,
 	}
 

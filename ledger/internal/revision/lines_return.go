@@ -1,6 +1,7 @@
 package revision
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -69,7 +70,7 @@ func (l Lines) PlanReturn(request *ledger.RefundRequest) (*ReturnPlan, *ledger.R
 
 	part := t.Part(units)
 	goods := &Return{Table: part, Listed: l.listed().PartLike(part, t), Revision: l.revision.Number}
-	if r := l.checkAmounts(request, goods.MaxFee(), t.Share(basket.MoneyColumn)); r != nil {
+	if r := cmp.Or(l.checkAmounts(request, goods.MaxFee()), l.checkGoodwill(request, t)); r != nil {
 		return nil, r
 	}
 	goods.Fees = goods.DivideFee(request.Fee)
@@ -98,10 +99,7 @@ func (l Lines) checkUnits(units []ledger.RefundLine, t *basket.Table) *ledger.Re
 
 		hadLine := func(r *Refund) bool { return r.Return != nil && r.Return.Line(u.ID) != nil }
 		if l.revision.Basket.Line(u.ID) == nil && !l.standing.history.Refunds.has(hadLine) {
-			return &ledger.Rejection{
-				Code: ledger.QuoteLineNotFound, Field: fmt.Sprintf("lines[%d].line_id", i), Value: ledger.Excerpt(u.ID),
-				Message: "is not a paid line of the order", Instead: "list its lines (coffer order get)",
-			}
+			return lineNotFound(fmt.Sprintf("lines[%d].line_id", i), u.ID, "is not a paid line of the order")
 		}
 		return &ledger.Rejection{
 			Code: ledger.RefundExceedsCommit, Field: fmt.Sprintf("lines[%d].quantity", i), Value: fmt.Sprint(u.Quantity), Limit: fmt.Sprint("up to ", left),
@@ -111,20 +109,24 @@ func (l Lines) checkUnits(units []ledger.RefundLine, t *basket.Table) *ledger.Re
 	return nil
 }
 
-func (l Lines) checkAmounts(request *ledger.RefundRequest, maxFee, maxGoodwill int64) *ledger.Rejection {
-	tooHigh := func(code ledger.Code, field string, amount, limit int64, message string) *ledger.Rejection {
-		return &ledger.Rejection{
-			Code: code, Field: field, Value: fmt.Sprint(amount), Limit: fmt.Sprint("up to ", limit), Currency: l.revision.Price.Currency, Message: message,
-		}
+func lineNotFound(field, id, message string) *ledger.Rejection {
+	return &ledger.Rejection{
+		Code: ledger.QuoteLineNotFound, Field: field, Value: ledger.Excerpt(id), Message: message, Instead: "list its lines (coffer order get)",
 	}
+}
 
+func (l Lines) tooHigh(code ledger.Code, field string, amount, limit int64, message string) *ledger.Rejection {
+	return &ledger.Rejection{
+		Code: code, Field: field, Value: fmt.Sprint(amount), Limit: fmt.Sprint("up to ", limit), Currency: l.revision.Price.Currency, Message: message,
+	}
+}
+
+func (l Lines) checkAmounts(request *ledger.RefundRequest, maxFee int64) *ledger.Rejection {
 	switch {
 	case len(request.Amounts) > 0:
 		return ledger.Invalid("amounts_minor", "given", "none", "cannot be combined with priced lines; refund an amount under its own ID")
 	case request.Fee > maxFee:
-		return tooHigh(ledger.InvalidArgument, "fee_minor", request.Fee, maxFee, "exceeds what the customer has given for these lines")
-	case request.Goodwill > maxGoodwill:
-		return tooHigh(ledger.RefundExceedsPaid, "goodwill_minor", request.Goodwill, maxGoodwill, "exceeds the money shares of the remaining lines")
+		return l.tooHigh(ledger.InvalidArgument, "fee_minor", request.Fee, maxFee, "exceeds what the customer has given for these lines")
 	}
 	return nil
 }

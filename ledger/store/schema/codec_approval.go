@@ -189,6 +189,7 @@ const (
 	approvalFee                     // the fee or the goodwill of a return (format 7)
 	approvalOrder                   // Terms.Order (format 7)
 	approvalPrice                   // Command.Price (format 7)
+	approvalLine                    // the line that goodwill names (format 8)
 )
 
 // EncodeApproval encodes an approval request.
@@ -266,6 +267,9 @@ func EncodeApproval(r *approval.Request) []byte {
 	e.proposedRepair(&r.Command)
 	e.proposedReturn(&r.Command)
 	e.tagged(approvalPrice, r.Command.Price.Stated(), func() { e.salePrice(r.Command.Price) })
+	if cart := r.Command.Cart; cart != nil && cart.Refund != nil {
+		e.goodwillLine(approvalLine, cart.Refund)
+	}
 	return e
 }
 
@@ -327,6 +331,9 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	d.proposedRepair(&r.Command)
 	d.proposedReturn(&r.Command)
 	d.tagged(approvalPrice, func() { r.Command.Price = d.salePrice() })
+	if cart := r.Command.Cart; cart != nil && cart.Refund != nil {
+		d.goodwillLine(approvalLine, cart.Refund)
+	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/order"
 )
 
-// This file holds the tagged fields that format 7 adds for priced lines and their returns.
+// This file holds the tagged fields that formats 7 and 8 add for priced lines and their returns.
 
 // Tags of a revision, after revisionOrderLines.
 const (
@@ -141,6 +141,14 @@ func (e *enc) feeAndGoodwill(t tag, r *ledger.RefundRequest) {
 
 func (d *dec) feeAndGoodwill(t tag, r *ledger.RefundRequest) {
 	d.tagged(t, func() { r.Fee, r.Goodwill = d.svarint(), d.svarint() })
+}
+
+func (e *enc) goodwillLine(t tag, r *ledger.RefundRequest) {
+	e.tagged(t, r.GoodwillLine != "", func() { e.str(r.GoodwillLine) })
+}
+
+func (d *dec) goodwillLine(t tag, r *ledger.RefundRequest) {
+	d.tagged(t, func() { r.GoodwillLine = d.str() })
 }
 
 func (e *enc) debt(owing *revision.Owing) {

@@ -20,6 +20,9 @@ const refundScope tag = 1
 // refundResent marks a refund or undo that was resent after a restore (format 8).
 const refundResent tag = 11
 
+// refundGoodwillLine is the tag of the line that goodwill names (format 8).
+const refundGoodwillLine tag = 12
+
 // EncodeOrderRefund encodes a refund of an order.
 func EncodeOrderRefund(r *revision.Refund) []byte {
 	e := enc(make([]byte, 0, 128))
@@ -50,6 +53,7 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 	e.refundAccount(r)
 	e.refundLines(r)
 	e.mark(refundResent, r.Resent)
+	e.goodwillLine(refundGoodwillLine, &r.Request)
 	return e
 }
 
@@ -74,6 +78,7 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 	d.refundAccount(&r)
 	d.refundLines(&r)
 	r.Resent = d.mark(refundResent)
+	d.goodwillLine(refundGoodwillLine, &r.Request)
 	return r, d.end()
 }
 

@@ -2,8 +2,8 @@ package simulation
 
 import cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 
-// payOutReturn returns the hat of a cart with priced lines for a fee. Its payout fails, and the 150 that are owed again go
-// into store credit, an exchange and a second payout.
+// payOutReturn returns the hat of a cart with priced lines for a fee, after goodwill for it. Its payout fails, and the 150
+// that are owed again go into store credit, an exchange and a second payout.
 func payOutReturn(s *solo) {
 	budget, wallet := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.ownWallet(nil)
 	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 500, PriceMinor: new(int64(401))})
@@ -22,6 +22,7 @@ func payOutReturn(s *solo) {
 		approved(s.agent, (*api).RefundWholeOrder, request)
 		s.expectOwed(owed)
 	}
+	refund(&cofferv1.RefundOrderRequest{RefundId: "stain", GoodwillMinor: 40, GoodwillLineId: "hat"}, 40)
 	refund(&cofferv1.RefundOrderRequest{RefundId: "hat", Lines: []*cofferv1.RefundLine{{LineId: "hat", Quantity: 1}}, FeeMinor: 10}, 150)
 	refund(&cofferv1.RefundOrderRequest{RefundId: "re_1", PaymentId: payment, PaymentAmountMinor: new(int64(150))}, 0)
 	refund(&cofferv1.RefundOrderRequest{RefundId: "re_1", Undo: true}, 150)

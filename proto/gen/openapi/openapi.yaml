@@ -1005,7 +1005,7 @@ components:
           maxLength: 12
           type: string
         line_ids:
-          description: The priced lines that the benefit pays for, which must have room for amount_minor. By default, a discount pays for the goods, and a wallet for all that the discounts leave. It excludes a quote with lines.
+          description: 'The priced lines that the benefit pays for. They must have room for amount_minor, unless up_to is set: such benefits share what the others leave of their lines, in the order listed. By default, a discount pays for the goods, and a wallet for all that the discounts leave. It excludes a quote with lines.'
           items:
             type: string
           type: array
@@ -6076,6 +6076,9 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        goodwill_line_id:
+          description: The line that the goodwill is for, if it names one.
+          type: string
         lines:
           description: The units that came back. Empty for goodwill.
           items:
@@ -7059,6 +7062,10 @@ components:
           description: What the shop keeps of the returned lines' price. It comes from their money share, and then from the shares of wallets, and stays in the total. It requires priced lines.
           example: "1250"
           pattern: ^-?[0-9]+$
+          type: string
+        goodwill_line_id:
+          description: The line that the goodwill is for. Only its money share falls, so a later return of the line owes that much less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in proportion.
+          maxLength: 128
           type: string
         goodwill_minor:
           description: Lowers the total and the lines' money shares although no goods come back, so that the order owes this amount. It requires priced lines, and excludes lines, amounts_minor and everything.

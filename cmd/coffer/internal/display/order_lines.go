@@ -53,6 +53,9 @@ func returnNotes(c *cli.Context, currency string, refunds ...*cofferv1.OrderRefu
 		}
 
 		c.Printf("\n%s returns %s for %s", r.GetRefundId(), text(returned.GetPriceMinor()), cmp.Or(strings.Join(units, ", "), "no goods"))
+		if line := returned.GetGoodwillLineId(); line != "" {
+			c.Printf(", as goodwill for %s", line)
+		}
 		if fee := returned.GetFeeMinor(); fee > 0 {
 			c.Printf("; the shop keeps %s", text(fee))
 		}

@@ -22,6 +22,7 @@ type orderRefund struct {
 	All                 bool     `help:"Refund all that is committed and not yet refunded." xor:"amount"`
 	Fee                 string   `help:"What the shop keeps of the price of priced lines." placeholder:"2.00"`
 	Goodwill            string   `help:"Amount to give back without goods, on an order with priced lines." placeholder:"5.00"`
+	GoodwillLine        string   `help:"Line that the goodwill is for (default: all lines, in proportion)." placeholder:"LINE"`
 	KeepWallets         bool     `help:"With --all, leave gift cards and store credit spent, as after a chargeback."`
 	Undo                bool     `help:"Take the refund back, because it failed or a dispute was won."`
 	Payment             string   `help:"Payment that the provider has refunded. The refund then waits if it does not fit yet." placeholder:"ID"`
@@ -69,7 +70,7 @@ func (o *orderRefund) Check(given map[string]bool) error {
 	if o.Benefit == "" {
 		return o.checkWholeOrder(given)
 	}
-	for _, flag := range []string{"benefit", "keep-wallets", "undo", "payment", "payment-amount", "currency", "fee", "goodwill"} {
+	for _, flag := range []string{"benefit", "keep-wallets", "undo", "payment", "payment-amount", "currency", "fee", "goodwill", "goodwill-line"} {
 		if given[flag] {
 			return fmt.Errorf("--%s applies to the whole order; omit the benefit after the order ID", flag)
 		}

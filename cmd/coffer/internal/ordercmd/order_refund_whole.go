@@ -26,6 +26,10 @@ func (o *orderRefund) checkWholeOrder(given map[string]bool) error {
 		return errors.New("--fee is empty")
 	case given["goodwill"] && o.Goodwill == "":
 		return errors.New("--goodwill is empty")
+	case given["goodwill-line"] && o.GoodwillLine == "":
+		return errors.New("--goodwill-line is empty")
+	case given["goodwill-line"] && !given["goodwill"]:
+		return cli.UnusedFlagError("goodwill-line", "with --goodwill")
 	case o.KeepWallets && !o.All:
 		return cli.UnusedFlagError("keep-wallets", "with --all")
 	case partial && o.All:
@@ -59,7 +63,8 @@ func (o *orderRefund) refundOrder(ctx context.Context, c *cli.Context, s *cli.Se
 	}
 
 	return runOnOrder(ctx, c, s, o.DryRun, s.RefundWholeOrder, &cofferv1.RefundOrderRequest{
-		OrderId: o.Order, RefundId: o.Refund, Lines: lines, AmountsMinor: amounts, Everything: o.All, FeeMinor: fee, GoodwillMinor: goodwill,
+		OrderId: o.Order, RefundId: o.Refund, Lines: lines, AmountsMinor: amounts, Everything: o.All,
+		FeeMinor: fee, GoodwillMinor: goodwill, GoodwillLineId: o.GoodwillLine,
 		KeepWallets: o.KeepWallets, Undo: o.Undo, PaymentId: o.Payment, PaymentAmountMinor: paymentAmount, CorrelationId: o.Correlation,
 	})
 }

@@ -110,6 +110,8 @@ type event struct {
 	units         [cartLines]int
 	cart          table
 	fee, goodwill int
+	// forSocks is set if the goodwill names that line.
+	forSocks bool
 	// undone is the kind of message that an undo takes back.
 	undone kind
 

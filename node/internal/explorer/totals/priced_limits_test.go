@@ -59,7 +59,7 @@ func adoptSpread(at *position) {
 	e, m, got := at.last, &at.priced, at.seen.table
 	hasGoodwill := slices.ContainsFunc(at.previous.till.messages[:], func(m message) bool { return m.goodwill })
 	isSpread := e.goodwill > 0 || hasGoodwill || at.till.accepted
-	if !isSpread || got.price() != m.table.price() {
+	if !isSpread || e.forSocks || got.price() != m.table.price() {
 		return
 	}
 

@@ -67,6 +67,9 @@ func (m *pricedModel) taken(e event) (taken table) {
 	switch {
 	case e.all:
 		return m.table
+	case e.forSocks:
+		taken[socks].shares[money] = e.goodwill
+		return taken
 	case e.goodwill > 0:
 		return m.table.spread(money, e.goodwill)
 	}
@@ -93,6 +96,10 @@ func (m *pricedModel) refusal(e event, t *till) string {
 		return "TOTAL_TOO_LOW"
 	case e.fee > taken.money()+taken.benefits()[gift]:
 		return "INVALID_ARGUMENT"
+	case e.forSocks && m.table[socks].units == 0:
+		return "QUOTE_LINE_NOT_FOUND"
+	case e.forSocks && e.goodwill > m.table[socks].shares[money]:
+		return "REFUND_EXCEEDS_PAID"
 	case e.goodwill > m.table.money(), e.kind == credits && e.amount > m.owed(t):
 		return "REFUND_EXCEEDS_PAID"
 	default:

@@ -10,6 +10,7 @@ func returnOf(line, units int) event {
 	return e
 }
 
+func sockGoodwill(amount int) event    { return event{kind: returns, goodwill: amount, forSocks: true} }
 func goodwill(amount int) event        { return event{kind: returns, goodwill: amount} }
 func payout(payment, amount int) event { return refund(payment, amount, 0, 0) }
 func storeCredit(amount int) event     { return event{kind: credits, amount: amount} }
@@ -62,6 +63,10 @@ var pricedScenarios = []scenario{
 	{
 		name: "goodwill", depth: 3, start: paidCart,
 		alphabet: []event{goodwill(7), goodwill(30), withPayout(goodwill(4), 4), shoesBack, sockBack, allBack, undo(1), undo(2), repeat},
+	},
+	{
+		name: "goodwill for a line", depth: 3, start: paidCart,
+		alphabet: []event{sockGoodwill(5), goodwill(7), shoesBack, sockBack, allBack, undo(1), undo(2)},
 	},
 	{
 		name: "store credit", depth: 3, start: []event{pricedCart(5, 8), buy(p1, 30), shoesBack},

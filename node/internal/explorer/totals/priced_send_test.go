@@ -63,6 +63,9 @@ func (p *product) sendReturn(e event) {
 		OrderId: orderID, RefundId: refundID(e.refund), Everything: e.all, FeeMinor: int64(e.fee), GoodwillMinor: int64(e.goodwill),
 		PaymentId: paymentID(e.payment), PaymentAmountMinor: e.stated(),
 	}
+	if e.forSocks {
+		request.GoodwillLineId = lineIDs[socks]
+	}
 
 	var items string
 	for l, n := range e.units {
@@ -73,7 +76,7 @@ func (p *product) sendReturn(e event) {
 	}
 
 	call(p, p.orders.RefundOrder, request, "order refund o --refund", request.GetRefundId(), items, when(e.all, "--all"),
-		when(e.fee > 0, "--fee", e.fee), when(e.goodwill > 0, "--goodwill", e.goodwill),
+		when(e.fee > 0, "--fee", e.fee), when(e.goodwill > 0, "--goodwill", e.goodwill), when(e.forSocks, "--goodwill-line", lineIDs[socks]),
 		when(e.amount > 0, "--payment", request.GetPaymentId(), "--payment-amount", e.amount))
 }
 

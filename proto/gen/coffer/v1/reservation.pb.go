@@ -595,8 +595,9 @@ type CartBenefit struct {
 	// What the code must be. Any other is rejected like an unknown code. Without it, a coupon that is typed as a gift
 	// card pays the whole amount from its campaign.
 	CodeType CodeType `protobuf:"varint,10,opt,name=code_type,json=codeType,proto3,enum=coffer.v1.CodeType" json:"code_type,omitempty"`
-	// The priced lines that the benefit pays for, which must have room for amount_minor. By default, a discount pays for
-	// the goods, and a wallet for all that the discounts leave. It excludes a quote with lines.
+	// The priced lines that the benefit pays for. They must have room for amount_minor, unless up_to is set: such
+	// benefits share what the others leave of their lines, in the order listed. By default, a discount pays for the
+	// goods, and a wallet for all that the discounts leave. It excludes a quote with lines.
 	LineIds       []string `protobuf:"bytes,11,rep,name=line_ids,json=lineIds,proto3" json:"line_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1076,6 +1077,9 @@ type RefundOrderRequest struct {
 	// Lowers the total and the lines' money shares although no goods come back, so that the order owes this amount. It
 	// requires priced lines, and excludes lines, amounts_minor and everything.
 	GoodwillMinor int64 `protobuf:"varint,11,opt,name=goodwill_minor,json=goodwillMinor,proto3" json:"goodwill_minor,omitempty"`
+	// The line that the goodwill is for. Only its money share falls, so a later return of the line owes that much less.
+	// The goodwill cannot exceed that share. By default, all lines bear the goodwill in proportion.
+	GoodwillLineId string `protobuf:"bytes,12,opt,name=goodwill_line_id,json=goodwillLineId,proto3" json:"goodwill_line_id,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1187,6 +1191,13 @@ func (x *RefundOrderRequest) GetGoodwillMinor() int64 {
 		return x.GoodwillMinor
 	}
 	return 0
+}
+
+func (x *RefundOrderRequest) GetGoodwillLineId() string {
+	if x != nil {
+		return x.GoodwillLineId
+	}
+	return ""
 }
 
 func (x *RefundOrderRequest) GetCorrelationId() string {
@@ -1532,9 +1543,11 @@ type OrderReturn struct {
 	FeeMinor   int64 `protobuf:"varint,3,opt,name=fee_minor,json=feeMinor,proto3" json:"fee_minor,omitempty"`
 	// What the return has added to Order.owed_minor: its price, less the fee, the benefits' shares and any shortfall of
 	// the order. It never changes. Pay out this amount, but no more than the order still owes.
-	OwedMinor     int64 `protobuf:"varint,4,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OwedMinor int64 `protobuf:"varint,4,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
+	// The line that the goodwill is for, if it names one.
+	GoodwillLineId string `protobuf:"bytes,5,opt,name=goodwill_line_id,json=goodwillLineId,proto3" json:"goodwill_line_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OrderReturn) Reset() {
@@ -1593,6 +1606,13 @@ func (x *OrderReturn) GetOwedMinor() int64 {
 		return x.OwedMinor
 	}
 	return 0
+}
+
+func (x *OrderReturn) GetGoodwillLineId() string {
+	if x != nil {
+		return x.GoodwillLineId
+	}
+	return ""
 }
 
 // RefundShare is one benefit's part of a refund.
@@ -5998,7 +6018,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
 	"\x14ReleaseOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\x9c\x05\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xd0\x05\n" +
 	"\x12RefundOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12'\n" +
@@ -6016,7 +6036,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x14payment_amount_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\x12paymentAmountMinor\x88\x01\x01\x12$\n" +
 	"\tfee_minor\x18\n" +
 	" \x01(\x03B\a\xbaH\x04\"\x02(\x00R\bfeeMinor\x12.\n" +
-	"\x0egoodwill_minor\x18\v \x01(\x03B\a\xbaH\x04\"\x02(\x00R\rgoodwillMinor\x12/\n" +
+	"\x0egoodwill_minor\x18\v \x01(\x03B\a\xbaH\x04\"\x02(\x00R\rgoodwillMinor\x122\n" +
+	"\x10goodwill_line_id\x18\f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x0egoodwillLineId\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a?\n" +
 	"\x11AmountsMinorEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -6053,14 +6074,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x11other_payment_ids\x18\n" +
 	" \x03(\tR\x0fotherPaymentIds\x122\n" +
 	"\breturned\x18\v \x01(\v2\x16.coffer.v1.OrderReturnR\breturnedB\x17\n" +
-	"\x15_payment_amount_minor\"\x97\x01\n" +
+	"\x15_payment_amount_minor\"\xc1\x01\n" +
 	"\vOrderReturn\x12+\n" +
 	"\x05lines\x18\x01 \x03(\v2\x15.coffer.v1.RefundLineR\x05lines\x12\x1f\n" +
 	"\vprice_minor\x18\x02 \x01(\x03R\n" +
 	"priceMinor\x12\x1b\n" +
 	"\tfee_minor\x18\x03 \x01(\x03R\bfeeMinor\x12\x1d\n" +
 	"\n" +
-	"owed_minor\x18\x04 \x01(\x03R\towedMinor\"\x85\x01\n" +
+	"owed_minor\x18\x04 \x01(\x03R\towedMinor\x12(\n" +
+	"\x10goodwill_line_id\x18\x05 \x01(\tR\x0egoodwillLineId\"\x85\x01\n" +
 	"\vRefundShare\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12\x16\n" +

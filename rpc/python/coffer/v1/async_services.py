@@ -1746,6 +1746,7 @@ class ReservationService(AsyncService):
         payment_amount_minor: int | None = None,
         fee_minor: int | None = None,
         goodwill_minor: int | None = None,
+        goodwill_line_id: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.RefundOrderResponse:
         """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
@@ -1802,6 +1803,10 @@ class ReservationService(AsyncService):
         goodwill_minor: Lowers the total and the lines' money shares although no goods come back, so that the order
         owes this amount. It requires priced lines, and excludes lines, amounts_minor and everything.
 
+        goodwill_line_id: The line that the goodwill is for. Only its money share falls, so a later return of the
+        line owes that much less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in
+        proportion.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
@@ -1816,6 +1821,7 @@ class ReservationService(AsyncService):
             "payment_amount_minor": payment_amount_minor,
             "fee_minor": fee_minor,
             "goodwill_minor": goodwill_minor,
+            "goodwill_line_id": goodwill_line_id,
             "correlation_id": correlation_id,
         })
 

@@ -1705,8 +1705,9 @@ class CartBenefit(TypedDict, total=False):
     #: What the code must be. Any other is rejected like an unknown code. Without it, a coupon that is typed as a
     #: gift card pays the whole amount from its campaign.
     code_type: CodeType
-    #: The priced lines that the benefit pays for, which must have room for amount_minor. By default, a discount
-    #: pays for the goods, and a wallet for all that the discounts leave. It excludes a quote with lines.
+    #: The priced lines that the benefit pays for. They must have room for amount_minor, unless up_to is set: such
+    #: benefits share what the others leave of their lines, in the order listed. By default, a discount pays for the
+    #: goods, and a wallet for all that the discounts leave. It excludes a quote with lines.
     line_ids: List[str]
 
 
@@ -1779,6 +1780,8 @@ class OrderReturn(TypedDict):
     #: What the return has added to Order.owed_minor: its price, less the fee, the benefits' shares and any
     #: shortfall of the order. It never changes. Pay out this amount, but no more than the order still owes.
     owed_minor: int
+    #: The line that the goodwill is for, if it names one.
+    goodwill_line_id: str
 
 
 class OrderRefund(TypedDict):
@@ -2502,6 +2505,9 @@ class RefundOrderRequest(TypedDict, total=False):
     #: Lowers the total and the lines' money shares although no goods come back, so that the order owes this amount.
     #: It requires priced lines, and excludes lines, amounts_minor and everything.
     goodwill_minor: int
+    #: The line that the goodwill is for. Only its money share falls, so a later return of the line owes that much
+    #: less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in proportion.
+    goodwill_line_id: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
