@@ -41,6 +41,12 @@ func (s Standing) needsShares(r *Refund) bool {
 		return reversed.Balance().Captured
 	}
 
+	// An edit has gone back with the gift card's 20, and the revision before it applies again. If that one lacks 5 later, the
+	// gift card is not charged for goods that the customer does not get.
+	if ends := r.Reversal.Ends; len(ends) > 0 && s.Paid.Number < slices.Min(ends) {
+		return false
+	}
+
 	spentSince := func(share Share) bool { return !s.Paid.lacksShare(&share, s.Benefits) }
 	return !slices.ContainsFunc(r.Shares, spentSince) && s.Paid.rules().spendsAgain(s, r, reversed)
 }
