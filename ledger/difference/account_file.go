@@ -25,6 +25,7 @@ func (o *Order) Agrees(l *Line) bool {
 //	the file says      the order is   case                 repair
 //	paid what was due  unpaid         PAID_NOT_COMMITTED   CommitOrder with paid
 //	refunded in full   not refunded   REFUND_NOT_REVERSED  RefundOrder of everything
+//	goods all back     not returned   PAYMENT_DIFFERS      none, if only a part is paid out
 //	cancelled          paid           COMMITTED_NOT_PAID   ReversePayment
 //	cancelled          open           ORPHAN_HOLD          ReleaseOrder
 //	other amounts      paid           PAYMENT_DIFFERS      none
@@ -36,6 +37,8 @@ func (w *whole) compareFile() finding {
 		return w.compareReturned()
 	case w.File.State == Cancelled:
 		return w.compareCancelled()
+	case w.lacksReturn():
+		return w.returnsDiffer()
 	case w.saysRefunded() && !w.hasRefundWithoutPayment():
 		return w.compareRefunded()
 	default:
@@ -51,6 +54,23 @@ func (w *whole) saysRefunded() bool {
 	// The bank has paid back all 40 for a part of the goods. The gift card's 50 may still pay for the others.
 	nothingElseGiven := l.IncludesWallets || w.sumWallets(w.spent()) == 0
 	return l.FullyRefunded || allMoneyBack && nothingElseGiven
+}
+
+// lacksReturn reports whether the file has all goods back and a part of the money, while the order still has goods.
+func (w *whole) lacksReturn() bool {
+	l := w.File
+	paidOutInPart := (l.PayoutPending || l.FullyRefunded) && l.Refunded > 0 && l.Refunded < l.Paid
+	return paidOutInPart && w.history.HasLines() && !w.account.Returns.AllGoodsBack && !w.hasNothingLeft()
+}
+
+// returnsDiffer has no repair. 36 of 90 are paid out, and a refund of everything would record the other 54 as paid too.
+func (w *whole) returnsDiffer() finding {
+	const format = "the order file says that the order was refunded, with %s of %s paid out, but %s; " +
+		"enter any missing return (coffer order refund), and pay out what the order then owes"
+
+	l := w.File
+	evidence := fmt.Sprintf(format, w.fileMoney(l.Refunded), w.fileMoney(l.Paid), w.describeGiven())
+	return finding{cases: w.casesOf(casefile.PaymentDiffers, nil, w.account.Settled.Amount, evidence)}
 }
 
 // saysNothingPaidOut reports whether the file says that none of the customer's money has gone back yet.
@@ -173,20 +193,23 @@ func (w *whole) amountsDiffer() finding {
 // describeFile returns the figures of the order file.
 func (w *whole) describeFile() string {
 	l := w.File
-	text := func(amount int64) string { return money.Text(amount, cmp.Or(l.Currency, w.account.Price.Currency)) }
 
 	var parts []string
 	switch {
 	case l.Money && l.IncludesWallets:
-		parts = append(parts, text(l.Paid-l.Refunded)+" in payments and gift cards after refunds")
+		parts = append(parts, w.fileMoney(l.Paid-l.Refunded)+" in payments and gift cards after refunds")
 	case l.Money:
-		parts = append(parts, text(l.Paid-l.Refunded)+" in payments after refunds")
+		parts = append(parts, w.fileMoney(l.Paid-l.Refunded)+" in payments after refunds")
 	}
 
 	for _, b := range l.Benefits {
-		parts = append(parts, text(b.Amount)+" of "+cmp.Or(b.Benefit, "discounts"))
+		parts = append(parts, w.fileMoney(b.Amount)+" of "+cmp.Or(b.Benefit, "discounts"))
 	}
 	return "the order file has " + cmp.Or(strings.Join(parts, " and "), "a paid order")
+}
+
+func (w *whole) fileMoney(amount int64) string {
+	return money.Text(amount, cmp.Or(w.File.Currency, w.account.Price.Currency))
 }
 
 // describeGiven returns the figures of the order.

@@ -25,7 +25,8 @@ type Line struct {
 	IncludesWallets bool
 	// FullyRefunded is set if the file's state says so, whatever its amounts are.
 	FullyRefunded bool
-	// PayoutPending is set if Refunded is still to be paid out. Only an order with priced lines can owe it.
+	// PayoutPending is set if all goods are back, and not all money is paid out: nothing if FullyRefunded is set, and
+	// otherwise only Refunded. Only an order with priced lines can owe the rest.
 	PayoutPending bool
 	// Version is the [Order.Version] with which a stored line was compared.
 	Version uint64

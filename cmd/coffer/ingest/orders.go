@@ -250,7 +250,7 @@ func (r *orderRows) parseOrder(row *table.Row) (l *cofferv1.OrderLine, err error
 	state := r.states[table.Fold(row.Get("state"))]
 	switch state {
 	case orderRefunded:
-		l.PayoutPending = paid > 0 && refunded == 0 && row.Get("refunded") != ""
+		l.PayoutPending = refunded < paid && row.Get("refunded") != ""
 
 		// The server only checks whether the refund covers the payment. If the file has no amounts, use 1 for both.
 		paid = max(paid, refunded, 1)
