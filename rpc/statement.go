@@ -28,6 +28,9 @@ func (s *paymentService) BookStatement(ctx context.Context, m *cofferv1.BookStat
 			reject(i, r)
 			continue
 		}
+		if booking.NearbyOccurrence == 0 {
+			booking.NearbyOccurrence = nearbyOccurrence(booking, bookings)
+		}
 		bookings, requestIndexes = append(bookings, booking), append(requestIndexes, i)
 	}
 	for j, booked := range s.payments.BookAll(withActor(ctx), tenantOf(ctx), m.GetChannel(), bookings, m.GetDryRun()) {
@@ -76,4 +79,17 @@ func (s *paymentService) ResolveStatement(ctx context.Context, m *cofferv1.Resol
 		return nil, err
 	}
 	return &cofferv1.ResolveStatementResponse{Statement: convert.PaymentStatement(&st)}, nil
+}
+
+// nearbyOccurrence numbers a booking among the earlier ones of its request, which are from the same statement.
+func nearbyOccurrence(b payment.Booking, earlier []payment.Booking) uint32 {
+	n := max(b.Occurrence, 1)
+	for _, other := range earlier {
+		days := b.Day.Sub(other.Day).Abs().Hours() / 24
+		other.Day, other.Occurrence, other.NearbyOccurrence = b.Day, b.Occurrence, b.NearbyOccurrence
+		if other == b && days > 0 && days <= payment.MaxShiftDays {
+			n++
+		}
+	}
+	return n
 }

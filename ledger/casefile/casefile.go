@@ -64,6 +64,10 @@ const (
 	LateCommit                           // a commit arrived after the hold expired and needs review
 	PaymentDiffers                       // an order file has other amounts than the order (store format 3)
 	NotInStatement                       // the statements of a commit's channel lack its payment (store format 7)
+
+	// PaidWhileHeld is PaidNotCommitted as a warning. The two have one name, so a case keeps its ID when it becomes
+	// critical. It requires store format 8.
+	PaidWhileHeld
 )
 
 // Kinds raised by other components.
@@ -142,6 +146,7 @@ var kinds = map[Kind]struct {
 	BalanceDrift:        {"BALANCE_DRIFT", Critical, ""},
 	EventGap:            {"EVENT_GAP", Warning, "coffer events restore"},
 	PaidNotCommitted:    {"PAID_NOT_COMMITTED", Critical, ""},
+	PaidWhileHeld:       {"PAID_NOT_COMMITTED", Warning, ""},
 	CommittedNotPaid:    {"COMMITTED_NOT_PAID", Critical, ""},
 	HeldTwice:           {"HELD_TWICE", Critical, ""},
 	OrphanHold:          {"ORPHAN_HOLD", Notice, ""},
@@ -181,9 +186,11 @@ var Kinds = func() []Kind {
 
 // KindNames returns the comma-separated names of all kinds, for errors and help.
 func KindNames() string {
-	names := make([]string, len(Kinds))
-	for i, k := range Kinds {
-		names[i] = k.String()
+	var names []string
+	for _, k := range Kinds {
+		if KindOf(k.String()) == k {
+			names = append(names, k.String())
+		}
 	}
 	return strings.Join(names, ", ")
 }
@@ -194,6 +201,9 @@ func (k Kind) String() string {
 	}
 	return "UNKNOWN"
 }
+
+// Is reports whether two kinds are the same, but for their severity.
+func (k Kind) Is(other Kind) bool { return k.String() == other.String() }
 
 // Valid reports whether k is a known kind.
 func (k Kind) Valid() bool { return kinds[k].name != "" }
@@ -211,9 +221,9 @@ func (k Kind) Freezes(r ledger.Risk) bool {
 	return r == ledger.RiskStrict && (k == HeldTwice || k == PaidNotCommitted)
 }
 
-// KindOf returns the kind with the given name, or 0.
+// KindOf returns the most severe kind with the given name, or 0.
 func KindOf(name string) Kind {
-	for k := range kinds {
+	for _, k := range Kinds {
 		if kinds[k].name == name {
 			return k
 		}
@@ -290,7 +300,10 @@ func (c Case) Find(now time.Time, cur *Case) (next Case, changed, opened bool) {
 // Settled reports whether an operator has already dismissed the problem c: the stored case cur was dismissed and has
 // the same amount. For ChainBreak the evidence must match too, because the amount does not identify the altered entry.
 func (c *Case) Settled(cur *Case) bool {
-	return cur != nil && cur.Dismissed && cur.Amount == c.Amount && (c.Kind != ChainBreak || cur.Evidence == ledger.Truncate(c.Evidence, MaxText))
+	if cur == nil || cur.Kind.Severity() < c.Kind.Severity() { // only the warning was dismissed
+		return false
+	}
+	return cur.Dismissed && cur.Amount == c.Amount && (c.Kind != ChainBreak || cur.Evidence == ledger.Truncate(c.Evidence, MaxText))
 }
 
 // Acknowledge returns the command that records in the ledger that an operator has reviewed the case. Only an open case

@@ -52,7 +52,7 @@ func ofAccount(o *Order) (cases []casefile.Case) {
 		}
 	}
 
-	add(OfStatements(o.Tenant, o.ID, o.History))
+	add(o.StatementCases())
 	if o.File != nil {
 		add(wholeOf(o).compareFile().cases)
 	}
@@ -77,6 +77,19 @@ func duplicatesInFile(o *Order) []casefile.Case {
 		return nil
 	}
 	return slices.DeleteFunc(ofBenefits(o), func(c casefile.Case) bool { return c.Kind != casefile.HeldTwice })
+}
+
+// StatementCases is like [OfStatements], but knows the order's holds. A bank debit is in the statements for days before it
+// succeeds, so the missing commit is only a warning while the holds wait for it.
+func (o *Order) StatementCases() []casefile.Case {
+	cases := OfStatements(o.Tenant, o.ID, o.History)
+	for i := range cases {
+		if c := &cases[i]; c.Kind == casefile.PaidNotCommitted && o.History.Format8 && wholeOf(o).standing.AwaitsPayment() {
+			c.Kind = casefile.PaidWhileHeld
+			c.Evidence += "; the order's holds stand, so it may be a bank debit that is still processing"
+		}
+	}
+	return cases
 }
 
 // OfStatements returns the cases of the payments that only an order has, or only its statements. Any other difference

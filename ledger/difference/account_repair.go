@@ -54,7 +54,7 @@ func (w *whole) propose(c *casefile.Case, single *ledger.Command) (_ *proposal, 
 	i := slices.IndexFunc(uncommitted, func(p account.Payment) bool { return c.Subject == subjectOfPayment(w.ID, p.ID) })
 
 	switch {
-	case c.Kind == casefile.PaidNotCommitted && i >= 0:
+	case c.Kind.Is(casefile.PaidNotCommitted) && i >= 0:
 		return w.proposeUncommitted(uncommitted[i]), true
 	case hasCase(inFile.cases, c):
 		return inFile.repair, true
@@ -92,7 +92,7 @@ func (w *whole) proposeForGap(ofFile *proposal) *proposal {
 		}
 
 		// The reversal of a part would move nothing, and only the shop knows which goods came back for it.
-		if len(m.Unreported) > 0 && p.Balance().Left == 0 && p.LeftByCalls() > 0 {
+		if (len(m.Unreported) > 0 || m.Uncaptured > 0) && p.Balance().Left == 0 && p.LeftByCalls() > 0 {
 			return w.proposeReversal(p, walletsUnknown)
 		}
 	}
@@ -129,16 +129,26 @@ func (w *whole) proposeLateCommit(a *ledger.Attempt) (_ *proposal, ofWholeOrder 
 
 // proposeUncommitted commits a payment that only a statement has, preferably for a revision for which its amount was due.
 func (w *whole) proposeUncommitted(p account.Payment) *proposal {
-	charge := p.Charge()
-	if charge == nil {
-		return nil
+	capturedFor := func(r *revision.Revision) int64 {
+		captured, _ := p.Rows.Captures(r.Price.Due)
+		return captured
 	}
 
-	fitting := slices.DeleteFunc(w.offers(), func(r *revision.Revision) bool { return r.Price.Due != charge.Amount })
+	// Captures of 54 and 36 have paid for the cart of 90, and not for another of 54.
+	fitting := slices.DeleteFunc(w.offers(), func(r *revision.Revision) bool { return r.Price.Due != capturedFor(r) })
+	slices.SortStableFunc(fitting, func(x, y *revision.Revision) int { return cmp.Compare(y.Price.Due, x.Price.Due) })
 	if len(fitting) == 0 {
 		fitting = append(fitting, w.standing.Accounted())
 	}
-	return w.proposeCommit(fitting, p.ID, charge.Amount)
+
+	amount := capturedFor(fitting[0])
+	commit := w.proposeCommit(fitting, p.ID, amount)
+	if commit == nil || amount == 0 {
+		return nil
+	}
+
+	commit.text += "; a bank debit can still fail, so first check that the payment has succeeded"
+	return commit
 }
 
 // proposeCommit commits the first of the revisions that a payment may have bought. Its ID may be unknown.

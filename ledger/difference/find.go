@@ -12,6 +12,7 @@ import (
 var Kinds = []casefile.Kind{
 	casefile.PaidNotCommitted, casefile.CommittedNotPaid, casefile.HeldTwice, casefile.OrphanHold,
 	casefile.RefundNotReversed, casefile.ReversedNotRefunded, casefile.PaymentDiffers, casefile.NotInStatement,
+	casefile.PaidWhileHeld,
 }
 
 // Of returns a case for each discrepancy in the order.

@@ -44,6 +44,8 @@ type Success struct {
 	Amount, Standing *int64
 	Currency         string
 	Returned         bool
+	// Uncaptured is what the captures in the statements lack of Amount.
+	Uncaptured int64
 }
 
 // Summarize describes the order, or rejects one that does not exist. It changes o, which must not be stored afterwards.
@@ -131,6 +133,7 @@ func successesOf(h *revision.History, funding revision.Funding, currency string)
 		}
 		if m.Known {
 			s.Amount, s.Standing = &m.Amount, &balance.Left
+			s.Uncaptured = m.Match().Uncaptured
 		}
 		all = append(all, s)
 	}

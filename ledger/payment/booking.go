@@ -25,6 +25,8 @@ type Booking struct {
 	// Occurrence numbers identical bookings within one statement, from 1. It distinguishes a real repeat, such as a
 	// double charge, from a line that two overlapping statements both contain.
 	Occurrence uint32
+	// NearbyOccurrence is like Occurrence, but also counts those that are dated up to MaxShiftDays apart.
+	NearbyOccurrence uint32
 	// OriginalAmount and OriginalCurrency, if set, are the amount before the channel converted it.
 	OriginalAmount   int64
 	OriginalCurrency string
@@ -123,7 +125,7 @@ func (v *View) Booking(p *Payment, channel string, booking Booking) (Change, *le
 	}
 
 	booking = booking.in(p.Currency)
-	if p.hasBooking(booking) {
+	if p.hasBooking(booking) || p.hasShifted(booking) {
 		return Change{Payment: *p, Replayed: true, Standing: Agrees}, nil
 	}
 

@@ -15,7 +15,7 @@ func (booking *Booking) Row(currency string) (account.Row, bool) {
 	b := booking.in(currency)
 	row := account.Row{
 		Payment: b.Payment, Refund: ledger.Truncate(b.Refund, ledger.MaxIDBytes), Reference: ledger.Truncate(b.Ref, ledger.MaxIDBytes),
-		Amount: b.signedAmount(), Reversal: b.Reversal, Day: b.Day, Occurrence: max(b.Occurrence, 1),
+		Amount: b.signedAmount(), Reversal: b.Reversal, Day: b.Day, Occurrence: b.occurrences(),
 	}
 	return row, b.Currency == currency
 }

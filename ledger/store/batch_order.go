@@ -127,6 +127,7 @@ func (b *batch) setFormat(o *rows.Order) {
 		o.History.Format5 = b.format >= schema.Format5
 		o.History.Format6 = b.format >= schema.Format6
 		o.History.Format7 = b.format >= schema.Format7
+		o.History.Format8 = b.format >= schema.Format8
 	}
 }
 

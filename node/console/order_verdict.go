@@ -45,6 +45,11 @@ func (s orderSummary) Advice() advice {
 			return advice{Label: "underpaid", Heading: doNotShip, Text: s.note() + next}
 		}
 
+		if slices.ContainsFunc(s.GetPayments(), func(p *cofferv1.OrderPayment) bool { return p.GetUncapturedMinor() > 0 }) {
+			const next = " The rest may not be captured yet. Check that at the payment provider before you ask the customer for anything."
+			return advice{Label: "underpaid", Heading: "Check the payment.", Text: "The statements have only a part of a payment." + next}
+		}
+
 		problem := "A payment has gone back."
 		if s.GetOrder().GetDifferenceMinor() > 0 {
 			problem = "The customer has given " + s.difference() + " too little."

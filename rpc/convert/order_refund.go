@@ -131,6 +131,7 @@ func OrderSummaryOf(id string, s *order.Summary) *cofferv1.GetOrderResponse {
 	for _, p := range s.Successes {
 		m.Payments = append(m.Payments, &cofferv1.OrderPayment{
 			PaymentId: p.ID, Revision: p.Revision, AmountMinor: p.Amount, StandingMinor: p.Standing, Currency: p.Currency, Returned: p.Returned,
+			UncapturedMinor: p.Uncaptured,
 		})
 	}
 	for _, r := range s.Refunds {

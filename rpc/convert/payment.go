@@ -178,7 +178,7 @@ func BookingOf(m *cofferv1.StatementBooking) (payment.Booking, *ledger.Rejection
 	booking := payment.Booking{
 		Payment: m.GetPaymentId(), Refund: m.GetRefundId(), Back: m.GetReturned(), Amount: m.GetAmountMinor(), Currency: m.GetCurrency(), Ref: m.GetChannelReference(),
 		Occurrence: m.GetOccurrence(), OriginalAmount: m.GetOriginalAmountMinor(), OriginalCurrency: m.GetOriginalCurrency(),
-		Order: m.GetOrderId(), Reversal: m.GetReversal(),
+		Order: m.GetOrderId(), Reversal: m.GetReversal(), NearbyOccurrence: m.GetNearbyOccurrence(),
 	}
 	r := cmp.Or(ledger.CheckID("payment_id", booking.Payment), ledger.CheckOptionalID("order_id", booking.Order))
 	if r == nil && booking.Amount <= 0 {

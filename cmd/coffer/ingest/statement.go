@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/payment"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/table"
 )
@@ -238,19 +239,25 @@ func (s *StatementSum) add(b booking, occurrences map[uint64]uint32, visit func(
 	sums[b.Currency] = total
 	s.extendPeriod(b.day, b.day)
 	b.Date = b.day.Format(time.DateOnly)
-	occurrence := func(id string) uint32 {
-		key := ledger.Hash64(uint64(b.AmountMinor), direction, id, b.RefundId, b.ChannelReference, b.Currency, b.Date) //nolint:gosec // a hash
+	number := func(m *cofferv1.StatementBooking) {
+		// The keys of consecutive days are consecutive.
+		key := ledger.Hash64(uint64(b.AmountMinor), direction, m.PaymentId, b.RefundId, b.ChannelReference, b.Currency)
+		key += uint64(b.day.Unix() / (24 * 60 * 60))
 		occurrences[key]++
-		return occurrences[key]
+
+		m.Occurrence = occurrences[key]
+		for day := range uint64(2*payment.MaxShiftDays + 1) {
+			m.NearbyOccurrence += occurrences[key-payment.MaxShiftDays+day]
+		}
 	}
-	b.Occurrence = occurrence(b.PaymentId)
+	number(b.StatementBooking)
 	out := Booking{StatementBooking: b.StatementBooking, Line: b.line}
 	if b.otherID != "" {
 		out.Otherwise = &cofferv1.StatementBooking{
-			PaymentId: b.otherID, Occurrence: occurrence(b.otherID),
-			ChannelReference: b.ChannelReference, AmountMinor: b.AmountMinor, Currency: b.Currency, Returned: b.Returned, Date: b.Date,
+			PaymentId: b.otherID, ChannelReference: b.ChannelReference, AmountMinor: b.AmountMinor, Currency: b.Currency, Returned: b.Returned, Date: b.Date,
 			OriginalAmountMinor: b.OriginalAmountMinor, OriginalCurrency: b.OriginalCurrency,
 		}
+		number(out.Otherwise)
 	}
 	return visit(out)
 }

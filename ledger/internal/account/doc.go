@@ -16,7 +16,8 @@
 //	or all 40 are, and the coupon returns       100        50         0  underpaid by 50
 //	or the gift card returns as well            100         0         0  unpaid
 //
-// A refund thus lowers both sides of the equation, and a reversal lowers only the right side.
+// A refund thus lowers both sides of the equation, and a reversal lowers only the right side. With priced lines, an order
+// can also owe money; returns.go has that equation.
 //
 // # Rules
 //
@@ -30,6 +31,9 @@
 //   - without-total: A revision without a total is judged by the payments that stand (package revision).
 //   - statement: A row finds its payment through the order, changes the verdict, and moves no benefit (Payment.Balance).
 //   - rows: Each booking counts once, and a credit takes back the debit that it belongs to (Rows.Add).
+//   - shifted-dates: It also counts once if two statements date it differently (Rows.Bookings).
+//   - captures: Captures first add up to the payment's amount, and more is a double charge (Rows.Captures).
+//   - processing-debit: A payment that only a statement has is a warning while its order's holds stand (package difference).
 //   - same-money: A row and a call about the same money count once, in either order (Payment.Match).
 //   - matching: A row belongs to a call by its ID, then by its amount, then for lack of an amount (Payment.Match).
 //   - missing-payment: A payment that names its channel must be in that channel's statements (package difference).
@@ -39,6 +43,7 @@
 //   - file-gift-cards: It may include gift cards without saying so, unless it counts both ways (package reconciler).
 //   - file-payments: A missed commit is proposed only if the file fits an unpaid revision (package difference).
 //   - file-endings: A refunded or cancelled order gets a case only for what has not gone back (package difference).
+//   - file-lost-return: If a refunded order is paid out in part, goods that are not back get a case (package difference).
 //   - row-repairs: A statement's case has a repair only if the rows say which call was missed (package difference).
 //   - benefit-cases: An order with a total keeps the cases and repairs of single benefits (package difference).
 //   - repair: A repair is the call that was missed, and is refused once the order has changed (package order).

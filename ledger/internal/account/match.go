@@ -12,6 +12,8 @@ import (
 type Match struct {
 	// Unreported lists the debits that stand, and that no call has reported.
 	Unreported []Debit
+	// Uncaptured is what the captures lack of the payment, unless a call has reported that.
+	Uncaptured int64
 	// Bounced lists the debits that the channel has taken back, although their items stand.
 	Bounced []Debit
 
@@ -51,9 +53,15 @@ func (p Payment) Match() Match {
 
 	// Nothing says that goods came back for the other debits, so a row of 16 leaves the order underpaid by 16.
 	for i, d := range debits {
-		if !d.Undone && !slices.Contains(pairs, &debits[i]) {
+		if d.Undone || slices.Contains(pairs, &debits[i]) {
+			continue
+		}
+
+		m.booked.Items = append(m.booked.Items, Item{Kind: Reversal, Amount: d.Amount})
+		if d.Uncaptured {
+			m.Uncaptured = d.Amount
+		} else {
 			m.Unreported = append(m.Unreported, d)
-			m.booked.Items = append(m.booked.Items, Item{Kind: Reversal, Amount: d.Amount})
 		}
 	}
 	return m

@@ -18,7 +18,7 @@ type Payment struct {
 	Emptied bool
 	// Items lists what calls have reported, and Rows what statements have.
 	Items []Item
-	Rows  []Row
+	Rows  Rows
 }
 
 // Item is one refund or reversal of a payment.
@@ -155,9 +155,10 @@ func (p Payment) LeftByCalls() int64 {
 
 // HasFunds reports whether the payment is captured and has brought money. A commit for which nothing was due rests on the
 // other payments.
-func (p Payment) HasFunds() bool { return !p.isFree() && p.Balance().Captured }
+func (p Payment) HasFunds() bool { return !p.IsFree() && p.Balance().Captured }
 
-func (p Payment) isFree() bool { return p.Known && p.Amount == 0 }
+// IsFree reports whether the payment is a commit of 0.
+func (p Payment) IsFree() bool { return p.Known && p.Amount == 0 }
 
 func (p Payment) isIn(currency string) bool { return p.Currency == "" || p.Currency == currency }
 

@@ -12,7 +12,7 @@ func (a Account) IsCoveredWithout(amount int64) bool {
 // Needs reports whether the order needs a payment. If not, the refund of all of that payment takes no goods back.
 func (a Account) Needs(p Payment) bool {
 	// Gift cards have paid everything. A refund that names their commit of 0 is meant for the order.
-	if p.isFree() {
+	if p.IsFree() {
 		return true
 	}
 

@@ -150,7 +150,8 @@ func (h *History) bind(m *Message) *Payment {
 	p.Bound = p.Revision != 0 || h.Started()
 
 	bareSuccess := m.Outcome == Succeeded && m.Revision == 0 && !m.Registered
-	if commit := h.Payments.oldestUnclaimed(); bareSuccess && commit != nil {
+	commit := h.Payments.find(func(commit *Payment) bool { return h.mayClaim(m.Amount.Minor, commit) })
+	if bareSuccess && commit != nil {
 		p.Revision, p.Outcome = commit.Revision, Succeeded
 		h.claim(&p, commit)
 	}

@@ -64,7 +64,8 @@ func (h *History) claimCommits() {
 	}
 
 	for _, uncommitted := range h.uncommitted() {
-		claim(uncommitted.ID, h.Payments.oldestUnclaimed())
+		amount := uncommitted.Rows[0].Amount
+		claim(uncommitted.ID, h.Payments.find(func(commit *Payment) bool { return h.mayClaim(amount, commit) }))
 	}
 
 	for r := range each(h.Refunds) {

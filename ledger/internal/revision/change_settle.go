@@ -103,7 +103,7 @@ func (st Settlement) succeed(p *Payment) {
 		st.claim(p, commit)
 	case st.Payments.otherPartBought(p):
 		p.Bought, p.Settled = true, true
-	case provisional != nil && buysNothing:
+	case provisional != nil && st.mayClaim(p.Amount.Minor, provisional) && buysNothing:
 		p.Revision = provisional.Revision
 		st.claim(p, provisional)
 	case paidAlready && !p.Anonymous:

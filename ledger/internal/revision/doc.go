@@ -73,6 +73,7 @@
 // is spent. The equation of package account then decides whether that is enough:
 //
 //   - due: What is due is the total, less the benefits and the payments that stand (due).
+//   - free-commit: A payment above 0 is never bound to a revision by claiming its commit of 0 (mayClaim).
 //   - verdict: Payments add up, and the order ships when exactly its total is given (compare, CheckAmount).
 //   - accepted-difference: A difference has one case, in which a person can accept it (OpenGap, AcceptGap).
 //   - blocked-reversal: A person can count a reversal whose benefits may not return (KeepBenefits).

@@ -27,7 +27,7 @@ func (f Funding) MoneyOf(p *Payment) account.Payment {
 
 	m := account.Payment{ID: p.ID, Currency: p.Amount.Currency, Arrived: h.arrived(p), Settled: p.Settled, Emptied: p.Refunded}
 	m.Amount, m.Known = f.amountOf(p)
-	m.Rows = h.Rows.Of(p.ID)
+	m.Rows = h.Rows.Of(p.ID).Bookings(m.Amount)
 
 	for i := range h.Refunds {
 		r := &h.Refunds[i]

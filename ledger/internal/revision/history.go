@@ -23,9 +23,9 @@ type History struct {
 	// Accepted is the last revision that was accepted. Decided is the last that was accepted, rejected or released. Both
 	// are copied from the order's row.
 	Accepted, Decided uint64
-	// Format5 to Format7 are set if the transaction may write that store format, and so decides by its rules. They are
+	// Format5 to Format8 are set if the transaction may write that store format, and so decides by its rules. They are
 	// not stored.
-	Format5, Format6, Format7 bool
+	Format5, Format6, Format7, Format8 bool
 
 	Revisions Revisions
 	Refunds   Refunds

@@ -19,6 +19,13 @@ func (ps Payments) unclaimedOf(number uint64) *Payment {
 	return ps.find(func(p *Payment) bool { return p.unclaimed() && p.Revision == number })
 }
 
+// mayClaim reports whether a payment can be the one behind a commit. amount is 0 if the payment states none.
+//
+// A gift card has paid all, by a commit of 0. A payment of 14 is not that commit, and must remain free to buy an exchange.
+func (h *History) mayClaim(amount int64, commit *Payment) bool {
+	return commit.unclaimed() && (amount == 0 || !h.Funding().MoneyOf(commit).IsFree())
+}
+
 // claim records that p is the payment behind a commit without a payment ID.
 func (h *History) claim(p, commit *Payment) {
 	commit.Claimed = true

@@ -13,9 +13,9 @@ import (
 // MaxRows is the maximum number of statement rows of one order.
 const MaxRows = 96
 
-// AddRow records a row of a statement. added is false if the order has it already, and fits if the order is full.
-func (h *History) AddRow(row account.Row) (added, fits bool) {
-	rows, added := h.Rows.Add(row)
+// AddRow records a row of a statement, as [account.Rows.Add] does. fits is false if the order is full.
+func (h *History) AddRow(row account.Row, ofDay uint32) (added, fits bool) {
+	rows, added := h.Rows.Add(row, ofDay)
 	if len(rows) > MaxRows {
 		return false, false
 	}
@@ -62,11 +62,15 @@ func describeRows(p account.Payment, currency string) (parts []string) {
 		parts = append(parts, "if that was a refund, send it with its lines (coffer order refund), so that their benefits return")
 	}
 
+	if m.Uncaptured > 0 {
+		add("the statements lack %s of payment %s, which may not be captured yet", m.Uncaptured, "")
+	}
 	for _, d := range m.Bounced {
 		add("a statement credits %s of payment %s again, which no undo has reported", d.Amount, d.ID())
 	}
 
-	if p.IsOverdrawn() || parts == nil && p.Balance().Left != p.LeftByCalls() && p.Charge() != nil {
+	captured, _ := p.Rows.Captures(p.Amount)
+	if p.IsOverdrawn() || parts == nil && p.Balance().Left != p.LeftByCalls() && captured > 0 {
 		add("the statements add up to %s for payment %s", p.Net(), "")
 	}
 	return parts
@@ -75,10 +79,15 @@ func describeRows(p account.Payment, currency string) (parts []string) {
 // uncommitted returns the payments that statements have, and whose success has not reached the order. Those with the most
 // money left come first.
 func (h *History) uncommitted() (found account.Money) {
+	var due int64
+	if current := h.Current(); current.hasTotal() {
+		due = current.Price.Due
+	}
+
 	for _, r := range h.Rows {
 		listed := slices.ContainsFunc(found, func(p account.Payment) bool { return p.ID == r.Payment })
 		if !listed && !h.Payments.hasSucceeded(r.Payment) {
-			found = append(found, account.Payment{ID: r.Payment, Rows: h.Rows.Of(r.Payment)})
+			found = append(found, account.Payment{ID: r.Payment, Rows: h.Rows.Of(r.Payment).Bookings(due)})
 		}
 	}
 
@@ -90,4 +99,12 @@ func (h *History) uncommitted() (found account.Money) {
 func (h *History) MatchRows() {
 	h.claimCommits()
 	h.nameRepairs()
+}
+
+// AwaitsPayment reports whether the current revision is unpaid, and has holds that all stand. A cart without a benefit has
+// no hold whose end would show that its payment is overdue.
+func (s Standing) AwaitsPayment() bool {
+	r := s.history.Current()
+	needsHold := func(cost Cost) bool { return s.Benefits.isUnspent(&cost, Open) }
+	return r.End == Live && slices.ContainsFunc(r.Costs, needsHold) && r.held(s.Benefits)
 }

@@ -34,7 +34,7 @@ type Query struct {
 }
 
 func (q *Query) matches(c *casefile.Case) bool {
-	return (q.State == 0 || c.State == q.State) && (q.Kind == 0 || c.Kind == q.Kind) && (q.Severity == 0 || c.Kind.Severity() == q.Severity) &&
+	return (q.State == 0 || c.State == q.State) && (q.Kind == 0 || c.Kind.Is(q.Kind)) && (q.Severity == 0 || c.Kind.Severity() == q.Severity) &&
 		(q.Budget.IsZero() || c.Budget == q.Budget) && (q.Before.IsZero() || c.Opened.Before(q.Before))
 }
 

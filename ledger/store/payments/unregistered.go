@@ -130,7 +130,13 @@ func (s *Store) readAccounts(r kv.Reader, tenant string, ids []string) (orders [
 		orders = append(orders, &accountOrder{Order: history.ReadOrder(s.keys, r, tenant, id), tenant: tenant, id: id})
 	}
 
+	gate := s.db.AtLeast(r, schema.Format8)
 	policy, err := approvals.AwaitPolicy(r.Get(s.keys.ApprovalPolicy(tenant)), tenant)
+	if err != nil {
+		return nil, err
+	}
+
+	format8, err := gate.Wait()
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +154,7 @@ func (s *Store) readAccounts(r kv.Reader, tenant string, ids []string) (orders [
 		case err != nil:
 			return nil, err
 		case o.History.Funding().HasAccount():
-			o.History.Format7 = true
+			o.History.Format7, o.History.Format8 = true, format8
 			o.cases, o.gap = o.currentCases(), o.standing().OpenGap
 		case slices.ContainsFunc(o.benefits, func(res *ledger.Reservation) bool { return res.Archive != 0 }):
 			o.obstacle = "is archived"
@@ -162,13 +168,17 @@ func (s *Store) readAccounts(r kv.Reader, tenant string, ids []string) (orders [
 func (o *accountOrder) standing() revision.Standing { return o.History.Standing(o.benefits) }
 
 func (o *accountOrder) currentCases() []casefile.Case {
-	return difference.OfStatements(o.tenant, o.id, o.History)
+	whole := difference.Order{Tenant: o.tenant, ID: o.id, History: o.History}
+	for _, res := range o.benefits {
+		whole.Reservations = append(whole.Reservations, *res)
+	}
+	return whole.StatementCases()
 }
 
 // hasWork reports whether the order has a new verdict or debt to report, or a refund whose payment a row may have named.
 func (o *accountOrder) hasWork() bool {
 	h, standing := o.History, o.standing()
-	hasNews := standing.OpenGap != o.gap || standing.Owed != h.Owing.Reported
+	hasNews := standing.OpenGap != h.Case.Reported || standing.Owed != h.Owing.Reported
 	return hasNews || h.HasWaitingRefund()
 }
 
@@ -214,7 +224,7 @@ func (o *accountOrder) addRow(b *payment.Booking) (payment.Change, *ledger.Rejec
 	}
 
 	rows := o.History.Rows
-	added, fits := o.History.AddRow(row)
+	added, fits := o.History.AddRow(row, max(b.Occurrence, 1))
 	if !fits {
 		return payment.Change{}, unbookable(b, "belongs to order %s, which has %d bookings already", ledger.Excerpt(o.id), revision.MaxRows)
 	}
@@ -230,8 +240,8 @@ func (o *accountOrder) addRow(b *payment.Booking) (payment.Change, *ledger.Rejec
 
 	known := slices.ContainsFunc(before.Money, func(p account.Payment) bool { return p.ID == b.Payment })
 	after := o.standing()
-	isNews := !known || after.Account.Settled != before.Account.Settled || after.OpenGap != before.OpenGap
-	if added && isNews {
+	isNews := added && !known || after.Account.Settled != before.Account.Settled || after.OpenGap != before.OpenGap
+	if isNews {
 		c.Standing = payment.Applied
 	}
 	return c, nil

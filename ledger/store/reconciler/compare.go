@@ -83,12 +83,14 @@ func (o *order) compare(now time.Time, opts Look, fileLine *difference.Line) (v 
 // needsWrite reports whether a difference was postponed, or v.cases differs from the cases that are open now.
 func (v *comparison) needsWrite(open []casefile.Case) bool {
 	return v.postponed || v.newFile || len(open) != len(v.cases) || slices.ContainsFunc(v.cases, func(c casefile.Case) bool {
-		return !slices.ContainsFunc(open, func(o casefile.Case) bool { return o.ID() == c.ID() && o.Amount == c.Amount && o.Refund == c.Refund })
+		return !slices.ContainsFunc(open, func(o casefile.Case) bool {
+			return o.Kind == c.Kind && o.Subject == c.Subject && o.Amount == c.Amount && o.Refund == c.Refund
+		})
 	})
 }
 
 func containsCase(list []casefile.Case, c *casefile.Case) bool {
-	return slices.ContainsFunc(list, func(o casefile.Case) bool { return o.Kind == c.Kind && o.Subject == c.Subject })
+	return slices.ContainsFunc(list, func(o casefile.Case) bool { return o.Kind.Is(c.Kind) && o.Subject == c.Subject })
 }
 
 // compareAccount is like compare for an order with an account, and its line in a file. The order's history has no past

@@ -19,8 +19,8 @@ import (
 // pendingOrder holds the in-flight reads of an order.
 type pendingOrder struct {
 	schema.OrderRows
-	cases            kv.Rows
-	format6, format7 db.Gate
+	cases                     kv.Rows
+	format6, format7, format8 db.Gate
 	// tenantHasPayments reports whether the tenant records payments. If it does, the imported order file is also compared
 	// with the payments. The function is nil if there is no order file.
 	tenantHasPayments func() (bool, error)
@@ -76,7 +76,7 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 	}
 	payments, carts, facts, caseRows, histories := tables[0], tables[1], tables[2], tables[3], tables[4]
 	pending, hasPayments := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
-	format6, format7 := r.db.AtLeast(tx, schema.Format6), r.db.AtLeast(tx, schema.Format7)
+	format6, format7, format8 := r.db.AtLeast(tx, schema.Format6), r.db.AtLeast(tx, schema.Format7), r.db.AtLeast(tx, schema.Format8)
 	for i, k := range orders {
 		reservations := r.readReservations(tx, opts, k)
 		if opts.Files[k] != nil && hasPayments[k.Tenant] == nil {
@@ -87,7 +87,7 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 		if !opts.inline[k] {
 			rows.Row = tx.Get(r.keys.Order(k.Tenant, k.Order))
 		}
-		pending[i] = pendingOrder{rows, caseRows[i], format6, format7, hasPayments[k.Tenant]}
+		pending[i] = pendingOrder{rows, caseRows[i], format6, format7, format8, hasPayments[k.Tenant]}
 	}
 	return pending, nil
 }
@@ -121,6 +121,11 @@ func (r *Reconciler) awaitOrder(k Key, pending pendingOrder) (*order, error) {
 	o.BeforeFormat6 = !raised
 
 	if o.History.Format7, err = pending.format7.Wait(); err != nil {
+		return nil, err
+	}
+
+	o.History.Format8, err = pending.format8.Wait()
+	if err != nil {
 		return nil, err
 	}
 

@@ -5966,7 +5966,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         payout_pending:
-          description: True if the goods of a fully refunded order are back, but refunded_minor is still to be paid out. It applies to orders with priced lines.
+          description: True if all goods are back, but not all money is paid out. With fully_refunded, nothing is paid out yet. Without it, only refunded_minor is. It applies to orders with priced lines.
           type: boolean
         refunded_minor:
           example: "1250"
@@ -6003,6 +6003,11 @@ components:
           pattern: ^[0-9]+$
           type: string
         standing_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        uncaptured_minor:
+          description: If the imported statements have only a part of the payment, the rest. It may not be captured yet, so check that at your provider before you ask the customer for it.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -9212,6 +9217,9 @@ components:
         date:
           description: The booking date, such as 2026-03-01.
           type: string
+        nearby_occurrence:
+          description: Like occurrence, but it also counts the statement's otherwise identical bookings of the three days before and after. Bookings of different statements that have the same reference and amount, and are this close, count once. If it is 0, the bookings of this request are counted.
+          type: integer
         occurrence:
           description: Numbers otherwise identical bookings within a statement, starting at 1, so that they are not mistaken for duplicates.
           type: integer

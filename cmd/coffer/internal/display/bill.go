@@ -49,4 +49,10 @@ func paymentTable(c *cli.Context, payments []*cofferv1.OrderPayment) {
 		t.Row(p.GetPaymentId(), p.GetRevision(), amount, standing, p.GetCurrency())
 	}
 	t.Print()
+
+	for _, p := range payments {
+		if rest := p.GetUncapturedMinor(); rest > 0 {
+			c.Printf("the statements lack %s of payment %q, which may not be captured yet\n", terminal.Money(rest, p.GetCurrency()), p.GetPaymentId())
+		}
+	}
 }

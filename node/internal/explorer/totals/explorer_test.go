@@ -10,6 +10,7 @@
 //   - by following the verdict's advice, which must settle the difference.
 //
 // A second search loses one message of each history, and checks that reconciliation finds it (losses_test.go).
+// The same histories get split captures and overlapping statements (statements_test.go).
 // A third gives the cart priced lines, and has its own books, checks and model (priced_*_test.go).
 package totals
 

@@ -25,6 +25,8 @@ const (
 type row struct {
 	category, reference string
 	payment, amount     int
+	// day is relative to today.
+	day int
 }
 
 var reversalCategories = map[string]string{"refund": "refund_failure", "dispute": "dispute_reversal"}
@@ -88,7 +90,7 @@ func statementOf(end *position) (rows []row) {
 func rowOf(at *position, payment, amount int) row {
 	e := at.last
 	if e.kind == pays {
-		return row{"charge", "ch_" + paymentID(payment), payment, amount}
+		return row{"charge", "ch_" + paymentID(payment), payment, amount, 0}
 	}
 
 	category := "refund"
@@ -98,7 +100,7 @@ func rowOf(at *position, payment, amount int) row {
 	if e.kind == undoes {
 		category = reversalCategories[category]
 	}
-	return row{category, refundID(e.refund), payment, amount}
+	return row{category, refundID(e.refund), payment, amount, 0}
 }
 
 // discountOf returns the coupon of the last cart that was paid, less the refunds since.

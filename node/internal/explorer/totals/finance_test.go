@@ -48,10 +48,10 @@ func (p *product) importStatement(rows []row) {
 		return
 	}
 
-	date := p.origin.now.Format(time.DateOnly)
 	request := &cofferv1.BookStatementRequest{Channel: "acme"}
 	lines := []string{"created_utc,currency,gross,reporting_category,source_id,payment_intent_id,payment_metadata[coffer_order]"}
 	for _, r := range rows {
+		date := p.origin.now.AddDate(0, 0, r.day).Format(time.DateOnly)
 		request.Bookings = append(request.Bookings, &cofferv1.StatementBooking{
 			OrderId: orderID, PaymentId: paymentID(r.payment), ChannelReference: r.reference, Date: date, Occurrence: 1,
 			AmountMinor: int64(max(r.amount, -r.amount)), Currency: currency,

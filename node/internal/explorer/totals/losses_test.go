@@ -46,7 +46,7 @@ func exploreLosses(t *testing.T, via route, deeper int) {
 				s.report(f)
 				return
 			}
-			s.enumerateLosses(start, routed(sc.alphabet, via), sc.depth+deeper)
+			s.eachHistory(start, routed(sc.alphabet, via), sc.depth+deeper, s.loseEach)
 
 			t.Logf("%d losses; %d more change the history; repairs: %v; known limits: %v", s.losses, s.diverged, s.repairs, s.crossed)
 			for _, command := range sc.repairs {
@@ -65,8 +65,8 @@ type lossSearch struct {
 	repairs, crossed map[string]int
 }
 
-// enumerateLosses searches breadth first. Histories that end in the same state stay apart, because their losses differ.
-func (s *lossSearch) enumerateLosses(start *position, alphabet []event, depth int) {
+// eachHistory searches breadth first. Histories that end in the same state stay apart, because their losses differ.
+func (s *lossSearch) eachHistory(start *position, alphabet []event, depth int, visit func(end *position)) {
 	frontier := []*position{start}
 	for range depth {
 		var next []*position
@@ -74,7 +74,7 @@ func (s *lossSearch) enumerateLosses(start *position, alphabet []event, depth in
 			next = append(next, s.successors(from, alphabet)...)
 		}
 		for _, end := range next {
-			s.loseEach(end)
+			visit(end)
 		}
 		frontier = next
 	}

@@ -1173,8 +1173,8 @@ type OrderLine struct {
 	IncludesWallets bool `protobuf:"varint,7,opt,name=includes_wallets,json=includesWallets,proto3" json:"includes_wallets,omitempty"`
 	// True if the order's state says that all of it was refunded.
 	FullyRefunded bool `protobuf:"varint,8,opt,name=fully_refunded,json=fullyRefunded,proto3" json:"fully_refunded,omitempty"`
-	// True if the goods of a fully refunded order are back, but refunded_minor is still to be paid out. It applies to
-	// orders with priced lines.
+	// True if all goods are back, but not all money is paid out. With fully_refunded, nothing is paid out yet. Without
+	// it, only refunded_minor is. It applies to orders with priced lines.
 	PayoutPending bool `protobuf:"varint,9,opt,name=payout_pending,json=payoutPending,proto3" json:"payout_pending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

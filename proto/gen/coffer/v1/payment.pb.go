@@ -1917,9 +1917,13 @@ type StatementBooking struct {
 	// orders have its id or its commit was lost.
 	OrderId string `protobuf:"bytes,11,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// True for a credit that takes back a debit, such as a failed refund or a dispute that was won.
-	Reversal      bool `protobuf:"varint,12,opt,name=reversal,proto3" json:"reversal,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Reversal bool `protobuf:"varint,12,opt,name=reversal,proto3" json:"reversal,omitempty"`
+	// Like occurrence, but it also counts the statement's otherwise identical bookings of the three days before and
+	// after. Bookings of different statements that have the same reference and amount, and are this close, count once.
+	// If it is 0, the bookings of this request are counted.
+	NearbyOccurrence uint32 `protobuf:"varint,13,opt,name=nearby_occurrence,json=nearbyOccurrence,proto3" json:"nearby_occurrence,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *StatementBooking) Reset() {
@@ -2034,6 +2038,13 @@ func (x *StatementBooking) GetReversal() bool {
 		return x.Reversal
 	}
 	return false
+}
+
+func (x *StatementBooking) GetNearbyOccurrence() uint32 {
+	if x != nil {
+		return x.NearbyOccurrence
+	}
+	return 0
 }
 
 type BookStatementRequest struct {
@@ -3220,7 +3231,7 @@ const file_coffer_v1_payment_proto_rawDesc = "" +
 	"\x06secret\x18\f \x01(\tB\b\xbaH\x05r\x03(\x80\x04R\x06secret\x12\x1e\n" +
 	"\x05queue\x18\r \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x05queue\x12:\n" +
 	"\x14questions_per_second\x18\x0e \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\x12questionsPerSecond\x12K\n" +
-	"\x14in_statements_within\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\x12inStatementsWithin\"\xa2\x03\n" +
+	"\x14in_statements_within\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\x12inStatementsWithin\"\xcf\x03\n" +
 	"\x10StatementBooking\x12\x1d\n" +
 	"\n" +
 	"payment_id\x18\x01 \x01(\tR\tpaymentId\x12\x1b\n" +
@@ -3237,7 +3248,8 @@ const file_coffer_v1_payment_proto_rawDesc = "" +
 	"\x11original_currency\x18\n" +
 	" \x01(\tR\x10originalCurrency\x12\x19\n" +
 	"\border_id\x18\v \x01(\tR\aorderId\x12\x1a\n" +
-	"\breversal\x18\f \x01(\bR\breversal\"\x9b\x01\n" +
+	"\breversal\x18\f \x01(\bR\breversal\x12+\n" +
+	"\x11nearby_occurrence\x18\r \x01(\rR\x10nearbyOccurrence\"\x9b\x01\n" +
 	"\x14BookStatementRequest\x12$\n" +
 	"\achannel\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\achannel\x12D\n" +

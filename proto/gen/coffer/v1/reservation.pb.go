@@ -157,7 +157,8 @@ const (
 	OrderVerdict_ORDER_VERDICT_UNPAID OrderVerdict = 1
 	// Ship verdict_revision: the customer has given exactly its total, or a person has accepted the difference.
 	OrderVerdict_ORDER_VERDICT_SHIP OrderVerdict = 2
-	// The customer has given too little. Collect the difference, refund the order, or accept the difference in its case.
+	// The customer has given too little. Unless a payment is still to be captured, collect the difference, refund the
+	// order, or accept the difference in its case.
 	OrderVerdict_ORDER_VERDICT_UNDERPAID OrderVerdict = 3
 	// The customer has given too much. Pay the difference back, and report that with ReversePayment.
 	OrderVerdict_ORDER_VERDICT_OVERPAID OrderVerdict = 4
@@ -2198,9 +2199,12 @@ type OrderPayment struct {
 	StandingMinor *int64 `protobuf:"varint,4,opt,name=standing_minor,json=standingMinor,proto3,oneof" json:"standing_minor,omitempty"`
 	Currency      string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
 	// True if all of it has gone back.
-	Returned      bool `protobuf:"varint,6,opt,name=returned,proto3" json:"returned,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Returned bool `protobuf:"varint,6,opt,name=returned,proto3" json:"returned,omitempty"`
+	// If the imported statements have only a part of the payment, the rest. It may not be captured yet, so check that at
+	// your provider before you ask the customer for it.
+	UncapturedMinor int64 `protobuf:"varint,7,opt,name=uncaptured_minor,json=uncapturedMinor,proto3" json:"uncaptured_minor,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *OrderPayment) Reset() {
@@ -2273,6 +2277,13 @@ func (x *OrderPayment) GetReturned() bool {
 		return x.Returned
 	}
 	return false
+}
+
+func (x *OrderPayment) GetUncapturedMinor() int64 {
+	if x != nil {
+		return x.UncapturedMinor
+	}
+	return 0
 }
 
 // Order is the state of an order after a command on the whole order.
@@ -6135,7 +6146,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x129\n" +
 	"\n" +
 	"start_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12\x18\n" +
-	"\aoverdue\x18\x05 \x01(\bR\aoverdue\"\xf9\x01\n" +
+	"\aoverdue\x18\x05 \x01(\bR\aoverdue\"\xa4\x02\n" +
 	"\fOrderPayment\x12\x1d\n" +
 	"\n" +
 	"payment_id\x18\x01 \x01(\tR\tpaymentId\x12\x1a\n" +
@@ -6143,7 +6154,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\famount_minor\x18\x03 \x01(\x03H\x00R\vamountMinor\x88\x01\x01\x12*\n" +
 	"\x0estanding_minor\x18\x04 \x01(\x03H\x01R\rstandingMinor\x88\x01\x01\x12\x1a\n" +
 	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x1a\n" +
-	"\breturned\x18\x06 \x01(\bR\breturnedB\x0f\n" +
+	"\breturned\x18\x06 \x01(\bR\breturned\x12)\n" +
+	"\x10uncaptured_minor\x18\a \x01(\x03R\x0funcapturedMinorB\x0f\n" +
 	"\r_amount_minorB\x11\n" +
 	"\x0f_standing_minor\"\xb6\x04\n" +
 	"\x05Order\x12\x19\n" +

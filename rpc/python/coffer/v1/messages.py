@@ -1820,8 +1820,8 @@ OrderVerdict = Literal[
     "ORDER_VERDICT_UNPAID",
     # Ship verdict_revision: the customer has given exactly its total, or a person has accepted the difference.
     "ORDER_VERDICT_SHIP",
-    # The customer has given too little. Collect the difference, refund the order, or accept the difference in its
-    # case.
+    # The customer has given too little. Unless a payment is still to be captured, collect the difference, refund
+    # the order, or accept the difference in its case.
     "ORDER_VERDICT_UNDERPAID",
     # The customer has given too much. Pay the difference back, and report that with ReversePayment.
     "ORDER_VERDICT_OVERPAID",
@@ -1933,6 +1933,9 @@ class OrderPayment(TypedDict):
     currency: str
     #: True if all of it has gone back.
     returned: bool
+    #: If the imported statements have only a part of the payment, the rest. It may not be captured yet, so check
+    #: that at your provider before you ask the customer for it.
+    uncaptured_minor: int
 
 
 class PricedLineShares(TypedDict):
@@ -3593,6 +3596,10 @@ class StatementBooking(TypedDict, total=False):
     order_id: str
     #: True for a credit that takes back a debit, such as a failed refund or a dispute that was won.
     reversal: bool
+    #: Like occurrence, but it also counts the statement's otherwise identical bookings of the three days before and
+    #: after. Bookings of different statements that have the same reference and amount, and are this close, count
+    #: once. If it is 0, the bookings of this request are counted.
+    nearby_occurrence: int
 
 
 class BookingResult(TypedDict):
@@ -4232,8 +4239,8 @@ class OrderLine(TypedDict, total=False):
     includes_wallets: bool
     #: True if the order's state says that all of it was refunded.
     fully_refunded: bool
-    #: True if the goods of a fully refunded order are back, but refunded_minor is still to be paid out. It applies
-    #: to orders with priced lines.
+    #: True if all goods are back, but not all money is paid out. With fully_refunded, nothing is paid out yet.
+    #: Without it, only refunded_minor is. It applies to orders with priced lines.
     payout_pending: bool
 
 

@@ -613,8 +613,8 @@ export type OrderLine = Message<"coffer.v1.OrderLine"> & {
   fullyRefunded: boolean;
 
   /**
-   * True if the goods of a fully refunded order are back, but refunded_minor is still to be paid out. It applies to
-   * orders with priced lines.
+   * True if all goods are back, but not all money is paid out. With fully_refunded, nothing is paid out yet. Without
+   * it, only refunded_minor is. It applies to orders with priced lines.
    *
    * @generated from field: bool payout_pending = 9;
    */
