@@ -76,7 +76,7 @@ func (w *whole) discountAgrees() bool {
 	versions := [][]stake{w.beforeRefunds(), w.afterRefunds(), w.spent(), w.statedBy(w.standing.Accounted())}
 
 	// The file need not know that the payment of an edit was disputed.
-	last, _ := w.history.Payments.Paid()
+	last, _ := w.history.Payments.LastPurchase()
 	if r := w.history.Revisions.Find(last); r != nil {
 		versions = append(versions, w.statedBy(r))
 	}

@@ -46,7 +46,7 @@ func (f *finder) exchanged(b *benefit) (sum int64) {
 		return 0
 	}
 
-	paid, _ := f.History.Payments.Paid()
+	paid, _ := f.History.Payments.LastPurchase()
 	cost := f.History.Revisions.Find(paid).Cost(b.key)
 	if cost == nil || cost.Attempt != b.Number {
 		return 0

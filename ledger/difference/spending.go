@@ -234,7 +234,7 @@ func (f *finder) closes(s *claim, b *benefit) bool {
 
 func (f *finder) hasPaidRevision() (paid bool) {
 	if f.History.Started() {
-		_, paid = f.History.Payments.Paid()
+		_, paid = f.History.Payments.LastPurchase()
 	}
 	return paid
 }

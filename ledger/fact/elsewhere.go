@@ -64,7 +64,7 @@ func (v *View) HasHeard(f *Fact) bool {
 func (v *View) hasSuccess(f *Fact) bool {
 	anonymous := f.Ref == "" || f.Ref == revision.AnonymousID(f.Revision)
 	if anonymous {
-		paid, isPaid := v.History.Payments.Paid()
+		paid, isPaid := v.History.Payments.LastPurchase()
 		return isPaid && paid >= f.Revision
 	}
 

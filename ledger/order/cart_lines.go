@@ -56,7 +56,7 @@ func (c cart) fees() int64 {
 func (c cart) checkLines() *ledger.Rejection {
 	h := c.order.History
 	paid := h.Funding().Paid
-	_, isEdit := h.Payments.Paid()
+	_, isEdit := h.Payments.LastPurchase()
 
 	switch {
 	case h.HasLines() && !c.hasLines() && !c.order.onTrial:

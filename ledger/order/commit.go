@@ -53,9 +53,9 @@ func beginCommit(c call) (*Change, error) {
 
 // chooseRevision returns the revision that a CommitOrder is to spend, or nil if there is nothing to spend.
 func chooseRevision(c call) (*revision.Revision, *ledger.Rejection) {
-	before, wasPaid := c.History.Payments.Paid()
+	before, wasPaid := c.History.Payments.LastPurchase()
 	r, rejection := revision.DecideCommit(c.standing(), c.command.ID, c.command.Cart.Revision)
-	after, isPaid := c.History.Payments.Paid()
+	after, isPaid := c.History.Payments.LastPurchase()
 
 	// A revision with nothing to spend is bought without a change.
 	if isPaid != wasPaid || after != before {

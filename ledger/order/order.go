@@ -89,7 +89,7 @@ func (o *Order) exists() bool {
 
 // paid reports whether a revision was bought, or a single benefit committed.
 func (o *Order) paid() bool {
-	_, bought := o.History.Payments.Paid()
+	_, bought := o.History.Payments.LastPurchase()
 	return bought || slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool { return lastPaid(res) != nil })
 }
 

@@ -182,7 +182,7 @@ func (f refundIntake) recordUndo(c *ledger.Command, known *revision.Refund) erro
 		r = *known
 	}
 	if r.Waits() {
-		r.Revision, _ = f.History.Payments.Paid()
+		r.Revision, _ = f.History.Payments.LastPurchase()
 	}
 
 	r.BeginUndo()

@@ -39,7 +39,7 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 	r.Advance(revision.Fits)
 	r.Spare, r.Scope = d.spare, d.scope
 	r.Shares, r.Kept, r.Postponed = d.shares, d.kept, d.postponed
-	r.Revision, _ = f.History.Payments.Paid()
+	r.Revision, _ = f.History.Payments.LastPurchase()
 	r.Unmatched = revision.AllLines(r.Request.Lines) &^ d.matched
 	r.Code, r.Reason = "", ""
 
@@ -150,7 +150,7 @@ func (f refunder) mayHaveShare(request *ledger.RefundRequest, benefit string) bo
 		return amount > 0
 	}
 
-	number, _ := f.History.Payments.Paid()
+	number, _ := f.History.Payments.LastPurchase()
 	bought := f.History.Revisions.Find(number)
 	mayBeSpent := bought == nil || bought.Cost(benefit) != nil
 	return mayBeSpent && (request.Everything || len(request.Lines) > 0)

@@ -76,7 +76,7 @@ func (o *Order) Summarize() (*Summary, error) {
 		s.Lines, s.Fees, s.Credits = sharesOf(lines.Table()), lines.Fees(), h.Owing.Credits
 	}
 
-	s.Paid, _ = h.Payments.Paid()
+	s.Paid, _ = h.Payments.LastPurchase()
 	if h.Refunds.HasReversal() {
 		s.Paid = s.Order.Bill.Revision
 	}
@@ -163,7 +163,7 @@ func stateOf(o *Order, view *ledger.Order) ledger.State {
 }
 
 func paidState(o *Order) ledger.State {
-	paid, _ := o.History.Payments.Paid()
+	paid, _ := o.History.Payments.LastPurchase()
 	whole := slices.ContainsFunc(o.History.Refunds, func(r revision.Refund) bool { return r.Whole() && r.Revision == paid })
 	refunded := slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool {
 		a := lastPaid(res)

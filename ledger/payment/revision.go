@@ -25,7 +25,7 @@ func (v *View) bind(p *Payment) *ledger.Rejection {
 	}
 
 	// The payment for an edit is no duplicate of those that paid the order, so it belongs to a new round.
-	paid, isPaid := h.Payments.Paid()
+	paid, isPaid := h.Payments.LastPurchase()
 	if isPaid && p.Revision > paid {
 		p.Round = paid + 1
 		return nil

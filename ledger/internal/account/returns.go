@@ -59,7 +59,7 @@ func (a Account) OwedFor(inMoney int64) int64 {
 }
 
 // Exchanges returns Returns.Exchanged for a new edit of an order that owes the given amount. b has come back, and goods of
-// 10 replace it. They use 10 of the 16.
+// 10 replace it. They use 10 of the 16. a is the account of the edit, whose Exchanged is still 0.
 func (a Account) Exchanges(owed int64) int64 {
 	return a.awaitingPayout() - owedOf(a.surplus()+a.Benefits.Offered, owed)
 }

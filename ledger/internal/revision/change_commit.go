@@ -21,7 +21,7 @@ type commit struct {
 
 // DecideCommit decides a CommitOrder that is not a reported success, and so can be rejected. id and named are its payment and
 // revision, and may be zero. It returns the revision to spend, or nil if there is nothing to spend. Call
-// [Settlement.RecordSpent] once all of the revision is spent.
+// [Settlement.RecordSpent] once all of the revision is spent. A purchase that spends nothing is recorded at once.
 func DecideCommit(s Standing, id string, named uint64) (*Revision, *ledger.Rejection) {
 	h := s.history
 	p := h.Payment(id)
@@ -100,7 +100,7 @@ func (c commit) stale(number uint64) *ledger.Rejection {
 // checkReleased rejects the commit of a released revision. A commit that names nothing may be the retry of the one that
 // paid the order, which is as it was before its edit.
 func (c commit) checkReleased(number uint64) *ledger.Rejection {
-	if _, paid := c.Payments.Paid(); paid && c.id == "" && c.named == 0 {
+	if _, paid := c.Payments.LastPurchase(); paid && c.id == "" && c.named == 0 {
 		return nil
 	}
 	return &ledger.Rejection{

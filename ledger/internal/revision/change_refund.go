@@ -89,7 +89,7 @@ func (pg Progress) covers(cover *Refund, benefit *ledger.Reservation) bool {
 		return cover.Request.Payment == r.Request.Payment
 	}
 
-	paid, _ := pg.history.Payments.Paid()
+	paid, _ := pg.history.Payments.LastPurchase()
 	reinstated := paid == cover.Revision && Benefits{benefit}.AnySpent()
 	return cover.Whole() && cover.Revision >= pg.history.Payments.revisionOf(r) && !reinstated
 }
@@ -109,6 +109,6 @@ func (ps Payments) revisionOf(r *Refund) uint64 {
 		return p.Revision
 	}
 
-	paid, _ := ps.Paid()
+	paid, _ := ps.LastPurchase()
 	return paid
 }

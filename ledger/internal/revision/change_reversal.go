@@ -13,6 +13,8 @@ import (
 //	the paid revision has another payment        only what this payment has bought goes back
 //	an earlier revision is still paid for        that revision applies again, and what later ones have added goes back
 //	nothing is paid any more                     all benefits go back, except for wallets that the caller keeps
+//
+// In the last two, the paid revision stays in force if a kept wallet or an exchange shows that the customer has its goods.
 
 // IsReversal reports whether a request gives back a payment, and no goods.
 func (s Standing) IsReversal(request *ledger.RefundRequest) bool {
@@ -124,8 +126,8 @@ func (p reversalPlanner) fallBack(revisions []*Revision) {
 		amounts := p.spentBeyond(r)
 
 		// The goods of r have come back, and their money has bought others. That r costs nothing now does not pay for those.
-		paidForEdit := r.hasLines() && p.reversed.Revision <= r.Number
-		if p.after.isFunded(r.Number) || !paidForEdit && r.rules().isCoveredWithout(p.after, amounts) {
+		neededPayment := r.hasLines() && p.reversed.Revision <= r.Number
+		if p.after.isFunded(r.Number) || !neededPayment && r.rules().isCoveredWithout(p.after, amounts) {
 			p.Scope, p.Amounts, p.Fallback = OnePayment, amounts, r
 			p.Purchases = slices.DeleteFunc(payments.purchases(), func(number uint64) bool { return number <= payments.purchaseOf(r.Number) })
 			return
@@ -190,6 +192,6 @@ func KeepBenefits(f Funding, r *Refund) {
 
 	r.Advance(Fits)
 	r.Scope = NoBenefit
-	r.Revision, _ = f.history.Payments.Paid()
+	r.Revision, _ = f.history.Payments.LastPurchase()
 	r.Code, r.Reason = "", ""
 }

@@ -76,7 +76,7 @@ func (h *History) forget() {
 	if len(h.Revisions) <= Recent {
 		return
 	}
-	paid, hasPaid := h.Payments.Paid()
+	paid, hasPaid := h.Payments.LastPurchase()
 
 	var kept []Revision
 	for _, r := range slices.Backward(h.Revisions) {

@@ -118,7 +118,7 @@ func (st Settlement) succeed(p *Payment) {
 // faultOf returns the reason why a success cannot buy its revision, if there is one.
 func (s Standing) faultOf(p *Payment) Fault {
 	r := s.history.Revisions.Find(p.Revision)
-	paid, _ := s.history.Payments.Paid()
+	paid, _ := s.history.Payments.LastPurchase()
 	nothingToBuy := !r.open(s.Benefits)
 
 	switch {

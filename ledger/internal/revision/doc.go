@@ -7,11 +7,13 @@
 // questions that need no other list. A revision has a [Cost] for each benefit, and may have a total and priced lines.
 //
 // The standing is what the lists amount to. [Funding] needs only the history: it says what each payment is worth, and which
-// revision is paid. [Standing] adds the benefits, and has the account and the verdict. [Problems] and [Lines] are views
-// of it. A standing is never stored, and is computed again after each change. Other packages read it instead of the lists.
+// revision is paid. [Standing] adds the benefits, and has the account and the verdict. [Problems] and [Lines] build on
+// it. A standing is never stored, and is computed again after each change. Packages other than order read it, and
+// only look things up in the lists.
 //
-// The changes are in the files named change. A message is only recorded, in the transaction that accepts it and by whichever
-// route it comes. Every other change takes the standing, and says what must move.
+// The changes are in the files named change, except for returns (lines_return.go) and accepted differences
+// (problems_case.go). A message is recorded and bound in the transaction that accepts it, by whichever route it comes, and
+// moves nothing yet. The other changes take the standing, and say what must move.
 //
 // Orders without a total have no equation, and are judged by which payments stand. The interface totalRules in total.go is
 // the seam, and without_total.go has their rules. Skip that file, quotes.go and format3.go to read about priced lines.
@@ -45,7 +47,7 @@
 //
 // # Rules
 //
-// Each rule has a script of its name in testdata, with its examples.
+// Each rule has a script of its name in testdata, with its examples. Package basket lists those of returns and exchanges.
 //
 //   - final-cost: A revision states the final cost, so spending it twice spends nothing (Benefits.Lacks).
 //   - bound-payment: A payment is bound to the revision that it names, or the current one (Resolve, bind).
@@ -62,19 +64,19 @@
 //   - unpaid-revision: An unpaid revision obliges nobody (Release, Unspent).
 //   - same-payment-edit: Only a plain commit that names an edit lets a payment buy it too (buyEdit).
 //   - one-purchase: One cart is bought once, under however many revisions (samePurchase, isOneTooMany).
-//   - reversed-payment: Reversing a payment returns what that payment bought (scopeOf, BoughtBy, portions).
-//   - spare-payment: The refund of a payment that the order does not need returns nothing (isSpare).
+//   - reversed-payment: Without a total, a chargeback sent as a refund returns what its payment bought (scopeOf, BoughtBy).
+//   - spare-payment: The refund of a payment that the order does not need returns only what it alone bought (isSpare).
 //   - waiting-refund: A refund waits for its payment (Awaits).
-//   - any-order: Refunds and undos have the same outcome in any order (IsCovered, Uncover).
+//   - any-order: Refunds and undos have the same outcome in any order, so an undo is final for its ID (IsCovered, Uncover).
 //   - later-attempt: An undo adds to a benefit that was spent again since its refund (Heir).
 //   - stand-in: If another budget or code has taken that benefit's key, the undo uses a key of its own (StandIn).
 //
 // From store format 6 on, a revision may state its total, and a payment its amount. The rules above still decide what
 // is spent. The equation of package account then decides whether that is enough:
 //
-//   - due: What is due is the total, less the benefits and the payments that stand (due).
+//   - due: What is due is the total, less the payments that stand, and the benefits that are spent or open (due).
 //   - free-commit: A payment above 0 is never bound to a revision by claiming its commit of 0 (mayClaim).
-//   - verdict: Payments add up, and the order ships when exactly its total is given (compare, CheckAmount).
+//   - verdict: Payments add up, and the order ships when they leave no difference but what it owes (compare, CheckAmount).
 //   - accepted-difference: A difference has one case, in which a person can accept it (OpenGap, AcceptGap).
 //   - blocked-reversal: A person can count a reversal whose benefits may not return (KeepBenefits).
 //   - refunded-goods: A refund of goods lowers both sides (sumBenefits).

@@ -179,7 +179,8 @@ func (f Funding) isReversed(p *Payment) bool {
 	return len(f.history.Refunds) > 0 && f.MoneyOf(p).Balance().FullyReversed
 }
 
-// isGivenBack reports whether a refund has given back all of p, so that nothing need be spent for it.
+// isGivenBack reports whether a refund has given back all of p, so that nothing need be spent for it. A chargeback
+// that keeps the gift card does not excuse the 60 that a late payment could not take from that card.
 func (f Funding) isGivenBack(p *Payment) bool {
 	isShort := func(benefit string) bool {
 		cost := f.history.Revisions.Find(p.Revision).Cost(benefit)

@@ -88,7 +88,7 @@ func (h *History) currentNumber() uint64 {
 }
 
 func (h *History) lastBought() *Revision {
-	if paid, ok := h.Payments.Paid(); ok {
+	if paid, ok := h.Payments.LastPurchase(); ok {
 		return h.Revisions.Find(paid)
 	}
 	return nil
@@ -103,7 +103,7 @@ func (h *History) HasUnpaidEdit() bool {
 		return false
 	}
 
-	paid, ok := h.Payments.Paid()
+	paid, ok := h.Payments.LastPurchase()
 	return ok && h.Accepted > paid
 }
 

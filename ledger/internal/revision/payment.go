@@ -82,7 +82,7 @@ const (
 
 // Amount is what a payment's messages have said about its amount. It requires store format 6.
 type Amount struct {
-	// Stated is false if they have said nothing.
+	// Stated is false if they have said nothing, and the order has not fixed the amount itself.
 	Stated bool
 	Minor  int64
 	// Currency is empty for that of the total.

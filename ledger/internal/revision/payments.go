@@ -26,7 +26,7 @@ func anyPayment(*Payment) bool { return true }
 // add appends a binding. If the list is full, it forgets the oldest payment that no longer matters, or else the oldest.
 func (ps *Payments) add(p Payment) *Payment {
 	if len(*ps) >= MaxPayments {
-		paid, _ := ps.Paid()
+		paid, _ := ps.LastPurchase()
 		obsolete := func(old Payment) bool { return old.Settled && (!old.Bought || old.Revision < paid) }
 		i := max(0, slices.IndexFunc(*ps, obsolete))
 		*ps = slices.Delete(*ps, i, i+1)
@@ -89,7 +89,7 @@ func (ps Payments) pinned(r *Revision) bool {
 	if r.End == Released || r.End == Void {
 		return false
 	}
-	paid, _ := ps.Paid()
+	paid, _ := ps.LastPurchase()
 	return r.Number >= paid && ps.has(r.Number, (*Payment).pins)
 }
 
@@ -126,8 +126,9 @@ func (ps Payments) bought(number uint64) bool {
 	return ps.has(number, func(p *Payment) bool { return p.Bought })
 }
 
-// Paid returns the number of the latest revision that was bought, and false if there is none.
-func (ps Payments) Paid() (number uint64, ok bool) {
+// LastPurchase returns the number of the latest revision that was bought, even if its payment has gone back since. It
+// returns false if there is none.
+func (ps Payments) LastPurchase() (number uint64, ok bool) {
 	for p := range each(ps) {
 		if p.Bought {
 			number, ok = max(number, p.Revision), true
@@ -138,7 +139,7 @@ func (ps Payments) Paid() (number uint64, ok bool) {
 
 // Unpaid reports whether no payment has bought the given revision or a later one.
 func (ps Payments) Unpaid(number uint64) bool {
-	paid, ok := ps.Paid()
+	paid, ok := ps.LastPurchase()
 	return !ok || number > paid
 }
 

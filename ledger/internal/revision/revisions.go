@@ -45,7 +45,7 @@ const (
 	Live          End = iota
 	PaymentFailed     // its payment failed; it can still be bought
 	Released          // the order was released; only a reported success can still buy it
-	Void              // an earlier revision was paid instead
+	Void              // nothing can buy it, because a payment or a refund has contradicted it
 )
 
 // Cost is what a revision states of one benefit.
@@ -115,19 +115,19 @@ func (r *Revision) held(benefits Benefits) bool {
 	return !slices.ContainsFunc(r.Costs, func(cost Cost) bool { return !benefits.IsHeld(&cost) })
 }
 
-// includes reports whether r has at least the total of the earlier revision, and what that has yet to spend.
-func (r *Revision) includes(earlier *Revision, benefits Benefits) bool {
-	if r.hasLines() != earlier.hasLines() {
+// includes reports whether r has at least the total of another revision, and what that has yet to spend.
+func (r *Revision) includes(other *Revision, benefits Benefits) bool {
+	if r.hasLines() != other.hasLines() {
 		return false
 	}
 
-	if r.hasTotal() && earlier.hasTotal() {
-		if r.Price.Gross() < earlier.Price.Gross() || r.Price.Currency != earlier.Price.Currency {
+	if r.hasTotal() && other.hasTotal() {
+		if r.Price.Gross() < other.Price.Gross() || r.Price.Currency != other.Price.Currency {
 			return false
 		}
 	}
 
-	for old := range earlier.EachCost() {
+	for old := range other.EachCost() {
 		if old.State != Open || benefits.refundedInFull(old) {
 			continue
 		}

@@ -8,7 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
 
-// Bill returns the order's total, what is due, and the verdict. The history must be started.
+// Bill returns the order's total, what is due, and the verdict. The history must be started. During an unpaid edit, the
+// total and what is due are those of the edit, while the verdict and what is owed are those of the paid revision.
 func (s Standing) Bill(now time.Time) ledger.Bill {
 	current, paid := s.history.Current(), s.Paid
 	bill := ledger.Bill{HoldsEnded: s.holdsEnded(current, now), Owed: s.Owed}
@@ -66,7 +67,7 @@ func (s Standing) verdict() ledger.Verdict {
 
 // hasUndecided reports whether money has moved in a way that the gap does not count. Each has a case of its own.
 func (s Standing) hasUndecided() bool {
-	_, paid := s.history.Payments.Paid()
+	_, paid := s.history.Payments.LastPurchase()
 
 	uncounted := func(p *Payment) bool {
 		outside := !s.history.arrived(p) || p.Settled && !paid

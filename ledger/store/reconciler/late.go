@@ -93,7 +93,7 @@ func (o *order) boughtWithout(benefit string, attempt uint32) bool {
 		return false
 	}
 
-	paid, isPaid := o.History.Payments.Paid()
+	paid, isPaid := o.History.Payments.LastPurchase()
 	return isPaid && !slices.ContainsFunc(o.History.Revisions, func(r revision.Revision) bool {
 		cost := r.Cost(benefit)
 		return r.Number >= paid && cost != nil && cost.Attempt == attempt
