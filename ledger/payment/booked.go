@@ -3,7 +3,7 @@ package payment
 import "slices"
 
 // Booked is a recorded booking. Amount is negative for a debit, and 0 for a booking that was not applied, such as one
-// in another currency.
+// in another currency. Of the captures that add up to the payment, one has their sum and the others have 0.
 type Booked struct {
 	ID     uint64
 	Amount int64

@@ -180,7 +180,8 @@ func (v *View) postBooking(p *Payment, booking Booked, report *Report, isReversa
 
 	// A refund of all 40 has failed. If its reference became the payment's, the next debit of 40 would look like a repeat.
 	undoesDebit := isReversal && p.State == Succeeded
-	if booking.Amount == p.Amount && !undoesDebit {
+	isLastCapture := booking.Amount > 0 && !isReversal && p.joinCaptures()
+	if booking.Amount == p.Amount && !undoesDebit || isLastCapture {
 		v.applyCredit(p, *report)
 	}
 	if booking.Amount < 0 {

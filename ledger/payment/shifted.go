@@ -12,8 +12,9 @@ func (booking *Booking) occurrences() uint32 {
 
 // hasShifted reports whether another statement has had the booking under another date.
 func (p *Payment) hasShifted(booking Booking) bool {
-	partialCapture := !booking.Back && !booking.Reversal && booking.Amount != p.Amount
-	if !p.hasDistinctRef(booking) || partialCapture {
+	_, captured := p.captures()
+	fitsAsCapture := !booking.Back && !booking.Reversal && booking.Amount <= p.Amount-captured
+	if !p.hasDistinctRef(booking) || fitsAsCapture {
 		return false
 	}
 
