@@ -57,6 +57,10 @@ func (r *bookingRows) findUnreadColumns() (columns unreadColumns) {
 
 func (columns unreadColumns) add(row *table.Row, isDebit bool) {
 	for _, c := range columns {
+		if c.position >= len(row.Cells) {
+			continue
+		}
+
 		value := row.Cells[c.position]
 		hasDebit, known := c.hasDebit[value]
 
