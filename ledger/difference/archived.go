@@ -24,7 +24,8 @@ func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (
 	for i := range f.Facts {
 		row := &f.Facts[i]
 		rejected := row.Code == ledger.Gone && (row.State == fact.Exception || row.State == fact.Resolved)
-		if !rejected || !slices.Contains(causes[kind], row.Kind) || f.refundCancelled(row) {
+		isPayout := row.Kind == fact.RefundSucceeded && row.Amount != nil && len(row.Lines) == 0 // its case reports no benefit
+		if !rejected || isPayout || !slices.Contains(causes[kind], row.Kind) || f.refundCancelled(row) {
 			continue
 		}
 
