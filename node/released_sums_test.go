@@ -24,7 +24,7 @@ func TestReleasedWalletsReportTheSameDuringTheBuild(t *testing.T) {
 
 	w.raiseAndBuildSums()
 	w.wantSums()
-	w.finishWallets()
+	w.finishWallets(true)
 	w.wantSums()
 }
 

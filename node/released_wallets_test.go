@@ -43,7 +43,7 @@ func TestReleasedWalletStory(t *testing.T) {
 	if version := os.Getenv("COFFER_TEST_SNAPSHOT"); version != "" {
 		w.saveWallets(filepath.Join(releasedWallets, version))
 	}
-	w.finishWallets()
+	w.finishWallets(true)
 }
 
 // A release's wallets open with the balances, ends and reports that it gave. Their holds, refunds and undos continue,
@@ -72,7 +72,7 @@ func TestReleasedWalletsContinue(t *testing.T) {
 				w.wantLines(dir, closedMonth, w.reportLines(closedMonth))
 				w.wantLines(dir, openMonth, w.reportLines(openMonth))
 
-				w.finishWallets()
+				w.finishWallets(raise)
 				w.wantLines(dir, closedMonth, w.reportLines(closedMonth))
 			})
 		}
@@ -92,7 +92,7 @@ func (w release) saveWallets(dir string) {
 	save(openMonth, strings.Join(w.reportLines(openMonth), ""))
 }
 
-func (w release) finishWallets() {
+func (w release) finishWallets(hasFormat8 bool) {
 	for _, h := range walletHistories {
 		h.later(storyWallet{w, h.name})
 	}
@@ -102,8 +102,13 @@ func (w release) finishWallets() {
 	for _, h := range walletHistories {
 		storyWallet{w, h.name}.shows(h.inJune)
 	}
-	if open := w.openCases(); len(open) > 0 {
-		w.Errorf("the open cases are %q", open)
+
+	var want []string
+	if hasFormat8 {
+		want = []string{"REFUND_UNUSABLE ended-a/r-2"} // it went to an expired card
+	}
+	if open := w.openCases(); !slices.Equal(open, want) {
+		w.Errorf("the open cases are %q, want %q", open, want)
 	}
 	w.audit()
 }

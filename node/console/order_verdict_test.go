@@ -39,6 +39,20 @@ func (s *till) reversePriced(reversal, payment string, amount int64) {
 	}))
 }
 
+func TestPartialCaptureIsNotCollectedAgain(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.holdPriced(1, 14000)
+	s.payPriced("pi_1", 9000)
+
+	capture := &cofferv1.StatementBooking{PaymentId: "pi_1", OrderId: "priced", AmountMinor: 5400, Currency: "BRL", Date: s.Now().Format(time.DateOnly)}
+	s.must(s.api.BookStatement(t.Context(), &cofferv1.BookStatementRequest{Channel: "bank", Bookings: []*cofferv1.StatementBooking{capture}}))
+
+	p := b.open(pricedPage)
+	p.has(t, "The rest may not be captured yet.")
+	p.omits(t, "Collect the difference")
+}
+
 func TestOrderShowsTotalDueAndVerdict(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
