@@ -194,6 +194,7 @@ func (l Lines) figures() account.Returns {
 	if !f.Paid && f.Revocable != 0 && h.HasLines() {
 		f.Concessions = l.standing.Account.Returns.Concessions
 	}
+	f.PricedIn = l.pricedIn(f.PricedIn)
 
 	for r := range each(h.Refunds) {
 		if r.Return != nil {

@@ -15,6 +15,12 @@ func (l Lines) afterGoodwill() *basket.Table {
 	if !h.Refunds.has(namesLine) || h.refundedAsWhole(l.revision) {
 		return l.listed()
 	}
+	return l.replayGoodwill()
+}
+
+// replayGoodwill applies the goodwill and the returns that stand to the revision's units.
+func (l Lines) replayGoodwill() *basket.Table {
+	h := l.standing.history
 
 	// The sequence matters. Two units have 36 of money. After goodwill of 10, each returns 13. If one has come back
 	// before the goodwill, the other returns 8.
@@ -48,6 +54,28 @@ func (l Lines) goodwillKept() int64 {
 		return 0
 	}
 	return l.listed().Price() - l.afterGoodwill().Price()
+}
+
+// pricedIn returns how much of the stored PricedIn still has a cause. b has come back for 30 after goodwill of 10, so the
+// 10 stay owed when they are undone. Once the return is undone too, b costs 40 again, and nothing is owed.
+func (l Lines) pricedIn(stored int64) int64 {
+	refunds := l.standing.history.Refunds
+	isUndoneReturn := func(r *Refund) bool { return r.Return != nil && r.Undone && r.Request.Goodwill == 0 }
+	if stored == 0 || !refunds.has(isUndoneReturn) {
+		return stored
+	}
+
+	// The limit is what the lines have lost, less what the customer has got for that.
+	limit := l.beforeReturns().Price() - l.replayGoodwill().Price()
+	for i := range refunds {
+		switch r := &refunds[i]; {
+		case r.isReturnInEffect() && !slices.Contains(l.revision.Basket.Returned, i):
+			limit -= r.Return.Price() + r.Request.Goodwill
+		case r.Return != nil && r.Undone && r.Return.Revision != l.revision.Number: // an edit may list the lowered prices
+			limit += r.Request.Goodwill
+		}
+	}
+	return min(stored, max(0, limit))
 }
 
 // checkGoodwill rejects goodwill above the money share of its line, or else of all lines of t.
