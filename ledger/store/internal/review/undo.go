@@ -16,10 +16,11 @@ import (
 func UndoneMoney(a account.Account, refunds []revision.Refund, id string) (own, others int64) {
 	own = paidBackBy(a.Money, id) // a repair may have stood in for it
 
-	// An undo that comes first voids its payout, which may be for all that the order owes.
+	// An undo that comes first voids its payout, which may be for all that the customer pays. The return can follow.
 	isKnown := slices.ContainsFunc(refunds, func(r revision.Refund) bool { return r.ID == id || r.Repair != nil && r.Repair.For == id })
-	if !isKnown {
-		own = a.Owed
+	if !isKnown && a.Returns.HasLines {
+		due, _ := a.Due(0)
+		own = max(a.Owed, a.Settled.Amount+due)
 	}
 
 	for i := range refunds {
@@ -76,11 +77,42 @@ func bounced(money account.Money, except string) (sum int64) {
 	return sum
 }
 
+// unreportedFailures adds up the rows that take back a debit which no call has reported or undone.
+func unreportedFailures(a account.Account, refunds []revision.Refund) (sum int64) {
+	if !a.Returns.HasLines {
+		return 0
+	}
+
+	isUndone := func(id string) bool {
+		return slices.ContainsFunc(refunds, func(r revision.Refund) bool { return r.ID == id && r.Cancelled() })
+	}
+
+	for _, p := range a.Money {
+		for _, row := range p.Rows {
+			if row.Reversal && !isUndone(row.ID()) {
+				sum += row.Amount
+			}
+		}
+		for _, item := range p.Items {
+			if d := a.Money.DebitOf(item.ID); d != nil && d.Undone && !isUndone(d.ID()) {
+				sum -= d.Amount
+			}
+		}
+	}
+	return sum
+}
+
 // RowNeedsApproval reports whether a row of a statement, which has changed an order's account, acts as an undo that the
 // policy guards.
 func RowNeedsApproval(p *approval.Policy, refunds []revision.Refund, before, after account.Account) bool {
 	amount := before.PaidBack() - after.PaidBack()
-	if bounced(after.Money, "") > bounced(before.Money, "") { // a refund of everything is no payout, but is owed again too
+	failedBefore := unreportedFailures(before, refunds)
+	failed := unreportedFailures(after, refunds) - failedBefore
+
+	switch {
+	case failed > 0 && after.Settled == before.Settled: // a failure of 90 without a debit voids the payout of 90 that follows
+		amount = max(amount, failed)
+	case failed > 0, bounced(after.Money, "") > bounced(before.Money, ""): // what is no payout may be owed again too
 		amount = max(amount, after.Owed-before.Owed)
 	}
 	if amount <= 0 {
@@ -88,6 +120,7 @@ func RowNeedsApproval(p *approval.Policy, refunds []revision.Refund, before, aft
 	}
 
 	_, earlier := UndoneMoney(before, refunds, "")
+	earlier = addCapped(earlier, max(0, failedBefore))
 	undo := approval.Request{Command: ledger.Command{Op: ledger.OpUndoRefund}, Currency: after.Price.Currency, Total: addCapped(amount, earlier)}
 	return p.Approvals(&undo) > 0
 }
