@@ -20,6 +20,7 @@ func (d *paymentTxn) readOrder(tx kv.Tx, view *payment.View, order string) (err 
 	accountGate := s.db.AtLeast(tx, schema.Format7)
 	db.Prefetch(tx, s.keys.Meta(schema.MetaIncarnation)) // for announce
 	d.history = history.ReadOrder(s.keys, tx, d.key.Tenant, order)
+	awaitGuard := d.readGuard(tx)
 	if view.All, err = s.OrderPayments(tx, d.key.Tenant, order); err != nil {
 		return err
 	}
@@ -40,7 +41,10 @@ func (d *paymentTxn) readOrder(tx kv.Tx, view *payment.View, order string) (err 
 		return err
 	}
 	view.History.Format7, err = accountGate.Wait()
-	return err
+	if err != nil {
+		return err
+	}
+	return awaitGuard()
 }
 
 // tellHistory passes the payment's new state to its order's history. old is its previous state, or nil. A payment that

@@ -90,9 +90,14 @@ func (s *Store) changePayment(ctx context.Context, k Key, decide paymentDecision
 // decidePayment applies a decision. If start is nil the payment must exist; otherwise start is the request that may
 // create it.
 func (s *Store) decidePayment(ctx context.Context, k Key, start *payment.Request, decide paymentDecision) (payment.Change, error) {
-	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), resent: db.IsResent(ctx), start: start, decide: decide}
+	d := s.newPaymentTxn(ctx, k)
+	d.start, d.decide = start, decide
 	err := s.db.Transact(ctx, d.apply)
 	return d.result, err
+}
+
+func (s *Store) newPaymentTxn(ctx context.Context, k Key) *paymentTxn {
+	return &paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), resent: db.IsResent(ctx)}
 }
 
 // apply runs the decision in one transaction attempt and writes the change.
@@ -160,6 +165,8 @@ type paymentTxn struct {
 
 	// history is the row and the history of the payment's order.
 	history *history.Order
+	// guard is set only for the bookings of a statement.
+	guard *undoGuard
 
 	result  payment.Change
 	written []byte // the encoded payment, as written by the latest attempt

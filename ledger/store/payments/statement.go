@@ -38,13 +38,17 @@ func (s *Store) TryBookings(ctx context.Context, tenant, channel string, booking
 }
 
 func (s *Store) book(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
-	stored, err := s.changePayment(ctx, Key{tenant, bookings[0].Payment}, func(view *payment.View, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
-		changes, rejections, total = view.Bookings(p, channel, bookings)
+	d := s.newPaymentTxn(ctx, Key{tenant, bookings[0].Payment})
+	d.guard = &undoGuard{}
+	d.decide = func(view *payment.View, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
+		changes, rejections, total = d.guard.book(view, p, channel, bookings)
 		total.Replayed = total.Replayed && !view.HasUntoldRows(p) || dryRun // a change marked as replayed is not written
 		return total, nil
-	})
+	}
+
+	err = s.db.Transact(ctx, d.apply)
 	for i := range changes {
-		changes[i].Unsettled = stored.Unsettled
+		changes[i].Unsettled = d.result.Unsettled
 	}
 	return changes, rejections, err
 }

@@ -231,8 +231,7 @@ func (o *accountOrder) addRow(b *payment.Booking) (payment.Change, *ledger.Rejec
 
 	if review.RowNeedsApproval(o.policy, o.History.Refunds, before.Account, o.standing().Account) {
 		o.History.Rows = rows
-		const format = "has a row that takes back a refund of order %s, which needs approval; undo the refund first (coffer order refund --undo)"
-		return payment.Change{}, unbookable(b, format, ledger.Excerpt(o.id))
+		return payment.Change{}, unapprovedUndo(b, o.id)
 	}
 
 	c := payment.Change{Standing: payment.Agrees, Replayed: !added}
