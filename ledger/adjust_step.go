@@ -39,6 +39,8 @@ type Step struct {
 	// Relabel makes an Adjust replace the attempt's attributes with those of the command. They may differ only in names
 	// that no limit or code reads.
 	Relabel bool
+	// FromCart is set for the retake of a revision that HoldCart has made, which only LateCase stops.
+	FromCart bool
 }
 
 // LimitCredit is an amount of usage to be released from one limit counter. The limit's name, the subject and the start

@@ -59,6 +59,10 @@ type Cart struct {
 	Channel string
 	// Repair is nil unless the command repairs a case.
 	Repair *Repair
+	// MinimumCharge is the least that the UpTo benefits of a HoldOrder leave due, unless they pay everything. FromCart marks
+	// a HoldOrder that HoldCart has made. Both require Total, and store format 8.
+	MinimumCharge int64
+	FromCart      bool
 
 	// The remaining fields are internal, and are not part of the request.
 
@@ -294,6 +298,9 @@ func (c *Command) CartDigest() string {
 	}
 	if amount := cmp.Or(c.Cart.Total, c.Cart.Amount); amount != nil {
 		b = appendField(appendInt(b, *amount), c.Cart.Currency)
+	}
+	if c.Cart.FromCart || c.Cart.MinimumCharge > 0 {
+		b = appendInt(appendField(b, flagValue(c.Cart.FromCart)), c.Cart.MinimumCharge)
 	}
 	return digest(c.Cart.appendLines(b))[:16]
 }

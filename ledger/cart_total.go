@@ -59,8 +59,13 @@ func (c *Cart) checkAmounts() *Rejection {
 	if r := checkPrice("amount_minor", c.Amount); r != nil {
 		return r
 	}
+	if r := checkPrice("minimum_charge_minor", &c.MinimumCharge); r != nil {
+		return r
+	}
 
 	switch {
+	case c.Total == nil && (c.FromCart || c.MinimumCharge > 0):
+		return Invalid("total_minor", "unset", "a total, or lines", "is required with minimum_charge_minor or from_cart")
 	case c.Total == nil && c.Currency == "":
 		return nil
 	case c.Total == nil && c.Amount == nil:

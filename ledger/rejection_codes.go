@@ -107,6 +107,7 @@ const (
 	AmbiguousAmount   Code = "AMBIGUOUS_AMOUNT"
 	TotalTooLow       Code = "TOTAL_TOO_LOW"
 	PaymentTooLow     Code = "PAYMENT_TOO_LOW"
+	OrderPaid         Code = "ORDER_PAID"
 )
 
 // Codes for redeeming coupon codes.
@@ -211,6 +212,7 @@ var codeTable = []CodeInfo{
 	{AmbiguousAmount, ClassInvalid, false, "send the amount less its refunds, and set net"},
 	{TotalTooLow, ClassState, false, "lower the benefits, or refund the difference first"},
 	{PaymentTooLow, ClassState, false, "charge what is due, or set paid if the customer has already paid this amount"},
+	{OrderPaid, ClassState, false, "show the paid order, or use a new order id for a new cart"},
 	{OrderPending, ClassRetry, false, "wait for the retry delay, then send the same request"},
 	{OverCommitRefused, ClassState, false, "commit at most the limit"},
 	{LateCommitRejected, ClassState, false, "reclaim it if the order was paid"},

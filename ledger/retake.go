@@ -11,7 +11,11 @@ func retake(v *View, c *Command, a *Attempt) Decision {
 	if h := v.Row.holder(a.Number); h != nil {
 		return reject(holdsMoneyRejection(h))
 	}
-	if v.latePolicy(a) != LateReclaim && !c.Step.Reclaim {
+
+	// HoldCart has shown 90 for goods of 100, and the customer has paid that. Rejecting the 10 would only leave the order short.
+	policy := v.latePolicy(a)
+	promised := c.Step.FromCart && policy != LateCase
+	if policy != LateReclaim && !c.Step.Reclaim && !promised {
 		return refuseRetake(v, c, a)
 	}
 	if v.needsCode(a) {

@@ -181,7 +181,7 @@ func TestTenantsAreApart(t *testing.T) {
 			"BudgetService.CreateBudget", "CreditService.CreateWallet", "QueueService.Enqueue", "FactService.SubmitFacts", "SinkService.CreateSink", "LimitService.CreateLimit",
 			"PaymentService.ReportPayment", "PaymentService.RefundPayment", // these wait for the tenant's own payment
 			"SagaService.StartSaga", "PaymentService.StartPayment", "PaymentService.SetChannel", "PaymentService.CloseStatement", "ReservationService.Release", "ReservationService.Resolve", "CreditService.ReleaseHold",
-			"ReservationService.HoldOrder", "ReservationService.ReleaseOrder", "CreditService.SellGiftCard", "CustomerService.EraseCustomer",
+			"ReservationService.HoldCart", "ReservationService.HoldOrder", "ReservationService.ReleaseOrder", "CreditService.SellGiftCard", "CustomerService.EraseCustomer",
 		} // these leave tombstones
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			if slices.Contains(makers, name) {

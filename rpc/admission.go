@@ -58,6 +58,7 @@ var commandProcedures = []string{
 	cofferv1connect.CreditServiceHoldProcedure,
 	cofferv1connect.CreditServiceSettleProcedure,
 	cofferv1connect.CreditServiceReleaseHoldProcedure,
+	cofferv1connect.ReservationServiceHoldCartProcedure,
 	cofferv1connect.ReservationServiceHoldOrderProcedure,
 	cofferv1connect.ReservationServiceCommitOrderProcedure,
 	cofferv1connect.ReservationServiceReleaseOrderProcedure,

@@ -58,7 +58,8 @@ func onSale(t *testing.T, funds int64, test func(*testing.T, *sale), opts ...cli
 		must(err)
 		s.server, err = NewServer(DefaultConfig(), Deps{
 			Executor: s, CodeChecker: saleChecker{st.Store, s}, Coupons: st.Coupons, Reader: reads, Lists: reads, Previewer: reads, Maintainer: reads,
-			Status: func(context.Context) Status { return Status{} },
+			Status:        func(context.Context) Status { return Status{} },
+			RecordsResent: st.DB().RecordsResent,
 		})
 		must(err)
 

@@ -59,14 +59,7 @@ func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWall
 }
 
 func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequest) (*cofferv1.GetWalletResponse, error) {
-	id := ledger.ParseBudget(tenantOf(ctx), m.GetWallet())
-	if r := checkBudget(id); r != nil {
-		return nil, r
-	}
-	v, err := s.reads.Wallet(ctx, id)
-	if errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
-		v, err = s.goodwillWallet(ctx, m.GetWallet(), err)
-	}
+	v, err := s.findWallet(ctx, m.GetWallet())
 	if err != nil {
 		return nil, err
 	}
@@ -79,6 +72,20 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 		return nil, err
 	}
 	return res, nil
+}
+
+// findWallet reads a wallet by its name, or by the ID of its customer.
+func (s *creditService) findWallet(ctx context.Context, name string) (*views.Budget, error) {
+	id := ledger.ParseBudget(tenantOf(ctx), name)
+	if r := checkBudget(id); r != nil {
+		return nil, r
+	}
+
+	v, err := s.reads.Wallet(ctx, id)
+	if errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
+		return s.goodwillWallet(ctx, name, err)
+	}
+	return v, err
 }
 
 func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWalletsRequest) (*cofferv1.ListWalletsResponse, error) {

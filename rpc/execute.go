@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -51,7 +52,7 @@ func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteReq
 		c := &cmds[:n][len(cmds)] // convert in place, because a command is large
 		var r *ledger.Rejection
 		if *c, r = convert.CommandOf(by.tenant, msg); r == nil {
-			r = by.checkBatched(msg, c)
+			r = cmp.Or(by.checkBatched(msg, c), by.checkFromCart(c))
 		}
 		if r == nil {
 			r = checkDuplicate(seen, c, i)

@@ -27,6 +27,10 @@ func (s *reservationService) HoldOrder(ctx context.Context, m *cofferv1.HoldOrde
 	if r != nil {
 		return nil, r
 	}
+	if r := callerFrom(ctx).checkFromCart(&c); r != nil {
+		return nil, r
+	}
+
 	o, err := s.runOrderCommand(ctx, c)
 	if err != nil {
 		return nil, err

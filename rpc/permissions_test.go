@@ -28,6 +28,7 @@ BudgetService ListBudgets service auditor approver proposer
 BudgetService GetBuckets auditor
 BudgetService ListBudgetChanges auditor
 BudgetService GetSpending service auditor approver proposer
+ReservationService HoldCart service
 ReservationService HoldOrder service
 ReservationService CommitOrder service
 ReservationService ReleaseOrder service
@@ -166,7 +167,7 @@ BudgetService ReshardBudget proposer
 
 // jobCalls independently lists the calls of each job role.
 const jobCalls = `
-checkout ReservationService HoldOrder CommitOrder ReleaseOrder RefundOrder ReversePayment GetOrder Execute Preview Extend
+checkout ReservationService HoldCart HoldOrder CommitOrder ReleaseOrder RefundOrder ReversePayment GetOrder Execute Preview Extend
 checkout CouponService CheckCode CheckCodes ClaimCode ClaimCodes
 checkout PaymentService StartPayment ReportPayment RefundPayment GetPayment
 checkout FactService SubmitFacts GetFact

@@ -17,6 +17,8 @@ type Previewer interface {
 }
 
 type reservationService struct {
+	*cartService
+
 	exec    Executor
 	reads   Reader
 	lists   Lists

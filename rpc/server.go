@@ -62,7 +62,10 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	s.registerApprovalsAndWrapExecutor(&deps)
 	regions := locator{deps.Locator}
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, refreshShare: deps.Hear, sharing: sharing{deps.Sharing}})
-	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: regions.wrap(gatedExecutor{deps.Executor, s.carts}), regions: regions, reads: deps.Reader, lists: deps.Lists, facts: deps.FactLists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
+	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{
+		cartService: newCartService(&deps, s.carts), exec: regions.wrap(gatedExecutor{deps.Executor, s.carts}), regions: regions,
+		reads: deps.Reader, lists: deps.Lists, facts: deps.FactLists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m,
+	})
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, &creditService{
 		exec: regions.wrap(deps.Executor), reads: deps.Reader, cards: deps.Imports, privacy: deps.Privacy, regions: regions,
 		charges: reservationService{exec: regions.wrap(deps.Executor), reads: deps.Reader, metrics: m},

@@ -134,7 +134,7 @@ node/relay/sink: ledger ledger/event node/internal/outbound rpc/receiver
 node/sagas: ledger/saga node/internal/outbound rpc/receiver shard/sagas
 proto/gen: proto/gen
 proto/openapi:
-rpc: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/... ledger/work proto/gen rpc/access rpc/bulk rpc/client rpc/codec rpc/convert rpc/internal/apikeys rpc/internal/redial rpc/internal/shedding rpc/receiver rpc/tabular shard shard/admission shard/payments
+rpc: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/... ledger/work proto/gen rpc/access rpc/bulk rpc/client rpc/codec rpc/convert rpc/internal/apikeys rpc/internal/pricing rpc/internal/redial rpc/internal/shedding rpc/receiver rpc/tabular shard shard/admission shard/payments
 rpc/access: ledger
 rpc/bulk: ledger proto/gen
 rpc/client: ledger ledger/work proto/gen rpc/bulk rpc/internal/redial
@@ -145,6 +145,7 @@ rpc/convert: ledger ledger/approval ledger/casefile ledger/coupon ledger/differe
 rpc/importer: ledger ledger/coupon ledger/money proto/gen rpc/table
 rpc/inbox:
 rpc/inbox/inboxtest:
+rpc/internal/pricing: ledger ledger/coupon proto/gen
 rpc/internal/redial:
 rpc/internal/shedding: ledger
 rpc/internal/apikeys: ledger ledger/kv ledger/store/db ledger/store/schema rpc/access

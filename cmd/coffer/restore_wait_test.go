@@ -49,6 +49,7 @@ func TestRestoredStoreWaits(t *testing.T) {
 	s = serveEnv(t, dir+"-restored", env, "--tokens", file)
 
 	for procedure, request := range map[string]string{
+		"ReservationService/HoldCart":   `"orderId":"new","currency":"USD"`,
 		"ReservationService/HoldOrder":  `"orderId":"new","ttl":"60s","currency":"USD","benefits":[{"benefitKey":"gift","wallet":"card","amountMinor":1}]`,
 		"CreditService/Charge":          `"jobId":"j","wallet":"card","amountMinor":1,"currency":"USD"`,
 		"CreditService/Hold":            `"jobId":"j","wallet":"card","amountMinor":1,"currency":"USD","ttl":"60s"`,

@@ -121,7 +121,7 @@ func TestEveryCodePassesOrIsFinal(t *testing.T) {
 		ledger.SagaNotFound, ledger.SagaIllegalState, ledger.CaseNotFound, ledger.CaseIllegalState, ledger.LimitNotFound, ledger.LimitInUse, ledger.BadCursor, ledger.EventsTrimmed, ledger.SinkNotFound, ledger.SinkChanged, ledger.SinkLimit, ledger.ParkedNotFound, ledger.NodeNotFound, ledger.RegionNotFound,
 		ledger.CodeRefused, ledger.TooManyGuesses, ledger.CodeNotFound, ledger.CodeExists, ledger.CodeIllegalState, ledger.OutOfStock, ledger.ClaimLimit, ledger.PatternExhausted, ledger.BatchNotFound,
 		ledger.StaleRevision, ledger.PaymentInProgress, ledger.AmbiguousAmount, ledger.Unauthenticated, ledger.PermissionDenied, ledger.ApprovalNotFound, ledger.ApprovalChanged, ledger.ApprovalIllegalState,
-		ledger.ErasureNotFound, ledger.APIKeyNotFound, ledger.APIKeyExists, ledger.TotalTooLow, ledger.PaymentTooLow,
+		ledger.ErasureNotFound, ledger.APIKeyNotFound, ledger.APIKeyExists, ledger.TotalTooLow, ledger.PaymentTooLow, ledger.OrderPaid,
 	} {
 		final[c] = true
 	}

@@ -52,6 +52,26 @@ func (c cart) shareOfTotal(b *ledger.CartBenefit) int64 {
 	return 0
 }
 
+// leaveMinimumCharge lowers the room of the up-to benefits, once they hold all that they can get. A gift card of 99.80 would
+// leave 0.20 of 100.00, which no bank charges. With a minimum of 0.50, it pays 99.50.
+func (c cart) leaveMinimumCharge() {
+	minimum := c.Command.Cart.MinimumCharge
+	if minimum == 0 {
+		return
+	}
+
+	due := c.Room
+	for _, b := range c.benefits() {
+		if leg := c.continued(&b); b.UpTo && c.paysTotal(b.Currency) {
+			due -= min(c.amount(&b), leg.Held+leg.Committed) - leg.Reversed
+		}
+	}
+
+	if due > 0 && due < minimum {
+		c.Room = max(c.paidOfTotal(), c.Room-minimum)
+	}
+}
+
 // paidOfTotal returns how much of a shared total is paid already, less refunds.
 func (c cart) paidOfTotal() (sum int64) {
 	for i := range c.benefits() {

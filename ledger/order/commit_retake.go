@@ -46,6 +46,7 @@ func retakeSteps(o *Order) (steps []ledger.Command) {
 		step.Step.Retake = true
 		step.Step.Reported = p.cause() == bySuccess
 		step.Step.Reclaim = isRepairing(o)
+		step.Step.FromCart = r.FromCart
 		step.Step.Expires = a.Expires
 		if !isHeld(a) {
 			step.Step.Expires = p.Started.Add(retakeTTL)

@@ -32,6 +32,9 @@
 //   - paid-benefit: A paid benefit keeps its budget and code, and stays if it is omitted. (checkSameSource, cost)
 //   - shared-total: Up-to benefits share a total in the order given. (shareOfTotal)
 //   - total: A total caps the up-to benefits, and cannot fall below the others and the payments. (findRoom)
+//   - cart-prices: HoldCart applies discounts, one coupon, tax, and then gift cards. (package pricing, leaveMinimumCharge)
+//   - cart-refusals: HoldCart leaves out what is refused, but fails on what will pass. (package pricing)
+//   - cart-revisions: An unchanged cart keeps its revision, which is safe to pay. (keepsRevision, checkUnpaid, checkCartCommit)
 //   - code-type: A code of the wrong type is unknown. The store sees to that before the order runs.
 //   - attributes: Only an attribute that a limit or a code reads moves a hold. (findMoved)
 //   - code-once: An order has a coupon code once; a gift card may pay several benefits. (codeConflict, exceptGiftCards)

@@ -76,5 +76,5 @@ func (format3) resendAs(uint64) uint64 { return 0 }
 func (format3) settle(call) (*ledger.PendingSteps, error)      { return nil, nil }
 func (format3) scheduleWork(*Order)                            {}
 func (format3) recordRelease(*Order)                           {}
-func (format3) recordRevision(cart)                            {}
+func (format3) recordRevision(c cart) uint64                   { return c.Revision }
 func (format3) awaitsFolding(*Order, *ledger.Reservation) bool { return false }

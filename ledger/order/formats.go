@@ -42,8 +42,8 @@ type cartRules interface {
 	quotesAtOnce(c cart, res *ledger.Reservation, a *ledger.Attempt, q *ledger.Quote) bool
 	// blame selects the refusals of the Raise phase to report, given that one of them is final.
 	blame(c cart, refusals []ledger.Refusal) []ledger.Refusal
-	// recordRevision records the revision that the order now holds.
-	recordRevision(c cart)
+	// recordRevision records the revision that the order now holds, and returns its number.
+	recordRevision(c cart) uint64
 }
 
 func (p *Change) rules() cartRules {

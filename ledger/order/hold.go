@@ -12,8 +12,14 @@ import (
 // beginHold checks a HoldOrder against the order's revision, its paid benefits and its payments.
 func beginHold(c call) (_ *Change, err error) {
 	adopt(c.Order)
+	if resendsKnownCart(c) {
+		return nil, nil
+	}
 	if !isNewRevision(c) {
 		return nil, asError(checkRetry(c))
+	}
+	if r := checkUnpaid(c); r != nil {
+		return nil, r
 	}
 
 	next := newCart(c)
@@ -127,7 +133,7 @@ func rejectedDigest(c *ledger.Command) string {
 	masked := *c
 	masked.Cart = &ledger.Cart{Benefits: slices.Clone(c.Cart.Benefits), Net: c.Cart.Net, UpToTotal: c.Cart.UpToTotal}
 	masked.Cart.Total, masked.Cart.Currency = c.Cart.Total, c.Cart.Currency
-	masked.Cart.Lines = c.Cart.Lines
+	masked.Cart.Lines, masked.Cart.MinimumCharge = c.Cart.Lines, c.Cart.MinimumCharge
 	for i := range masked.Cart.Benefits {
 		if b := &masked.Cart.Benefits[i]; b.CodeID != "" {
 			b.Amount, b.Currency = 0, ""

@@ -68,17 +68,15 @@ func (withHistory) quotesAtOnce(c cart, res *ledger.Reservation, a *ledger.Attem
 // acceptRevision ends the Lower phase.
 func acceptRevision(o *Order, _ []ledger.Refusal) outcome {
 	c := pendingCart(o)
-	c.rules().recordRevision(c)
-
+	o.Accepted = c.rules().recordRevision(c)
 	o.useUp(c.Revision, c.Digest, nil)
-	o.Accepted = c.Revision
 	return passed
 }
 
 // recordRevision implements cartRules.
-func (withHistory) recordRevision(c cart) {
+func (withHistory) recordRevision(c cart) uint64 {
 	o := c.order
-	r := revision.Revision{Number: c.Revision, Price: c.price()}
+	r := revision.Revision{Number: c.Revision, Price: c.price(), FromCart: c.Command.Cart.FromCart}
 	for _, res := range o.Benefits {
 		if cost, ok := c.cost(res); ok {
 			r.Costs = append(r.Costs, cost)
@@ -86,6 +84,9 @@ func (withHistory) recordRevision(c cart) {
 	}
 
 	r.Basket = c.basket(&r)
+	if c.keepsRevision(&r) {
+		return o.Accepted
+	}
 	if o.History.Format7 && o.paid() {
 		r.Expires = c.Started.Add(c.Command.TTL)
 	}
@@ -96,6 +97,7 @@ func (withHistory) recordRevision(c cart) {
 	if o.History.Format5 {
 		c.fixQuotes(o.History.Current())
 	}
+	return r.Number
 }
 
 // cost returns a benefit's cost of the revision, if it has one. A paid benefit has one even if the cart omits it.

@@ -125,6 +125,7 @@ func endRaise(o *Order, refusals []ledger.Refusal) outcome {
 	case len(swapSteps(o)) > 0:
 		return needsSwap
 	default:
+		c.leaveMinimumCharge()
 		return endWithRefusals(o, refusals)
 	}
 }

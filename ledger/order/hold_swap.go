@@ -108,5 +108,9 @@ func (c cart) makeRoom(increases []ledger.Command) (lower, restore []ledger.Comm
 }
 
 func endSwap(o *Order, refusals []ledger.Refusal) outcome {
-	return endWithRefusals(o, pendingCart(o).neededOnly(refusals))
+	c := pendingCart(o)
+	refusals = c.neededOnly(refusals)
+
+	c.leaveMinimumCharge()
+	return endWithRefusals(o, refusals)
 }

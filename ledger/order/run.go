@@ -81,6 +81,9 @@ func (withHistory) execute(c call) (ledger.Result, error) {
 	if c.command.RepairsOrder() {
 		return runRepair(c)
 	}
+	if r := checkCartCommit(c); r != nil {
+		return ledger.Result{}, r
+	}
 	return c.dispatch()
 }
 

@@ -108,6 +108,9 @@ func (b *batch) checkCartFormat(c *ledger.Command) error {
 		}
 	}
 
+	if c.Cart.FromCart || c.Cart.MinimumCharge > 0 {
+		return b.require(schema.Format8, "HoldCart, or a minimum charge,")
+	}
 	if c.Cart.Refund != nil && c.Cart.Refund.GoodwillLine != "" {
 		return b.require(schema.Format8, "goodwill for one line")
 	}

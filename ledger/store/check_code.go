@@ -31,9 +31,11 @@ type CodeQuery struct {
 
 // CodeCheck is the result of [Store.CheckCode].
 type CodeCheck struct {
-	// Refusal is the rejection that a reserve would get. If it is not nil, the other fields are zero.
+	// Refusal is the rejection that a reserve would get. If it is not nil, only NeedsLogin is valid beside it.
 	Refusal *ledger.Rejection
-	Code    *coupon.Code
+	// NeedsLogin is set if a shared code is refused because the query names no customer.
+	NeedsLogin bool
+	Code       *coupon.Code
 	// Currency is the currency of the code's budget, and Available its available balance.
 	Currency  string
 	Available int64
@@ -81,7 +83,9 @@ func (s *Store) CheckCodes(ctx context.Context, queries []CodeQuery) ([]CodeChec
 		case c.err != nil:
 			errs[c.index] = db.Rejection(c.err)
 		case rejectionOf(&c.reply) != nil:
-			results[c.index].Refusal = rejectionOf(&c.reply)
+			r, code := rejectionOf(&c.reply), c.result.Code
+			isShared := code != nil && code.Kind == coupon.Shared
+			results[c.index] = CodeCheck{Refusal: r, NeedsLogin: isShared && r.CodeReason == ledger.CodeNeedsCustomer}
 		default:
 			results[c.index] = c.result
 		}

@@ -52,6 +52,7 @@ PaymentService/ReportPayment {"payment_id":"p","result":"PAYMENT_RESULT_SUCCEEDE
 PaymentService/SettlePayment {"payment_id":"p","result":"PAYMENT_RESULT_SUCCEEDED","reason":"r"}
 PaymentService/RefundPayment {"payment_id":"p","refund_id":"r","amount_minor":9}
 PaymentService/BookStatement {"channel":"c","bookings":[{"payment_id":"p","returned":$bool,"amount_minor":9,"currency":"BRL"}]}
+ReservationService/HoldCart {"order_id":"priced","currency":"BRL","customer":"$wallet","use_wallet":true,"lines":[{"line_id":"a","price_minor":900000}]}
 ReservationService/HoldOrder {"order_id":"cart","revision":2,$ttl,"benefits":[{"benefit_key":"b","wallet":"$wallet",$money}]}
 ReservationService/CommitOrder {"order_id":"cart","revision":1,"paid":$bool}
 ReservationService/ReleaseOrder {"order_id":"cart","revision":1}

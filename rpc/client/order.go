@@ -9,6 +9,15 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
+// HoldCart prices a cart's codes, holds its discounts and gift cards, and returns the amount to charge. Keep the
+// response's Revision with the payment, and pass both to [Client.CommitOrder].
+func (c *Client) HoldCart(ctx context.Context, req *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
+	if home, elsewhere := c.toRegion(ctx, req.GetAttributes()[ledger.HomeAttribute]); elsewhere {
+		return callInRegion(home, c, kindCommand, c.reservations.HoldCart, req)
+	}
+	return call(ctx, c, kindCommand, c.reservations.HoldCart, req)
+}
+
 // HoldOrder replaces an order's holds with the given benefits, atomically: if any is rejected, the order is
 // unchanged. [Error.Detail] then lists the rejected benefits. Give each change of the cart a higher
 // revision, so that a delayed call cannot undo a later one.

@@ -95,6 +95,8 @@ func regionOfResponse(response any) string {
 	switch m := response.(type) {
 	case *cofferv1.Order:
 		return m.GetRegion()
+	case *cofferv1.HoldCartResponse:
+		return m.GetRegion()
 	case *cofferv1.Outcome:
 		return m.GetRegion()
 	case *cofferv1.ResolveResponse:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"strconv"
 	"strings"
 	"time"
 
@@ -53,6 +54,9 @@ func DetailOf(r *ledger.Rejection) *cofferv1.ErrorDetail {
 	d.Benefits = refusalMessages(r.Refusals)
 	if r.RetryAfter > 0 {
 		d.RetryDelay = durationpb.New(r.RetryAfter) //nolint:staticcheck // for clients of 0.1.0
+	}
+	if r.Code == ledger.OrderPaid {
+		d.PaidRevision, _ = strconv.ParseUint(r.Value, 10, 64)
 	}
 	if r.Spent != nil {
 		d.Spent = ResultOf(r.Spent)

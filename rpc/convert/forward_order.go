@@ -31,6 +31,7 @@ func forwardOrderFields(c *ledger.Command, m *cofferv1.ForwardedCommand) {
 	m.Step = &cofferv1.OrderStep{
 		Fence: s.Fence, Revision: s.Revision, Adjust: c.Op == ledger.OpAdjust, ExpireTime: Timestamp(s.Expires), Undo: s.Undo, Discard: s.Discard,
 		Retake: s.Retake, Reported: s.Reported, Exact: s.Exact, RefundedMinor: s.Refunded, Relabel: s.Relabel, Reclaim: s.Reclaim,
+		FromCart: s.FromCart,
 	}
 	for _, credit := range s.Credits {
 		m.Step.Credits = append(m.Step.Credits, &cofferv1.OrderStepCredit{
@@ -65,7 +66,7 @@ func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
 	c.Step = &ledger.Step{
 		Fence: s.GetFence(), Revision: s.GetRevision(), Undo: s.GetUndo(), Discard: s.GetDiscard(),
 		Retake: s.GetRetake(), Reported: s.GetReported(), Exact: s.GetExact(), Refunded: s.GetRefundedMinor(), Relabel: s.GetRelabel(),
-		Reclaim: s.GetReclaim(),
+		Reclaim: s.GetReclaim(), FromCart: s.GetFromCart(),
 	}
 	c.Step.Expires, _ = TimeOf("expire_time", s.GetExpireTime())
 	for _, credit := range s.GetCredits() {

@@ -29,6 +29,7 @@ func HoldOrderOf(tenant string, m *cofferv1.HoldOrderRequest) (ledger.Command, *
 	c := wholeOrderCommand(ledger.OpHoldOrder, tenant, m)
 	c.Attributes = AttributesOf(m.GetAttributes())
 	c.Cart.Net, c.Cart.UpToTotal = m.GetNet(), m.GetUpToTotalMinor()
+	c.Cart.MinimumCharge, c.Cart.FromCart = m.GetMinimumChargeMinor(), m.GetFromCart()
 	if m != nil && m.TotalMinor != nil {
 		c.Cart.Total, c.Cart.Currency = new(m.GetTotalMinor()), m.GetCurrency()
 	}
@@ -80,6 +81,7 @@ func wholeOrderMessage(c *ledger.Command) *cofferv1.Command {
 		m := &cofferv1.HoldOrderRequest{
 			OrderId: c.Key.Order, Revision: c.Cart.Revision, Ttl: durationpb.New(c.TTL), Attributes: attributesMessage(c.Attributes), CorrelationId: c.Correlation,
 			Net: c.Cart.Net, UpToTotalMinor: c.Cart.UpToTotal, TotalMinor: c.Cart.Total, Currency: c.Cart.Currency,
+			MinimumChargeMinor: c.Cart.MinimumCharge, FromCart: c.Cart.FromCart,
 		}
 		for i := range c.Cart.Benefits {
 			b := &c.Cart.Benefits[i]

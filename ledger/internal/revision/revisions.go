@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"reflect"
 	"slices"
 	"time"
 
@@ -29,12 +30,15 @@ type Revision struct {
 	// Price is nil if the revision states no total.
 	Price *account.Price
 
-	// The remaining fields require store format 7.
+	// The next fields require store format 7.
 
 	// Basket is nil if the revision has no priced lines.
 	Basket *Basket
 	// Expires is when the offer of an edit ends, even if it holds nothing. It is zero for the revisions of an unpaid order.
 	Expires time.Time
+
+	// FromCart is set if HoldCart has made the revision. It requires store format 8.
+	FromCart bool
 }
 
 // End is the reason why a revision holds nothing any more.
@@ -137,6 +141,18 @@ func (r *Revision) includes(other *Revision, benefits Benefits) bool {
 		}
 	}
 	return true
+}
+
+// OffersSameAs reports whether r is live, and has the total, the holds and the lines of a new revision from HoldCart.
+func (r *Revision) OffersSameAs(next *Revision) bool {
+	if !r.FromCart || r.End != Live || r.hasLines() != next.hasLines() {
+		return false
+	}
+
+	sameHold := func(x, y Cost) bool { return x.Benefit == y.Benefit && x.Attempt == y.Attempt && x.Amount == y.Amount }
+	samePrice := r.Price.Total == next.Price.Total && r.Price.Currency == next.Price.Currency
+	sameLines := !r.hasLines() || reflect.DeepEqual(r.Basket.Table, next.Basket.Table)
+	return samePrice && slices.EqualFunc(r.Costs, next.Costs, sameHold) && sameLines
 }
 
 // StillRefunded returns how much of Refunded is not undone, given the cost's attempt. An undo adds to an unpaid edit.

@@ -81,6 +81,9 @@ func (s *Keys) DecodeHistory(rows []kv.KeyValue) (*revision.History, error) {
 // revisionGross is the tag of a revision's row that has each line's Gross (format 5).
 const revisionGross tag = 1
 
+// revisionFromCart marks a revision that HoldCart has made (format 8).
+const revisionFromCart tag = 6
+
 // EncodeRevision encodes a revision.
 func EncodeRevision(r *revision.Revision) []byte {
 	e := enc(make([]byte, 0, 8+32*len(r.Costs)))
@@ -105,6 +108,7 @@ func EncodeRevision(r *revision.Revision) []byte {
 	})
 	e.revisionTotal(r)
 	e.revisionLines(r)
+	e.mark(revisionFromCart, r.FromCart)
 	return e
 }
 
@@ -127,6 +131,7 @@ func DecodeRevision(number uint64, v []byte) (revision.Revision, error) {
 	})
 	d.revisionTotal(&r)
 	d.revisionLines(&r)
+	r.FromCart = r.Price != nil && d.mark(revisionFromCart)
 	return r, d.end()
 }
 
@@ -213,6 +218,8 @@ const (
 	orderTotal
 	orderLines
 	orderResent
+	orderFromCart
+	orderMinimumCharge
 )
 
 // orderTags appends what formats 4 to 8 add to an order's row.
@@ -240,6 +247,8 @@ func (e *enc) orderTags(o *order.Row) {
 	e.changeTotal(p)
 	e.changeLines(p)
 	e.mark(orderResent, p != nil && p.Command.By.Resent)
+	e.mark(orderFromCart, p != nil && p.Command.Cart.FromCart)
+	e.tagged(orderMinimumCharge, p != nil && p.Command.Cart.MinimumCharge != 0, func() { e.svarint(p.Command.Cart.MinimumCharge) })
 }
 
 func (d *dec) orderTags(o *order.Row) {
@@ -253,6 +262,8 @@ func (d *dec) orderTags(o *order.Row) {
 	d.changeLines(o.Pending)
 	if o.Pending != nil {
 		o.Pending.Command.By.Resent = d.mark(orderResent)
+		o.Pending.Command.Cart.FromCart = d.mark(orderFromCart)
+		d.tagged(orderMinimumCharge, func() { o.Pending.Command.Cart.MinimumCharge = d.svarint() })
 	}
 }
 

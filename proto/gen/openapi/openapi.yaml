@@ -184,6 +184,32 @@ components:
             - API_KEY_STATE_REVOKED
           type: string
       type: object
+    AppliedBenefit:
+      description: AppliedBenefit is a discount, gift card or store credit that a cart holds.
+      properties:
+        amount_minor:
+          description: What it takes off, or pays. It is 0 for a gift card that the cart does not need.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        benefit_key:
+          description: Its name within the order, such as coupon:SPRING.
+          type: string
+        code_index:
+          description: Its position in the request's codes, from 0. Unset if it has no code.
+          type: integer
+        kind:
+          enum:
+            - BENEFIT_KIND_UNSPECIFIED
+            - BENEFIT_KIND_DISCOUNT
+            - BENEFIT_KIND_COUPON
+            - BENEFIT_KIND_GIFT_CARD
+            - BENEFIT_KIND_WALLET
+          type: string
+        label:
+          description: 'A text to show: a shared code, the end of any other code, or the campaign of the shop''s own discount.'
+          type: string
+      type: object
     Approval:
       description: Approval is a request for other users to approve a command.
       properties:
@@ -1028,6 +1054,71 @@ components:
           type: boolean
       required:
         - benefit_key
+      type: object
+    CartDiscount:
+      description: CartDiscount is a discount that the shop has computed itself. It is given whole or not at all.
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        campaign:
+          description: The campaign that pays.
+          maxLength: 257
+          type: string
+        line_ids:
+          description: The lines that it lowers. Defaults to all goods.
+          items:
+            type: string
+          type: array
+      required:
+        - campaign
+        - amount_minor
+      type: object
+    CartLine:
+      description: CartLine is goods or shipping in a cart.
+      properties:
+        gift_card:
+          description: Marks a gift card that is being bought. Only money can pay for it.
+          type: boolean
+        line_id:
+          maxLength: 128
+          type: string
+        no_discount:
+          description: If true, the line gets no discount, and does not count towards a coupon's minimum.
+          type: boolean
+        price_minor:
+          description: The price of all units together, before any discount.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        quantity:
+          description: The number of units. Defaults to 1.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        shipping:
+          description: Marks a charge for shipping. Of the coupons, only one for free shipping lowers it.
+          type: boolean
+        tax_percent:
+          description: A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes tax.
+          type: number
+      required:
+        - line_id
+      type: object
+    CartLinePrice:
+      description: 'CartLinePrice says what a line costs: its price, less discount_minor, plus tax_minor.'
+      properties:
+        discount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        line_id:
+          type: string
+        tax_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
       type: object
     Case:
       description: Case is a discrepancy or stalled operation that needs manual review.
@@ -2683,6 +2774,11 @@ components:
         next:
           description: The suggested next step.
           type: string
+        paid_revision:
+          description: For ORDER_PAID, the revision that is paid.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
         reason:
           description: A machine-readable reason code, such as INSUFFICIENT_BUDGET. Branch on this field, because several reasons share the same Connect code and HTTP status.
           type: string
@@ -4154,6 +4250,120 @@ components:
           description: The idempotency key of the request that created the grant.
           type: string
       type: object
+    HoldCartRequest:
+      properties:
+        address:
+          description: The shopper's IP address. Wrong codes are counted by customer and by address.
+          maxLength: 128
+          type: string
+        attributes:
+          additionalProperties:
+            type: string
+          description: Further attributes by which limits are counted, as in HoldOrder.
+          type: object
+        codes:
+          description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. The first coupon that fits applies, and gift cards pay in the order listed.
+          items:
+            type: string
+          type: array
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        currency:
+          description: The currency of all amounts, such as BRL.
+          maxLength: 12
+          type: string
+        customer:
+          description: The customer, who must have logged in. Leave it empty for a guest.
+          maxLength: 128
+          type: string
+        discounts:
+          description: The shop's own discounts, which need no code. They apply before the coupon.
+          items:
+            $ref: '#/components/schemas/CartDiscount'
+          type: array
+        lines:
+          description: The goods and shipping.
+          items:
+            $ref: '#/components/schemas/CartLine'
+          type: array
+        minimum_charge_minor:
+          description: The least that your payment provider can charge. Gift cards and store credit pay everything, or leave this much.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        order_id:
+          maxLength: 128
+          type: string
+        ttl:
+          description: How long the holds last from now. Defaults to 15 minutes.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        use_wallet:
+          description: If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under the customer's id. It has no effect for a guest.
+          type: boolean
+      required:
+        - order_id
+        - currency
+      type: object
+    HoldCartResponse:
+      properties:
+        applied:
+          items:
+            $ref: '#/components/schemas/AppliedBenefit'
+          type: array
+        currency:
+          type: string
+        discount_minor:
+          description: The sums of the lines' discounts and taxes.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        due_minor:
+          description: The amount to charge. If it is 0, commit the order with an amount of 0.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        expire_time:
+          description: When the first hold ends. Unset if the cart holds nothing.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        hold:
+          allOf:
+            - $ref: '#/components/schemas/HoldOrderRequest'
+          description: The call to resend after a restore. It has the text of the codes, so neither show nor log it.
+        lines:
+          items:
+            $ref: '#/components/schemas/CartLinePrice'
+          type: array
+        order_id:
+          type: string
+        refused:
+          description: What was left out. Show it to the shopper.
+          items:
+            $ref: '#/components/schemas/RefusedBenefit'
+          type: array
+        region:
+          description: Set if the order belongs to this other region. Send the call there.
+          type: string
+        revision:
+          description: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        tax_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        total_minor:
+          description: The price of all lines with tax, before the benefits.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     HoldOrderRequest:
       properties:
         attributes:
@@ -4180,6 +4390,9 @@ components:
           description: The currency of the benefits that name none.
           maxLength: 12
           type: string
+        from_cart:
+          description: Marks a revision that HoldCart has made. Only a call that is resent after a restore may set it.
+          type: boolean
         lines:
           description: |-
             The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
@@ -4188,6 +4401,11 @@ components:
           items:
             $ref: '#/components/schemas/PricedLine'
           type: array
+        minimum_charge_minor:
+          description: If positive, the up_to benefits pay all of the total, or leave at least this much due. It requires a total.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         net:
           description: |-
             Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another benefit and has no new quote for this one. The benefit then stays as it is.
@@ -7250,6 +7468,35 @@ components:
         up_to:
           description: Set if the order would take less.
           type: boolean
+      type: object
+    RefusedBenefit:
+      description: RefusedBenefit is a code, a discount or store credit that a cart has left out.
+      properties:
+        code_index:
+          description: As in AppliedBenefit. The label of an invalid code is its end, because it may be a mistyped gift card.
+          type: integer
+        label:
+          type: string
+        message:
+          description: The reason as an English sentence for the shopper.
+          type: string
+        minimum_minor:
+          description: For BELOW_MINIMUM, what the goods must cost.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        reason:
+          enum:
+            - REFUSAL_REASON_UNSPECIFIED
+            - REFUSAL_REASON_INVALID
+            - REFUSAL_REASON_TOO_MANY_GUESSES
+            - REFUSAL_REASON_LOGIN_REQUIRED
+            - REFUSAL_REASON_UNAVAILABLE
+            - REFUSAL_REASON_BELOW_MINIMUM
+            - REFUSAL_REASON_NOT_APPLICABLE
+            - REFUSAL_REASON_OTHER_COUPON
+            - REFUSAL_REASON_UNKNOWN_TERMS
+          type: string
       type: object
     Region:
       description: Region is a remote region, which runs its own cluster.
@@ -13891,6 +14138,8 @@ paths:
         CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again, if their budget's late_commit policy allows it. With paid, it reports a successful payment and is not rejected.
 
         The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order can spend a gift card or code that has since expired, or a code that was revoked.
+
+        After HoldCart, it requires revision and amount_minor, and paid unless that amount is 0.
       operationId: ReservationCommitOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14056,6 +14305,35 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: GetReservation
+      tags:
+        - ReservationService
+  /coffer.v1.ReservationService/HoldCart:
+    post:
+      description: |-
+        HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the cart changes, with all its lines and codes. For shoes of 100.00, a coupon of 10 % and a gift card of 50.00, 40.00 are due. Keep the response's revision with the payment, and pass both to CommitOrder.
+
+        A code or discount that cannot be used is left out, and listed in refused. An overload, an outage or a payment in flight is an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+
+        Each call renews the holds. If the result has not changed, it keeps its revision. A payment for an earlier revision, or after the holds have ended, still spends what that revision has promised, as far as the funds allow.
+      operationId: ReservationHoldCart
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/HoldCartRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/HoldCartResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: HoldCart
       tags:
         - ReservationService
   /coffer.v1.ReservationService/HoldOrder:
@@ -14996,7 +15274,7 @@ tags:
       If damage to the store removes a ledger entry, its partition stops there, even after an operator has acknowledged the damage. An unreadable outbox row of a batch with many wallets stops all 16 partitions.
     name: SinkService
   - description: |-
-      ReservationService spends budgets on the benefits of orders, such as coupons. HoldOrder holds the benefits of a cart, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve, Commit, Release and Reverse do the same for one benefit.
+      ReservationService spends budgets on the benefits of orders, such as coupons. HoldCart holds the benefits of a cart, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve, Commit, Release and Reverse do the same for one benefit.
 
       Every command is idempotent. The commands on a whole order are keyed by its revision. The key of any other command consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or operation id; a retry with the same key and values takes effect once and returns the original response.
     name: ReservationService

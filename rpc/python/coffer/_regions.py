@@ -26,7 +26,7 @@ class Redirect(NamedTuple):
 def of_request(method: str, fields: Mapping[str, Any]) -> str:
     """Returns the home of a cart, or "". One without benefits would succeed in any region, and leave a second order behind."""
     attributes = fields.get("attributes")
-    is_cart = method == "ReservationService/HoldOrder" and isinstance(attributes, Mapping)
+    is_cart = method in ("ReservationService/HoldCart", "ReservationService/HoldOrder") and isinstance(attributes, Mapping)
     return str(fields["attributes"].get("home", "")) if is_cart else ""
 
 
@@ -43,6 +43,8 @@ def of_response(method: str, fields: Mapping[str, Any], response: Mapping[str, A
 
     if method == "CouponService/CheckCode":
         region = _of_rejection(response.get("rejection") or {})
+    elif method == "ReservationService/HoldCart":
+        region = response.get("region", "")
     else:
         result = response.get("order") or response.get("outcome")
         region = result.get("region", "") if isinstance(result, dict) else ""

@@ -4,6 +4,7 @@ export { verifyWebhook } from "./webhook.js";
 
 export * from "../gen/coffer/v1/approval_pb.js";
 export * from "../gen/coffer/v1/budget_pb.js";
+export * from "../gen/coffer/v1/cart_pb.js";
 export * from "../gen/coffer/v1/case_pb.js";
 export * from "../gen/coffer/v1/coupon_pb.js";
 export * from "../gen/coffer/v1/credit_pb.js";

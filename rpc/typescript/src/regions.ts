@@ -1,9 +1,10 @@
 import { isMessage, type Message } from "@bufbuild/protobuf";
 import type { Transport } from "@connectrpc/connect";
 
+import { HoldCartRequestSchema } from "../gen/coffer/v1/cart_pb.js";
 import { CheckCodeResponseSchema } from "../gen/coffer/v1/coupon_pb.js";
 import { SubmitFactsResponseSchema } from "../gen/coffer/v1/fact_pb.js";
-import { HoldOrderRequestSchema } from "../gen/coffer/v1/reservation_pb.js";
+import { HoldCartResponseSchema, HoldOrderRequestSchema } from "../gen/coffer/v1/reservation_pb.js";
 import type { ErrorDetail } from "../gen/coffer/v1/types_pb.js";
 import { CofferError } from "./error.js";
 
@@ -23,7 +24,8 @@ export function withRegions(own: Transport, regions: Map<string, Transport>, dea
 
       // A cart without benefits would succeed in any region, and leave a second order behind.
       const { attributes }: { attributes?: { home?: string } } = (input ?? {}) as object;
-      const home = method.input.typeName === HoldOrderRequestSchema.typeName ? find(attributes?.home ?? "") : undefined;
+      const isCart = [HoldCartRequestSchema, HoldOrderRequestSchema].some((cart) => cart.typeName === method.input.typeName);
+      const home = isCart ? find(attributes?.home ?? "") : undefined;
       if (home !== undefined) {
         return sendTo(home, input);
       }
@@ -61,6 +63,9 @@ export function withRegions(own: Transport, regions: Map<string, Transport>, dea
 function regionOfResponse(message: Message): string {
   if (isMessage(message, CheckCodeResponseSchema)) {
     return regionOfRejection(message.rejection);
+  }
+  if (isMessage(message, HoldCartResponseSchema)) {
+    return message.region;
   }
 
   const { order, outcome }: { order?: { region?: string }; outcome?: { region?: string } } = message as object;

@@ -18,6 +18,7 @@ import (
 type Order struct {
 	cli.ServerFlags `embed:""`
 
+	Cart           orderCart           `cmd:"" help:"Price a cart with its codes, hold them, and show what is due."`
 	Hold           orderHold           `cmd:"" help:"Hold all benefits of a cart, or change them."`
 	Commit         orderCommit         `cmd:"" help:"Spend all holds of an order, or one in full or in part."`
 	Release        orderRelease        `cmd:"" help:"Release all holds of an order, or one."`

@@ -19,11 +19,11 @@ type lineFlag struct {
 	units           int64
 }
 
-// lineFlags parses the cart's priced lines.
-func (o *orderHold) lineFlags() (lines []lineFlag, _ error) {
-	for i, text := range slices.Concat(o.Item, o.Shipping) {
+// parseLineFlags parses the cart's priced lines.
+func parseLineFlags(items, shipping []string) (lines []lineFlag, _ error) {
+	for i, text := range slices.Concat(items, shipping) {
 		l := lineFlag{flag: "--item"}
-		if i >= len(o.Item) {
+		if i >= len(items) {
 			l.flag = "--shipping"
 		}
 
@@ -48,7 +48,7 @@ func (l *lineFlag) parse(text string) (valid bool) {
 
 // addPrices gives a request its total and its priced lines, as far as the flags state them.
 func (o *orderHold) addPrices(ctx context.Context, s *cli.Server, benefits []benefitFlag, req *cofferv1.HoldOrderRequest) error {
-	lines, err := o.lineFlags()
+	lines, err := parseLineFlags(o.Item, o.Shipping)
 	if err != nil {
 		return err
 	}

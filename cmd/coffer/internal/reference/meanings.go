@@ -37,6 +37,7 @@ var meanings = map[ledger.Code]string{
 	ledger.PaymentInProgress:      "The revision cannot be held beside the one that a payment in flight buys.",
 	ledger.TotalTooLow:            "The order's total is less than its fixed benefits and what is paid.",
 	ledger.PaymentTooLow:          "The payment is less than is due for its revision.",
+	ledger.OrderPaid:              "The order is paid, so it takes no new cart.",
 	ledger.AmbiguousAmount:        "The amount of a partly refunded benefit may or may not include its refunds.",
 	ledger.OrderPending:           "Another change of the same order is in progress.",
 	ledger.ReservationNotFound:    "No such reservation or charge exists.",

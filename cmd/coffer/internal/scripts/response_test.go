@@ -76,6 +76,9 @@ func describe(response proto.Message) []string {
 		}
 		return nil
 
+	case *cofferv1.HoldCartResponse:
+		return marked(describeCart(r))
+
 	case *cofferv1.CheckCodeResponse:
 		return marked("valid")
 
@@ -133,6 +136,22 @@ func describeOrder(o *cofferv1.Order) string {
 		items = append(items, b.GetBenefitKey()+" "+short(b.GetState())+" "+major(b.GetAmountMinor(), b.GetCurrency()))
 	}
 	return list(fmt.Sprint("revision ", o.GetRevision()), items)
+}
+
+func describeCart(c *cofferv1.HoldCartResponse) string {
+	var applied, refused []string
+	for _, b := range c.GetApplied() {
+		applied = append(applied, b.GetBenefitKey()+" "+major(b.GetAmountMinor(), c.GetCurrency()))
+	}
+	for _, b := range c.GetRefused() {
+		refused = append(refused, short(b.GetReason()))
+	}
+
+	text := list(fmt.Sprint("revision ", c.GetRevision()), applied) + "; due " + major(c.GetDueMinor(), c.GetCurrency())
+	if refused != nil {
+		text += list("; refused", refused)
+	}
+	return text
 }
 
 // describeBill returns what follows the summary of an order with a total, or of a reversal.

@@ -55,6 +55,10 @@ func (b *shopBooks) record(x exchange, order string) {
 	}
 
 	switch r := x.request.(type) {
+	case *cofferv1.HoldCartRequest:
+		cart := x.response.(*cofferv1.HoldCartResponse)
+		b.totals[cart.GetRevision()] = cart.GetTotalMinor()
+
 	case *cofferv1.HoldOrderRequest:
 		if r.TotalMinor != nil {
 			b.totals[x.response.(*cofferv1.HoldOrderResponse).GetOrder().GetRevision()] = r.GetTotalMinor()

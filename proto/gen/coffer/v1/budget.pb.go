@@ -78,6 +78,9 @@ func (BudgetState) EnumDescriptor() ([]byte, []int) {
 }
 
 // LateCommit determines how a commit is handled after the hold has expired.
+//
+// The payment of a revision that HoldCart has made treats REJECT as RECLAIM, because the customer has already had the
+// discount. CASE still opens a case.
 type LateCommit int32
 
 const (

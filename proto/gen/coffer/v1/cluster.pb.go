@@ -450,7 +450,9 @@ type OrderStep struct {
 	// True for an ADJUST that replaces the attempt's attributes.
 	Relabel bool `protobuf:"varint,12,opt,name=relabel,proto3" json:"relabel,omitempty"`
 	// True for the retake of a repair, which late_commit does not stop.
-	Reclaim       bool `protobuf:"varint,13,opt,name=reclaim,proto3" json:"reclaim,omitempty"`
+	Reclaim bool `protobuf:"varint,13,opt,name=reclaim,proto3" json:"reclaim,omitempty"`
+	// True for the retake of a revision that HoldCart has made.
+	FromCart      bool `protobuf:"varint,14,opt,name=from_cart,json=fromCart,proto3" json:"from_cart,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -572,6 +574,13 @@ func (x *OrderStep) GetRelabel() bool {
 func (x *OrderStep) GetReclaim() bool {
 	if x != nil {
 		return x.Reclaim
+	}
+	return false
+}
+
+func (x *OrderStep) GetFromCart() bool {
+	if x != nil {
+		return x.FromCart
 	}
 	return false
 }
@@ -943,7 +952,7 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\";\n" +
 	"\vOrderBucket\x12\x16\n" +
 	"\x06budget\x18\x01 \x01(\tR\x06budget\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\rR\x05index\"\x9b\x03\n" +
+	"\x05index\x18\x02 \x01(\rR\x05index\"\xb8\x03\n" +
 	"\tOrderStep\x12\x14\n" +
 	"\x05fence\x18\x01 \x01(\x04R\x05fence\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x16\n" +
@@ -959,7 +968,8 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	" \x01(\bR\x05exact\x12%\n" +
 	"\x0erefunded_minor\x18\v \x01(\x03R\rrefundedMinor\x12\x18\n" +
 	"\arelabel\x18\f \x01(\bR\arelabel\x12\x18\n" +
-	"\areclaim\x18\r \x01(\bR\areclaim\"\x96\x01\n" +
+	"\areclaim\x18\r \x01(\bR\areclaim\x12\x1b\n" +
+	"\tfrom_cart\x18\x0e \x01(\bR\bfromCart\"\x96\x01\n" +
 	"\x0fOrderStepCredit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12;\n" +

@@ -334,6 +334,154 @@ func (RowStatus) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{4}
 }
 
+type HoldCartResponse struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers.
+	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The amount to charge. If it is 0, commit the order with an amount of 0.
+	DueMinor int64  `protobuf:"varint,3,opt,name=due_minor,json=dueMinor,proto3" json:"due_minor,omitempty"`
+	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The price of all lines with tax, before the benefits.
+	TotalMinor int64 `protobuf:"varint,5,opt,name=total_minor,json=totalMinor,proto3" json:"total_minor,omitempty"`
+	// The sums of the lines' discounts and taxes.
+	DiscountMinor int64             `protobuf:"varint,6,opt,name=discount_minor,json=discountMinor,proto3" json:"discount_minor,omitempty"`
+	TaxMinor      int64             `protobuf:"varint,7,opt,name=tax_minor,json=taxMinor,proto3" json:"tax_minor,omitempty"`
+	Applied       []*AppliedBenefit `protobuf:"bytes,8,rep,name=applied,proto3" json:"applied,omitempty"`
+	// What was left out. Show it to the shopper.
+	Refused []*RefusedBenefit `protobuf:"bytes,9,rep,name=refused,proto3" json:"refused,omitempty"`
+	Lines   []*CartLinePrice  `protobuf:"bytes,10,rep,name=lines,proto3" json:"lines,omitempty"`
+	// When the first hold ends. Unset if the cart holds nothing.
+	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	// The call to resend after a restore. It has the text of the codes, so neither show nor log it.
+	Hold *HoldOrderRequest `protobuf:"bytes,12,opt,name=hold,proto3" json:"hold,omitempty"`
+	// Set if the order belongs to this other region. Send the call there.
+	Region        string `protobuf:"bytes,13,opt,name=region,proto3" json:"region,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HoldCartResponse) Reset() {
+	*x = HoldCartResponse{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HoldCartResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HoldCartResponse) ProtoMessage() {}
+
+func (x *HoldCartResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HoldCartResponse.ProtoReflect.Descriptor instead.
+func (*HoldCartResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *HoldCartResponse) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *HoldCartResponse) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *HoldCartResponse) GetDueMinor() int64 {
+	if x != nil {
+		return x.DueMinor
+	}
+	return 0
+}
+
+func (x *HoldCartResponse) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *HoldCartResponse) GetTotalMinor() int64 {
+	if x != nil {
+		return x.TotalMinor
+	}
+	return 0
+}
+
+func (x *HoldCartResponse) GetDiscountMinor() int64 {
+	if x != nil {
+		return x.DiscountMinor
+	}
+	return 0
+}
+
+func (x *HoldCartResponse) GetTaxMinor() int64 {
+	if x != nil {
+		return x.TaxMinor
+	}
+	return 0
+}
+
+func (x *HoldCartResponse) GetApplied() []*AppliedBenefit {
+	if x != nil {
+		return x.Applied
+	}
+	return nil
+}
+
+func (x *HoldCartResponse) GetRefused() []*RefusedBenefit {
+	if x != nil {
+		return x.Refused
+	}
+	return nil
+}
+
+func (x *HoldCartResponse) GetLines() []*CartLinePrice {
+	if x != nil {
+		return x.Lines
+	}
+	return nil
+}
+
+func (x *HoldCartResponse) GetExpireTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExpireTime
+	}
+	return nil
+}
+
+func (x *HoldCartResponse) GetHold() *HoldOrderRequest {
+	if x != nil {
+		return x.Hold
+	}
+	return nil
+}
+
+func (x *HoldCartResponse) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
 type HoldOrderRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
@@ -378,6 +526,10 @@ type HoldOrderRequest struct {
 	// In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note. If
 	// nothing is due, commit with an amount of 0.
 	Lines []*PricedLine `protobuf:"bytes,10,rep,name=lines,proto3" json:"lines,omitempty"`
+	// If positive, the up_to benefits pay all of the total, or leave at least this much due. It requires a total.
+	MinimumChargeMinor int64 `protobuf:"varint,11,opt,name=minimum_charge_minor,json=minimumChargeMinor,proto3" json:"minimum_charge_minor,omitempty"`
+	// Marks a revision that HoldCart has made. Only a call that is resent after a restore may set it.
+	FromCart bool `protobuf:"varint,12,opt,name=from_cart,json=fromCart,proto3" json:"from_cart,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -386,7 +538,7 @@ type HoldOrderRequest struct {
 
 func (x *HoldOrderRequest) Reset() {
 	*x = HoldOrderRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[0]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -398,7 +550,7 @@ func (x *HoldOrderRequest) String() string {
 func (*HoldOrderRequest) ProtoMessage() {}
 
 func (x *HoldOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[0]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -411,7 +563,7 @@ func (x *HoldOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldOrderRequest.ProtoReflect.Descriptor instead.
 func (*HoldOrderRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{0}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *HoldOrderRequest) GetOrderId() string {
@@ -484,6 +636,20 @@ func (x *HoldOrderRequest) GetLines() []*PricedLine {
 	return nil
 }
 
+func (x *HoldOrderRequest) GetMinimumChargeMinor() int64 {
+	if x != nil {
+		return x.MinimumChargeMinor
+	}
+	return 0
+}
+
+func (x *HoldOrderRequest) GetFromCart() bool {
+	if x != nil {
+		return x.FromCart
+	}
+	return false
+}
+
 func (x *HoldOrderRequest) GetCorrelationId() string {
 	if x != nil {
 		return x.CorrelationId
@@ -507,7 +673,7 @@ type PricedLine struct {
 
 func (x *PricedLine) Reset() {
 	*x = PricedLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -519,7 +685,7 @@ func (x *PricedLine) String() string {
 func (*PricedLine) ProtoMessage() {}
 
 func (x *PricedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -532,7 +698,7 @@ func (x *PricedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PricedLine.ProtoReflect.Descriptor instead.
 func (*PricedLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{1}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PricedLine) GetLineId() string {
@@ -606,7 +772,7 @@ type CartBenefit struct {
 
 func (x *CartBenefit) Reset() {
 	*x = CartBenefit{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -618,7 +784,7 @@ func (x *CartBenefit) String() string {
 func (*CartBenefit) ProtoMessage() {}
 
 func (x *CartBenefit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -631,7 +797,7 @@ func (x *CartBenefit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CartBenefit.ProtoReflect.Descriptor instead.
 func (*CartBenefit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CartBenefit) GetBenefitKey() string {
@@ -720,7 +886,7 @@ type HoldOrderResponse struct {
 
 func (x *HoldOrderResponse) Reset() {
 	*x = HoldOrderResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -732,7 +898,7 @@ func (x *HoldOrderResponse) String() string {
 func (*HoldOrderResponse) ProtoMessage() {}
 
 func (x *HoldOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +911,7 @@ func (x *HoldOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldOrderResponse.ProtoReflect.Descriptor instead.
 func (*HoldOrderResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *HoldOrderResponse) GetOrder() *Order {
@@ -794,7 +960,7 @@ type CommitOrderRequest struct {
 
 func (x *CommitOrderRequest) Reset() {
 	*x = CommitOrderRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -806,7 +972,7 @@ func (x *CommitOrderRequest) String() string {
 func (*CommitOrderRequest) ProtoMessage() {}
 
 func (x *CommitOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -819,7 +985,7 @@ func (x *CommitOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitOrderRequest.ProtoReflect.Descriptor instead.
 func (*CommitOrderRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CommitOrderRequest) GetOrderId() string {
@@ -894,7 +1060,7 @@ type CommitOrderResponse struct {
 
 func (x *CommitOrderResponse) Reset() {
 	*x = CommitOrderResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +1072,7 @@ func (x *CommitOrderResponse) String() string {
 func (*CommitOrderResponse) ProtoMessage() {}
 
 func (x *CommitOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +1085,7 @@ func (x *CommitOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitOrderResponse.ProtoReflect.Descriptor instead.
 func (*CommitOrderResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CommitOrderResponse) GetOrder() *Order {
@@ -943,7 +1109,7 @@ type ReleaseOrderRequest struct {
 
 func (x *ReleaseOrderRequest) Reset() {
 	*x = ReleaseOrderRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1121,7 @@ func (x *ReleaseOrderRequest) String() string {
 func (*ReleaseOrderRequest) ProtoMessage() {}
 
 func (x *ReleaseOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1134,7 @@ func (x *ReleaseOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseOrderRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseOrderRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReleaseOrderRequest) GetOrderId() string {
@@ -1001,7 +1167,7 @@ type ReleaseOrderResponse struct {
 
 func (x *ReleaseOrderResponse) Reset() {
 	*x = ReleaseOrderResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1013,7 +1179,7 @@ func (x *ReleaseOrderResponse) String() string {
 func (*ReleaseOrderResponse) ProtoMessage() {}
 
 func (x *ReleaseOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1026,7 +1192,7 @@ func (x *ReleaseOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseOrderResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseOrderResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReleaseOrderResponse) GetOrder() *Order {
@@ -1089,7 +1255,7 @@ type RefundOrderRequest struct {
 
 func (x *RefundOrderRequest) Reset() {
 	*x = RefundOrderRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1101,7 +1267,7 @@ func (x *RefundOrderRequest) String() string {
 func (*RefundOrderRequest) ProtoMessage() {}
 
 func (x *RefundOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1114,7 +1280,7 @@ func (x *RefundOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundOrderRequest.ProtoReflect.Descriptor instead.
 func (*RefundOrderRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RefundOrderRequest) GetOrderId() string {
@@ -1218,7 +1384,7 @@ type RefundOrderResponse struct {
 
 func (x *RefundOrderResponse) Reset() {
 	*x = RefundOrderResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1230,7 +1396,7 @@ func (x *RefundOrderResponse) String() string {
 func (*RefundOrderResponse) ProtoMessage() {}
 
 func (x *RefundOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1243,7 +1409,7 @@ func (x *RefundOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundOrderResponse.ProtoReflect.Descriptor instead.
 func (*RefundOrderResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RefundOrderResponse) GetOrder() *Order {
@@ -1276,7 +1442,7 @@ type ReversePaymentRequest struct {
 
 func (x *ReversePaymentRequest) Reset() {
 	*x = ReversePaymentRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1288,7 +1454,7 @@ func (x *ReversePaymentRequest) String() string {
 func (*ReversePaymentRequest) ProtoMessage() {}
 
 func (x *ReversePaymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1301,7 +1467,7 @@ func (x *ReversePaymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReversePaymentRequest.ProtoReflect.Descriptor instead.
 func (*ReversePaymentRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReversePaymentRequest) GetOrderId() string {
@@ -1363,7 +1529,7 @@ type ReversePaymentResponse struct {
 
 func (x *ReversePaymentResponse) Reset() {
 	*x = ReversePaymentResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1375,7 +1541,7 @@ func (x *ReversePaymentResponse) String() string {
 func (*ReversePaymentResponse) ProtoMessage() {}
 
 func (x *ReversePaymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1388,7 +1554,7 @@ func (x *ReversePaymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReversePaymentResponse.ProtoReflect.Descriptor instead.
 func (*ReversePaymentResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReversePaymentResponse) GetOrder() *Order {
@@ -1429,7 +1595,7 @@ type OrderRefund struct {
 
 func (x *OrderRefund) Reset() {
 	*x = OrderRefund{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1441,7 +1607,7 @@ func (x *OrderRefund) String() string {
 func (*OrderRefund) ProtoMessage() {}
 
 func (x *OrderRefund) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1454,7 +1620,7 @@ func (x *OrderRefund) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderRefund.ProtoReflect.Descriptor instead.
 func (*OrderRefund) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *OrderRefund) GetRefundId() string {
@@ -1553,7 +1719,7 @@ type OrderReturn struct {
 
 func (x *OrderReturn) Reset() {
 	*x = OrderReturn{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1565,7 +1731,7 @@ func (x *OrderReturn) String() string {
 func (*OrderReturn) ProtoMessage() {}
 
 func (x *OrderReturn) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1578,7 +1744,7 @@ func (x *OrderReturn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderReturn.ProtoReflect.Descriptor instead.
 func (*OrderReturn) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OrderReturn) GetLines() []*RefundLine {
@@ -1630,7 +1796,7 @@ type RefundShare struct {
 
 func (x *RefundShare) Reset() {
 	*x = RefundShare{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1642,7 +1808,7 @@ func (x *RefundShare) String() string {
 func (*RefundShare) ProtoMessage() {}
 
 func (x *RefundShare) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1655,7 +1821,7 @@ func (x *RefundShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundShare.ProtoReflect.Descriptor instead.
 func (*RefundShare) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RefundShare) GetBenefitKey() string {
@@ -1695,7 +1861,7 @@ type GetOrderRequest struct {
 
 func (x *GetOrderRequest) Reset() {
 	*x = GetOrderRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1707,7 +1873,7 @@ func (x *GetOrderRequest) String() string {
 func (*GetOrderRequest) ProtoMessage() {}
 
 func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1720,7 +1886,7 @@ func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrderRequest.ProtoReflect.Descriptor instead.
 func (*GetOrderRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetOrderRequest) GetOrderId() string {
@@ -1760,7 +1926,7 @@ type GetOrderResponse struct {
 
 func (x *GetOrderResponse) Reset() {
 	*x = GetOrderResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1772,7 +1938,7 @@ func (x *GetOrderResponse) String() string {
 func (*GetOrderResponse) ProtoMessage() {}
 
 func (x *GetOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1785,7 +1951,7 @@ func (x *GetOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrderResponse.ProtoReflect.Descriptor instead.
 func (*GetOrderResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetOrderResponse) GetOrder() *Order {
@@ -1886,7 +2052,7 @@ type PricedLineShares struct {
 
 func (x *PricedLineShares) Reset() {
 	*x = PricedLineShares{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1898,7 +2064,7 @@ func (x *PricedLineShares) String() string {
 func (*PricedLineShares) ProtoMessage() {}
 
 func (x *PricedLineShares) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1911,7 +2077,7 @@ func (x *PricedLineShares) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PricedLineShares.ProtoReflect.Descriptor instead.
 func (*PricedLineShares) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PricedLineShares) GetLine() *PricedLine {
@@ -1953,7 +2119,7 @@ type StoreCredit struct {
 
 func (x *StoreCredit) Reset() {
 	*x = StoreCredit{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1965,7 +2131,7 @@ func (x *StoreCredit) String() string {
 func (*StoreCredit) ProtoMessage() {}
 
 func (x *StoreCredit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1978,7 +2144,7 @@ func (x *StoreCredit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCredit.ProtoReflect.Descriptor instead.
 func (*StoreCredit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StoreCredit) GetWallet() string {
@@ -2013,7 +2179,7 @@ type ListOwingOrdersRequest struct {
 
 func (x *ListOwingOrdersRequest) Reset() {
 	*x = ListOwingOrdersRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2025,7 +2191,7 @@ func (x *ListOwingOrdersRequest) String() string {
 func (*ListOwingOrdersRequest) ProtoMessage() {}
 
 func (x *ListOwingOrdersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2038,7 +2204,7 @@ func (x *ListOwingOrdersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOwingOrdersRequest.ProtoReflect.Descriptor instead.
 func (*ListOwingOrdersRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListOwingOrdersRequest) GetPageSize() uint32 {
@@ -2066,7 +2232,7 @@ type ListOwingOrdersResponse struct {
 
 func (x *ListOwingOrdersResponse) Reset() {
 	*x = ListOwingOrdersResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2078,7 +2244,7 @@ func (x *ListOwingOrdersResponse) String() string {
 func (*ListOwingOrdersResponse) ProtoMessage() {}
 
 func (x *ListOwingOrdersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2091,7 +2257,7 @@ func (x *ListOwingOrdersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOwingOrdersResponse.ProtoReflect.Descriptor instead.
 func (*ListOwingOrdersResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListOwingOrdersResponse) GetOrders() []*OwingOrder {
@@ -2124,7 +2290,7 @@ type OwingOrder struct {
 
 func (x *OwingOrder) Reset() {
 	*x = OwingOrder{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2136,7 +2302,7 @@ func (x *OwingOrder) String() string {
 func (*OwingOrder) ProtoMessage() {}
 
 func (x *OwingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2149,7 +2315,7 @@ func (x *OwingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwingOrder.ProtoReflect.Descriptor instead.
 func (*OwingOrder) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *OwingOrder) GetOrderId() string {
@@ -2209,7 +2375,7 @@ type OrderPayment struct {
 
 func (x *OrderPayment) Reset() {
 	*x = OrderPayment{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2221,7 +2387,7 @@ func (x *OrderPayment) String() string {
 func (*OrderPayment) ProtoMessage() {}
 
 func (x *OrderPayment) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2234,7 +2400,7 @@ func (x *OrderPayment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderPayment.ProtoReflect.Descriptor instead.
 func (*OrderPayment) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OrderPayment) GetPaymentId() string {
@@ -2326,7 +2492,7 @@ type Order struct {
 
 func (x *Order) Reset() {
 	*x = Order{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2338,7 +2504,7 @@ func (x *Order) String() string {
 func (*Order) ProtoMessage() {}
 
 func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2517,7 @@ func (x *Order) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Order.ProtoReflect.Descriptor instead.
 func (*Order) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Order) GetOrderId() string {
@@ -2481,7 +2647,7 @@ type BenefitState struct {
 
 func (x *BenefitState) Reset() {
 	*x = BenefitState{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2493,7 +2659,7 @@ func (x *BenefitState) String() string {
 func (*BenefitState) ProtoMessage() {}
 
 func (x *BenefitState) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2506,7 +2672,7 @@ func (x *BenefitState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BenefitState.ProtoReflect.Descriptor instead.
 func (*BenefitState) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *BenefitState) GetBenefitKey() string {
@@ -2617,7 +2783,7 @@ type ReserveRequest struct {
 
 func (x *ReserveRequest) Reset() {
 	*x = ReserveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2629,7 +2795,7 @@ func (x *ReserveRequest) String() string {
 func (*ReserveRequest) ProtoMessage() {}
 
 func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2642,7 +2808,7 @@ func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveRequest.ProtoReflect.Descriptor instead.
 func (*ReserveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReserveRequest) GetOrderId() string {
@@ -2761,7 +2927,7 @@ type Quote struct {
 
 func (x *Quote) Reset() {
 	*x = Quote{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2773,7 +2939,7 @@ func (x *Quote) String() string {
 func (*Quote) ProtoMessage() {}
 
 func (x *Quote) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2786,7 +2952,7 @@ func (x *Quote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quote.ProtoReflect.Descriptor instead.
 func (*Quote) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Quote) GetQuoteId() string {
@@ -2830,7 +2996,7 @@ type QuoteLine struct {
 
 func (x *QuoteLine) Reset() {
 	*x = QuoteLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2842,7 +3008,7 @@ func (x *QuoteLine) String() string {
 func (*QuoteLine) ProtoMessage() {}
 
 func (x *QuoteLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2855,7 +3021,7 @@ func (x *QuoteLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteLine.ProtoReflect.Descriptor instead.
 func (*QuoteLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *QuoteLine) GetLineId() string {
@@ -2890,7 +3056,7 @@ type QuoteFunder struct {
 
 func (x *QuoteFunder) Reset() {
 	*x = QuoteFunder{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2902,7 +3068,7 @@ func (x *QuoteFunder) String() string {
 func (*QuoteFunder) ProtoMessage() {}
 
 func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2915,7 +3081,7 @@ func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteFunder.ProtoReflect.Descriptor instead.
 func (*QuoteFunder) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *QuoteFunder) GetFunderId() string {
@@ -2941,7 +3107,7 @@ type ReserveResponse struct {
 
 func (x *ReserveResponse) Reset() {
 	*x = ReserveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2953,7 +3119,7 @@ func (x *ReserveResponse) String() string {
 func (*ReserveResponse) ProtoMessage() {}
 
 func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2966,7 +3132,7 @@ func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveResponse.ProtoReflect.Descriptor instead.
 func (*ReserveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReserveResponse) GetOutcome() *Outcome {
@@ -3008,7 +3174,7 @@ type CommitRequest struct {
 
 func (x *CommitRequest) Reset() {
 	*x = CommitRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3020,7 +3186,7 @@ func (x *CommitRequest) String() string {
 func (*CommitRequest) ProtoMessage() {}
 
 func (x *CommitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3033,7 +3199,7 @@ func (x *CommitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRequest.ProtoReflect.Descriptor instead.
 func (*CommitRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CommitRequest) GetOrderId() string {
@@ -3115,7 +3281,7 @@ type CommitResponse struct {
 
 func (x *CommitResponse) Reset() {
 	*x = CommitResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3127,7 +3293,7 @@ func (x *CommitResponse) String() string {
 func (*CommitResponse) ProtoMessage() {}
 
 func (x *CommitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3140,7 +3306,7 @@ func (x *CommitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResponse.ProtoReflect.Descriptor instead.
 func (*CommitResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CommitResponse) GetOutcome() *Outcome {
@@ -3171,7 +3337,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3183,7 +3349,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3196,7 +3362,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ExtendRequest) GetOrderId() string {
@@ -3257,7 +3423,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3269,7 +3435,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3282,7 +3448,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ExtendResponse) GetOutcome() *Outcome {
@@ -3309,7 +3475,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3321,7 +3487,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3334,7 +3500,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReleaseRequest) GetOrderId() string {
@@ -3388,7 +3554,7 @@ type ReleaseResponse struct {
 
 func (x *ReleaseResponse) Reset() {
 	*x = ReleaseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3400,7 +3566,7 @@ func (x *ReleaseResponse) String() string {
 func (*ReleaseResponse) ProtoMessage() {}
 
 func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3413,7 +3579,7 @@ func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReleaseResponse) GetOutcome() *Outcome {
@@ -3444,7 +3610,7 @@ type ReclaimRequest struct {
 
 func (x *ReclaimRequest) Reset() {
 	*x = ReclaimRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3456,7 +3622,7 @@ func (x *ReclaimRequest) String() string {
 func (*ReclaimRequest) ProtoMessage() {}
 
 func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3469,7 +3635,7 @@ func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimRequest.ProtoReflect.Descriptor instead.
 func (*ReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReclaimRequest) GetOrderId() string {
@@ -3530,7 +3696,7 @@ type ReclaimResponse struct {
 
 func (x *ReclaimResponse) Reset() {
 	*x = ReclaimResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3542,7 +3708,7 @@ func (x *ReclaimResponse) String() string {
 func (*ReclaimResponse) ProtoMessage() {}
 
 func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3555,7 +3721,7 @@ func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimResponse.ProtoReflect.Descriptor instead.
 func (*ReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReclaimResponse) GetOutcome() *Outcome {
@@ -3590,7 +3756,7 @@ type ReverseRequest struct {
 
 func (x *ReverseRequest) Reset() {
 	*x = ReverseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3602,7 +3768,7 @@ func (x *ReverseRequest) String() string {
 func (*ReverseRequest) ProtoMessage() {}
 
 func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3615,7 +3781,7 @@ func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseRequest.ProtoReflect.Descriptor instead.
 func (*ReverseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReverseRequest) GetOrderId() string {
@@ -3691,7 +3857,7 @@ type RefundLine struct {
 
 func (x *RefundLine) Reset() {
 	*x = RefundLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3703,7 +3869,7 @@ func (x *RefundLine) String() string {
 func (*RefundLine) ProtoMessage() {}
 
 func (x *RefundLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3716,7 +3882,7 @@ func (x *RefundLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundLine.ProtoReflect.Descriptor instead.
 func (*RefundLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RefundLine) GetLineId() string {
@@ -3742,7 +3908,7 @@ type ReverseResponse struct {
 
 func (x *ReverseResponse) Reset() {
 	*x = ReverseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3754,7 +3920,7 @@ func (x *ReverseResponse) String() string {
 func (*ReverseResponse) ProtoMessage() {}
 
 func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3767,7 +3933,7 @@ func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseResponse.ProtoReflect.Descriptor instead.
 func (*ReverseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReverseResponse) GetOutcome() *Outcome {
@@ -3795,7 +3961,7 @@ type ReinstateRequest struct {
 
 func (x *ReinstateRequest) Reset() {
 	*x = ReinstateRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3807,7 +3973,7 @@ func (x *ReinstateRequest) String() string {
 func (*ReinstateRequest) ProtoMessage() {}
 
 func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3820,7 +3986,7 @@ func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateRequest.ProtoReflect.Descriptor instead.
 func (*ReinstateRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReinstateRequest) GetOrderId() string {
@@ -3874,7 +4040,7 @@ type ReinstateResponse struct {
 
 func (x *ReinstateResponse) Reset() {
 	*x = ReinstateResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3886,7 +4052,7 @@ func (x *ReinstateResponse) String() string {
 func (*ReinstateResponse) ProtoMessage() {}
 
 func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3899,7 +4065,7 @@ func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateResponse.ProtoReflect.Descriptor instead.
 func (*ReinstateResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReinstateResponse) GetOutcome() *Outcome {
@@ -3927,7 +4093,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4105,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4118,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ResolveRequest) GetOrderId() string {
@@ -4008,7 +4174,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4020,7 +4186,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4033,7 +4199,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ResolveResponse) GetResolution() Resolution {
@@ -4067,7 +4233,7 @@ type GetReservationRequest struct {
 
 func (x *GetReservationRequest) Reset() {
 	*x = GetReservationRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4079,7 +4245,7 @@ func (x *GetReservationRequest) String() string {
 func (*GetReservationRequest) ProtoMessage() {}
 
 func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4092,7 +4258,7 @@ func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationRequest.ProtoReflect.Descriptor instead.
 func (*GetReservationRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GetReservationRequest) GetOrderId() string {
@@ -4119,7 +4285,7 @@ type GetReservationResponse struct {
 
 func (x *GetReservationResponse) Reset() {
 	*x = GetReservationResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4131,7 +4297,7 @@ func (x *GetReservationResponse) String() string {
 func (*GetReservationResponse) ProtoMessage() {}
 
 func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4144,7 +4310,7 @@ func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationResponse.ProtoReflect.Descriptor instead.
 func (*GetReservationResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GetReservationResponse) GetAttempts() []*Reservation {
@@ -4180,7 +4346,7 @@ type ListReservationsRequest struct {
 
 func (x *ListReservationsRequest) Reset() {
 	*x = ListReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4192,7 +4358,7 @@ func (x *ListReservationsRequest) String() string {
 func (*ListReservationsRequest) ProtoMessage() {}
 
 func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4205,7 +4371,7 @@ func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsRequest.ProtoReflect.Descriptor instead.
 func (*ListReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListReservationsRequest) GetBudget() string {
@@ -4290,7 +4456,7 @@ type ListReservationsResponse struct {
 
 func (x *ListReservationsResponse) Reset() {
 	*x = ListReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4302,7 +4468,7 @@ func (x *ListReservationsResponse) String() string {
 func (*ListReservationsResponse) ProtoMessage() {}
 
 func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4315,7 +4481,7 @@ func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsResponse.ProtoReflect.Descriptor instead.
 func (*ListReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListReservationsResponse) GetReservations() []*Reservation {
@@ -4368,7 +4534,7 @@ type FindReservationsRequest struct {
 
 func (x *FindReservationsRequest) Reset() {
 	*x = FindReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4380,7 +4546,7 @@ func (x *FindReservationsRequest) String() string {
 func (*FindReservationsRequest) ProtoMessage() {}
 
 func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4393,7 +4559,7 @@ func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsRequest.ProtoReflect.Descriptor instead.
 func (*FindReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *FindReservationsRequest) GetId() string {
@@ -4442,7 +4608,7 @@ type FindReservationsResponse struct {
 
 func (x *FindReservationsResponse) Reset() {
 	*x = FindReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4454,7 +4620,7 @@ func (x *FindReservationsResponse) String() string {
 func (*FindReservationsResponse) ProtoMessage() {}
 
 func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4467,7 +4633,7 @@ func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsResponse.ProtoReflect.Descriptor instead.
 func (*FindReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *FindReservationsResponse) GetReservations() []*Reservation {
@@ -4538,7 +4704,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4550,7 +4716,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4563,7 +4729,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Command) GetCommand() isCommand_Command {
@@ -4881,7 +5047,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4893,7 +5059,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4906,7 +5072,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ExecuteRequest) GetCommands() []*Command {
@@ -4934,7 +5100,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4946,7 +5112,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4959,7 +5125,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CommandResult) GetResult() isCommandResult_Result {
@@ -5052,7 +5218,7 @@ type CommandError struct {
 
 func (x *CommandError) Reset() {
 	*x = CommandError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5064,7 +5230,7 @@ func (x *CommandError) String() string {
 func (*CommandError) ProtoMessage() {}
 
 func (x *CommandError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5077,7 +5243,7 @@ func (x *CommandError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandError.ProtoReflect.Descriptor instead.
 func (*CommandError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{54}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CommandError) GetCode() string {
@@ -5103,7 +5269,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5115,7 +5281,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5128,7 +5294,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExecuteResponse) GetResults() []*CommandResult {
@@ -5159,7 +5325,7 @@ type ExecuteBulkRequest struct {
 
 func (x *ExecuteBulkRequest) Reset() {
 	*x = ExecuteBulkRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5171,7 +5337,7 @@ func (x *ExecuteBulkRequest) String() string {
 func (*ExecuteBulkRequest) ProtoMessage() {}
 
 func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5184,7 +5350,7 @@ func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{56}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ExecuteBulkRequest) GetTemplate() *Command {
@@ -5239,7 +5405,7 @@ type AttributeColumn struct {
 
 func (x *AttributeColumn) Reset() {
 	*x = AttributeColumn{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5251,7 +5417,7 @@ func (x *AttributeColumn) String() string {
 func (*AttributeColumn) ProtoMessage() {}
 
 func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5264,7 +5430,7 @@ func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttributeColumn.ProtoReflect.Descriptor instead.
 func (*AttributeColumn) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{57}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *AttributeColumn) GetValues() []string {
@@ -5285,7 +5451,7 @@ type RowError struct {
 
 func (x *RowError) Reset() {
 	*x = RowError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5297,7 +5463,7 @@ func (x *RowError) String() string {
 func (*RowError) ProtoMessage() {}
 
 func (x *RowError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5310,7 +5476,7 @@ func (x *RowError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowError.ProtoReflect.Descriptor instead.
 func (*RowError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{58}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RowError) GetRow() uint32 {
@@ -5341,7 +5507,7 @@ type ExecuteBulkResponse struct {
 
 func (x *ExecuteBulkResponse) Reset() {
 	*x = ExecuteBulkResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5353,7 +5519,7 @@ func (x *ExecuteBulkResponse) String() string {
 func (*ExecuteBulkResponse) ProtoMessage() {}
 
 func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5366,7 +5532,7 @@ func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{59}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ExecuteBulkResponse) GetStatuses() []RowStatus {
@@ -5420,7 +5586,7 @@ type PreviewRequest struct {
 
 func (x *PreviewRequest) Reset() {
 	*x = PreviewRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5432,7 +5598,7 @@ func (x *PreviewRequest) String() string {
 func (*PreviewRequest) ProtoMessage() {}
 
 func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5445,7 +5611,7 @@ func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{60}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *PreviewRequest) GetOf() isPreviewRequest_Of {
@@ -5769,7 +5935,7 @@ type PreviewResponse struct {
 
 func (x *PreviewResponse) Reset() {
 	*x = PreviewResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5781,7 +5947,7 @@ func (x *PreviewResponse) String() string {
 func (*PreviewResponse) ProtoMessage() {}
 
 func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5794,7 +5960,7 @@ func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewResponse.ProtoReflect.Descriptor instead.
 func (*PreviewResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{61}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *PreviewResponse) GetResult() *CommandResult {
@@ -5858,7 +6024,7 @@ type WalletChange struct {
 
 func (x *WalletChange) Reset() {
 	*x = WalletChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5870,7 +6036,7 @@ func (x *WalletChange) String() string {
 func (*WalletChange) ProtoMessage() {}
 
 func (x *WalletChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5883,7 +6049,7 @@ func (x *WalletChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletChange.ProtoReflect.Descriptor instead.
 func (*WalletChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{62}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *WalletChange) GetBefore() *Wallet {
@@ -5912,7 +6078,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5924,7 +6090,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5937,7 +6103,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{63}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *LimitChange) GetBefore() *LimitUsage {
@@ -5958,7 +6124,24 @@ var File_coffer_v1_reservation_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe9\x04\n" +
+	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x14coffer/v1/cart.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x87\x04\n" +
+	"\x10HoldCartResponse\x12\x19\n" +
+	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x1b\n" +
+	"\tdue_minor\x18\x03 \x01(\x03R\bdueMinor\x12\x1a\n" +
+	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x1f\n" +
+	"\vtotal_minor\x18\x05 \x01(\x03R\n" +
+	"totalMinor\x12%\n" +
+	"\x0ediscount_minor\x18\x06 \x01(\x03R\rdiscountMinor\x12\x1b\n" +
+	"\ttax_minor\x18\a \x01(\x03R\btaxMinor\x123\n" +
+	"\aapplied\x18\b \x03(\v2\x19.coffer.v1.AppliedBenefitR\aapplied\x123\n" +
+	"\arefused\x18\t \x03(\v2\x19.coffer.v1.RefusedBenefitR\arefused\x12.\n" +
+	"\x05lines\x18\n" +
+	" \x03(\v2\x18.coffer.v1.CartLinePriceR\x05lines\x12;\n" +
+	"\vexpire_time\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"expireTime\x12/\n" +
+	"\x04hold\x18\f \x01(\v2\x1b.coffer.v1.HoldOrderRequestR\x04hold\x12\x16\n" +
+	"\x06region\x18\r \x01(\tR\x06region\"\xc1\x05\n" +
 	"\x10HoldOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
@@ -5974,7 +6157,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\vtotal_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\n" +
 	"totalMinor\x88\x01\x01\x126\n" +
 	"\x05lines\x18\n" +
-	" \x03(\v2\x15.coffer.v1.PricedLineB\t\xbaH\x06\x92\x01\x03\x10\xc8\x01R\x05lines\x12/\n" +
+	" \x03(\v2\x15.coffer.v1.PricedLineB\t\xbaH\x06\x92\x01\x03\x10\xc8\x01R\x05lines\x129\n" +
+	"\x14minimum_charge_minor\x18\v \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x12minimumChargeMinor\x12\x1b\n" +
+	"\tfrom_cart\x18\f \x01(\bR\bfromCart\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -6521,8 +6706,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x12ROW_STATUS_APPLIED\x10\x01\x12\x17\n" +
 	"\x13ROW_STATUS_REPLAYED\x10\x02\x12\x16\n" +
 	"\x12ROW_STATUS_SKIPPED\x10\x03\x12\x17\n" +
-	"\x13ROW_STATUS_REJECTED\x10\x042\x91\r\n" +
-	"\x12ReservationService\x12F\n" +
+	"\x13ROW_STATUS_REJECTED\x10\x042\xd6\r\n" +
+	"\x12ReservationService\x12C\n" +
+	"\bHoldCart\x12\x1a.coffer.v1.HoldCartRequest\x1a\x1b.coffer.v1.HoldCartResponse\x12F\n" +
 	"\tHoldOrder\x12\x1b.coffer.v1.HoldOrderRequest\x1a\x1c.coffer.v1.HoldOrderResponse\x12L\n" +
 	"\vCommitOrder\x12\x1d.coffer.v1.CommitOrderRequest\x1a\x1e.coffer.v1.CommitOrderResponse\x12O\n" +
 	"\fReleaseOrder\x12\x1e.coffer.v1.ReleaseOrderRequest\x1a\x1f.coffer.v1.ReleaseOrderResponse\x12L\n" +
@@ -6559,298 +6745,310 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
 var file_coffer_v1_reservation_proto_goTypes = []any{
 	(OrderRefundState)(0),               // 0: coffer.v1.OrderRefundState
 	(OrderStatus)(0),                    // 1: coffer.v1.OrderStatus
 	(OrderVerdict)(0),                   // 2: coffer.v1.OrderVerdict
 	(Resolution)(0),                     // 3: coffer.v1.Resolution
 	(RowStatus)(0),                      // 4: coffer.v1.RowStatus
-	(*HoldOrderRequest)(nil),            // 5: coffer.v1.HoldOrderRequest
-	(*PricedLine)(nil),                  // 6: coffer.v1.PricedLine
-	(*CartBenefit)(nil),                 // 7: coffer.v1.CartBenefit
-	(*HoldOrderResponse)(nil),           // 8: coffer.v1.HoldOrderResponse
-	(*CommitOrderRequest)(nil),          // 9: coffer.v1.CommitOrderRequest
-	(*CommitOrderResponse)(nil),         // 10: coffer.v1.CommitOrderResponse
-	(*ReleaseOrderRequest)(nil),         // 11: coffer.v1.ReleaseOrderRequest
-	(*ReleaseOrderResponse)(nil),        // 12: coffer.v1.ReleaseOrderResponse
-	(*RefundOrderRequest)(nil),          // 13: coffer.v1.RefundOrderRequest
-	(*RefundOrderResponse)(nil),         // 14: coffer.v1.RefundOrderResponse
-	(*ReversePaymentRequest)(nil),       // 15: coffer.v1.ReversePaymentRequest
-	(*ReversePaymentResponse)(nil),      // 16: coffer.v1.ReversePaymentResponse
-	(*OrderRefund)(nil),                 // 17: coffer.v1.OrderRefund
-	(*OrderReturn)(nil),                 // 18: coffer.v1.OrderReturn
-	(*RefundShare)(nil),                 // 19: coffer.v1.RefundShare
-	(*GetOrderRequest)(nil),             // 20: coffer.v1.GetOrderRequest
-	(*GetOrderResponse)(nil),            // 21: coffer.v1.GetOrderResponse
-	(*PricedLineShares)(nil),            // 22: coffer.v1.PricedLineShares
-	(*StoreCredit)(nil),                 // 23: coffer.v1.StoreCredit
-	(*ListOwingOrdersRequest)(nil),      // 24: coffer.v1.ListOwingOrdersRequest
-	(*ListOwingOrdersResponse)(nil),     // 25: coffer.v1.ListOwingOrdersResponse
-	(*OwingOrder)(nil),                  // 26: coffer.v1.OwingOrder
-	(*OrderPayment)(nil),                // 27: coffer.v1.OrderPayment
-	(*Order)(nil),                       // 28: coffer.v1.Order
-	(*BenefitState)(nil),                // 29: coffer.v1.BenefitState
-	(*ReserveRequest)(nil),              // 30: coffer.v1.ReserveRequest
-	(*Quote)(nil),                       // 31: coffer.v1.Quote
-	(*QuoteLine)(nil),                   // 32: coffer.v1.QuoteLine
-	(*QuoteFunder)(nil),                 // 33: coffer.v1.QuoteFunder
-	(*ReserveResponse)(nil),             // 34: coffer.v1.ReserveResponse
-	(*CommitRequest)(nil),               // 35: coffer.v1.CommitRequest
-	(*CommitResponse)(nil),              // 36: coffer.v1.CommitResponse
-	(*ExtendRequest)(nil),               // 37: coffer.v1.ExtendRequest
-	(*ExtendResponse)(nil),              // 38: coffer.v1.ExtendResponse
-	(*ReleaseRequest)(nil),              // 39: coffer.v1.ReleaseRequest
-	(*ReleaseResponse)(nil),             // 40: coffer.v1.ReleaseResponse
-	(*ReclaimRequest)(nil),              // 41: coffer.v1.ReclaimRequest
-	(*ReclaimResponse)(nil),             // 42: coffer.v1.ReclaimResponse
-	(*ReverseRequest)(nil),              // 43: coffer.v1.ReverseRequest
-	(*RefundLine)(nil),                  // 44: coffer.v1.RefundLine
-	(*ReverseResponse)(nil),             // 45: coffer.v1.ReverseResponse
-	(*ReinstateRequest)(nil),            // 46: coffer.v1.ReinstateRequest
-	(*ReinstateResponse)(nil),           // 47: coffer.v1.ReinstateResponse
-	(*ResolveRequest)(nil),              // 48: coffer.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 49: coffer.v1.ResolveResponse
-	(*GetReservationRequest)(nil),       // 50: coffer.v1.GetReservationRequest
-	(*GetReservationResponse)(nil),      // 51: coffer.v1.GetReservationResponse
-	(*ListReservationsRequest)(nil),     // 52: coffer.v1.ListReservationsRequest
-	(*ListReservationsResponse)(nil),    // 53: coffer.v1.ListReservationsResponse
-	(*FindReservationsRequest)(nil),     // 54: coffer.v1.FindReservationsRequest
-	(*FindReservationsResponse)(nil),    // 55: coffer.v1.FindReservationsResponse
-	(*Command)(nil),                     // 56: coffer.v1.Command
-	(*ExecuteRequest)(nil),              // 57: coffer.v1.ExecuteRequest
-	(*CommandResult)(nil),               // 58: coffer.v1.CommandResult
-	(*CommandError)(nil),                // 59: coffer.v1.CommandError
-	(*ExecuteResponse)(nil),             // 60: coffer.v1.ExecuteResponse
-	(*ExecuteBulkRequest)(nil),          // 61: coffer.v1.ExecuteBulkRequest
-	(*AttributeColumn)(nil),             // 62: coffer.v1.AttributeColumn
-	(*RowError)(nil),                    // 63: coffer.v1.RowError
-	(*ExecuteBulkResponse)(nil),         // 64: coffer.v1.ExecuteBulkResponse
-	(*PreviewRequest)(nil),              // 65: coffer.v1.PreviewRequest
-	(*PreviewResponse)(nil),             // 66: coffer.v1.PreviewResponse
-	(*WalletChange)(nil),                // 67: coffer.v1.WalletChange
-	(*LimitChange)(nil),                 // 68: coffer.v1.LimitChange
-	nil,                                 // 69: coffer.v1.HoldOrderRequest.AttributesEntry
-	nil,                                 // 70: coffer.v1.CommitOrderRequest.QuotesEntry
-	nil,                                 // 71: coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	nil,                                 // 72: coffer.v1.PricedLineShares.SharesMinorEntry
-	nil,                                 // 73: coffer.v1.ReserveRequest.AttributesEntry
-	nil,                                 // 74: coffer.v1.ListReservationsRequest.AttributesEntry
-	nil,                                 // 75: coffer.v1.ExecuteBulkRequest.AttributesEntry
-	(*durationpb.Duration)(nil),         // 76: google.protobuf.Duration
-	(CodeType)(0),                       // 77: coffer.v1.CodeType
-	(ReversalWallets)(0),                // 78: coffer.v1.ReversalWallets
-	(*timestamppb.Timestamp)(nil),       // 79: google.protobuf.Timestamp
-	(ReservationState)(0),               // 80: coffer.v1.ReservationState
-	(Rounding)(0),                       // 81: coffer.v1.Rounding
-	(*Outcome)(nil),                     // 82: coffer.v1.Outcome
-	(Operation)(0),                      // 83: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 84: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 85: coffer.v1.Reservation
-	(*Job)(nil),                         // 86: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 87: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 88: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 89: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 90: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 91: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 92: coffer.v1.ReleaseHoldRequest
-	(*FundBudgetRequest)(nil),           // 93: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 94: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 95: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 96: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 97: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 98: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 99: coffer.v1.UpdateBudgetRequest
-	(*GrantRequest)(nil),                // 100: coffer.v1.GrantRequest
-	(*VoidGrantRequest)(nil),            // 101: coffer.v1.VoidGrantRequest
-	(*UpdateGrantRequest)(nil),          // 102: coffer.v1.UpdateGrantRequest
-	(*SetPlanRequest)(nil),              // 103: coffer.v1.SetPlanRequest
-	(*EndPlanRequest)(nil),              // 104: coffer.v1.EndPlanRequest
-	(*UpdateWalletRequest)(nil),         // 105: coffer.v1.UpdateWalletRequest
-	(*MergeWalletsRequest)(nil),         // 106: coffer.v1.MergeWalletsRequest
-	(*ExtendGiftCardRequest)(nil),       // 107: coffer.v1.ExtendGiftCardRequest
-	(*TransferCreditsRequest)(nil),      // 108: coffer.v1.TransferCreditsRequest
-	(*UndoVoidRequest)(nil),             // 109: coffer.v1.UndoVoidRequest
-	(*Budget)(nil),                      // 110: coffer.v1.Budget
-	(*Event)(nil),                       // 111: coffer.v1.Event
-	(*Wallet)(nil),                      // 112: coffer.v1.Wallet
-	(*LimitUsage)(nil),                  // 113: coffer.v1.LimitUsage
+	(*HoldCartResponse)(nil),            // 5: coffer.v1.HoldCartResponse
+	(*HoldOrderRequest)(nil),            // 6: coffer.v1.HoldOrderRequest
+	(*PricedLine)(nil),                  // 7: coffer.v1.PricedLine
+	(*CartBenefit)(nil),                 // 8: coffer.v1.CartBenefit
+	(*HoldOrderResponse)(nil),           // 9: coffer.v1.HoldOrderResponse
+	(*CommitOrderRequest)(nil),          // 10: coffer.v1.CommitOrderRequest
+	(*CommitOrderResponse)(nil),         // 11: coffer.v1.CommitOrderResponse
+	(*ReleaseOrderRequest)(nil),         // 12: coffer.v1.ReleaseOrderRequest
+	(*ReleaseOrderResponse)(nil),        // 13: coffer.v1.ReleaseOrderResponse
+	(*RefundOrderRequest)(nil),          // 14: coffer.v1.RefundOrderRequest
+	(*RefundOrderResponse)(nil),         // 15: coffer.v1.RefundOrderResponse
+	(*ReversePaymentRequest)(nil),       // 16: coffer.v1.ReversePaymentRequest
+	(*ReversePaymentResponse)(nil),      // 17: coffer.v1.ReversePaymentResponse
+	(*OrderRefund)(nil),                 // 18: coffer.v1.OrderRefund
+	(*OrderReturn)(nil),                 // 19: coffer.v1.OrderReturn
+	(*RefundShare)(nil),                 // 20: coffer.v1.RefundShare
+	(*GetOrderRequest)(nil),             // 21: coffer.v1.GetOrderRequest
+	(*GetOrderResponse)(nil),            // 22: coffer.v1.GetOrderResponse
+	(*PricedLineShares)(nil),            // 23: coffer.v1.PricedLineShares
+	(*StoreCredit)(nil),                 // 24: coffer.v1.StoreCredit
+	(*ListOwingOrdersRequest)(nil),      // 25: coffer.v1.ListOwingOrdersRequest
+	(*ListOwingOrdersResponse)(nil),     // 26: coffer.v1.ListOwingOrdersResponse
+	(*OwingOrder)(nil),                  // 27: coffer.v1.OwingOrder
+	(*OrderPayment)(nil),                // 28: coffer.v1.OrderPayment
+	(*Order)(nil),                       // 29: coffer.v1.Order
+	(*BenefitState)(nil),                // 30: coffer.v1.BenefitState
+	(*ReserveRequest)(nil),              // 31: coffer.v1.ReserveRequest
+	(*Quote)(nil),                       // 32: coffer.v1.Quote
+	(*QuoteLine)(nil),                   // 33: coffer.v1.QuoteLine
+	(*QuoteFunder)(nil),                 // 34: coffer.v1.QuoteFunder
+	(*ReserveResponse)(nil),             // 35: coffer.v1.ReserveResponse
+	(*CommitRequest)(nil),               // 36: coffer.v1.CommitRequest
+	(*CommitResponse)(nil),              // 37: coffer.v1.CommitResponse
+	(*ExtendRequest)(nil),               // 38: coffer.v1.ExtendRequest
+	(*ExtendResponse)(nil),              // 39: coffer.v1.ExtendResponse
+	(*ReleaseRequest)(nil),              // 40: coffer.v1.ReleaseRequest
+	(*ReleaseResponse)(nil),             // 41: coffer.v1.ReleaseResponse
+	(*ReclaimRequest)(nil),              // 42: coffer.v1.ReclaimRequest
+	(*ReclaimResponse)(nil),             // 43: coffer.v1.ReclaimResponse
+	(*ReverseRequest)(nil),              // 44: coffer.v1.ReverseRequest
+	(*RefundLine)(nil),                  // 45: coffer.v1.RefundLine
+	(*ReverseResponse)(nil),             // 46: coffer.v1.ReverseResponse
+	(*ReinstateRequest)(nil),            // 47: coffer.v1.ReinstateRequest
+	(*ReinstateResponse)(nil),           // 48: coffer.v1.ReinstateResponse
+	(*ResolveRequest)(nil),              // 49: coffer.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 50: coffer.v1.ResolveResponse
+	(*GetReservationRequest)(nil),       // 51: coffer.v1.GetReservationRequest
+	(*GetReservationResponse)(nil),      // 52: coffer.v1.GetReservationResponse
+	(*ListReservationsRequest)(nil),     // 53: coffer.v1.ListReservationsRequest
+	(*ListReservationsResponse)(nil),    // 54: coffer.v1.ListReservationsResponse
+	(*FindReservationsRequest)(nil),     // 55: coffer.v1.FindReservationsRequest
+	(*FindReservationsResponse)(nil),    // 56: coffer.v1.FindReservationsResponse
+	(*Command)(nil),                     // 57: coffer.v1.Command
+	(*ExecuteRequest)(nil),              // 58: coffer.v1.ExecuteRequest
+	(*CommandResult)(nil),               // 59: coffer.v1.CommandResult
+	(*CommandError)(nil),                // 60: coffer.v1.CommandError
+	(*ExecuteResponse)(nil),             // 61: coffer.v1.ExecuteResponse
+	(*ExecuteBulkRequest)(nil),          // 62: coffer.v1.ExecuteBulkRequest
+	(*AttributeColumn)(nil),             // 63: coffer.v1.AttributeColumn
+	(*RowError)(nil),                    // 64: coffer.v1.RowError
+	(*ExecuteBulkResponse)(nil),         // 65: coffer.v1.ExecuteBulkResponse
+	(*PreviewRequest)(nil),              // 66: coffer.v1.PreviewRequest
+	(*PreviewResponse)(nil),             // 67: coffer.v1.PreviewResponse
+	(*WalletChange)(nil),                // 68: coffer.v1.WalletChange
+	(*LimitChange)(nil),                 // 69: coffer.v1.LimitChange
+	nil,                                 // 70: coffer.v1.HoldOrderRequest.AttributesEntry
+	nil,                                 // 71: coffer.v1.CommitOrderRequest.QuotesEntry
+	nil,                                 // 72: coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	nil,                                 // 73: coffer.v1.PricedLineShares.SharesMinorEntry
+	nil,                                 // 74: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 75: coffer.v1.ListReservationsRequest.AttributesEntry
+	nil,                                 // 76: coffer.v1.ExecuteBulkRequest.AttributesEntry
+	(*AppliedBenefit)(nil),              // 77: coffer.v1.AppliedBenefit
+	(*RefusedBenefit)(nil),              // 78: coffer.v1.RefusedBenefit
+	(*CartLinePrice)(nil),               // 79: coffer.v1.CartLinePrice
+	(*timestamppb.Timestamp)(nil),       // 80: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),         // 81: google.protobuf.Duration
+	(CodeType)(0),                       // 82: coffer.v1.CodeType
+	(ReversalWallets)(0),                // 83: coffer.v1.ReversalWallets
+	(ReservationState)(0),               // 84: coffer.v1.ReservationState
+	(Rounding)(0),                       // 85: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 86: coffer.v1.Outcome
+	(Operation)(0),                      // 87: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 88: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 89: coffer.v1.Reservation
+	(*Job)(nil),                         // 90: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 91: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 92: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 93: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 94: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 95: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 96: coffer.v1.ReleaseHoldRequest
+	(*FundBudgetRequest)(nil),           // 97: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 98: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 99: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 100: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 101: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 102: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 103: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 104: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 105: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 106: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 107: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 108: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 109: coffer.v1.UpdateWalletRequest
+	(*MergeWalletsRequest)(nil),         // 110: coffer.v1.MergeWalletsRequest
+	(*ExtendGiftCardRequest)(nil),       // 111: coffer.v1.ExtendGiftCardRequest
+	(*TransferCreditsRequest)(nil),      // 112: coffer.v1.TransferCreditsRequest
+	(*UndoVoidRequest)(nil),             // 113: coffer.v1.UndoVoidRequest
+	(*Budget)(nil),                      // 114: coffer.v1.Budget
+	(*Event)(nil),                       // 115: coffer.v1.Event
+	(*Wallet)(nil),                      // 116: coffer.v1.Wallet
+	(*LimitUsage)(nil),                  // 117: coffer.v1.LimitUsage
+	(*HoldCartRequest)(nil),             // 118: coffer.v1.HoldCartRequest
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
-	7,   // 0: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
-	76,  // 1: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
-	69,  // 2: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
-	6,   // 3: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
-	31,  // 4: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
-	77,  // 5: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
-	28,  // 6: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
-	70,  // 7: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
-	28,  // 8: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
-	28,  // 9: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
-	44,  // 10: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
-	71,  // 11: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	28,  // 12: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
-	78,  // 13: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
-	28,  // 14: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
-	0,   // 15: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
-	19,  // 16: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
-	18,  // 17: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
-	44,  // 18: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
-	28,  // 19: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
-	1,   // 20: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
-	17,  // 21: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
-	27,  // 22: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
-	22,  // 23: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
-	23,  // 24: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
-	6,   // 25: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
-	72,  // 26: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
-	26,  // 27: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
-	79,  // 28: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
-	29,  // 29: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
-	17,  // 30: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
-	2,   // 31: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
-	80,  // 32: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
-	79,  // 33: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
-	76,  // 34: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
-	31,  // 35: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	73,  // 36: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	81,  // 37: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
-	32,  // 38: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
-	33,  // 39: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	82,  // 40: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	31,  // 41: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	82,  // 42: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	76,  // 43: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	82,  // 44: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	82,  // 45: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	82,  // 46: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	44,  // 47: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	82,  // 48: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	82,  // 49: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	83,  // 50: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
-	3,   // 51: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	82,  // 52: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	84,  // 53: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	85,  // 54: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	80,  // 55: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	76,  // 56: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	76,  // 57: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	74,  // 58: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	85,  // 59: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	86,  // 60: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	85,  // 61: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	86,  // 62: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
-	30,  // 63: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
-	35,  // 64: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
-	37,  // 65: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
-	39,  // 66: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
-	41,  // 67: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
-	43,  // 68: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
-	46,  // 69: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
-	48,  // 70: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	5,   // 71: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
-	9,   // 72: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
-	11,  // 73: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
-	13,  // 74: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
-	15,  // 75: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
-	87,  // 76: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	88,  // 77: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	89,  // 78: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	90,  // 79: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	91,  // 80: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	92,  // 81: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
-	56,  // 82: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	82,  // 83: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	49,  // 84: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	59,  // 85: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	28,  // 86: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	28,  // 87: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
-	84,  // 88: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	58,  // 89: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	56,  // 90: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	75,  // 91: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
-	59,  // 92: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
-	4,   // 93: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
-	63,  // 94: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
-	56,  // 95: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	93,  // 96: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	94,  // 97: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	95,  // 98: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	96,  // 99: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	97,  // 100: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	98,  // 101: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	99,  // 102: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	100, // 103: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	101, // 104: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	102, // 105: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	103, // 106: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	104, // 107: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	105, // 108: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	106, // 109: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
-	107, // 110: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	108, // 111: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
-	109, // 112: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
-	58,  // 113: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	110, // 114: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	110, // 115: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	68,  // 116: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	111, // 117: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	67,  // 118: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
-	112, // 119: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
-	112, // 120: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
-	113, // 121: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	113, // 122: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	31,  // 123: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	62,  // 124: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	5,   // 125: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	9,   // 126: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	11,  // 127: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	13,  // 128: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	15,  // 129: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	20,  // 130: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	24,  // 131: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
-	30,  // 132: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	35,  // 133: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	37,  // 134: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	39,  // 135: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	41,  // 136: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	43,  // 137: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	43,  // 138: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	46,  // 139: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	48,  // 140: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	50,  // 141: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	52,  // 142: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	54,  // 143: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	65,  // 144: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	57,  // 145: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	61,  // 146: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	8,   // 147: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	10,  // 148: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	12,  // 149: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	14,  // 150: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	16,  // 151: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	21,  // 152: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	25,  // 153: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
-	34,  // 154: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	36,  // 155: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	38,  // 156: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	40,  // 157: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	42,  // 158: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	45,  // 159: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	45,  // 160: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	47,  // 161: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	49,  // 162: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	51,  // 163: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	53,  // 164: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	55,  // 165: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	66,  // 166: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	60,  // 167: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	64,  // 168: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	147, // [147:169] is the sub-list for method output_type
-	125, // [125:147] is the sub-list for method input_type
-	125, // [125:125] is the sub-list for extension type_name
-	125, // [125:125] is the sub-list for extension extendee
-	0,   // [0:125] is the sub-list for field type_name
+	77,  // 0: coffer.v1.HoldCartResponse.applied:type_name -> coffer.v1.AppliedBenefit
+	78,  // 1: coffer.v1.HoldCartResponse.refused:type_name -> coffer.v1.RefusedBenefit
+	79,  // 2: coffer.v1.HoldCartResponse.lines:type_name -> coffer.v1.CartLinePrice
+	80,  // 3: coffer.v1.HoldCartResponse.expire_time:type_name -> google.protobuf.Timestamp
+	6,   // 4: coffer.v1.HoldCartResponse.hold:type_name -> coffer.v1.HoldOrderRequest
+	8,   // 5: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
+	81,  // 6: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	70,  // 7: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	7,   // 8: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
+	32,  // 9: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
+	82,  // 10: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
+	29,  // 11: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
+	71,  // 12: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	29,  // 13: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
+	29,  // 14: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
+	45,  // 15: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
+	72,  // 16: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	29,  // 17: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
+	83,  // 18: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
+	29,  // 19: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
+	0,   // 20: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
+	20,  // 21: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
+	19,  // 22: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
+	45,  // 23: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
+	29,  // 24: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
+	1,   // 25: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
+	18,  // 26: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
+	28,  // 27: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
+	23,  // 28: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
+	24,  // 29: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
+	7,   // 30: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
+	73,  // 31: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
+	27,  // 32: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
+	80,  // 33: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
+	30,  // 34: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
+	18,  // 35: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
+	2,   // 36: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
+	84,  // 37: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	80,  // 38: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	81,  // 39: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	32,  // 40: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
+	74,  // 41: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	85,  // 42: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	33,  // 43: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
+	34,  // 44: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
+	86,  // 45: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	32,  // 46: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
+	86,  // 47: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	81,  // 48: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	86,  // 49: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	86,  // 50: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	86,  // 51: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	45,  // 52: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
+	86,  // 53: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	86,  // 54: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	87,  // 55: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	3,   // 56: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
+	86,  // 57: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	88,  // 58: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	89,  // 59: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	84,  // 60: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	81,  // 61: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	81,  // 62: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	75,  // 63: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	89,  // 64: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	90,  // 65: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	89,  // 66: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	90,  // 67: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	31,  // 68: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
+	36,  // 69: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
+	38,  // 70: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
+	40,  // 71: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
+	42,  // 72: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
+	44,  // 73: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
+	47,  // 74: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
+	49,  // 75: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
+	6,   // 76: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
+	10,  // 77: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
+	12,  // 78: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
+	14,  // 79: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
+	16,  // 80: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
+	91,  // 81: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	92,  // 82: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	93,  // 83: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	94,  // 84: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	95,  // 85: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	96,  // 86: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	57,  // 87: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
+	86,  // 88: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	50,  // 89: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	60,  // 90: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	29,  // 91: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	29,  // 92: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
+	88,  // 93: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	59,  // 94: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	57,  // 95: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	76,  // 96: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	60,  // 97: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	4,   // 98: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	64,  // 99: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	57,  // 100: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	97,  // 101: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	98,  // 102: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	99,  // 103: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	100, // 104: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	101, // 105: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	102, // 106: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	103, // 107: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	104, // 108: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	105, // 109: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	106, // 110: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	107, // 111: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	108, // 112: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	109, // 113: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	110, // 114: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
+	111, // 115: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
+	112, // 116: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	113, // 117: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
+	59,  // 118: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	114, // 119: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	114, // 120: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	69,  // 121: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	115, // 122: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	68,  // 123: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
+	116, // 124: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
+	116, // 125: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
+	117, // 126: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	117, // 127: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	32,  // 128: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	63,  // 129: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	118, // 130: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
+	6,   // 131: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	10,  // 132: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	12,  // 133: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	14,  // 134: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	16,  // 135: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	21,  // 136: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	25,  // 137: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
+	31,  // 138: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	36,  // 139: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	38,  // 140: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	40,  // 141: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	42,  // 142: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	44,  // 143: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	44,  // 144: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	47,  // 145: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	49,  // 146: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	51,  // 147: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	53,  // 148: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	55,  // 149: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	66,  // 150: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	58,  // 151: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	62,  // 152: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	5,   // 153: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
+	9,   // 154: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	11,  // 155: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	13,  // 156: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	15,  // 157: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	17,  // 158: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	22,  // 159: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	26,  // 160: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	35,  // 161: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	37,  // 162: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	39,  // 163: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	41,  // 164: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	43,  // 165: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	46,  // 166: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	46,  // 167: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	48,  // 168: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	50,  // 169: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	52,  // 170: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	54,  // 171: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	56,  // 172: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	67,  // 173: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	61,  // 174: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	65,  // 175: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	153, // [153:176] is the sub-list for method output_type
+	130, // [130:153] is the sub-list for method input_type
+	130, // [130:130] is the sub-list for extension type_name
+	130, // [130:130] is the sub-list for extension extendee
+	0,   // [0:130] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -6859,17 +7057,18 @@ func file_coffer_v1_reservation_proto_init() {
 		return
 	}
 	file_coffer_v1_budget_proto_init()
+	file_coffer_v1_cart_proto_init()
 	file_coffer_v1_credit_proto_init()
 	file_coffer_v1_event_proto_init()
 	file_coffer_v1_types_proto_init()
-	file_coffer_v1_reservation_proto_msgTypes[0].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[4].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[8].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[10].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[12].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[22].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[1].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[5].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[9].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[11].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[13].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[23].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[51].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[24].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[52].OneofWrappers = []any{
 		(*Command_Reserve)(nil),
 		(*Command_Commit)(nil),
 		(*Command_Extend)(nil),
@@ -6890,13 +7089,13 @@ func file_coffer_v1_reservation_proto_init() {
 		(*Command_Settle)(nil),
 		(*Command_ReleaseHold)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[53].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[54].OneofWrappers = []any{
 		(*CommandResult_Outcome)(nil),
 		(*CommandResult_Resolution)(nil),
 		(*CommandResult_Error)(nil),
 		(*CommandResult_Order)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[60].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[61].OneofWrappers = []any{
 		(*PreviewRequest_Command)(nil),
 		(*PreviewRequest_Fund)(nil),
 		(*PreviewRequest_Defund)(nil),
@@ -6923,7 +7122,7 @@ func file_coffer_v1_reservation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_reservation_proto_rawDesc), len(file_coffer_v1_reservation_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   71,
+			NumMessages:   72,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

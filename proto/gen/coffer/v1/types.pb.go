@@ -1907,7 +1907,9 @@ type ErrorDetail struct {
 	RetryDelay *durationpb.Duration `protobuf:"bytes,12,opt,name=retry_delay,json=retryDelay,proto3" json:"retry_delay,omitempty"`
 	// The other region that has the order, wallet or code. With WRONG_REGION, send the call there. With another reason,
 	// the order belongs here, and cannot use what that region has.
-	Region        string `protobuf:"bytes,22,opt,name=region,proto3" json:"region,omitempty"`
+	Region string `protobuf:"bytes,22,opt,name=region,proto3" json:"region,omitempty"`
+	// For ORDER_PAID, the revision that is paid.
+	PaidRevision  uint64 `protobuf:"varint,23,opt,name=paid_revision,json=paidRevision,proto3" json:"paid_revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2095,6 +2097,13 @@ func (x *ErrorDetail) GetRegion() string {
 		return x.Region
 	}
 	return ""
+}
+
+func (x *ErrorDetail) GetPaidRevision() uint64 {
+	if x != nil {
+		return x.PaidRevision
+	}
+	return 0
 }
 
 // BenefitError is the rejection of one benefit of an order.
@@ -2438,7 +2447,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0fcorrelation_ids\x18\n" +
 	" \x03(\tR\x0ecorrelationIds\x12\x14\n" +
 	"\x05about\x18\v \x01(\tR\x05about\x12\x19\n" +
-	"\babout_id\x18\f \x01(\tR\aaboutId\"\xe2\x05\n" +
+	"\babout_id\x18\f \x01(\tR\aaboutId\"\x87\x06\n" +
 	"\vErrorDetail\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -2465,7 +2474,8 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\bbenefits\x18\x15 \x03(\v2\x17.coffer.v1.BenefitErrorR\bbenefits\x12>\n" +
 	"\vretry_delay\x18\f \x01(\v2\x19.google.protobuf.DurationB\x02\x18\x01R\n" +
 	"retryDelay\x12\x16\n" +
-	"\x06region\x18\x16 \x01(\tR\x06region\"_\n" +
+	"\x06region\x18\x16 \x01(\tR\x06region\x12#\n" +
+	"\rpaid_revision\x18\x17 \x01(\x04R\fpaidRevision\"_\n" +
 	"\fBenefitError\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12.\n" +

@@ -156,6 +156,9 @@ class GetLimitUsageResponse(TypedDict):
 
 
 #: LateCommit determines how a commit is handled after the hold has expired.
+#:
+#: The payment of a revision that HoldCart has made treats REJECT as RECLAIM, because the customer has already had
+#: the discount. CASE still opens a case.
 LateCommit = Literal[
     # Defaults to REJECT.
     "LATE_COMMIT_UNSPECIFIED",
@@ -1622,6 +1625,101 @@ class ListSkippedResponse(TypedDict):
     next_page_token: str
 
 
+class CartLine(TypedDict, total=False):
+    """CartLine is goods or shipping in a cart.
+    """
+    line_id: str
+    #: The number of units. Defaults to 1.
+    quantity: int
+    #: The price of all units together, before any discount.
+    price_minor: int
+    #: Marks a charge for shipping. Of the coupons, only one for free shipping lowers it.
+    shipping: bool
+    #: A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes
+    #: tax.
+    tax_percent: float
+    #: If true, the line gets no discount, and does not count towards a coupon's minimum.
+    no_discount: bool
+    #: Marks a gift card that is being bought. Only money can pay for it.
+    gift_card: bool
+
+
+class CartDiscount(TypedDict, total=False):
+    """CartDiscount is a discount that the shop has computed itself. It is given whole or not at all.
+    """
+    #: The campaign that pays.
+    campaign: str
+    amount_minor: int
+    #: The lines that it lowers. Defaults to all goods.
+    line_ids: List[str]
+
+
+BenefitKind = Literal[
+    "BENEFIT_KIND_UNSPECIFIED",
+    # One of the request's discounts.
+    "BENEFIT_KIND_DISCOUNT",
+    "BENEFIT_KIND_COUPON",
+    "BENEFIT_KIND_GIFT_CARD",
+    "BENEFIT_KIND_WALLET",
+]
+
+
+class AppliedBenefit(TypedDict):
+    """AppliedBenefit is a discount, gift card or store credit that a cart holds.
+    """
+    kind: BenefitKind
+    #: What it takes off, or pays. It is 0 for a gift card that the cart does not need.
+    amount_minor: int
+    #: Its position in the request's codes, from 0. Unset if it has no code.
+    code_index: NotRequired[int]
+    #: A text to show: a shared code, the end of any other code, or the campaign of the shop's own discount.
+    label: str
+    #: Its name within the order, such as coupon:SPRING.
+    benefit_key: str
+
+
+RefusalReason = Literal[
+    "REFUSAL_REASON_UNSPECIFIED",
+    # The code does not exist, has ended, is used up, or belongs to another customer. Coffer does not say which.
+    "REFUSAL_REASON_INVALID",
+    # The shopper has tried too many invalid codes, so this code was not checked.
+    "REFUSAL_REASON_TOO_MANY_GUESSES",
+    # The shared code is only for customers who have logged in.
+    "REFUSAL_REASON_LOGIN_REQUIRED",
+    # Its campaign, gift card or wallet cannot pay now. For example, it is empty or frozen, or a limit is reached.
+    "REFUSAL_REASON_UNAVAILABLE",
+    # The goods cost less than the coupon requires.
+    "REFUSAL_REASON_BELOW_MINIMUM",
+    # It is in another currency, or the cart has too little that it could lower.
+    "REFUSAL_REASON_NOT_APPLICABLE",
+    # An earlier coupon of the cart applies.
+    "REFUSAL_REASON_OTHER_COUPON",
+    # The coupon's payload is empty, or is not a discount that Coffer understands.
+    "REFUSAL_REASON_UNKNOWN_TERMS",
+]
+
+
+class RefusedBenefit(TypedDict):
+    """RefusedBenefit is a code, a discount or store credit that a cart has left out.
+    """
+    reason: RefusalReason
+    #: The reason as an English sentence for the shopper.
+    message: str
+    #: As in AppliedBenefit. The label of an invalid code is its end, because it may be a mistyped gift card.
+    code_index: NotRequired[int]
+    label: str
+    #: For BELOW_MINIMUM, what the goods must cost.
+    minimum_minor: int
+
+
+class CartLinePrice(TypedDict):
+    """CartLinePrice says what a line costs: its price, less discount_minor, plus tax_minor.
+    """
+    line_id: str
+    discount_minor: int
+    tax_minor: int
+
+
 #: Rounding determines how a line's share of a refund is rounded to minor units.
 Rounding = Literal[
     # Defaults to HALF_UP.
@@ -1722,6 +1820,84 @@ class PricedLine(TypedDict, total=False):
     #: Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is
     #: refunded.
     shipping: bool
+
+
+class HoldOrderRequest(TypedDict, total=False):
+    order_id: str
+    #: The version of the cart, which must increase with each change. The same revision again is a retry, and a
+    #: lower one is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it
+    #: arrives.
+    revision: int
+    #: All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
+    #:
+    #: As an exception, one gift card may pay for several benefits. Send an empty list when the customer removes the
+    #: last benefit.
+    benefits: List[CartBenefit]
+    #: How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required
+    #: unless there are no benefits.
+    #:
+    #: An expired hold returns within a second, or within a hundredth of its ttl if that is longer.
+    ttl: Duration
+    #: The currency of the benefits that name none.
+    currency: str
+    #: The attributes by which limits are counted, such as customer: c-17. If one that a hold's limits or code read
+    #: changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
+    #:
+    #: If a new revision names another customer, as when a guest logs in, a code's use counts for that customer,
+    #: even if an earlier revision is then paid. Swapping two coupons under one limit counts only the difference.
+    attributes: Dict[str, str]
+    #: Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded
+    #: benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another
+    #: benefit and has no new quote for this one. The benefit then stays as it is.
+    #:
+    #: To let a benefit pay for the new goods of an exchange, set net and list the benefit's new total: a coupon of
+    #: 8.50 keeps 6.00 for the old goods and pays 2.50 for the new goods. That counts no second use of its code.
+    net: bool
+    #: If positive, the most that the up_to benefits take together, in the order listed. One whose share is 0 is
+    #: left out.
+    up_to_total_minor: int
+    #: The order's price in currency, with tax and shipping, before the listed benefits and without what was
+    #: refunded. With it, the response says what is due, and up_to benefits take at most what the other benefits and
+    #: the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not
+    #: count towards it.
+    total_minor: int
+    #: The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to
+    #: their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has
+    #: lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+    #:
+    #: In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note.
+    #: If nothing is due, commit with an amount of 0.
+    lines: List[PricedLine]
+    #: If positive, the up_to benefits pay all of the total, or leave at least this much due. It requires a total.
+    minimum_charge_minor: int
+    #: Marks a revision that HoldCart has made. Only a call that is resent after a restore may set it.
+    from_cart: bool
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class HoldCartResponse(TypedDict):
+    order_id: str
+    #: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers.
+    revision: int
+    #: The amount to charge. If it is 0, commit the order with an amount of 0.
+    due_minor: int
+    currency: str
+    #: The price of all lines with tax, before the benefits.
+    total_minor: int
+    #: The sums of the lines' discounts and taxes.
+    discount_minor: int
+    tax_minor: int
+    applied: List[AppliedBenefit]
+    #: What was left out. Show it to the shopper.
+    refused: List[RefusedBenefit]
+    lines: List[CartLinePrice]
+    #: When the first hold ends. Unset if the cart holds nothing.
+    expire_time: NotRequired[str]
+    #: The call to resend after a restore. It has the text of the codes, so neither show nor log it.
+    hold: NotRequired[HoldOrderRequest]
+    #: Set if the order belongs to this other region. Send the call there.
+    region: str
 
 
 class BenefitState(TypedDict):
@@ -2102,6 +2278,8 @@ class ErrorDetail(TypedDict):
     #: The other region that has the order, wallet or code. With WRONG_REGION, send the call there. With another
     #: reason, the order belongs here, and cannot use what that region has.
     region: str
+    #: For ORDER_PAID, the revision that is paid.
+    paid_revision: int
 
 
 class ResolveResponse(TypedDict):
@@ -2370,56 +2548,6 @@ class ResolveRequest(TypedDict, total=False):
     #: id, if it had one. For a refund of an order, REFUND and REVERSE are equivalent.
     operation: Operation
     id: str
-
-
-class HoldOrderRequest(TypedDict, total=False):
-    order_id: str
-    #: The version of the cart, which must increase with each change. The same revision again is a retry, and a
-    #: lower one is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it
-    #: arrives.
-    revision: int
-    #: All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
-    #:
-    #: As an exception, one gift card may pay for several benefits. Send an empty list when the customer removes the
-    #: last benefit.
-    benefits: List[CartBenefit]
-    #: How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required
-    #: unless there are no benefits.
-    #:
-    #: An expired hold returns within a second, or within a hundredth of its ttl if that is longer.
-    ttl: Duration
-    #: The currency of the benefits that name none.
-    currency: str
-    #: The attributes by which limits are counted, such as customer: c-17. If one that a hold's limits or code read
-    #: changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
-    #:
-    #: If a new revision names another customer, as when a guest logs in, a code's use counts for that customer,
-    #: even if an earlier revision is then paid. Swapping two coupons under one limit counts only the difference.
-    attributes: Dict[str, str]
-    #: Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded
-    #: benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another
-    #: benefit and has no new quote for this one. The benefit then stays as it is.
-    #:
-    #: To let a benefit pay for the new goods of an exchange, set net and list the benefit's new total: a coupon of
-    #: 8.50 keeps 6.00 for the old goods and pays 2.50 for the new goods. That counts no second use of its code.
-    net: bool
-    #: If positive, the most that the up_to benefits take together, in the order listed. One whose share is 0 is
-    #: left out.
-    up_to_total_minor: int
-    #: The order's price in currency, with tax and shipping, before the listed benefits and without what was
-    #: refunded. With it, the response says what is due, and up_to benefits take at most what the other benefits and
-    #: the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not
-    #: count towards it.
-    total_minor: int
-    #: The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to
-    #: their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has
-    #: lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
-    #:
-    #: In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note.
-    #: If nothing is due, commit with an amount of 0.
-    lines: List[PricedLine]
-    #: An id for tracing. It does not affect the result.
-    correlation_id: str
 
 
 class CommitOrderRequest(TypedDict, total=False):

@@ -116,6 +116,9 @@ DURATIONS: Dict[str, List[str]] = {
     "SinkService/UpdateSink": [
         "config.webhook.timeout", "config.webhook.circuit.open", "config.nats.timeout", "config.kafka.timeout",
     ],
+    "ReservationService/HoldCart": [
+        "ttl",
+    ],
     "ReservationService/HoldOrder": [
         "ttl",
     ],
@@ -1723,7 +1726,7 @@ class SinkService(Service):
 
 
 class ReservationService(Service):
-    """ReservationService spends budgets on the benefits of orders, such as coupons. HoldOrder holds the benefits of
+    """ReservationService spends budgets on the benefits of orders, such as coupons. HoldCart holds the benefits of
     a cart, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve,
     Commit, Release and Reverse do the same for one benefit.
 
@@ -1731,6 +1734,73 @@ class ReservationService(Service):
     command consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or
     operation id; a retry with the same key and values takes effect once and returns the original response.
     """
+
+    def hold_cart(
+        self,
+        *,
+        order_id: str,
+        currency: str,
+        lines: List[messages.CartLine] | None = None,
+        codes: List[str] | None = None,
+        customer: str | None = None,
+        address: str | None = None,
+        use_wallet: bool | None = None,
+        discounts: List[messages.CartDiscount] | None = None,
+        minimum_charge_minor: int | None = None,
+        ttl: Duration | None = None,
+        attributes: Dict[str, str] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.HoldCartResponse:
+        """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
+        whenever the cart changes, with all its lines and codes. For shoes of 100.00, a coupon of 10 % and a gift
+        card of 50.00, 40.00 are due. Keep the response's revision with the payment, and pass both to CommitOrder.
+
+        A code or discount that cannot be used is left out, and listed in refused. An overload, an outage or a
+        payment in flight is an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+
+        Each call renews the holds. If the result has not changed, it keeps its revision. A payment for an earlier
+        revision, or after the holds have ended, still spends what that revision has promised, as far as the funds
+        allow.
+
+        currency: The currency of all amounts, such as BRL.
+
+        lines: The goods and shipping.
+
+        codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. The first coupon
+        that fits applies, and gift cards pay in the order listed.
+
+        customer: The customer, who must have logged in. Leave it empty for a guest.
+
+        address: The shopper's IP address. Wrong codes are counted by customer and by address.
+
+        use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
+        GetWallet finds under the customer's id. It has no effect for a guest.
+
+        discounts: The shop's own discounts, which need no code. They apply before the coupon.
+
+        minimum_charge_minor: The least that your payment provider can charge. Gift cards and store credit pay
+        everything, or leave this much.
+
+        ttl: How long the holds last from now. Defaults to 15 minutes.
+
+        attributes: Further attributes by which limits are counted, as in HoldOrder.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
+            "order_id": order_id,
+            "currency": currency,
+            "lines": lines,
+            "codes": codes,
+            "customer": customer,
+            "address": address,
+            "use_wallet": use_wallet,
+            "discounts": discounts,
+            "minimum_charge_minor": minimum_charge_minor,
+            "ttl": ttl,
+            "attributes": attributes,
+            "correlation_id": correlation_id,
+        })
 
     def hold_order(
         self,
@@ -1745,6 +1815,8 @@ class ReservationService(Service):
         up_to_total_minor: int | None = None,
         total_minor: int | None = None,
         lines: List[messages.PricedLine] | None = None,
+        minimum_charge_minor: int | None = None,
+        from_cart: bool | None = None,
         correlation_id: str | None = None,
     ) -> messages.HoldOrderResponse:
         """HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the
@@ -1806,6 +1878,11 @@ class ReservationService(Service):
         In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note.
         If nothing is due, commit with an amount of 0.
 
+        minimum_charge_minor: If positive, the up_to benefits pay all of the total, or leave at least this much due.
+        It requires a total.
+
+        from_cart: Marks a revision that HoldCart has made. Only a call that is resent after a restore may set it.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/HoldOrder", messages.HoldOrderResponse, {
@@ -1819,6 +1896,8 @@ class ReservationService(Service):
             "up_to_total_minor": up_to_total_minor,
             "total_minor": total_minor,
             "lines": lines,
+            "minimum_charge_minor": minimum_charge_minor,
+            "from_cart": from_cart,
             "correlation_id": correlation_id,
         })
 
@@ -1841,6 +1920,8 @@ class ReservationService(Service):
 
         The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order
         can spend a gift card or code that has since expired, or a code that was revoked.
+
+        After HoldCart, it requires revision and amount_minor, and paid unless that amount is 0.
 
         revision: The revision that was paid. 0 means the one that the payment is already bound to, or else the
         current one. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in

@@ -24,6 +24,9 @@ const (
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
+	// ReservationServiceHoldCartProcedure is the procedure name of the ReservationService's HoldCart
+	// RPC.
+	ReservationServiceHoldCartProcedure = "/coffer.v1.ReservationService/HoldCart"
 	// ReservationServiceHoldOrderProcedure is the procedure name of the ReservationService's HoldOrder
 	// RPC.
 	ReservationServiceHoldOrderProcedure = "/coffer.v1.ReservationService/HoldOrder"
@@ -83,6 +86,13 @@ const (
 )
 
 var (
+	reservationServiceHoldCartSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("HoldCart"),
+			Procedure:  ReservationServiceHoldCartProcedure,
+		}
+	})
 	reservationServiceHoldOrderSpec = sync.OnceValue(func() connect.Spec {
 		return connect.Spec{
 			StreamType: connect.StreamTypeUnary,
@@ -247,6 +257,16 @@ var (
 
 // ReservationServiceClient is a client for the coffer.v1.ReservationService service.
 type ReservationServiceClient interface {
+	// HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the
+	// cart changes, with all its lines and codes. For shoes of 100.00, a coupon of 10 % and a gift card of 50.00, 40.00
+	// are due. Keep the response's revision with the payment, and pass both to CommitOrder.
+	//
+	// A code or discount that cannot be used is left out, and listed in refused. An overload, an outage or a payment in
+	// flight is an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+	//
+	// Each call renews the holds. If the result has not changed, it keeps its revision. A payment for an earlier revision,
+	// or after the holds have ended, still spends what that revision has promised, as far as the funds allow.
+	HoldCart(context.Context, *v1.HoldCartRequest) (*v1.HoldCartResponse, error)
 	// HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the order keeps
 	// what it held before, and the error lists each benefit that failed. What a payment in flight needs stays held, and a
 	// revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
@@ -265,6 +285,8 @@ type ReservationServiceClient interface {
 	//
 	// The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order can spend
 	// a gift card or code that has since expired, or a code that was revoked.
+	//
+	// After HoldCart, it requires revision and amount_minor, and paid unless that amount is 0.
 	CommitOrder(context.Context, *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error)
 	// ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
 	//
@@ -368,6 +390,16 @@ func NewReservationServiceClient(client *connect.Client) ReservationServiceClien
 
 // ReservationServiceHandler is an implementation of the coffer.v1.ReservationService service.
 type ReservationServiceHandler interface {
+	// HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the
+	// cart changes, with all its lines and codes. For shoes of 100.00, a coupon of 10 % and a gift card of 50.00, 40.00
+	// are due. Keep the response's revision with the payment, and pass both to CommitOrder.
+	//
+	// A code or discount that cannot be used is left out, and listed in refused. An overload, an outage or a payment in
+	// flight is an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+	//
+	// Each call renews the holds. If the result has not changed, it keeps its revision. A payment for an earlier revision,
+	// or after the holds have ended, still spends what that revision has promised, as far as the funds allow.
+	HoldCart(context.Context, *v1.HoldCartRequest) (*v1.HoldCartResponse, error)
 	// HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the order keeps
 	// what it held before, and the error lists each benefit that failed. What a payment in flight needs stays held, and a
 	// revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
@@ -386,6 +418,8 @@ type ReservationServiceHandler interface {
 	//
 	// The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order can spend
 	// a gift card or code that has since expired, or a code that was revoked.
+	//
+	// After HoldCart, it requires revision and amount_minor, and paid unless that amount is 0.
 	CommitOrder(context.Context, *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error)
 	// ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
 	//
@@ -486,6 +520,7 @@ type ReservationServiceHandler interface {
 func RegisterReservationServiceHandler(server *connect.Server, svc ReservationServiceHandler) {
 	adapter := reservationServiceHandler{svc: svc}
 	server.Register(
+		connect.Method{Spec: reservationServiceHoldCartSpec(), Handler: adapter.holdCart},
 		connect.Method{Spec: reservationServiceHoldOrderSpec(), Handler: adapter.holdOrder},
 		connect.Method{Spec: reservationServiceCommitOrderSpec(), Handler: adapter.commitOrder},
 		connect.Method{Spec: reservationServiceReleaseOrderSpec(), Handler: adapter.releaseOrder},
@@ -513,6 +548,10 @@ func RegisterReservationServiceHandler(server *connect.Server, svc ReservationSe
 
 // UnimplementedReservationServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedReservationServiceHandler struct{}
+
+func (UnimplementedReservationServiceHandler) HoldCart(context.Context, *v1.HoldCartRequest) (*v1.HoldCartResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.HoldCart is not implemented")
+}
 
 func (UnimplementedReservationServiceHandler) HoldOrder(context.Context, *v1.HoldOrderRequest) (*v1.HoldOrderResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.HoldOrder is not implemented")
@@ -604,6 +643,14 @@ func (UnimplementedReservationServiceHandler) ExecuteBulk(context.Context, *v1.E
 
 type reservationServiceClient struct {
 	client *connect.Client
+}
+
+func (c *reservationServiceClient) HoldCart(ctx context.Context, req *v1.HoldCartRequest) (*v1.HoldCartResponse, error) {
+	var res v1.HoldCartResponse
+	if err := c.client.CallUnary(ctx, reservationServiceHoldCartSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
 }
 
 func (c *reservationServiceClient) HoldOrder(ctx context.Context, req *v1.HoldOrderRequest) (*v1.HoldOrderResponse, error) {
@@ -783,6 +830,18 @@ func (c *reservationServiceClient) ExecuteBulk(ctx context.Context, req *v1.Exec
 }
 
 type reservationServiceHandler struct{ svc ReservationServiceHandler }
+
+func (h reservationServiceHandler) holdCart(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.HoldCartRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.HoldCart(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
 
 func (h reservationServiceHandler) holdOrder(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
 	var req v1.HoldOrderRequest

@@ -2012,6 +2012,9 @@ export const BudgetStateSchema: GenEnum<BudgetState> = /*@__PURE__*/
 /**
  * LateCommit determines how a commit is handled after the hold has expired.
  *
+ * The payment of a revision that HoldCart has made treats REJECT as RECLAIM, because the customer has already had the
+ * discount. CASE still opens a case.
+ *
  * @generated from enum coffer.v1.LateCommit
  */
 export enum LateCommit {

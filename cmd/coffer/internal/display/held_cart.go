@@ -1,0 +1,29 @@
+package display
+
+import (
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Cart prints the result of a HoldCart as a receipt.
+func Cart(c *cli.Context, cart *cofferv1.HoldCartResponse) error {
+	warnOfRegion(c, cart.GetRegion())
+
+	return c.Show(cart, func() {
+		c.Printf("order %s, revision %d\n\n", cart.GetOrderId(), cart.GetRevision())
+
+		currency := cart.GetCurrency()
+		t := c.Table([]string{"item", "amount", "currency"}, "amount")
+		t.Row("total", terminal.Major(cart.GetTotalMinor(), currency), currency)
+		for _, b := range cart.GetApplied() {
+			t.Row(b.GetLabel(), terminal.Major(-b.GetAmountMinor(), currency), currency)
+		}
+		t.Row("due", terminal.Major(cart.GetDueMinor(), currency), currency)
+		t.Print()
+
+		for _, b := range cart.GetRefused() {
+			c.Printf("left out %q: %s\n", b.GetLabel(), b.GetMessage())
+		}
+	})
+}

@@ -1,0 +1,123 @@
+package ordercmd
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+type orderCart struct {
+	Order               string             `arg:"" help:"Order ID."`
+	Currency            string             `help:"Currency of all amounts." placeholder:"BRL" required:""`
+	Item                []string           `help:"A line of goods, with the price of all its units; repeatable." placeholder:"LINE=PRICE[/UNITS]" sep:"none" required:""`
+	Shipping            []string           `help:"A line for shipping; repeatable." placeholder:"LINE=PRICE" sep:"none"`
+	Tax                 map[string]float64 `help:"Tax on top of a line's discounted price; repeatable." placeholder:"LINE=PERCENT" mapsep:"none"`
+	GiftCardLine        []string           `help:"A line that is a gift card, for which only money can pay; repeatable." placeholder:"LINE" sep:"none"`
+	Code                []string           `help:"A coupon code or gift card; repeatable, up to 5." placeholder:"CODE" sep:"none"`
+	Discount            []string           `help:"The shop's own discount on the goods; repeatable." placeholder:"CAMPAIGN=AMOUNT" sep:"none"`
+	Customer            string             `help:"The customer (default: a guest)." placeholder:"ID"`
+	UseWallet           bool               `help:"Pay with the customer's store credit, after the gift cards."`
+	MinimumCharge       string             `help:"The least that gift cards and store credit leave due, unless they pay everything." default:"0"`
+	TTL                 time.Duration      `help:"How long the holds last." default:"15m" name:"ttl" range:"1ms to 9600h"`
+	attributeFlag       `embed:""`
+	cli.CorrelationFlag `embed:""`
+}
+
+func (orderCart) Help() string {
+	return `List the whole cart each time. Coffer computes the discounts, holds them with the gift cards,
+and says what is due. A code that cannot be used is left out, and shown with the reason.
+A coupon's payload states its discount, such as {"percent":10} or {"amount_minor":500}.
+
+Commit the order with --revision, --payment-amount and --paid.
+
+Examples:
+  coffer order cart o-1003 --currency BRL --item shoes=100.00 --customer c-17 --code SPRING10`
+}
+
+func (o *orderCart) Run(c *cli.Context) error {
+	req, err := o.request()
+	if err != nil {
+		return err
+	}
+
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.HoldCartResponse, error) {
+		return s.HoldCart(ctx, req)
+	})
+	if err != nil {
+		return err
+	}
+
+	res.Hold = nil // it has the text of the codes
+	return display.Cart(c, res)
+}
+
+func (o *orderCart) request() (*cofferv1.HoldCartRequest, error) {
+	lines, err := o.lines()
+	if err != nil {
+		return nil, err
+	}
+	discounts, err := o.discounts()
+	if err != nil {
+		return nil, err
+	}
+	minimum, err := terminal.ParseMajor("--minimum-charge", o.MinimumCharge, o.Currency)
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+
+	return &cofferv1.HoldCartRequest{
+		OrderId: o.Order, Currency: o.Currency, Lines: lines, Codes: o.Code, Discounts: discounts,
+		Customer: o.Customer, UseWallet: o.UseWallet, MinimumChargeMinor: minimum,
+		Ttl: durationpb.New(o.TTL), Attributes: o.Attribute, CorrelationId: o.Correlation,
+	}, nil
+}
+
+func (o *orderCart) lines() (lines []*cofferv1.CartLine, _ error) {
+	flags, err := parseLineFlags(o.Item, o.Shipping)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, id := range slices.Concat(slices.Sorted(maps.Keys(o.Tax)), o.GiftCardLine) {
+		if !slices.ContainsFunc(flags, func(l lineFlag) bool { return l.id == id }) {
+			return nil, cli.Usagef("the cart has no line %.40q; add it with --item or --shipping", id)
+		}
+	}
+
+	for _, l := range flags {
+		price, err := terminal.ParseMajor(l.flag+" "+l.id+": the price", l.price, o.Currency)
+		if err != nil {
+			return nil, cli.Usage(err)
+		}
+
+		lines = append(lines, &cofferv1.CartLine{
+			LineId: l.id, Quantity: l.units, PriceMinor: price, Shipping: l.flag == "--shipping",
+			TaxPercent: o.Tax[l.id], GiftCard: slices.Contains(o.GiftCardLine, l.id),
+		})
+	}
+	return lines, nil
+}
+
+func (o *orderCart) discounts() (discounts []*cofferv1.CartDiscount, _ error) {
+	for _, text := range o.Discount {
+		campaign, major, _ := cutLast(text)
+		if campaign == "" || major == "" {
+			return nil, cli.Usagef("--discount is %.80q (allowed: CAMPAIGN=AMOUNT, such as SPRING=12.50)", text)
+		}
+
+		amount, err := terminal.ParseMajor("--discount "+campaign+": the amount", major, o.Currency)
+		if err != nil {
+			return nil, cli.Usage(err)
+		}
+		discounts = append(discounts, &cofferv1.CartDiscount{Campaign: campaign, AmountMinor: amount})
+	}
+	return discounts, nil
+}
