@@ -46,21 +46,25 @@ func (l Lines) replayGoodwill() *basket.Table {
 	return t
 }
 
-// goodwillKept returns the goodwill that stays on the remaining lines after an undo. a has got 5, and b has got 10 and come
-// back. If the 10 are undone, they are owed for b, and a still costs 55.
+// goodwillKept returns the goodwill that stays on the remaining lines when other goodwill is undone. a has got 5, and b has
+// got 10 and come back. If the 10 are undone, they are owed for b, and a still costs 55.
 func (l Lines) goodwillKept() int64 {
-	isUndone := func(r *Refund) bool { return r.Return != nil && r.Undone }
-	if !l.standing.history.Refunds.has(isUndone) {
+	refunds := l.standing.history.Refunds
+	isUndoneGoodwill := func(r *Refund) bool { return r.Request.Goodwill > 0 && r.Undone }
+
+	// Units whose return is undone bear none of the goodwill that was given meanwhile, which a replay cannot know.
+	if !refunds.has(isUndoneGoodwill) || refunds.has(isUndoneReturn) {
 		return 0
 	}
 	return l.listed().Price() - l.afterGoodwill().Price()
 }
 
+func isUndoneReturn(r *Refund) bool { return r.Return != nil && r.Undone && r.Request.Goodwill == 0 }
+
 // pricedIn returns how much of the stored PricedIn still has a cause. b has come back for 30 after goodwill of 10, so the
 // 10 stay owed when they are undone. Once the return is undone too, b costs 40 again, and nothing is owed.
 func (l Lines) pricedIn(stored int64) int64 {
 	refunds := l.standing.history.Refunds
-	isUndoneReturn := func(r *Refund) bool { return r.Return != nil && r.Undone && r.Request.Goodwill == 0 }
 	if stored == 0 || !refunds.has(isUndoneReturn) {
 		return stored
 	}
