@@ -173,6 +173,8 @@ func (o *observation) counter(kind casefile.Kind) *int8 {
 		return &o.Cases.RefundNotReversed
 	case casefile.CommittedNotPaid:
 		return &o.Cases.CommittedNotPaid
+	case casefile.RefundUnusable:
+		return &o.Cases.RefundUnusable
 	default:
 		return &o.otherCases
 	}

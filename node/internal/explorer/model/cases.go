@@ -11,7 +11,7 @@ type View struct {
 
 // Cases counts the open cases of each kind.
 type Cases struct {
-	FactException, PaidTwice, PartPaidTwice, PaidAfterAll, StateDiffers, RefundNotReversed, CommittedNotPaid int8
+	FactException, PaidTwice, PartPaidTwice, PaidAfterAll, StateDiffers, RefundNotReversed, CommittedNotPaid, RefundUnusable int8
 }
 
 // View returns the balances, the uses and the open cases.
@@ -37,6 +37,9 @@ func (s *State) View() View {
 	for k := range s.benefits {
 		c.RefundNotReversed += count(s.notReversed(k) || s.unreturned(k) > 0)
 		c.CommittedNotPaid += count(s.notPaid(k))
+	}
+	for _, r := range s.refunds {
+		c.RefundUnusable += count(r.unusable && !r.undone)
 	}
 	return v
 }

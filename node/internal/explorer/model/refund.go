@@ -29,6 +29,8 @@ type orderRefund struct {
 	spare   bool
 	through int8
 	undone  bool
+	// unusable is set if it has refilled a revoked gift card.
+	unusable bool
 	// outdated is set once a benefit that it has emptied is held anew.
 	outdated bool
 	// bequeathed is the share that its undo then adds to the new benefit, if that has the same source.
@@ -69,7 +71,8 @@ func (s *State) refundOrder(e Event) Response {
 	for k, amount := range r.shares {
 		b := &s.benefits[k]
 		leftOut := e.Extent == ByLine && b.spent > 0 && b.lines == 0
-		noted = noted || leftOut || amount > 0 && b.source == Card && s.revoked[Card]
+		r.unusable = r.unusable || amount > 0 && b.source == Card && s.revoked[Card]
+		noted = noted || leftOut || r.unusable
 
 		reverts := s.reversesLastEdit(r, k)
 		switch {

@@ -2,7 +2,10 @@
 
 package totals
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // model is the rules of an order with a total, written a second time. It decides what is refused, what is spent and
 // which revision applies; the verdict then follows from the books.
@@ -335,15 +338,21 @@ func (m *model) isHeldAnew(id int) bool {
 }
 
 // allowsCase reports whether a case may be open beside that of the difference. Reconciliation opens one if a benefit has
-// returned, and no money of its registered payment is known to have.
+// returned, and no money of its registered payment is known to have. Each refund to a frozen card has one too.
 func (m *model) allowsCase(kinds string, b *books) bool {
+	for id, r := range b.refunds {
+		if b.frozen && m.returns[id].shares[gift] > 0 && !r.undone {
+			kinds = strings.Trim(strings.Replace(kinds, "REFUND_UNUSABLE", "", 1), ", ")
+		}
+	}
+
 	for id, r := range b.refunds {
 		moneyStays := r.isUntold() || r.kind == refundsAll || r.kind == reverses && b.standing(r.payment) > 0
 		if moneyStays && m.returns[id].shares[coupon] > 0 && kinds == "REVERSED_NOT_REFUNDED" {
 			return true
 		}
 	}
-	return false
+	return kinds == ""
 }
 
 // refundHasNote reports whether a refund leaves out a benefit, or returns what the customer cannot spend.

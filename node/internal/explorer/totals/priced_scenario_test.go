@@ -65,10 +65,6 @@ var pricedScenarios = []scenario{
 		alphabet: []event{goodwill(7), goodwill(30), withPayout(goodwill(4), 4), shoesBack, sockBack, allBack, undo(1), undo(2), repeat},
 	},
 	{
-		name: "goodwill for a line", depth: 3, start: paidCart,
-		alphabet: []event{sockGoodwill(5), goodwill(7), shoesBack, sockBack, allBack, undo(1), undo(2)},
-	},
-	{
 		name: "store credit", depth: 3, start: []event{pricedCart(5, 8), buy(p1, 30), shoesBack},
 		alphabet: []event{storeCredit(asTold), storeCredit(7), payout(p1, 13), chargeback(p1, 0), undo(1), undo(2), undo(3), wait, repeat},
 	},
@@ -119,4 +115,16 @@ var crossings = []scenario{
 	}},
 	{name: "an acceptance follows undone goodwill", start: []event{goodwill(30), sockBack, undo(1), chargeback(p1, 0), accept}},
 	{name: "an exchange loses its money", start: []event{allBack, exchange(7), buy(p3, asTold), chargeback(p1, 0)}},
+}
+
+// lineScenarios have walks of their own. The others draw on one alphabet, so a further event would replace all of those.
+var lineScenarios = []scenario{
+	{
+		name: "goodwill for a line", depth: 3, start: paidCart,
+		alphabet: []event{sockGoodwill(5), goodwill(7), shoesBack, sockBack, allBack, undo(1), undo(2)},
+	},
+	{
+		name: "undone goodwill for a line", depth: 3, start: []event{pricedCart(5, 8), buy(p1, 30), shoesBack, sockGoodwill(5), undo(2)},
+		alphabet: []event{goodwill(7), allBack, undo(1)},
+	},
 }

@@ -31,7 +31,10 @@ func (r line) part(n int) line {
 	}
 
 	rounded := (2*r.price()*n + r.units) / (2 * r.units)
-	return line{n, [money + 1]int(apportion(rounded, r.shares[:]))}
+
+	// Of equal remainders, that of the money wins.
+	parts := apportion(rounded, []int{r.shares[money], r.shares[coupon], r.shares[gift]})
+	return line{n, [money + 1]int{money: parts[0], coupon: parts[1], gift: parts[2]}}
 }
 
 // table says who has paid for each line.

@@ -10,7 +10,7 @@ import (
 )
 
 func TestReturns(t *testing.T) {
-	explore(t, pricedScenarios, world{priced: true}, func(s *search, sc scenario) {
+	explore(t, slices.Concat(pricedScenarios, lineScenarios), world{priced: true}, func(s *search, sc scenario) {
 		sc.depth--
 		s.enumerate(sc, byCall)
 	})
@@ -18,7 +18,7 @@ func TestReturns(t *testing.T) {
 
 func TestReturnsInPhases(t *testing.T) {
 	long.Test(t)
-	explore(t, pricedScenarios, world{priced: true, apart: true}, func(s *search, sc scenario) {
+	explore(t, slices.Concat(pricedScenarios, lineScenarios), world{priced: true, apart: true}, func(s *search, sc scenario) {
 		s.enumerate(sc, byCall)
 	})
 }
@@ -26,6 +26,11 @@ func TestReturnsInPhases(t *testing.T) {
 func TestReturnWalks(t *testing.T) {
 	long.Test(t)
 	exploreWalks(t, pricedScenarios, world{priced: true}, byFact+1)
+}
+
+func TestReturnWalksWithLineGoodwill(t *testing.T) {
+	long.Test(t)
+	exploreWalks(t, lineScenarios, world{priced: true}, byFact+1)
 }
 
 func TestCrossedReturns(t *testing.T) {
