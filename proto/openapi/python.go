@@ -37,6 +37,7 @@ func pythonFiles(p *protogen.Plugin) map[string][]byte {
 			py.markInput(m.Input)
 		}
 	}
+	orders := &pythonOrders{modules: py}
 	var readOnly, durations strings.Builder
 	for _, s := range services {
 		doc := docstring("    ", commentText(s.Comments))
@@ -46,6 +47,9 @@ func pythonFiles(p *protogen.Plugin) map[string][]byte {
 		for _, m := range s.Methods {
 			if !m.Desc.IsStreamingClient() && !deprecated(m.Desc) {
 				py.method(m)
+			}
+			if slices.Contains(checkoutCalls, m.GoName) {
+				orders.method(m)
 			}
 			if paths := durationPaths(m.Input, nil); len(paths) > 0 {
 				list := wrap("        ", `"`+strings.Join(paths, `", "`)+`",`)
@@ -58,6 +62,7 @@ func pythonFiles(p *protogen.Plugin) map[string][]byte {
 	}
 	return map[string][]byte{
 		"__init__.py": []byte(pythonHeader + `"""Typed messages and services of the API."""` + "\n"),
+		"orders.py":   orders.file(),
 		"messages.py": []byte(pythonHeader + `"""The messages and enums of the API. At run time, messages are dicts and enums are strings."""
 
 from __future__ import annotations
@@ -123,8 +128,26 @@ func (py *pythonModules) markInput(m *protogen.Message) {
 	}
 }
 
-// method writes a method of both clients. Its keyword arguments are the request's fields.
+// method writes a method of both clients.
 func (py *pythonModules) method(m *protogen.Method) {
+	call := py.call(m, py.fieldType, required)
+
+	if m.Desc.IsStreamingServer() {
+		py.services.WriteString(call.text("def", "Iterator["+call.response+"]", "return self._stream"))
+		py.asyncServices.WriteString(call.text("def", "AsyncGenerator["+call.response+", None]", "return self._stream"))
+		return
+	}
+	py.services.WriteString(call.text("def", call.response, "return self._unary"))
+	py.asyncServices.WriteString(call.text("async def", call.response, "return await self._unary"))
+}
+
+// pythonCall has the parts of a method's source. Its keyword arguments are the request's fields.
+type pythonCall struct {
+	method                        *protogen.Method
+	params, fields, doc, response string
+}
+
+func (py *pythonModules) call(m *protogen.Method, typeOf func(*protogen.Field, string) string, isRequired func(*protogen.Field) bool) *pythonCall {
 	var params, fields strings.Builder
 	doc := commentText(m.Comments)
 	for _, f := range m.Input.Fields {
@@ -134,33 +157,31 @@ func (py *pythonModules) method(m *protogen.Method) {
 			param += "_"
 		}
 		optional := " | None = None"
-		if required(f) {
+		if isRequired(f) {
 			optional = ""
 		}
-		fmt.Fprintf(&params, "        %s: %s%s,\n", param, py.fieldType(f, "messages."), optional)
+		fmt.Fprintf(&params, "        %s: %s%s,\n", param, typeOf(f, "messages."), optional)
 		fmt.Fprintf(&fields, "            %q: %s,\n", name, param)
 		if text := commentText(f.Comments); text != "" {
 			doc += "\n\n" + param + ": " + text
 		}
 	}
 
-	response := "messages." + py.message(m.Output)
-	write := func(w *strings.Builder, def, result, send string) {
-		fmt.Fprintf(w, "\n    %s %s(\n        self,\n", def, snakeCase(string(m.Desc.Name())))
-		if params.Len() > 0 {
-			fmt.Fprintf(w, "        *,\n%s", params.String())
-		}
-		fmt.Fprintf(w, "    ) -> %s:\n%s", result, docstring("        ", doc))
-		fmt.Fprintf(w, "        return %s(\"%s/%s\", %s, {\n%s        })\n", send, m.Parent.Desc.Name(), m.Desc.Name(), response, fields.String())
-	}
+	return &pythonCall{method: m, params: params.String(), fields: fields.String(), doc: doc, response: "messages." + py.message(m.Output)}
+}
 
-	if m.Desc.IsStreamingServer() {
-		write(&py.services, "def", "Iterator["+response+"]", "self._stream")
-		write(&py.asyncServices, "def", "AsyncGenerator["+response+", None]", "self._stream")
-		return
+// text returns the method's source. send begins the statement that sends the request.
+func (c *pythonCall) text(def, result, send string) string {
+	var w strings.Builder
+	name := string(c.method.Desc.Name())
+
+	fmt.Fprintf(&w, "\n    %s %s(\n        self,\n", def, snakeCase(name))
+	if c.params != "" {
+		fmt.Fprintf(&w, "        *,\n%s", c.params)
 	}
-	write(&py.services, "def", response, "self._unary")
-	write(&py.asyncServices, "async def", response, "await self._unary")
+	fmt.Fprintf(&w, "    ) -> %s:\n%s", result, docstring("        ", c.doc))
+	fmt.Fprintf(&w, "        %s(\"%s/%s\", %s, {\n%s        })\n", send, c.method.Parent.Desc.Name(), name, c.response, c.fields)
+	return w.String()
 }
 
 // message declares a message on first use and returns its name. If the message occurs in requests, all its keys are

@@ -17,8 +17,14 @@ import (
 // regionNaming returns a server whose releases name the given region, and the tokens that it has seen.
 func regionNaming(t *testing.T, region string) (url string, tokens *[]string) {
 	t.Helper()
+	return regionAnswering(t, &cofferv1.ReleaseOrderResponse{Order: &cofferv1.Order{Region: region}})
+}
+
+// regionAnswering returns a server that always gives this response, and the tokens that it has seen.
+func regionAnswering(t *testing.T, response proto.Message) (url string, tokens *[]string) {
+	t.Helper()
 	tokens = new([]string)
-	body, err := proto.Marshal(&cofferv1.ReleaseOrderResponse{Order: &cofferv1.Order{Region: region}})
+	body, err := proto.Marshal(response)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,6 +61,36 @@ func TestFollowsOnceWithTheRegionsOwnToken(t *testing.T) {
 		}
 		if !slices.Equal(*seen, c.want) {
 			t.Errorf("%s: eu has seen the tokens %q, want %q", name, *seen, c.want)
+		}
+		shop.Close()
+	}
+}
+
+func TestHoldCartReachesItsRegion(t *testing.T) {
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		home, named string
+		want        string
+		callsOfUS   int
+	}{
+		"home is elsewhere":     {"eu", "", "EUR", 0},
+		"home is here":          {"us", "", "USD", 1},
+		"the response names it": {"", "eu", "EUR", 1},
+	} {
+		us, seen := regionAnswering(t, &cofferv1.HoldCartResponse{Currency: "USD", Region: c.named})
+		eu, _ := regionAnswering(t, &cofferv1.HoldCartResponse{Currency: "EUR"})
+		shop := New(us, WithRegion("eu", eu, ""), WithAttemptTimeout(0))
+
+		cart, err := shop.HoldCart(t.Context(), &cofferv1.HoldCartRequest{OrderId: "o-1", Attributes: map[string]string{"home": c.home}})
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		if cart.GetCurrency() != c.want {
+			t.Errorf("%s: the cart is in %q, want %q", name, cart.GetCurrency(), c.want)
+		}
+		if len(*seen) != c.callsOfUS {
+			t.Errorf("%s: us has had %d calls, want %d", name, len(*seen), c.callsOfUS)
 		}
 		shop.Close()
 	}

@@ -117,6 +117,46 @@ class Calls(unittest.TestCase):
         coffer.hold_order(order_id="o-1", attributes={"home": "eu"})
         self.assertEqual((len(seen), self.seen), (1, []))
 
+    def test_hold_cart_goes_home_or_follows_a_response_or_a_rejection(self) -> None:
+        status, wrong = rejection(400, "failed_precondition", "WRONG_REGION")
+        for home, answer, calls_of_us in ("eu", DONE, 0), ("", (200, {"region": "eu"}), 1), ("", (status, {**wrong, "region": "eu"}), 1):
+            coffer, seen = self.two_regions(answer, (200, {"due_minor": "900"}))
+            cart = coffer.orders.hold_cart(order_id="o-1", currency="EUR", lines=[], attributes={"home": home})
+            self.assertEqual(cart, {"due_minor": 900})
+            self.assertEqual([headers["Authorization"] for _, _, headers in seen], ["Bearer of-eu"])
+            self.assertEqual(len(self.seen), calls_of_us)
+
+    def test_only_orders_have_a_default_deadline(self) -> None:
+        responses = rejection(503, "unavailable", "OVERLOADED", 6000), (200, {"order": {"revision": "2"}})
+        with self.assertRaisesRegex(CofferError, "the deadline of 5 s"):
+            self.server(*responses).orders.release_order(order_id="o-1")
+
+        self.assertEqual(self.server(*responses, deadline=LONG).orders.release_order(order_id="o-1"), {"revision": 2})
+        self.assertEqual(self.server(*responses).reservations.release_order(order_id="o-1"), {"order": {"revision": 2}})
+
+    def test_the_hold_of_a_cart_can_be_stored_and_resent(self) -> None:
+        hold = {"order_id": "o-1", "revision": "3", "ttl": "900s", "from_cart": True, "benefits": [{"code": "TEN", "amount_minor": "10"}]}
+        coffer = self.server((200, {"hold": hold}))
+        stored = json.dumps(coffer.orders.hold_cart(order_id="o-1", currency="BRL", lines=[])["hold"])
+
+        coffer.reservations.hold_order(**json.loads(stored))
+        self.assertEqual(self.seen[-1][1], {**hold, "revision": 3, "benefits": [{"code": "TEN", "amount_minor": 10}]})
+
+    def test_a_tax_rate_may_be_a_float_but_a_price_may_not(self) -> None:
+        orders = self.server(DONE).orders
+        line = {"line_id": "shoes", "price_minor": 100, "tax_percent": 8.875}
+        orders.hold_cart(order_id="o-1", currency="USD", lines=[line])
+        self.assertEqual(self.seen[-1][1]["lines"], [line])
+
+        with self.assertRaisesRegex(TypeError, "99.5 is not an integer"):
+            orders.hold_cart(order_id="o-1", currency="USD", lines=[{**line, "price_minor": 99.5}])
+
+    def test_a_paid_order_names_its_revision(self) -> None:
+        orders = self.server(rejection(400, "failed_precondition", "ORDER_PAID")).orders
+        with self.assertRaises(CofferError) as raised:
+            orders.hold_cart(order_id="o-1", currency="BRL", lines=[])
+        self.assertEqual(raised.exception.paid_revision, 9)
+
     def test_other_answers_are_not_followed(self):
         for reason, region in ("WRONG_REGION", "asia"), ("CODE_REFUSED", "eu"):
             status, error = rejection(400, "failed_precondition", reason)

@@ -1,9 +1,8 @@
 """Python client for the Coffer ledger. Client needs only the standard library, and AsyncClient needs aiohttp.
 
-    coffer = Client("http://127.0.0.1:7420", tenant="shop", deadline=5)
-    coffer.reservations.reserve(order_id="o-1", benefit_key="coupon:SPRING", budget="SPRING",
-                                amount_minor=1250, currency="BRL", ttl="900s")
-    coffer.reservations.commit(order_id="o-1", benefit_key="coupon:SPRING")
+    orders = Client("http://127.0.0.1:7420").orders
+    cart = orders.hold_cart(order_id="o-1", currency="BRL", lines=[{"line_id": "shoes", "price_minor": 10000}], codes=["SPRING10"])
+    orders.commit_order(order_id="o-1", revision=cart["revision"], payment_id="pay-1", amount_minor=cart["due_minor"], paid=True)
 
 Methods take the request's fields as keyword arguments and return the response as a dict, whose type is in
 coffer.v1.messages. Amounts are ints in minor units. Times ("2026-05-31T12:00:00Z") and durations ("900s") are strings.
@@ -14,5 +13,6 @@ from ._client import Client
 from ._error import CofferError
 from ._options import Region
 from ._webhook import verify_webhook
+from .v1.orders import CartDiscount, CartLine, RefundLine
 
-__all__ = ["AsyncClient", "Client", "CofferError", "Region", "verify_webhook"]
+__all__ = ["AsyncClient", "CartDiscount", "CartLine", "Client", "CofferError", "RefundLine", "Region", "verify_webhook"]

@@ -9,6 +9,7 @@ from ._client import Json
 from ._codec import decode_amounts
 from ._options import Options, Region
 from .v1 import async_services as services
+from .v1.orders import AsyncOrders
 
 
 class AsyncClient:
@@ -26,6 +27,9 @@ class AsyncClient:
 
         options = Options(base_url, token, plain_token, tenant, max_attempts, attempt_timeout, deadline, regions, resent)
         self._transport: AsyncTransport = AsyncTransport(options, sleep)
+        self._orders_transport: AsyncTransport = AsyncTransport(options.for_orders(), sleep)
+
+        self.orders: AsyncOrders = AsyncOrders(self._orders_transport)
         self.approvals: services.ApprovalService = services.ApprovalService(self._transport)
         self.budgets: services.BudgetService = services.BudgetService(self._transport)
         self.cases: services.CaseService = services.CaseService(self._transport)
@@ -55,6 +59,7 @@ class AsyncClient:
     async def close(self) -> None:
         """Closes the connections, except those of streams. The next call opens a new one."""
         await self._transport.close()
+        await self._orders_transport.close()
 
     async def call(self, method: str, /, **fields: Any) -> Json:
         """Makes a unary call by name; see Client.call."""

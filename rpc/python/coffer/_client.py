@@ -9,6 +9,7 @@ from ._codec import decode_amounts
 from ._options import Options, Region
 from ._transport import Transport
 from .v1 import services
+from .v1.orders import Orders
 
 Json = Dict[str, Any]
 
@@ -27,7 +28,7 @@ class Client:
         encrypts the connection. tenant is optional if the token is for one tenant.
 
         attempt_timeout is how many seconds an attempt waits for a silent server. deadline is how many seconds a call may
-        take in all, with its retries. It does not apply to streams.
+        take in all, with its retries. It does not apply to streams. Without it, the calls of orders take at most 5 seconds.
 
         regions lists the other regions by name. A call whose answer names one of them is sent there, with that region's token.
 
@@ -35,6 +36,9 @@ class Client:
         """
         options = Options(base_url, token, plain_token, tenant, max_attempts, attempt_timeout, deadline, regions, resent)
         self._transport: Transport = Transport(options, sleep)
+        self._orders_transport: Transport = Transport(options.for_orders(), sleep)
+
+        self.orders: Orders = Orders(self._orders_transport)
         self.approvals: services.ApprovalService = services.ApprovalService(self._transport)
         self.budgets: services.BudgetService = services.BudgetService(self._transport)
         self.cases: services.CaseService = services.CaseService(self._transport)
@@ -56,8 +60,9 @@ class Client:
         self.sinks: services.SinkService = services.SinkService(self._transport)
 
     def close(self) -> None:
-        """Closes the calling thread's connection. The thread's next call opens a new one."""
+        """Closes the calling thread's connections. The thread's next call opens a new one."""
         self._transport.close()
+        self._orders_transport.close()
 
     def call(self, method: str, /, **fields: Any) -> Json:
         """Makes a unary call by name, such as call("BudgetService/ListBudgets", page_size=10).

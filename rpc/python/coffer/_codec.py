@@ -72,9 +72,9 @@ class AsyncService:
 
 
 def encode(fields: Mapping[str, Any]) -> bytes:
-    """Returns a request as JSON, without the fields that are None. Floats are rejected, because they can lose money."""
+    """Returns a request as JSON, without the fields that are None. Only a rate may be a float, because floats can lose money."""
     body = json.dumps({name: value for name, value in fields.items() if value is not None}, default=_encode_object)
-    json.loads(body, parse_float=_reject_float, parse_constant=_reject_float)
+    json.loads(body, object_hook=_check_floats, parse_constant=_reject_float)
     return body.encode()
 
 
@@ -86,6 +86,13 @@ def _encode_object(value: object) -> str:
     if not isinstance(value, (bytes, bytearray)):
         raise TypeError(f"{value!r} cannot be sent (allowed: str, int, bool, bytes, list, dict)")
     return base64.b64encode(value).decode()
+
+
+def _check_floats(message: dict[str, Any]) -> None:
+    for name, value in message.items():
+        for item in value if isinstance(value, list) else [value]:
+            if isinstance(item, float) and name != "tax_percent":
+                _reject_float(str(item))
 
 
 def _reject_float(number: str) -> None:

@@ -37,6 +37,8 @@ class CofferError(Exception):
         self.address: str = answer.get("address", "")
         #: The name of the other region that has the call's order, wallet or code.
         self.region: str = answer.get("region", "")
+        #: The revision that is paid (ORDER_PAID).
+        self.paid_revision: int = int(self.value) if self.reason == "ORDER_PAID" else 0
         #: The limits that the command would exceed (LIMIT_REACHED). "left" and "max" are ints.
         self.limits: list[dict[str, Any]] = [{**u, "left": int(u["left"]), "max": int(u["max"])} for u in answer.get("limits", [])]
         #: For a call on a whole order, the reason of each benefit that was rejected, by benefit key.

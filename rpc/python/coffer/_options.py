@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import copy
 import math
 import re
 from typing import Mapping, NamedTuple
 from urllib.parse import SplitResult, urlsplit
+
+_ORDERS_DEADLINE: float = 5.0  # seconds; short because a shopper is waiting
 
 
 class Region(NamedTuple):
@@ -42,6 +45,13 @@ class Options:
         self.regions: dict[str, Options] = {
             name: Options(region.base_url, region.token, plain_token, tenant, max_attempts, attempt_timeout, deadline, resent=resent)
             for name, region in (regions or {}).items()}
+
+    def for_orders(self) -> Options:
+        """Returns the options of a checkout's calls, which always have a deadline."""
+        options = copy.copy(self)
+        options.deadline = self.deadline or _ORDERS_DEADLINE
+        options.regions = {name: other.for_orders() for name, other in self.regions.items()}
+        return options
 
 
 def _parse_url(base_url: str) -> SplitResult:

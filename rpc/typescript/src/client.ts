@@ -21,6 +21,7 @@ import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
 import { SagaService } from "../gen/coffer/v1/saga_pb.js";
 import { areValid, invalidArgument } from "./arguments.js";
 import { withBatching } from "./batch.js";
+import { Orders } from "./orders.js";
 import { withRegions } from "./regions.js";
 import { type RetryOptions, withRetries } from "./retry.js";
 
@@ -44,9 +45,12 @@ export interface Options extends Partial<RetryOptions> {
 
 /**
  * A client for a Coffer server, with one property per service. Calls are retried while that is safe, and fail
- * with a `CofferError`. Amounts are `bigint`, in minor units. Create one client and reuse it.
+ * with a `CofferError`. The services' amounts are `bigint`, in minor units. Create one client and reuse it.
  */
 export class Coffer {
+  /** The six calls of a checkout, with plain objects and numbers. */
+  readonly orders: Orders;
+
   readonly approvals: Client<typeof ApprovalService>;
   readonly budgets: Client<typeof BudgetService>;
   readonly cases: Client<typeof CaseService>;
@@ -75,6 +79,7 @@ export class Coffer {
 
     const own = transportOf(options);
     const transport = regions.size > 0 ? withRegions(own, regions, options.deadlineMs) : own;
+    this.orders = new Orders(transport, options.deadlineMs);
     this.approvals = createClient(ApprovalService, transport);
     this.budgets = createClient(BudgetService, transport);
     this.cases = createClient(CaseService, transport);

@@ -58,6 +58,11 @@ export class CofferError extends Error {
     return this.detail.region;
   }
 
+  /** The revision that is paid (ORDER_PAID). */
+  get paidRevision(): number {
+    return Number(this.detail.paidRevision);
+  }
+
   /** The limits that the command would exceed (LIMIT_REACHED). */
   get limits(): LimitUsage[] {
     return this.detail.limits;

@@ -1,5 +1,8 @@
 export { Coffer, type Options } from "./client.js";
 export { CofferError } from "./error.js";
+export type * from "./orders.js";
+export { toHoldOrderRequest } from "./orders.js";
+export type { Plain } from "./plain.js";
 export { verifyWebhook } from "./webhook.js";
 
 export * from "../gen/coffer/v1/approval_pb.js";

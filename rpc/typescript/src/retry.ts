@@ -8,7 +8,7 @@ import { CofferError, isRejection } from "./error.js";
 
 /** Controls how calls are retried. */
 export interface RetryOptions {
-  /** The longest that a call may take with all its attempts, unless it has its own `timeoutMs`. Defaults to no limit. */
+  /** The longest that a call may take with all its attempts, unless it has its own `timeoutMs`. Defaults to 5 seconds for `orders`, and otherwise to no limit. */
   deadlineMs: number;
   /** The maximum number of attempts per call. Defaults to 8. */
   maxAttempts: number;

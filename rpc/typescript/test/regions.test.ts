@@ -11,13 +11,19 @@ import { Coffer, ErrorDetailSchema, FactService, ReservationService } from "../s
 const rejection = (value: { reason: string; region?: string; field?: string; value?: string }) =>
   new ConnectError("no", Code.FailedPrecondition, undefined, [{ desc: ErrorDetailSchema, value }]);
 
-/** Starts a region whose releases fail, or name a region. Facts name it if their event is "astray". */
+/** Starts a region whose releases and carts fail, or name a region. Facts name it if their event is "astray". */
 async function region(t: TestContext, name: string, answer: string | ConnectError) {
   const tokens: (string | undefined)[] = [];
   const routes = connectNodeAdapter({
     routes: (router) => {
       router.service(ReservationService, {
         holdOrder: () => ({ order: { note: name } }),
+        holdCart: () => {
+          if (answer instanceof Error) {
+            throw answer;
+          }
+          return { orderId: name, region: answer };
+        },
         release: () => {
           if (answer instanceof Error) {
             throw answer;
@@ -62,6 +68,17 @@ test("a cart goes home at once", async (t) => {
   for (const home of ["eu", "us"]) {
     const { order } = await coffer.reservations.holdOrder({ orderId: "o-1", attributes: { home } });
     assert.equal(order?.note, home);
+  }
+});
+
+test("holdCart goes home, or follows a response or a rejection", async (t) => {
+  const wrongRegion = rejection({ reason: "WRONG_REGION", region: "eu" });
+
+  for (const [home, answer, want] of [["eu", "", "eu"], ["us", "", "us"], ["", "eu", "eu"], ["", wrongRegion, "eu"]] as const) {
+    const { coffer, tokens } = await twoRegions(t, answer);
+    const cart = await coffer.orders.holdCart({ orderId: "o-1", currency: "EUR", lines: [], attributes: { home } });
+    assert.equal(cart.orderId, want);
+    assert.deepEqual(tokens, want === "eu" ? ["Bearer of-eu"] : []);
   }
 });
 

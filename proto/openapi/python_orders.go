@@ -1,0 +1,78 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/compiler/protogen"
+)
+
+// checkoutCalls are the methods of the clients' orders.
+var checkoutCalls = strings.Fields("HoldCart CommitOrder ReleaseOrder RefundOrder ReversePayment GetOrder")
+
+// checkoutFields are the fields that a checkout must state, although the schema lets other callers omit them.
+var checkoutFields = strings.Fields("HoldCartRequest.lines CartLine.price_minor CommitOrderRequest.revision CommitOrderRequest.amount_minor")
+
+func requiredInCheckout(f *protogen.Field) bool {
+	return required(f) || slices.Contains(checkoutFields, strings.TrimPrefix(string(f.Desc.FullName()), "coffer.v1."))
+}
+
+// pythonOrders generates the module of a checkout's calls, whose types require what a checkout must state.
+type pythonOrders struct {
+	modules                      *pythonModules
+	items, methods, asyncMethods strings.Builder
+}
+
+func (o *pythonOrders) file() []byte {
+	return []byte(pythonHeader + `"""The six calls of a checkout, which are the attribute orders of each client."""
+
+from __future__ import annotations
+
+from typing import Dict, List, TypedDict
+
+from .._codec import AsyncService, Duration, NotRequired, Service
+from . import messages
+` + o.items.String() + `
+
+class Orders(Service):
+    """The calls of a checkout. Each ends after 5 seconds, unless the client has another deadline."""
+` + o.methods.String() + `
+
+class AsyncOrders(AsyncService):
+    """Orders for asyncio."""
+` + o.asyncMethods.String())
+}
+
+// method writes a call of both classes. If the response has nothing but the order, the call returns the order.
+func (o *pythonOrders) method(m *protogen.Method) {
+	call := o.modules.call(m, o.fieldType, requiredInCheckout)
+
+	result, key := call.response, ""
+	if fields := m.Output.Fields; len(fields) == 1 {
+		result, key = o.modules.fieldType(fields[0], "messages."), fmt.Sprintf("[%q]", fields[0].Desc.Name())
+	}
+
+	ending := "        return response" + key + "\n"
+	o.methods.WriteString(call.text("def", result, "response = self._unary") + ending)
+	o.asyncMethods.WriteString(call.text("async def", result, "response = await self._unary") + ending)
+}
+
+// fieldType returns the annotation of a request's field, and declares the items of a list with their required keys.
+func (o *pythonOrders) fieldType(f *protogen.Field, prefix string) string {
+	if !f.Desc.IsList() || f.Message == nil {
+		return o.modules.fieldType(f, prefix)
+	}
+
+	name := f.Message.GoIdent.GoName
+	fmt.Fprintf(&o.items, "\n\nclass %s(TypedDict):\n%s", name, docstring("    ", commentText(f.Message.Comments)))
+
+	for _, key := range f.Message.Fields {
+		typ := o.modules.fieldType(key, prefix)
+		if !requiredInCheckout(key) {
+			typ = "NotRequired[" + typ + "]"
+		}
+		fmt.Fprintf(&o.items, "%s    %s: %s\n", wrap("    #: ", commentText(key.Comments)), key.Desc.Name(), typ)
+	}
+	return "List[" + name + "]"
+}

@@ -1,0 +1,62 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// ordersDeadline is short because a shopper is waiting.
+const ordersDeadline = 5 * time.Second
+
+// Orders has the six calls of a checkout. Get it from [Client.Orders].
+//
+// A call whose context has no deadline ends after 5 seconds, with all its attempts.
+type Orders struct{ client *Client }
+
+// Orders returns the calls of a checkout.
+func (c *Client) Orders() Orders { return Orders{c} }
+
+// HoldCart prices a cart's codes, holds its discounts and gift cards, and returns the amount to charge. Call it whenever
+// the cart changes, and keep the response's Revision with the payment.
+//
+// The response's Hold has the text of the codes, so neither show nor log it. Store it, for example with protojson. After a
+// restore, pass it to [Client.HoldOrder] of a client that has [WithResent].
+func (o Orders) HoldCart(ctx context.Context, req *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
+	return withDefaultDeadline(ctx, o.client.HoldCart, req)
+}
+
+// CommitOrder spends the revision that was paid. It requires Revision and AmountMinor, and Paid if the amount is positive.
+// The order's Verdict says whether to ship.
+func (o Orders) CommitOrder(ctx context.Context, req *cofferv1.CommitOrderRequest) (*cofferv1.Order, error) {
+	return withDefaultDeadline(ctx, o.client.CommitOrder, req)
+}
+
+// ReleaseOrder returns the holds of a cancelled order. Do not call it for a closed payment page, because another page may
+// still pay the same revision.
+func (o Orders) ReleaseOrder(ctx context.Context, req *cofferv1.ReleaseOrderRequest) (*cofferv1.Order, error) {
+	return withDefaultDeadline(ctx, o.client.ReleaseOrder, req)
+}
+
+// RefundOrder reports that goods have come back or that money was paid out, or undoes such a report.
+func (o Orders) RefundOrder(ctx context.Context, req *cofferv1.RefundOrderRequest) (*cofferv1.Order, error) {
+	return withDefaultDeadline(ctx, o.client.RefundWholeOrder, req)
+}
+
+// ReversePayment reports that a payment has gone back though no goods did, as in a chargeback, or undoes such a report.
+func (o Orders) ReversePayment(ctx context.Context, req *cofferv1.ReversePaymentRequest) (*cofferv1.Order, error) {
+	return withDefaultDeadline(ctx, o.client.ReversePayment, req)
+}
+
+// GetOrder returns an order with its lines, payments and refunds.
+func (o Orders) GetOrder(ctx context.Context, req *cofferv1.GetOrderRequest) (*cofferv1.GetOrderResponse, error) {
+	return withDefaultDeadline(ctx, o.client.GetOrder, req)
+}
+
+func withDefaultDeadline[Req, Res any](ctx context.Context, send func(context.Context, Req) (*Res, error), req Req) (*Res, error) {
+	if _, hasDeadline := ctx.Deadline(); hasDeadline {
+		return send(ctx, req)
+	}
+	return withTimeout(ordersDeadline, send)(ctx, req)
+}

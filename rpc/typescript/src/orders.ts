@@ -1,0 +1,97 @@
+import type { DescMessage, DescMethodUnary, MessageShape } from "@bufbuild/protobuf";
+import type { CallOptions, Transport } from "@connectrpc/connect";
+
+import type { CartDiscount, CartLine, HoldCartRequest } from "../gen/coffer/v1/cart_pb.js";
+import * as api from "../gen/coffer/v1/reservation_pb.js";
+import { fromPlain, type Plain, toPlain } from "./plain.js";
+
+/** The default is short because a shopper is waiting. */
+const defaultDeadlineMs = 5_000;
+
+const methods = api.ReservationService.method;
+
+/** T with these fields always set. */
+type With<T, Fields extends keyof T> = T & { [Field in Fields]-?: NonNullable<T[Field]> };
+
+/** A plain request, in which only these fields are required. */
+type Input<Request, Fields extends keyof Plain<Request>> = With<Partial<Plain<Request>>, Fields>;
+
+export type CartLineInput = Input<CartLine, "lineId" | "priceMinor">;
+export type CartDiscountInput = Input<CartDiscount, "campaign" | "amountMinor">;
+
+export type HoldCartInput = Input<Omit<HoldCartRequest, "lines" | "discounts">, "orderId" | "currency"> & {
+  /** The goods and shipping. */
+  lines: CartLineInput[];
+  /** The shop's own discounts, which need no code. */
+  discounts?: CartDiscountInput[];
+};
+export type CommitOrderInput = Input<api.CommitOrderRequest, "orderId" | "revision" | "amountMinor">;
+export type ReleaseOrderInput = Input<api.ReleaseOrderRequest, "orderId">;
+export type RefundOrderInput = Input<api.RefundOrderRequest, "orderId" | "refundId">;
+export type ReversePaymentInput =
+  | Input<api.ReversePaymentRequest, "orderId" | "reversalId" | "paymentId" | "wallets">
+  | (Input<api.ReversePaymentRequest, "orderId" | "reversalId"> & { undo: true });
+export type GetOrderInput = Input<api.GetOrderRequest, "orderId">;
+
+export type HeldCart = With<Plain<api.HoldCartResponse>, "hold">;
+export type OrderDetails = With<Plain<api.GetOrderResponse>, "order">;
+
+type Options = Pick<CallOptions, "signal" | "timeoutMs" | "headers">;
+
+/**
+ * The six calls of a checkout. They take and return plain objects, with numbers for amounts and strings for enums.
+ * Each ends after 5 seconds, unless the client has a `deadlineMs` or the call has a `timeoutMs`.
+ */
+export class Orders {
+  constructor(
+    private readonly transport: Transport,
+    private readonly deadlineMs: number = defaultDeadlineMs,
+  ) {}
+
+  /**
+   * Prices a cart's codes, holds its discounts and gift cards, and returns the amount to charge. Call it whenever the cart
+   * changes, and keep `revision` with the payment. `hold` has the text of the codes: store it, but neither show nor log it.
+   */
+  async holdCart(request: HoldCartInput, options?: Options): Promise<HeldCart> {
+    return (await this.call(methods.holdCart, request, options)) as HeldCart;
+  }
+
+  /** Spends the revision that was paid. A positive amount requires `paid`. The order's `verdict` says whether to ship. */
+  async commitOrder(request: CommitOrderInput, options?: Options): Promise<Plain<api.Order>> {
+    return (await this.call(methods.commitOrder, request, options)).order!;
+  }
+
+  /** Returns the holds of a cancelled order. Do not call it for a closed payment page: another page may still be paid. */
+  async releaseOrder(request: ReleaseOrderInput, options?: Options): Promise<Plain<api.Order>> {
+    return (await this.call(methods.releaseOrder, request, options)).order!;
+  }
+
+  /** Reports that goods have come back or that money was paid out, or undoes such a report. */
+  async refundOrder(request: RefundOrderInput, options?: Options): Promise<Plain<api.Order>> {
+    return (await this.call(methods.refundOrder, request, options)).order!;
+  }
+
+  /** Reports that a payment has gone back though no goods did, as in a chargeback, or undoes such a report. */
+  async reversePayment(request: ReversePaymentInput, options?: Options): Promise<Plain<api.Order>> {
+    return (await this.call(methods.reversePayment, request, options)).order!;
+  }
+
+  /** Returns an order with its lines, payments and refunds. */
+  async getOrder(request: GetOrderInput, options?: Options): Promise<OrderDetails> {
+    return (await this.call(methods.getOrder, request, options)) as OrderDetails;
+  }
+
+  private async call<Output extends DescMessage>(
+    method: DescMethodUnary<DescMessage, Output>,
+    request: object,
+    { signal, timeoutMs = this.deadlineMs, headers }: Options = {},
+  ): Promise<Plain<MessageShape<Output>>> {
+    const { message } = await this.transport.unary(method, signal, timeoutMs, headers, fromPlain(method.input, request));
+    return toPlain(method.output, message);
+  }
+}
+
+/** Turns a cart's stored `hold` into the request for `reservations.holdOrder`, which resends it after a restore. */
+export function toHoldOrderRequest(hold: HeldCart["hold"]): api.HoldOrderRequest {
+  return fromPlain(api.HoldOrderRequestSchema, hold);
+}

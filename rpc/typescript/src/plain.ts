@@ -1,0 +1,86 @@
+/** Messages as plain objects. They are the API's JSON with names in camel case, and with numbers for 64-bit integers. */
+import { type DescField, type DescMessage, fromJsonString, type JsonObject, type JsonValue, type MessageShape, ScalarType, toJson } from "@bufbuild/protobuf";
+import type { Duration, Timestamp } from "@bufbuild/protobuf/wkt";
+
+import type * as cart from "../gen/coffer/v1/cart_pb.js";
+import type * as reservation from "../gen/coffer/v1/reservation_pb.js";
+import type * as types from "../gen/coffer/v1/types_pb.js";
+import { invalidArgument } from "./arguments.js";
+import { CofferError } from "./error.js";
+
+type Schema = typeof cart & typeof reservation & typeof types;
+
+/** Turns "orderVerdict" into "ORDER_VERDICT". */
+type UpperSnake<Name> = Name extends `${infer First}${infer Rest}`
+  ? `${First extends Lowercase<First> ? Uppercase<First> : `_${First}`}${UpperSnake<Rest>}`
+  : "";
+
+/** The names of an enum's values, such as "ORDER_VERDICT_SHIP". */
+type NamesOf<Enum> = {
+  [Name in keyof Schema]: Schema[Name] extends { UNSPECIFIED: Enum } ? `${UpperSnake<Uncapitalize<Name>>}_${keyof Schema[Name] & string}` : never;
+}[keyof Schema];
+
+/** The plain form of a message of `orders`, as in `Plain<Order>`. A duration is a string such as "900s", and a time is in RFC 3339. */
+export type Plain<T> = T extends bigint ? number
+  : T extends number ? (`${number}` extends `${T}` ? number : NamesOf<T>)
+  : T extends Duration ? `${number}s`
+  : T extends Timestamp ? string
+  : T extends (infer Item)[] ? Plain<Item>[]
+  : T extends object ? { [Field in keyof T as Exclude<Field, "$typeName" | "$unknown">]: Plain<T[Field]> }
+  : T;
+
+/** Converts a request. One that cannot be sent throws a `CofferError` without attempts. */
+export function fromPlain<Desc extends DescMessage>(schema: Desc, request: object): MessageShape<Desc> {
+  // JSON.stringify alone would turn a price of NaN into null, which means 0.
+  const checkNumber = (name: string, value: unknown): unknown => (typeof value === "number" ? exactNumber(name, value) : value);
+
+  try {
+    return fromJsonString(schema, JSON.stringify(request, checkNumber));
+  } catch (error) {
+    throw new CofferError(invalidArgument((error as Error).message), 0, false);
+  }
+}
+
+/** Converts a response. An integer that a number cannot hold exactly throws a `RangeError`. */
+export function toPlain<Desc extends DescMessage>(schema: Desc, response: MessageShape<Desc>): Plain<MessageShape<Desc>> {
+  const json = toJson(schema, response, { alwaysEmitImplicit: true });
+  return withNumbers(schema, json as JsonObject) as Plain<MessageShape<Desc>>;
+}
+
+/** Replaces the strings that stand for 64-bit integers in a message's JSON. */
+function withNumbers(schema: DescMessage, json: JsonObject): JsonObject {
+  for (const field of schema.fields) {
+    const value = json[field.jsonName];
+    if (value === undefined) {
+      continue;
+    }
+
+    if (field.fieldKind === "map") {
+      const entries = Object.entries(value as JsonObject);
+      json[field.jsonName] = Object.fromEntries(entries.map(([key, item]) => [key, plainValue(field, item)]));
+    } else {
+      json[field.jsonName] = plainValue(field, value);
+    }
+  }
+  return json;
+}
+
+function plainValue(field: DescField, value: JsonValue): JsonValue {
+  if (Array.isArray(value)) {
+    return value.map((item) => plainValue(field, item));
+  }
+  if (field.scalar === ScalarType.INT64 || field.scalar === ScalarType.UINT64) {
+    return exactNumber(field.jsonName, value as string);
+  }
+
+  // Times and durations are messages too, but their JSON is a string.
+  return field.message && typeof value === "object" ? withNumbers(field.message, value as JsonObject) : value;
+}
+
+function exactNumber(name: string, value: number | string): number {
+  const number = Number(value);
+  if (Number.isNaN(number) || Math.abs(number) > Number.MAX_SAFE_INTEGER) {
+    throw new RangeError(`${name} is ${value} (allowed: a number below 2^53; the calls of reservations use bigint)`);
+  }
+  return number;
+}
