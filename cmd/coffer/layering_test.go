@@ -28,7 +28,7 @@ cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
 cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/convert
 cmd/coffer/ingest: rpc/table cmd/coffer/terminal ledger ledger/payment proto/gen rpc/bulk
-cmd/coffer/internal: bench bench/fdbserver bench/pgserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/storecopy rpc/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/importer rpc/participant rpc/receiver rpc/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
+cmd/coffer/internal: internal/campaign bench bench/fdbserver bench/pgserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/storecopy rpc/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/importer rpc/participant rpc/receiver rpc/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
 cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/terminal ledger/store/schema
 cmd/coffer/internal/cli: cmd/coffer/commandline rpc/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client rpc/importer
 cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
@@ -38,6 +38,7 @@ cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cm
 cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
 cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
+internal/campaign: ledger ledger/coupon proto/gen
 internal/seeded:
 ledger: ledger/internal/lots ledger/internal/ownid
 ledger/internal/lots:
@@ -118,7 +119,7 @@ ledger/store/views: ledger ledger/store/internal/charges ledger/report ledger/ap
 ledger/work: ledger
 node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/health node/internal/locate node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/executors shard/intake shard/orders shard/payments shard/record node/internal/backup node/internal/certs
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
-node/console: ledger ledger/store/schema rpc/access rpc/convert rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
+node/console: internal/campaign ledger ledger/store/schema rpc/access rpc/convert rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/convert
 node/files: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views node/internal/backup
 node/internal/assign: ledger/kv ledger/store ledger/store/db ledger/store/schema

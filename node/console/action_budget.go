@@ -13,7 +13,7 @@ import (
 )
 
 // budgetForm returns the base confirmation page for a budget action, and the budget. verb names the action in the title
-// and on the button. cli is the equivalent subcommand of "coffer budget".
+// and on the button. cli is the equivalent subcommand of "coffer campaign".
 func (v *visit) budgetForm(verb, cli string) (*confirmation, *cofferv1.Budget, error) {
 	id := v.arg("id")
 	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: id})
@@ -22,7 +22,7 @@ func (v *visit) budgetForm(verb, cli string) (*confirmation, *cofferv1.Budget, e
 	}
 	return &confirmation{
 		Title: verb + " " + id, Area: areaOf(res.GetBudget()), Button: verb, Back: v.To("budget", "id", id), Fields: []field{reasonField(v, "Recorded in the ledger")},
-		CLI: "coffer budget " + cli + " " + shellQuote(id),
+		CLI: "coffer campaign " + cli + " " + shellQuote(id),
 	}, res.GetBudget(), nil
 }
 

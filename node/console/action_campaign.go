@@ -8,30 +8,26 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
 const (
 	// customerAttribute is the order attribute that identifies a customer.
 	customerAttribute = "customer"
-	// totalSuffix and perCustomerSuffix are appended to a campaign's ID to form the names of its limits.
-	totalSuffix       = "-total"
-	perCustomerSuffix = "-per-customer"
 	// maxGeneratedCodes is the maximum number of codes per batch.
 	maxGeneratedCodes = 100_000_000
 )
 
-// campaign holds the requests that launch a campaign, in the order in which they are sent. Each is idempotent, so
-// submitting the form again completes an interrupted launch. Funding comes last, so an incomplete campaign cannot spend
-// anything.
-//
-// Uses are capped by limits rather than by the code's terms, because a limit counts all the campaign's codes together.
-type campaign struct {
-	limits []*cofferv1.Limit
-	budget *cofferv1.CreateBudgetRequest
-	codes  codeRequests
-	fund   *cofferv1.FundBudgetRequest
+func (v *visit) launchAPI() campaign.API {
+	return struct {
+		cofferv1connect.BudgetServiceClient
+		cofferv1connect.CouponServiceClient
+		cofferv1connect.LimitServiceClient
+		cofferv1connect.ReservationServiceClient
+	}{v.budgets, v.coupons, v.limits, v.reservations}
 }
 
 func (v *visit) confirmCampaign() (*confirmation, error) {
@@ -74,57 +70,39 @@ func (v *visit) countArg(name, label string, maximum int64) (int64, error) {
 }
 
 // parseCampaign builds a campaign from the form, and checks that all its steps can succeed.
-func (v *visit) parseCampaign() (c campaign, err error) {
+func (v *visit) parseCampaign() (*campaign.Launch, error) {
 	id, currency := v.arg("id"), strings.ToUpper(v.arg("currency"))
-	c.budget = &cofferv1.CreateBudgetRequest{Budget: id, Currency: currency, DisplayName: v.arg("name")}
-	c.budget.Policy = &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}
-	// The idempotency key includes the campaign's ID, because all budgets of a tenant share one set of keys.
-	c.fund = &cofferv1.FundBudgetRequest{Budget: id, Currency: currency, IdempotencyKey: "launch of " + id}
-	if c.fund.AmountMinor, err = v.amountArg(currency); err != nil {
-		return c, err
-	}
+	funds, fundsErr := v.amountArg(currency)
+	codes, codesErr := v.parseCodes(currency)
 	total, totalErr := v.countArg("uses", "The number of uses", maxUses)
 	perCustomer, perCustomerErr := v.countArg("each", "The number of uses per customer", maxUses)
 	from, fromErr := v.timeArg("from")
 	until, untilErr := v.timeArg("until")
-	if err := cmp.Or(totalErr, perCustomerErr, fromErr, untilErr); err != nil {
-		return c, err
+	if err := cmp.Or(fundsErr, codesErr, totalErr, perCustomerErr, fromErr, untilErr); err != nil {
+		return nil, err
 	}
 	if until != nil && (!until.AsTime().After(from.AsTime()) || until.AsTime().Before(v.now)) {
-		return c, formError("The campaign must end in the future, and after it starts.")
+		return nil, formError("The campaign must end in the future, and after it starts.")
 	}
-	c.budget.StartTime, c.budget.EndTime = from, until
-	for _, l := range []*cofferv1.Limit{{Limit: id + totalSuffix, Max: total}, {Limit: id + perCustomerSuffix, Max: perCustomer, By: []string{customerAttribute}}} {
-		if l.GetMax() > 0 {
-			c.limits, c.budget.Limits = append(c.limits, l), append(c.budget.Limits, l.GetLimit())
-		}
-	}
-	if err := v.checkCampaign(c); err != nil {
-		return c, err
-	}
-	c.codes, err = v.parseCodeRequests(id, id+"-launch", currency)
-	return c, err
+
+	c := &campaign.Launch{Funds: funds, Codes: codes, Budget: &cofferv1.CreateBudgetRequest{
+		Budget: id, Currency: currency, DisplayName: v.arg("name"), StartTime: from, EndTime: until,
+		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM},
+	}}
+	c.LimitUses(total, perCustomer)
+	return c, v.checkCampaign(c)
 }
 
 // checkCampaign rejects an invalid ID or currency, and IDs that another budget or limit already uses.
-func (v *visit) checkCampaign(c campaign) error {
-	id := c.budget.GetBudget()
-	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: id})
-	if err := ignoreNotFound(err); err != nil {
+func (v *visit) checkCampaign(c *campaign.Launch) error {
+	if err := c.Check(v.ctx, v.launchAPI(), v.now); err != nil {
 		return err
 	}
-	if b := res.GetBudget(); b != nil {
-		// The budget may be left from an interrupted launch, or from an earlier submission of the same form.
-		mayResume := b.GetBalances().GetFundedMinor() == 0 || v.r.Method == http.MethodPost
-		if !mayResume || b.GetCurrency() != c.budget.GetCurrency() || !slices.Equal(slices.Sorted(slices.Values(b.GetLimits())), slices.Sorted(slices.Values(c.budget.GetLimits()))) {
-			return idInUseError(id)
-		}
+	if c.Done && v.r.Method != http.MethodPost { // only a form that is sent twice may repeat a launch
+		return idInUseError(c.Budget.GetBudget())
 	}
-	// Preview the funding to validate the request. "Not found" is expected, because the budget may not exist yet.
-	if err := ignoreNotFound(v.preview(&confirmation{}, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: c.fund}})); err != nil {
-		return err
-	}
-	for _, l := range c.limits {
+
+	for _, l := range c.Limits {
 		if err := v.checkLimitID(l); err != nil {
 			return err
 		}
@@ -138,20 +116,20 @@ func idInUseError(id string) error {
 }
 
 // campaignSummary describes a campaign for its preview.
-func (v *visit) campaignSummary(c campaign) []labeledText {
+func (v *visit) campaignSummary(c *campaign.Launch) []labeledText {
 	zone, _ := v.formZone() // parseCampaign has checked it
-	limits := make([]string, len(c.limits))
-	for i, l := range c.limits {
+	limits := make([]string, len(c.Limits))
+	for i, l := range c.Limits {
 		limits[i] = limitText(l)
 	}
 	summary := []labeledText{
-		{"Campaign", strings.TrimSuffix(c.budget.GetBudget()+", "+c.budget.GetDisplayName(), ", ")},
-		{"Budget", money.Text(c.fund.GetAmountMinor(), c.fund.GetCurrency())},
+		{"Campaign", strings.TrimSuffix(c.Budget.GetBudget()+", "+c.Budget.GetDisplayName(), ", ")},
+		{"Budget", money.Text(c.Funds, c.Budget.GetCurrency())},
 		{"Limits", cmp.Or(strings.Join(limits, ", "), "none besides the budget")},
-		{"Codes", cmp.Or(c.codes.String(), "none; checkout applies the campaign by its ID")},
-		{"Starts", cmp.Or(displayTime(c.budget.GetStartTime(), zone), "now")},
-		{"Ends", cmp.Or(displayTime(c.budget.GetEndTime(), zone), "never")},
-		{"Discount", cmp.Or(c.codes.discount, "none; checkout decides it")},
+		{"Codes", cmp.Or(codesText(c.Codes), "none; checkout applies the campaign by its ID")},
+		{"Starts", cmp.Or(displayTime(c.Budget.GetStartTime(), zone), "now")},
+		{"Ends", cmp.Or(displayTime(c.Budget.GetEndTime(), zone), "never")},
+		{"Discount", cmp.Or(discountText(c.Codes.Payload, c.Budget.GetCurrency()), "none; checkout must compute its own")},
 	}
 	if v.arg("each") != "" {
 		summary = append(summary, labeledText{"Checkout must send", "the customer's ID, as the attribute " + customerAttribute})
@@ -164,19 +142,8 @@ func (v *visit) launchCampaign() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	for _, l := range c.limits {
-		if _, err := v.limits.CreateLimit(v.ctx, &cofferv1.CreateLimitRequest{Limit: l}); err != nil {
-			return "", err
-		}
-	}
-	if _, err := v.budgets.CreateBudget(v.ctx, c.budget); err != nil {
-		return "", err
-	}
-	if err := v.createCodes(c.codes); err != nil {
-		return "", err
-	}
-	_, err = v.budgets.FundBudget(v.ctx, c.fund)
-	return v.successURL(err, "budget", "id", c.budget.GetBudget())
+	_, err = c.Run(v.ctx, v.launchAPI())
+	return v.successURL(err, "budget", "id", c.Budget.GetBudget())
 }
 
 func (v *visit) confirmClose() (*confirmation, error) {

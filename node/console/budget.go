@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger/paste"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -48,7 +49,7 @@ func budgetListCLI(rows []budgetRow) string {
 	if len(rows) == 0 {
 		return ""
 	}
-	return "coffer budget list"
+	return "coffer campaign list"
 }
 
 // periods lists the selectable time ranges of a budget's chart. Key is the value of the URL parameter "over", and Name
@@ -104,7 +105,7 @@ func (v *visit) budget() (*page, error) {
 	for _, load := range []func(*cofferv1.Budget, *budgetData) error{v.loadSpending, v.loadRedemptions, v.loadRefusals, v.loadActivity, v.loadDistribution} {
 		g.Go(func() error { return load(b, d) })
 	}
-	return &page{Title: id, Area: "Campaigns", Name: "budget", Data: d, CLI: "coffer budget get " + shellQuote(id)}, g.Wait()
+	return &page{Title: id, Area: "Campaigns", Name: "budget", Data: d, CLI: "coffer campaign get " + shellQuote(id)}, g.Wait()
 }
 
 // loadSpending adds the forecast and the chart.
@@ -141,7 +142,7 @@ func (v *visit) loadRedemptions(b *cofferv1.Budget, d *budgetData) (err error) {
 		d.Redemptions = d.Codes.Uses
 	}
 	for _, l := range d.Limits {
-		if u := l.usage; l.Name == b.GetBudget()+totalSuffix && u != nil && u.GetCurrency() == "" && u.GetRenewTime() == nil {
+		if u := l.usage; l.Name == b.GetBudget()+campaign.TotalSuffix && u != nil && u.GetCurrency() == "" && u.GetRenewTime() == nil {
 			// Take the larger count, because the limit misses the uses made while it was paused.
 			d.CountsAll, d.Redemptions = true, max(d.Redemptions, u.GetMax()-u.GetLeft())
 		}

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -121,7 +121,7 @@ func (v *visit) code() (*page, error) {
 	}
 
 	payload := d.GetTerms().GetPayload()
-	if _, ok := discountOf(payload); ok && payload != "" {
+	if _, err := coupon.ParseDiscount(payload); err == nil {
 		currency, err := v.campaignCurrency(d.GetBudget())
 		d.Discount = discountText(payload, currency)
 		return p, err
@@ -129,26 +129,19 @@ func (v *visit) code() (*page, error) {
 	return p, nil
 }
 
-// codeRequests holds the requests that add codes to a campaign. Either may be nil.
-type codeRequests struct {
-	shared    *cofferv1.CreateCodeRequest
-	generated *cofferv1.GenerateCodesRequest
-	discount  string // in words
-}
-
-// String describes the codes, or returns "" if there are none.
-func (c codeRequests) String() string {
+// codesText describes new codes, or returns "" if there are none.
+func codesText(c campaign.Codes) string {
 	var parts []string
-	if c.shared != nil {
-		parts = append(parts, c.shared.GetCode()+", shared by all customers")
+	if c.Shared != "" {
+		parts = append(parts, c.Shared+", shared by all customers")
 	}
-	if c.generated != nil {
-		parts = append(parts, count(c.generated.GetCount(), "random single-use code", "random single-use codes"))
+	if c.Unique > 0 {
+		parts = append(parts, count(c.Unique, "random single-use code", "random single-use codes"))
 	}
 	return strings.Join(parts, "; ")
 }
 
-// codeFields returns the form fields that parseCodeRequests reads beside the discount.
+// codeFields returns the form fields that parseCodes reads beside the discount.
 func codeFields() []field {
 	return []field{
 		{Group: "Codes", Name: "code", Label: "Shared code", Hint: "One code for everyone, such as SAVE20", Optional: true, Max: 64},
@@ -156,54 +149,10 @@ func codeFields() []field {
 	}
 }
 
-// parseCodeRequests builds the requests from the form, and checks that no other budget has the shared code.
-func (v *visit) parseCodeRequests(budget, batch, currency string) (c codeRequests, err error) {
-	n, err := v.countArg("codes", "The number of single-use codes", maxGeneratedCodes)
-	if err != nil {
-		return c, err
-	}
-	payload, err := v.payloadArg(currency)
-	if err != nil {
-		return c, err
-	}
-	c.discount = discountText(payload, currency)
-	terms, text := &cofferv1.CodeTerms{Payload: payload}, v.arg("code")
-	if n > 0 {
-		c.generated = &cofferv1.GenerateCodesRequest{Budget: budget, BatchId: batch, Count: n, Terms: terms}
-	}
-	if text == "" {
-		if n == 0 && terms.GetPayload() != "" {
-			return c, formError("A discount belongs to a code. Enter a shared code or a number of single-use codes.")
-		}
-		return c, nil
-	}
-	c.shared = &cofferv1.CreateCodeRequest{Budget: budget, Code: text, Kind: cofferv1.CodeKind_CODE_KIND_SHARED, Terms: terms}
-	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{Code: text})
-	other := res.GetCoupon()
-	ended := other.GetState() == cofferv1.CodeState_CODE_STATE_REVOKED ||
-		other.GetExpireTime() != nil && other.GetExpireTime().AsTime().Before(v.now)
-	switch {
-	case other == nil:
-	case ended && other.GetKind() == cofferv1.CodeKind_CODE_KIND_SHARED:
-		// The start tells this request from a repetition of the one that created the old code.
-		c.shared.Terms = &cofferv1.CodeTerms{Payload: payload, StartTime: timestamppb.New(v.now)}
-	case other.GetBudget() != budget:
-		return c, formError("The code " + maskedCode(other) + " already belongs to " + other.GetBudget() +
-			". Choose another code, or revoke that one first.")
-	default: // the form may have been submitted before
-		c.shared.Terms = &cofferv1.CodeTerms{Payload: payload, StartTime: other.GetTerms().GetStartTime()}
-	}
-	return c, ignoreNotFound(err)
-}
-
-func (v *visit) createCodes(c codeRequests) (err error) {
-	if c.shared != nil {
-		_, err = v.coupons.CreateCode(v.ctx, c.shared)
-	}
-	if c.generated != nil && err == nil {
-		_, err = v.coupons.GenerateCodes(v.ctx, c.generated)
-	}
-	return err
+func (v *visit) parseCodes(currency string) (campaign.Codes, error) {
+	n, countErr := v.countArg("codes", "The number of single-use codes", maxGeneratedCodes)
+	payload, payloadErr := v.payloadArg(currency)
+	return campaign.Codes{Shared: v.arg("code"), Unique: n, Payload: payload}, cmp.Or(countErr, payloadErr)
 }
 
 func (v *visit) confirmAddCodes() (*confirmation, error) {
@@ -242,14 +191,19 @@ func (v *visit) addCodes() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	c, err := v.parseCodeRequests(v.arg("id"), "console-"+v.key, currency)
+	c, err := v.parseCodes(currency)
 	switch {
 	case err != nil:
 		return "", err
-	case c.String() == "":
+	case codesText(c) == "":
 		return "", formError("Enter a shared code or a number of single-use codes.")
 	}
-	return v.successURL(v.createCodes(c), "budget", "id", v.arg("id"))
+
+	if err := c.Check(v.ctx, v.launchAPI(), v.arg("id"), v.now); err != nil {
+		return "", err
+	}
+	err = c.Create(v.ctx, v.launchAPI(), v.arg("id"), "console-"+v.key)
+	return v.successURL(err, "budget", "id", v.arg("id"))
 }
 
 func (v *visit) confirmIssueCode() (*confirmation, error) {

@@ -5,59 +5,32 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/coffer-ledger/coffer/internal/campaign"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// discount is the payload that the forms write, and that docs/recipes/coupon-campaign.md documents. The shop applies it.
-type discount struct {
-	Percent int64 `json:"percent,omitempty"`
-	Amount  int64 `json:"amount_minor,omitempty"`
-	Minimum int64 `json:"minimum_minor,omitempty"`
-	Cap     int64 `json:"cap_minor,omitempty"`
-}
-
-// discountOf reports false for a payload of the shop's own design, which the fields of a discount would change.
-func discountOf(payload string) (discount, bool) {
-	if payload == "" {
-		return discount{}, true
-	}
-
-	var members map[string]int64
-	if json.Unmarshal([]byte(payload), &members) != nil {
-		return discount{}, false
-	}
-
-	d := discount{members["percent"], members["amount_minor"], members["minimum_minor"], members["cap_minor"]}
-	maps.DeleteFunc(members, func(name string, value int64) bool {
-		return value > 0 && slices.Contains([]string{"percent", "amount_minor", "minimum_minor", "cap_minor"}, name)
-	})
-	return d, len(members) == 0 && d.check() == nil
-}
-
-func (d discount) check() error {
-	switch {
-	case d.Percent > 0 && d.Amount > 0:
-		return formError("Enter either a percentage or an amount off, not both.")
-	case d.Percent == 0 && d.Amount == 0:
-		return formError("Enter a percentage or an amount off.")
-	case d.Cap > 0 && d.Percent == 0:
-		return formError("Only a percentage can have a cap.")
-	}
-	return nil
-}
+// shippingLabels has the choices of the field for free shipping.
+var shippingLabels = map[bool]string{false: "no", true: "yes"}
 
 // discountText describes a payload, such as "20 % off, up to 30.00 BRL". It returns any other payload unchanged.
 func discountText(payload, currency string) string {
-	d, ok := discountOf(payload)
-	if !ok || payload == "" {
+	d, err := coupon.ParseDiscount(payload)
+	if err != nil {
 		return payload
 	}
 
-	text := cmp.Or(percent(d.Percent), money.Text(d.Amount, currency)) + " off"
+	text := money.Text(d.Amount, currency) + " off"
+	if d.Percent > 0 {
+		text = fmt.Sprint(d.Percent, " % off")
+	} else if d.FreeShipping {
+		text = "free shipping"
+	}
+
 	if d.Cap > 0 {
 		text += ", up to " + money.Text(d.Cap, currency)
 	}
@@ -69,10 +42,10 @@ func discountText(payload, currency string) string {
 
 // discountFields returns the fields for payloadArg, with the values of a payload. A shop's own payload is edited as JSON.
 func (v *visit) discountFields(payload, currency string) []field {
-	d, ok := discountOf(payload)
-	if !ok || v.r.Form.Has("payload") {
+	d, err := coupon.ParseDiscount(payload)
+	if err != nil && payload != "" || v.r.Form.Has("payload") {
 		payload = strings.NewReplacer("\r", "", "\n", "").Replace(payload) // as an input does
-		return []field{{Name: "payload", Label: "Discount data", Hint: "JSON in the format of your own checkout", Value: payload, Optional: true, Max: 1024, Wide: true}}
+		return []field{{Name: "payload", Label: "Discount data", Hint: `JSON for your own checkout. Coffer computes only discounts such as {"percent": 20}`, Value: payload, Optional: true, Max: 1024, Wide: true}}
 	}
 
 	amount := func(name, label, hint string, minor int64) field {
@@ -82,11 +55,17 @@ func (v *visit) discountFields(payload, currency string) []field {
 		}
 		return f
 	}
+
+	percentage := field{Name: "percent", Label: "Percent off", Hint: "Such as 10 or 12.5", Optional: true, Max: 30}
+	if d.Percent > 0 {
+		percentage.Value = fmt.Sprint(d.Percent)
+	}
 	return []field{
-		{Name: "percent", Label: "Percent off", Hint: "Your checkout reads the discount from the code", Value: strings.TrimSuffix(percent(d.Percent), " %"), Kind: "number", Optional: true},
+		percentage,
 		amount("off", "Or a fixed amount off", "Such as 10.00", d.Amount),
+		{Name: "shipping", Label: "Or free shipping", Options: []string{"no", "yes"}, Value: shippingLabels[d.FreeShipping], Optional: true},
 		amount("minimum", "Minimum purchase", "The price of the goods. Empty: none", d.Minimum),
-		amount("cap", "Cap", "The most that a percentage takes off. Empty: none", d.Cap),
+		amount("cap", "Cap", "The most that a percentage or free shipping takes off. Empty: none", d.Cap),
 	}
 }
 
@@ -99,21 +78,25 @@ func (v *visit) payloadArg(currency string) (string, error) {
 		return payload, nil
 	}
 
-	var d discount
+	d := coupon.Discount{FreeShipping: v.arg("shipping") == shippingLabels[true]}
 	var errs [4]error
-	d.Percent, errs[0] = v.countArg("percent", "The percentage", 100)
+	d.Percent, errs[0] = parsePercentOff(v.arg("percent"))
 	d.Amount, errs[1] = v.optionalAmountArg("off", "The amount off", currency)
 	d.Minimum, errs[2] = v.optionalAmountArg("minimum", "The minimum purchase", currency)
 	d.Cap, errs[3] = v.optionalAmountArg("cap", "The cap", currency)
-	if err := cmp.Or(errs[:]...); err != nil || d == (discount{}) {
+	if err := cmp.Or(errs[:]...); err != nil {
 		return "", err
 	}
-	if err := d.check(); err != nil {
-		return "", err
-	}
+	return campaign.Payload(d)
+}
 
-	payload, err := json.Marshal(d)
-	return string(payload), err
+// parsePercentOff returns 0 only if the text is empty.
+func parsePercentOff(text string) (float64, error) {
+	n, err := strconv.ParseFloat(text, 64)
+	if text != "" && (err != nil || n == 0) {
+		return 0, formError(fmt.Sprintf("The percentage is %.40q (allowed: a number above 0, such as 12.5).", text))
+	}
+	return n, nil
 }
 
 // optionalAmountArg returns 0 only if the field is empty.

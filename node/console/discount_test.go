@@ -23,10 +23,17 @@ func TestDiscountForms(t *testing.T) {
 	for query, want := range map[string]string{
 		"percent=20&cap=30&minimum=50": "20 % off, up to 30.00 BRL, on goods of at least 50.00 BRL",
 		"off=7.5":                      "7.50 BRL off",
-		"percent=200":                  "a whole number from 1 to 100",
-		"percent=20&off=5":             "not both",
-		"minimum=50":                   "Enter a percentage or an amount off.",
-		"off=5&cap=3":                  "Only a percentage can have a cap.",
+		"percent=200":                  "must be from 0 to 100",
+		"percent=12.5":                 "12.5 % off",
+		"percent=12,5":                 "such as 12.5",
+		"percent=0":                    "a number above 0",
+		"percent=NaN":                  "must be from 0 to 100",
+		"percent=1.23456":              "up to four decimals",
+		"shipping=yes&cap=8":           "free shipping, up to 8.00 BRL",
+		"shipping=yes&percent=5":       "exactly one of",
+		"percent=20&off=5":             "exactly one of",
+		"minimum=50":                   "exactly one of",
+		"off=5&cap=3":                  "A fixed amount cannot have a cap.",
 		"percent=20&cap=0":             "more than 0, or empty",
 		"off=7,5":                      "has a comma",
 		"payload=20%25":                "not valid JSON",
@@ -43,6 +50,12 @@ func TestDiscountForms(t *testing.T) {
 
 	b.perform("budget?id=SPRING", "add-codes", "code", "RADIO", "percent", "", "cap", "", "off", "50")
 	o.wantPayload("RADIO", `{"amount_minor":50,"minimum_minor":500}`)
+
+	b.perform("search?q=RADIO", "change-code", "off", "", "shipping", "yes")
+	o.wantPayload("RADIO", `{"free_shipping":true,"minimum_minor":500}`)
+
+	b.perform("search?q=RADIO", "change-code", "percent", "12.5", "shipping", "no")
+	o.wantPayload("RADIO", `{"percent":12.5,"minimum_minor":500}`)
 
 	b.perform("search?q=SAVE", "revoke-code")
 	b.perform("search?q=RADIO", "revoke-code")

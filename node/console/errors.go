@@ -10,6 +10,7 @@ import (
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connectproto"
 
+	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
@@ -59,6 +60,9 @@ func (e notFoundError) Error() string { return string(e) }
 func userErrorOf(err error) userError {
 	if e := notFoundError(""); errors.As(err, &e) {
 		return userError{Title: "Not found", Text: e.Error(), status: http.StatusNotFound}
+	}
+	if e := campaign.InputError(""); errors.As(err, &e) {
+		err = formError(capitalize(e.Error()) + ".")
 	}
 	if e := formError(""); errors.As(err, &e) {
 		return userError{Title: "Nothing was changed", Text: e.Error(), status: http.StatusBadRequest}
