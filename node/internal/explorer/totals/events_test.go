@@ -46,14 +46,20 @@ type world struct {
 	quoted [benefits]bool
 	// priced gives the cart priced lines.
 	priced bool
+	// carts lets HoldCart price the lines and number the revisions.
+	carts bool
 }
 
-// cardFunds leaves a priced cart's gift card enough for every undo.
-func (w world) cardFunds() int {
-	if w.priced {
-		return pricedFunds
+// funds returns the initial balances.
+func (w world) funds() amounts {
+	switch {
+	case w.carts:
+		return cartFunds
+	case w.priced: // the gift card has enough for every undo
+		return amounts{funds, pricedFunds}
+	default:
+		return amounts{funds, funds}
 	}
-	return funds
 }
 
 type kind uint8
@@ -80,6 +86,11 @@ const (
 	credits // a grant pays what the order owes
 	repeats // every message is sent again
 	waits   // the deadline of a payout passes
+
+	shows    // HoldCart
+	idles    // two thirds of the time to live pass
+	drains   // another order spends all that a benefit has available
+	restores // the store loses its last events, and the shop resends its calls
 )
 
 // route is the way in which Coffer hears of a payment, a refund or a reversal.
@@ -114,6 +125,8 @@ type event struct {
 	forSocks bool
 	// undone is the kind of message that an undo takes back.
 	undone kind
+	// visit has the arguments that only a world with HoldCart needs.
+	visit visit
 
 	upTo      bool // the gift card pays what it can
 	misplaced bool // each code is typed into the field of the other

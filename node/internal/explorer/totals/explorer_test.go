@@ -12,6 +12,7 @@
 // A second search loses one message of each history, and checks that reconciliation finds it (losses_test.go).
 // The same histories get split captures and overlapping statements (statements_test.go).
 // A third gives the cart priced lines, and has its own books, checks and model (priced_*_test.go).
+// So has a fourth, in which HoldCart makes the revisions (cart_*_test.go).
 package totals
 
 import (
@@ -103,7 +104,7 @@ func explore(t *testing.T, scenarios []scenario, w world, run func(*search, scen
 	for _, sc := range scenarios {
 		t.Run(sc.name, func(t *testing.T) {
 			t.Parallel()
-			sc.world.apart, sc.world.priced = w.apart, w.priced
+			sc.world.apart, sc.world.priced, sc.world.carts = w.apart, w.priced, w.carts
 			s := &search{product: newProduct(t, sc.world), reported: map[string]bool{}}
 
 			run(s, sc)
@@ -121,6 +122,10 @@ type state struct {
 	// These replace books and model if the cart has priced lines.
 	till   till
 	priced pricedModel
+
+	// These replace them if HoldCart makes the revisions.
+	checkout checkout
+	cart     cartModel
 }
 
 // position is the shop, the model and the product after a sequence of events.
@@ -133,6 +138,9 @@ type position struct {
 	got   answer
 	// lines has the commands that stand for last.
 	lines []string
+	// page is the response of a HoldCart. resend repeats the call that the shop has kept of last, if any.
+	page   page
+	resend func()
 
 	rows memkv.Snapshot
 	now  time.Time
@@ -174,6 +182,9 @@ func (s *search) report(f *fault) {
 
 // try sends an event if it is possible, and otherwise stays where it is.
 func (s *search) try(from *position, e event) (*position, *fault) {
+	if s.world.carts {
+		return s.tryCart(from, e)
+	}
 	if s.world.priced {
 		return s.tryPriced(from, e)
 	}
@@ -250,6 +261,9 @@ func (s *search) enumerate(sc scenario, via route) {
 
 // takeAdvice collects what is due or missing, or pays an excess back. No difference may remain.
 func (s *search) takeAdvice(from *position) *fault {
+	if s.world.carts {
+		return s.finishSale(from)
+	}
 	if s.world.priced {
 		return s.returnEverything(from)
 	}

@@ -49,6 +49,8 @@ type product struct {
 	origin *position
 	// at is the position that is being made.
 	at *position
+	// resending marks all calls as resent.
+	resending bool
 
 	engine memkv.Store
 	store  *store.Store
@@ -111,6 +113,7 @@ func (p *product) open() *connect.Client {
 		Executor: p.chain.Internal, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
 		Cases: st.Cases, Orders: st.Reconciler, Facts: p.chain.Facts, FactLists: st.Jobs, Payments: registered, PaymentStore: st.Jobs,
 		Coupons: st.Coupons, CodeChecker: st, Status: func(context.Context) rpc.Status { return rpc.Status{} }, Log: log,
+		RecordsResent: st.DB().RecordsResent, RequireLive: func(ctx context.Context) error { return st.DB().Read(ctx, st.DB().RequireLive) },
 	})
 	p.must(err)
 	return server.InProcess()

@@ -24,7 +24,7 @@ func call[Q, R any](p *product, method func(context.Context, Q) (R, error), requ
 	}
 	p.print(line...)
 
-	response, err := method(p.t.Context(), request)
+	response, err := method(p.callContext(), request)
 	p.at.got = answer{refusal: reasonOf(err)}
 	if p.at.got.refusal != "" {
 		return response
@@ -37,10 +37,18 @@ func call[Q, R any](p *product, method func(context.Context, Q) (R, error), requ
 		returned := o.GetRefund().GetReturned()
 		p.at.got.price, p.at.got.adds = int(returned.GetPriceMinor()), int(returned.GetOwedMinor())
 		for _, s := range o.GetRefund().GetShares() {
-			p.at.got.shares[slices.Index(keys[:], s.GetBenefitKey())] += int(s.GetAmountMinor())
+			p.at.got.shares[benefitOf(s.GetBenefitKey())] += int(s.GetAmountMinor())
 		}
 	}
 	return response
+}
+
+// benefitOf returns the benefit of a key, which the shop or HoldCart has chosen.
+func benefitOf(key string) int {
+	if strings.HasPrefix(key, keys[coupon]) {
+		return coupon
+	}
+	return gift
 }
 
 // reasonOf returns the code of a rejection, or "".
@@ -74,7 +82,7 @@ func when(applies bool, words ...any) string {
 
 func (p *product) createWorld() {
 	campaign, card := budgets[coupon], budgets[gift]
-	onCard := int64(p.world.cardFunds())
+	inCampaign, onCard := int64(p.world.funds()[coupon]), int64(p.world.funds()[gift])
 	policy := &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}
 	if p.world.strict {
 		policy = nil
@@ -83,14 +91,16 @@ func (p *product) createWorld() {
 	p.print("replay format=newest")
 	call(p, p.budgets.CreateBudget, &cofferv1.CreateBudgetRequest{Budget: campaign, Currency: currency, Policy: policy},
 		"budget create", campaign, "--currency", currency, when(!p.world.strict, "--late-commit reclaim"))
-	call(p, p.budgets.FundBudget, &cofferv1.FundBudgetRequest{Budget: campaign, AmountMinor: funds, Currency: currency, IdempotencyKey: "a"},
-		"budget fund", campaign, "--key a --amount", funds)
+	call(p, p.budgets.FundBudget, &cofferv1.FundBudgetRequest{Budget: campaign, AmountMinor: inCampaign, Currency: currency, IdempotencyKey: "a"},
+		"budget fund", campaign, "--key a --amount", inCampaign)
 	call(p, p.credits.CreateWallet, &cofferv1.CreateWalletRequest{Wallet: card, Currency: currency},
 		"wallet create", card, "--currency", currency)
 	call(p, p.credits.Grant, &cofferv1.GrantRequest{Wallet: card, AmountMinor: onCard, Currency: currency, IdempotencyKey: "b"},
 		"wallet grant", card, "--key b --amount", onCard)
 	for k, code := range codes {
-		call(p, p.coupons.CreateCode, &cofferv1.CreateCodeRequest{Budget: budgets[k], Code: code}, "code create", budgets[k], code)
+		payload := when(p.world.carts && k == coupon, `{"percent":10}`)
+		call(p, p.coupons.CreateCode, &cofferv1.CreateCodeRequest{Budget: budgets[k], Code: code, Terms: &cofferv1.CodeTerms{Payload: payload}},
+			"code create", budgets[k], code, when(payload != "", "--payload '"+payload+"'"))
 	}
 
 	if refusal := p.at.got.refusal; refusal != "" {
