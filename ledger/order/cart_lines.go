@@ -174,8 +174,10 @@ func (c cart) divide(benefits []basket.Benefit) (_ *basket.Table, unfit []string
 	return basket.Divide(c.Command.Cart.Lines, benefits, c.paidTable())
 }
 
+// paidTable returns the division that an edit keeps. HoldCart makes no edit: once the 60 for a have gone back, a gift card
+// of 50 pays 30 of a and 20 of b.
 func (c cart) paidTable() *basket.Table {
-	if paid := c.order.paidLines(); paid != nil {
+	if paid := c.order.paidLines(); paid != nil && !c.Command.Cart.FromCart {
 		return paid.Table()
 	}
 	return &basket.Table{}

@@ -55,7 +55,7 @@ func (c *checkout) complete(e event, at *position) (_ event, possible bool) {
 	case pays, commits:
 		p := c.pages[e.visit.back]
 		e.payment, e.revision, e.amount = c.payments+1, p.revision, p.due
-		isCareless := p.due > 0 && !p.isEdit()
+		isCareless := p.due > 0 && !p.isEdit() && !c.pageOf(v.revision).isEdit()
 		return e, p.revision != 0 && e.payment <= maxPayment && (e.kind == pays || isCareless)
 
 	case reverses:

@@ -44,7 +44,8 @@ func paidOrderShowsNoPage(at *position) *fault {
 
 func cartStaysSpent(at *position) *fault {
 	returned := at.previous.seen.spent.beyond(at.seen.spent)
-	if returned.sum() > 0 && at.last.kind != returns && at.last.kind != reverses {
+	mayReturn := at.last.kind == returns || at.last.kind == reverses || at.last.kind == restores
+	if returned.sum() > 0 && !mayReturn {
 		return at.fault("a return that nobody asked for", "%v have returned", returned)
 	}
 	return nil

@@ -99,6 +99,11 @@ var cartScenarios = []scenario{
 		alphabet: []event{payPage(0), payPage(1), cancelLast, disputeLast, smallTab, tab(boots), repeat},
 	},
 	{
+		name: "second purchases", depth: 3, world: world{strict: true},
+		start:    []event{tab(boots), payPage(0), cancelLast},
+		alphabet: []event{largeTab, tab(boots), payPage(0), payPage(1), returnLaces, loseEvents(2)},
+	},
+	{
 		name: "paid carts", depth: 4, world: world{strict: true},
 		start:    []event{largeTab, tab(clogs|laces, coupon, gift), payPage(1)},
 		alphabet: []event{unanswered(largeTab), addBrush, payPage(0), returnLaces, expire, cancelLast, repeat},

@@ -21,7 +21,7 @@ func TestCartWalks(t *testing.T) {
 
 // These histories are longer than the revisions that an order keeps, and than the attempts of a benefit.
 func TestCartSellsAfterManyReloads(t *testing.T) {
-	const reloads = 20
+	const reloads, oldestKept = 20, 7
 	strict := world{strict: true}
 
 	explore(t, []scenario{
@@ -29,7 +29,9 @@ func TestCartSellsAfterManyReloads(t *testing.T) {
 		{name: "too late", world: strict, start: []event{smallTab, expire}},
 		{name: "empty campaign", world: strict, start: []event{smallTab, drain(coupon), largeTab}},
 	}, world{carts: true}, func(s *search, sc scenario) {
-		s.report(s.walk(append(slices.Repeat(sc.start, reloads), payPage(0))))
+		for _, back := range []int{0, oldestKept} {
+			s.report(s.walk(append(slices.Repeat(sc.start, reloads), payPage(back))))
+		}
 	})
 }
 
