@@ -147,6 +147,10 @@ func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, withOrder bool
 		c.CodeID = unknownCodeID(c.Key.Tenant, c.CodeID)
 	}
 
+	if err := b.resumeChecked(&resume); err != nil {
+		return check, reply, err
+	}
+
 	before, err := b.view(c.Budget)
 	if err != nil {
 		return check, reply, err
@@ -221,14 +225,22 @@ func (b *batch) loadCheck(c, resume *ledger.Command, withOrder bool) (*coupon.Co
 	return code, b.loadSteps([]ledger.Command{*c})
 }
 
+// resumeChecked completes the change that a checked order is in. If another tab's first revision has just taken a gift
+// card's 50, those 50 are the order's own, and the card is not empty.
+func (b *batch) resumeChecked(resume *ledger.Command) error {
+	o := b.rows.Order(resume.Key)
+	hasRevisions := o != nil && (o.Accepted > 0 || o.Pending != nil)
+	if !hasRevisions || b.format < schema.Format4 {
+		return nil
+	}
+	return b.run(resume, &Applied{})
+}
+
 // tryCode runs the trial reserve c, as the next revision of its order if that has any. own is how much the order holds
 // in the code's budget and could use for it.
 func (b *batch) tryCode(c, resume *ledger.Command) (r *ledger.Rejection, own int64, err error) {
 	trial := c
 	if o := b.rows.Order(resume.Key); o != nil && o.Accepted > 0 && b.format >= schema.Format4 {
-		if err := b.run(resume, &Applied{}); err != nil {
-			return nil, 0, err
-		}
 		trial, own = o.Trial(c)
 		b.only = &c.Budget // the other benefits are removed last, which cannot fail
 	}
