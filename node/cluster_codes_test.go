@@ -55,3 +55,32 @@ func TestCodesAreForwarded(t *testing.T) {
 		})
 	}
 }
+
+func TestChangedDiscountAppliesOnEveryNode(t *testing.T) {
+	t.Parallel()
+	w := startTrio(t, nil)
+	fund(t, w.nodes[0].client, 4)
+	created, err := w.nodes[0].client.CreateCode(t.Context(), &cofferv1.CreateCodeRequest{Budget: "B", Code: "SAVE"})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for round, percent := range []int64{2, 3, 1} {
+		update := &cofferv1.UpdateCodeRequest{CodeId: created.GetCoupon().GetCodeId(), Payload: new(fmt.Sprintf(`{"percent":%d}`, percent))}
+		_, err := w.nodes[round].client.UpdateCode(t.Context(), update)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for _, n := range w.nodes {
+			for _, order := range []string{"held on " + n.id, fmt.Sprint("new on ", n.id, round)} {
+				cart, err := n.client.HoldCart(t.Context(), &cofferv1.HoldCartRequest{
+					OrderId: order, Currency: "BRL", Codes: []string{"SAVE"}, Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 100}},
+				})
+				if got := cart.GetDiscountMinor(); got != percent {
+					t.Errorf("order %q has a discount of %d, %v; want %d", order, got, err, percent)
+				}
+			}
+		}
+	}
+}

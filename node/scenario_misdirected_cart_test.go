@@ -44,3 +44,27 @@ func TestOnlyANewCartFollowsItsCode(t *testing.T) {
 	eu.succeeds(hold("begun", nil))
 	wantOneRefused(hold("begun", nil, foreignCard))
 }
+
+func TestCartFollowsItsStoreCreditHome(t *testing.T) {
+	t.Parallel()
+	eu, _ := askingRegions(t)
+	hold := func(home string) (*cofferv1.HoldCartResponse, error) {
+		cart := &cofferv1.HoldCartRequest{
+			OrderId: "from-" + home, Currency: "BRL", Customer: "ann", UseWallet: true,
+			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 10000}},
+		}
+		if home != "" {
+			cart.Attributes = map[string]string{ledger.HomeAttribute: home}
+		}
+		return eu.client.HoldCart(t.Context(), cart)
+	}
+
+	_, err := hold("us")
+	eu.wantRejection(err, ledger.WrongRegion, "us")
+
+	eu.succeeds(hold("eu"))
+	eu.succeeds(hold(""))
+	if asked := eu.questions.Load(); asked != 0 {
+		t.Errorf("customers without store credit cause %d questions", asked)
+	}
+}

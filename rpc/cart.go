@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -76,12 +77,23 @@ func (s *cartService) holdWhatFits(ctx context.Context, cart *pricing.Cart) (*co
 
 		res, err := execute(ctx, s.ungated, hold)
 		if err == nil {
-			return priced.Response(convert.OrderOf(&res)), nil
+			return respondToCart(priced, convert.OrderOf(&res))
 		}
 		if !priced.Reject(convert.RejectionOf(err)) {
 			return nil, err
 		}
 	}
+}
+
+// respondToCart rejects a hold that a payment has overtaken between its phases. If another tab has paid 90.00, this cart
+// of 108.00 would otherwise show 18.00 as its price.
+func respondToCart(priced *pricing.Priced, o *cofferv1.Order) (*cofferv1.HoldCartResponse, error) {
+	if paid := o.GetVerdictRevision(); paid != 0 {
+		return nil, &ledger.Rejection{
+			Code: ledger.OrderPaid, Field: "revision", Value: fmt.Sprint(paid), Message: "of order " + ledger.Excerpt(o.GetOrderId()) + " is paid",
+		}
+	}
+	return priced.Response(o), nil
 }
 
 // identifyCodes tells the cart what each of its codes is, or why it is refused.
@@ -164,7 +176,7 @@ func (s *cartService) addWallet(ctx context.Context, m *cofferv1.HoldCartRequest
 		return err
 	}
 	if wallet == nil {
-		return nil
+		return s.codes.regions.checkHome(ctx, m.GetOrderId(), cart.Attributes[ledger.HomeAttribute])
 	}
 
 	// What is reserved may be this order's own hold.

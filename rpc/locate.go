@@ -80,6 +80,23 @@ func (l locator) checkOrder(ctx context.Context, id string, s *order.Summary) er
 	return l.redirect(ctx, commit, ledger.Reply{Result: ledger.Result{Order: s.Order}}).Err
 }
 
+// checkHome rejects an order whose stated home is another region. It asks nobody.
+func (l locator) checkHome(ctx context.Context, id, home string) error {
+	if l.Locator == nil || home == "" {
+		return nil
+	}
+
+	commit := ledger.Command{
+		Op: ledger.OpCommit, Key: ledger.OrderKey{Tenant: tenantOf(ctx), Order: id},
+		Attributes: []ledger.Attribute{{Name: ledger.HomeAttribute, Value: home}},
+	}
+	reply := l.redirect(ctx, commit, ledger.Reply{Err: &ledger.Rejection{Code: ledger.ReservationNotFound}})
+	if errors.Is(reply.Err, &ledger.Rejection{Code: ledger.WrongRegion}) {
+		return reply.Err
+	}
+	return nil
+}
+
 func (l locator) redirectPreview(ctx context.Context, c ledger.Command, p *store.Preview) {
 	if l.Locator != nil && p.Err != nil {
 		p.Reply = l.redirect(ctx, c, p.Reply)

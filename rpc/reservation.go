@@ -163,6 +163,9 @@ func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.P
 	if r == nil && c.Op.OnBudget() {
 		r = c.AcceptCallerKey()
 	}
+	if r == nil {
+		r = callerFrom(ctx).checkFromCart(&c)
+	}
 	if r != nil {
 		return c, r
 	}
