@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -53,7 +54,7 @@ func endingCampaign(s *solo) source {
 }
 
 func endingCoupon(s *solo) source {
-	return s.withCode(endingCampaign(s), &cofferv1.CodeTerms{Uses: new(int64(1)), EndTime: s.fundsEnd()})
+	return s.withCode(endingCampaign(s), &cofferv1.CodeTerms{Uses: new(int64(1)), EndTime: s.fundsEnd(), Payload: `{"amount_minor":600}`})
 }
 
 func endingGrant(s *solo) source {
@@ -82,6 +83,7 @@ func (s *solo) withCode(f source, terms *cofferv1.CodeTerms) source {
 // routes are the ways to spend 600 of a source. A route returns no calls for a source that it cannot use.
 var routes = map[string]func(*solo, source) []keptCall{
 	"paid": func(s *solo, f source) []keptCall { return []keptCall{s.keptHold(f, 1, 600), s.keptPayment(1)} },
+	"cart": (*solo).keptCart,
 	"raised": func(s *solo, f source) []keptCall {
 		commit := &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, PaymentId: s.id}
 		return []keptCall{s.keptHold(f, 1, 200), s.keptHold(f, 2, 600), keep((*api).CommitOrder, commit)}
@@ -124,6 +126,34 @@ func (s *solo) keptHold(f source, revision uint64, amount int64) keptCall {
 	cart := s.cartRequest(revision, longHold, f.benefit(amount))
 	cart.Lines = []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: 1500}, {LineId: "hat", PriceMinor: 500}}
 	return keep((*api).HoldOrder, cart)
+}
+
+// keptCart pays the first of two tabs. In place of each HoldCart, the shop resends the hold of its response.
+func (s *solo) keptCart(f source) []keptCall {
+	cart := &cofferv1.HoldCartRequest{OrderId: s.id, Currency: currency}
+	switch {
+	case f.code != "":
+		cart.Codes = []string{f.code}
+	case f.wallet != "":
+		cart.Customer, cart.UseWallet = f.wallet, true
+	default:
+		cart.Discounts = []*cofferv1.CartDiscount{{Campaign: f.campaign, AmountMinor: 600}}
+	}
+
+	pages := map[int64]*cofferv1.HoldCartResponse{}
+	tab := func(price int64) keptCall {
+		return func(a *agent) {
+			if page := pages[price]; page != nil {
+				must(a, (*api).HoldOrder, page.GetHold())
+				return
+			}
+
+			request := proto.CloneOf(cart)
+			request.Lines = []*cofferv1.CartLine{{LineId: "coat", PriceMinor: price}, {LineId: "present", PriceMinor: 1400, GiftCard: true}}
+			pages[price] = must(a, (*api).HoldCart, request)
+		}
+	}
+	return []keptCall{tab(600), tab(700), func(a *agent) { must(a, (*api).CommitOrder, paymentOf(pages[600])) }}
 }
 
 func (s *solo) keptPayment(revision uint64) keptCall {

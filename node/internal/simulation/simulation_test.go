@@ -39,7 +39,7 @@ func TestMain(m *testing.M) { testengine.Main(m) }
 // actors start in this order, one after the other, before any fault is injected.
 var actors = []func(*agent){
 	startCluster, startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startRedeemers, startClaims, startBulkLoad,
-	startRevocations, startCampaign, startSolos, startBuyers, startPayers, startSums, startFaults,
+	startRevocations, startCampaign, startSolos, startBuyers, startPayers, startTabShoppers, startSums, startFaults,
 }
 
 const (
@@ -72,7 +72,7 @@ var exercised = []string{
 	"changes during a payment", "edits of several benefits", "declined cards",
 	"successes for an older revision", "successes repeated during an edit", "refunds to a gift card", "rivals for a gift card",
 	"wrong amounts", "duplicate payments", "whole reversals", "partial reversals", "undone reversals", "accepted differences",
-	"refunds with a payment's amount", "edits with a total", "codes in the wrong field",
+	"refunds with a payment's amount", "edits with a total", "codes in the wrong field", "paid tabs", "abandoned tabs",
 	"renewals", "voided grants", "bulk commits", "restores", "standbys", "rebuilt sums",
 	"late successes after a grant expired", "second sagas", "redeemed codes", "refused codes", "codes of failed payments", "throttled guessers", "restarts", "leader changes", "archived orders", "files with several wallets", "cases", "repairs",
 }

@@ -1,0 +1,121 @@
+package simulation
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/node"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// The campaigns are on different nodes, so the calls meet between the phases of each other's changes.
+func TestTabsRaceWithTheirPayment(t *testing.T) {
+	long.Test(t)
+	first, last := seeds(t)
+	for seed := first; seed <= last; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { withBackup(t, seed, nil, raceTabs) })
+	}
+}
+
+func raceTabs(a *agent) {
+	s := newTabShopper(a)
+	s.getBenefits()
+	a.separate(s.payers[ofDiscount], s.payers[ofCoupon])
+	a.features["duplicates"] = false
+	a.faulty.Store(true)
+
+	s.openTabs(1000, 2000, 1000, 3000)
+	page := pick(a, s.openTabs(3000, 3000, 1000)...)
+
+	a.fork(func(a *agent) {
+		a.pause(0, 50*time.Millisecond)
+		late, refused := send(a, (*api).HoldCart, s.cartOf(2000), ledger.OrderPaid)
+		if refused == "" && late.GetDueMinor() != s.dueOf(2000) {
+			a.abort("the last tab has the page %v, want %d due", late, s.dueOf(2000))
+		}
+	})
+	a.pause(0, 100*time.Millisecond)
+	s.payPage(page)
+
+	a.faulty.Store(false)
+	a.quiesce(time.Hour)
+	a.judge()
+}
+
+func TestWaitingStoreAnswersNoCart(t *testing.T) {
+	withBackup(t, 0, func(c *node.Config) { c.Restore.Wait = true }, func(a *agent) {
+		cart := newTabShopper(a).cartOf(1000)
+		must(a, (*api).HoldCart, cart)
+		a.loseStore(a.endBackup(), time.Minute)
+
+		isRefused := func(a *agent) {
+			_, err := attempt(a, (*api).HoldCart, cart)
+			if client.ReasonOf(err) != ledger.Unavailable {
+				a.abort("the %s gets the error %v, want UNAVAILABLE", a.role, err)
+			}
+		}
+		a.sendAll(isRefused)
+		a.resend(roleOperator, isRefused)
+
+		a.goLive()
+		must(a, (*api).HoldCart, cart)
+	})
+}
+
+func TestHoldCartRequiresFormat8(t *testing.T) {
+	withBackup(t, 0, func(c *node.Config) { c.Cluster.MaxFormat = schema.Format7 }, func(a *agent) {
+		s := newTabShopper(a)
+		plain := s.cartOf(1000)
+		s.getBenefits()
+
+		for _, cart := range []*cofferv1.HoldCartRequest{plain, s.cartOf(1000)} {
+			_, err := attempt(a, (*api).HoldCart, cart)
+			if !strings.Contains(fmt.Sprint(err), "format 8") {
+				a.abort("the error is %v, want one that asks for format 8", err)
+			}
+		}
+		s.expectFunds(s.payers[ofCard], tabCard, 0)
+	})
+}
+
+func TestNoEventOrLogHasACardOfACart(t *testing.T) {
+	withBackup(t, 0, nil, func(a *agent) {
+		var log strings.Builder
+		a.site.current().crash()
+		verbose := a.site.launch(a.site.config(), func(_ *process, deps *node.Deps) { deps.Log = zerolog.New(zerolog.SyncWriter(&log)) })
+		a.site.processes = append(a.site.processes, verbose)
+
+		s := newTabShopper(a)
+		s.getBenefits()
+		card := s.cart.GetCodes()[1]
+		s.cart.Codes = append(s.cart.Codes, card+"X")
+
+		events := a.eventsDuring(func() {
+			s.payPage(s.openTabs(1000)[0])
+			s.cart.OrderId = "with-an-empty-card"
+			must(a, (*api).HoldCart, s.cartOf(1000))
+		})
+		history := read(a, explainOrder, s.id)
+
+		verbose.crash()
+		a.wait(func() { <-verbose.done })
+
+		secret, _, _ := strings.Cut(card, "-")
+		for name, text := range map[string]string{"events": fmt.Sprint(events), "history": history.String(), "log": log.String()} {
+			if !strings.Contains(text, s.payers[ofCard]) {
+				t.Errorf("the card's wallet is not in the %s", name)
+			}
+			if strings.Contains(strings.ToUpper(text), secret) {
+				t.Errorf("the card's text is in the %s: %s", name, text)
+			}
+		}
+	})
+}

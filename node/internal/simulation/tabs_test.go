@@ -1,0 +1,140 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// tabShopper is a customer of a shop that uses HoldCart. The customer opens the cart in several tabs at once, and pays
+// any one of them. Nobody else uses the campaigns, the gift card and the store credit, so every price is certain.
+type tabShopper struct {
+	*solo
+	// cart has no lines.
+	cart *cofferv1.HoldCartRequest
+	// payers names the budget or wallet of each kind of benefit. It is empty for a cart without benefits.
+	payers map[cofferv1.BenefitKind]string
+}
+
+const (
+	ofDiscount = cofferv1.BenefitKind_BENEFIT_KIND_DISCOUNT
+	ofCoupon   = cofferv1.BenefitKind_BENEFIT_KIND_COUPON
+	ofCard     = cofferv1.BenefitKind_BENEFIT_KIND_GIFT_CARD
+	ofCredit   = cofferv1.BenefitKind_BENEFIT_KIND_WALLET
+
+	tabDiscount, tabCard, tabCredit = 100, 300, 200
+)
+
+// startTabShoppers leaves out the regression seeds, which keeps their timing.
+func startTabShoppers(a *agent) {
+	if slices.Contains(regressionSeeds, a.seed) || !a.has("carts in several tabs", 100) {
+		return
+	}
+
+	for i := range 4 {
+		hasBenefits, pays := i < 2, i%2 == 0
+		a.spawn(fmt.Sprint("o-tabs-", i), a.home, roleShop, func(a *agent) {
+			a.pause(0, arrivalPeriod/2)
+			a.awaitFormat(schema.Format8)
+
+			s := newTabShopper(a)
+			if hasBenefits {
+				s.getBenefits()
+			}
+
+			pages := s.openTabs(1000, pick[int64](a, 1000, 2000), pick[int64](a, 1000, 3000))
+			if !pays {
+				a.note("abandoned tabs")
+				return
+			}
+
+			a.pause(0, 5*time.Second)
+			s.payPage(pick(a, pages...))
+			a.note("paid tabs")
+		})
+	}
+}
+
+func newTabShopper(a *agent) *tabShopper {
+	cart := &cofferv1.HoldCartRequest{OrderId: a.topic, Currency: currency, Customer: a.topic + "-customer", UseWallet: true}
+	return &tabShopper{solo: newSolo(a), cart: cart}
+}
+
+func (s *tabShopper) getBenefits() {
+	s.payers = map[cofferv1.BenefitKind]string{
+		ofDiscount: s.ownBudget("sale", 1000, &cofferv1.CreateBudgetRequest{}),
+		ofCoupon:   s.ownBudget("coupons", 1000, &cofferv1.CreateBudgetRequest{Buckets: 2}),
+		ofCard:     s.ownWalletNamed("card", nil),
+		ofCredit:   s.ownWalletNamed("customer", nil),
+	}
+	s.give(s.payers[ofCard], "card", &cofferv1.GrantRequest{AmountMinor: tabCard})
+	s.give(s.payers[ofCredit], "credit", &cofferv1.GrantRequest{AmountMinor: tabCredit})
+
+	coupon := "TEN-" + s.topic
+	terms := &cofferv1.CodeTerms{UsesPerCustomer: 1, Payload: `{"percent":10}`}
+	must(s.operator, (*api).CreateCode, &cofferv1.CreateCodeRequest{Budget: s.payers[ofCoupon], Code: coupon, Terms: terms})
+	card := s.withCode(source{wallet: s.payers[ofCard]}, nil)
+
+	s.cart.Codes = []string{coupon, card.code, "MISTYPED"}
+	s.cart.Discounts = []*cofferv1.CartDiscount{{Campaign: s.payers[ofDiscount], AmountMinor: tabDiscount}}
+}
+
+func (s *tabShopper) cartOf(price int64) *cofferv1.HoldCartRequest {
+	cart := proto.CloneOf(s.cart)
+	cart.Lines = []*cofferv1.CartLine{{LineId: "coat", PriceMinor: price}}
+	return cart
+}
+
+func (s *tabShopper) dueOf(price int64) int64 {
+	if s.payers == nil {
+		return price
+	}
+	return (price-tabDiscount)*9/10 - tabCard - tabCredit
+}
+
+// openTabs holds a cart for each price, all at once.
+func (s *tabShopper) openTabs(prices ...int64) (pages []*cofferv1.HoldCartResponse) {
+	priceOf := map[uint64]int64{}
+	for _, price := range prices {
+		s.fork(func(a *agent) {
+			a.pause(0, 60*time.Millisecond)
+			page := must(a, (*api).HoldCart, s.cartOf(price))
+			if page.GetDueMinor() != s.dueOf(price) {
+				a.fail(s.id, "goods of %d have the page %v, want %d due", price, page, s.dueOf(price))
+			}
+			if other, shared := priceOf[page.GetRevision()]; shared && other != price {
+				a.fail(s.id, "revision %d has goods of %d and of %d", page.GetRevision(), other, price)
+			}
+
+			priceOf[page.GetRevision()] = price
+			pages = append(pages, page)
+		})
+	}
+
+	s.until("all tabs", func() bool { return len(pages) == len(prices) })
+	return pages
+}
+
+func paymentOf(page *cofferv1.HoldCartResponse) *cofferv1.CommitOrderRequest {
+	return &cofferv1.CommitOrderRequest{
+		OrderId: page.GetOrderId(), Revision: page.GetRevision(), PaymentId: page.GetOrderId(), Paid: true, AmountMinor: new(page.GetDueMinor()),
+	}
+}
+
+func (s *tabShopper) payPage(page *cofferv1.HoldCartResponse) {
+	order := must(s.agent, (*api).CommitOrder, paymentOf(page))
+	if order.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_SHIP || order.GetVerdictRevision() != page.GetRevision() {
+		s.abort("the order is %v, want that revision %d ships", order, page.GetRevision())
+	}
+
+	for _, b := range page.GetApplied() {
+		s.received[s.payers[b.GetKind()]] += b.GetAmountMinor()
+	}
+	mustFail(s.agent, (*api).HoldCart, s.cartOf(page.GetTotalMinor()), ledger.OrderPaid)
+}
