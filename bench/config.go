@@ -173,7 +173,7 @@ var storeTargets = []string{"node", "http", "executor", "raw", "rmw"}
 var targetWorkloads = map[string][]string{
 	"noop":        {"hot", "spread", "batch", "zipf"},
 	"tigerbeetle": {"hot", "spread", "batch", "zipf", "meter"},
-	"http":        {"hot", "spread", "zipf", "checkout", "stacked", "meter", "shopping", "member", "flash-sale"},
+	"http":        {"hot", "spread", "zipf", "checkout", "stacked", "hold-cart", "meter", "shopping", "member", "flash-sale"},
 	"redis":       {"hot", "zipf"},
 	"rmw":         {"hot", "zipf"},
 }
@@ -263,7 +263,7 @@ func (c Config) startsNodes() bool { return c.Target == "node" || c.Target == "h
 
 // hasShoppers reports whether each task is a customer's checkout or metered call.
 func (c Config) hasShoppers() bool {
-	return slices.Contains([]string{"checkout", "stacked", "meter", "shopping", "member", "flash-sale"}, c.Workload)
+	return slices.Contains([]string{"checkout", "stacked", "hold-cart", "meter", "shopping", "member", "flash-sale"}, c.Workload)
 }
 
 // rateName formats the rate for display.

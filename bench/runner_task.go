@@ -142,6 +142,9 @@ func (r *runner) send(ctx context.Context, s *step) (responses [][]Reply) {
 	if t, ok := r.target.(checkoutTarget); ok && s.op == checkStep {
 		return [][]Reply{{t.checkCode(ctx, &s.commands[0])}}
 	}
+	if t, ok := r.target.(cartTarget); ok && s.cart != nil {
+		return [][]Reply{{t.holdCart(ctx, s.cart)}}
+	}
 	if t, ok := r.target.(bulkTarget); ok && s.op == bulkStep {
 		return [][]Reply{t.doBulk(ctx, s.commands)}
 	}

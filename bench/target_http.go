@@ -17,6 +17,7 @@ import (
 type startedNodes interface {
 	Target
 	checkoutTarget
+	cartTarget
 	monitoredTarget
 	sinkTarget
 

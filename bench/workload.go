@@ -37,6 +37,8 @@ type budgetSpec struct {
 type step struct {
 	op       string // name under which the call's latency is reported
 	commands []ledger.Command
+	// cart, if set, is sent in place of the HoldOrder in commands.
+	cart *cartCall
 	// If duplicate is set, the call is sent twice concurrently. If lost is set, the response is dropped and the call is
 	// retried. Each command must still take effect only once.
 	duplicate, lost bool
@@ -89,6 +91,7 @@ var workloadTable = []struct {
 }{
 	{"checkout", "check a shared code, hold it with a wallet, revise, commit; 10 % are released, 5 % refunded", newCheckout},
 	{"stacked", "like checkout, with free shipping from a second campaign in each cart", newStacked},
+	{"hold-cart", "HoldCart with a shared code and store credit, then commit", newHoldCart},
 	{"meter", "metered calls on --budgets wallets: hold an estimate, then settle the cost", newMeter},
 	{"shopping", "like checkout, with a total, quotes and UUIDs; half of the carts expire", newShopping},
 	{"member", "like meter, with three attributes and UUIDs; half of the calls are for one wallet", newMember},

@@ -33,7 +33,7 @@ type checkoutTarget interface {
 	checkCode(ctx context.Context, c *ledger.Command) Reply
 }
 
-// checkout is the path that the manual teaches. A new customer checks a shared code, holds it together with store
+// checkout is the path of a shop that prices codes itself. A new customer checks a shared code, holds it together with store
 // credit, changes the cart once, and pays. The code's budget is hot. Orders take turns at Config.Budgets wallets,
 // because creating one for every customer would take as long as the load.
 type checkout struct {

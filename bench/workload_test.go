@@ -84,6 +84,9 @@ func TestWorkloadsOnTheExecutor(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	for _, name := range Workloads() {
+		if name == "hold-cart" { // only the API prices a cart
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			cfg := workloadConfig(t, name, "executor")
 			cfg.Rate, cfg.Duplicates, cfg.Lost = 100, 0.2, 0.2

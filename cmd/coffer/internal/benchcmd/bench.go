@@ -40,7 +40,7 @@ type benchLoad struct {
 	Seed       uint64        `help:"Random seed. The same seed generates the same orders." default:"1"`
 	Batch      int           `help:"Commands per call in the batch workload." default:"100"`
 	Buckets    int           `help:"Buckets per budget (default: set by the workload)." placeholder:"N"`
-	Budgets    int           `help:"Number of budgets in the zipf workload, or of wallets in checkout, stacked, meter, shopping, member and flash-sale." default:"1000"`
+	Budgets    int           `help:"Number of budgets in the zipf workload, or of wallets in checkout, stacked, hold-cart, meter, shopping, member and flash-sale." default:"1000"`
 	Exponent   float64       `help:"Exponent of the zipf workload; must be above 1." default:"1.1"`
 	Preload    int           `help:"Reservations to preload (grown), coupon codes (claims, unique-codes), or holds to expire (expiry-storm)." default:"100000"`
 	Orders     int           `help:"Number of orders in the exhaust workload, or that the budget of flash-sale pays for." default:"5000"`

@@ -25,7 +25,7 @@ var conditionalFlags = []struct {
 	{"protocol", "with the targets node, server, noop", onTarget("node", "server", "noop")},
 	{"unary", "with the targets node, server, noop", onTarget("node", "server", "noop")},
 	{"batch", "with the workload batch, or the target raw", func(cfg *bench.Config) bool { return cfg.Workload == "batch" || cfg.Target == "raw" }},
-	{"budgets", "with the workloads zipf, checkout, stacked, meter, shopping, member, flash-sale", onWorkload("zipf", "checkout", "stacked", "meter", "shopping", "member", "flash-sale")},
+	{"budgets", "with the workloads zipf, checkout, stacked, hold-cart, meter, shopping, member, flash-sale", onWorkload("zipf", "checkout", "stacked", "hold-cart", "meter", "shopping", "member", "flash-sale")},
 	{"buckets", "with a workload other than meter, whose wallets have one bucket", func(cfg *bench.Config) bool { return cfg.Workload != "meter" }},
 	{"buckets", "with a workload other than member, whose wallets have one bucket", func(cfg *bench.Config) bool { return cfg.Workload != "member" }},
 	{"exponent", "with the workload zipf", onWorkload("zipf")},

@@ -1,0 +1,58 @@
+package bench
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// cartTarget is a target that serves HoldCart.
+type cartTarget interface {
+	// createTenthOff creates a shared code for 10 %.
+	createTenthOff(ctx context.Context, budget ledger.BudgetID, text string) error
+	holdCart(ctx context.Context, c *cartCall) Reply
+}
+
+// cartCall is a HoldCart. Its response sets the revision of the payment that follows.
+type cartCall struct {
+	request *cofferv1.HoldCartRequest
+	payment *ledger.Cart
+}
+
+// holdCart is a checkout of one HoldCart and one commit. A shared code takes off a tenth, and store credit pays the rest.
+// Each wallet is a customer, who therefore uses the code many times.
+type holdCart struct{ *checkout }
+
+func newHoldCart(cfg Config, round int) (workload, error) {
+	return holdCart{checkoutOf(cfg, round)}, nil
+}
+
+func (w holdCart) preload(ctx context.Context, t Target, _ func(done, total int)) error {
+	target, ok := t.(cartTarget)
+	if !ok {
+		return fmt.Errorf("workload %s does not run on the target %s (allowed: node, http, server)", w.cfg.Workload, w.cfg.Target)
+	}
+	return target.createTenthOff(ctx, w.specs[0].id, w.code())
+}
+
+func (w holdCart) task(i uint64) task {
+	o := w.order(w.names.order(i), "", i)
+	discount := amount(w.rand(i))
+
+	hold := o.hold("hold", discount, 9*discount)
+	commit := o.commit()
+	payment := commit.commands[0].Cart
+	payment.Amount = new(int64)
+
+	hold.cart = &cartCall{payment: payment, request: &cofferv1.HoldCartRequest{
+		OrderId: o.key.Order, Currency: currency, Customer: o.wallet.String(), UseWallet: true, Codes: []string{o.code},
+		Lines: []*cofferv1.CartLine{{LineId: "jacket", PriceMinor: 8 * discount}, {LineId: "scarf", PriceMinor: 2 * discount}},
+	}}
+	return task{hold, commit}
+}
+
+func (w holdCart) check(ctx context.Context, t Target, tally *tally) ([]Check, error) {
+	return w.checkSpent(ctx, t, tally)
+}
