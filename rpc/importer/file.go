@@ -89,6 +89,8 @@ type File struct {
 	// stateLabels holds the values of the state column that are no states, and hasStates is set if others are.
 	stateLabels []string
 	hasStates   bool
+	// unpriced is the warning about the first coupon that HoldCart would refuse, or empty.
+	unpriced string
 
 	// totals has the rows that look like totals, by line.
 	totals map[int]*candidate

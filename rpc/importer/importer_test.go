@@ -38,7 +38,11 @@ func outcomeOfFile(t *testing.T, opt Options, text string) string {
 		fmt.Fprintf(&out, "\nproblem: %s", p.Reason)
 	}
 	for _, warning := range report.Warnings {
-		fmt.Fprintf(&out, "\nwarning: %s", warning)
+		label := "warning"
+		if warning == f.unpriced {
+			label = "unpriced"
+		}
+		fmt.Fprintf(&out, "\n%s: %s", label, warning)
 	}
 	return out.String()
 }
@@ -55,6 +59,8 @@ func TestFiles(t *testing.T) {
 		opt        Options
 		file, want string
 	}{
+		{codes, `code,payload¶A1,"{""percent"":10}"¶A2,"{""percent"":""10""}"`, "unpriced: & line 3 & wrong type"},
+		{Options{Kind: Codes, Update: true}, "code¶A1", "!unpriced"},
 		{codes, "code,Zip Code,Created,Remaining¶A1,1,2,", "code:A1"},
 		{codes, "code¶\"AAA1¶BBB2\"", "problem: & line break"},
 		{usage, "code,customer,amount¶A1,c,NaN¶A1,d,n/a", "problem: & NaN & n/a"},

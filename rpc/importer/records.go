@@ -123,6 +123,7 @@ func (r *row) parseCode() {
 		c.Used = max(c.Used, 1)
 	}
 	r.setMaximum(c)
+	r.noteUnpriced(c)
 	it := r.add(canonical, "code "+coupon.Mask(text), &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Code{Code: c}})
 
 	mayBeShared := c.Terms.Uses == nil && c.Kind == cofferv1.CodeKind_CODE_KIND_UNSPECIFIED && c.Used > 1

@@ -1,11 +1,14 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/table"
 )
 
@@ -45,6 +48,19 @@ func (f *File) ignoreLabelledStates() {
 	}
 }
 
+func (r *row) noteUnpriced(c *cofferv1.CodeRecord) {
+	payload := c.GetTerms().GetPayload()
+	keepsPayload := payload == "" && r.opt.Update && !r.has("payload")
+	if r.unpriced != "" || keepsPayload || c.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD {
+		return
+	}
+
+	if _, err := coupon.ParseDiscount(cmp.Or(payload, "{}")); err != nil {
+		r.unpriced = fmt.Sprintf(`HoldCart refuses codes without a discount that it understands (first on line %d: %v); `+
+			`to set their terms, import the columns code and payload, such as {"percent":10}, with --update`, r.in.Line, err)
+	}
+}
+
 func (f *File) warnings() (warnings []string) {
 	for _, s := range f.suspects {
 		if s.matters && s.label {
@@ -58,6 +74,9 @@ func (f *File) warnings() (warnings []string) {
 	}
 	if f.mayHaveTitles() {
 		warnings = append(warnings, "this export does not mark automatic discounts; remove any whose title looks like a code, or it becomes one")
+	}
+	if f.unpriced != "" {
+		warnings = append(warnings, f.unpriced)
 	}
 	return slices.Concat(warnings, f.judgeUnread(suspicious), f.totalWarnings(), f.cancellationWarnings())
 }

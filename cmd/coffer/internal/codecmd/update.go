@@ -21,7 +21,7 @@ type codeUpdate struct {
 	Starts      time.Time `help:"When the code becomes valid (RFC 3339)." placeholder:"TIME"`
 	Ends        time.Time `help:"When the code expires (RFC 3339)." placeholder:"TIME" xor:"ends"`
 	Forever     bool      `help:"Remove the end." xor:"ends"`
-	Payload     *string   `help:"Opaque data for your pricing engine, up to 1 KiB." placeholder:"TEXT"`
+	Payload     *string   `help:"The discount as JSON, such as {\"percent\":10}. HoldCart understands one of percent, amount_minor and free_shipping, with minimum_minor and cap_minor, and refuses other codes. For HoldOrder, any text up to 1 KiB." placeholder:"TEXT"`
 }
 
 func (codeUpdate) Help() string {
