@@ -4,18 +4,18 @@ import (
 	"context"
 	"fmt"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
-	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
+
+// unitsPerCart is the quantity of a full cart's only line.
+const unitsPerCart = 4
 
 // sharedCodes maps a budget to its code, which each customer may use once.
 var sharedCodes = map[string]string{flashBudget: "SPRING", couponBudget: "SPRING-APP"}
 
 func (d *runner) createSharedCodes(ctx context.Context) error {
 	for budget, code := range sharedCodes {
-		req := &cofferv1.CreateCodeRequest{Budget: budget, Code: code, Terms: &cofferv1.CodeTerms{UsesPerCustomer: 1}}
+		req := &cofferv1.CreateCodeRequest{Budget: budget, Code: code, Terms: &cofferv1.CodeTerms{UsesPerCustomer: 1, Payload: `{"percent":10}`}}
 		if _, err := d.client.CreateCode(ctx, req); err != nil {
 			return fmt.Errorf("create code %s: %w", code, err)
 		}
@@ -23,42 +23,52 @@ func (d *runner) createSharedCodes(ctx context.Context) error {
 	return nil
 }
 
-// cart returns the request for the order's next revision, with the given discount.
-func (o *order) cart(amount int64) *cofferv1.HoldOrderRequest {
-	o.revision++
-	return &cofferv1.HoldOrderRequest{
-		OrderId: o.id, Revision: o.revision, Currency: currency, Ttl: durationpb.New(longTTL),
-		Attributes: map[string]string{ledger.CustomerAttribute: "c-" + o.id},
-		Benefits: []*cofferv1.CartBenefit{
-			{BenefitKey: o.benefit, Budget: o.budget, Code: sharedCodes[o.budget], AmountMinor: amount},
-		},
+// cart returns the request for some units of the order's goods, with its budget's code.
+func (o *order) cart(units int64) *cofferv1.HoldCartRequest {
+	return &cofferv1.HoldCartRequest{
+		OrderId: o.id, Currency: currency, Customer: "c-" + o.id, Codes: []string{sharedCodes[o.budget]},
+		Lines: []*cofferv1.CartLine{{LineId: "shirt", Quantity: units, PriceMinor: units * o.unitPrice()}},
 	}
 }
 
+// unitPrice is a whole number of reais, so that all units of a cart get the same discount.
+func (o *order) unitPrice() int64 { return o.amount / 50 * 100 }
+
+// holdCart keeps the response with the order.
+func (d *runner) holdCart(ctx context.Context, o *order, req *cofferv1.HoldCartRequest) (err error) {
+	o.offer, err = d.client.HoldCart(ctx, req)
+	return err
+}
+
 func (o *order) payment() *cofferv1.CommitOrderRequest {
-	return &cofferv1.CommitOrderRequest{OrderId: o.id, Revision: o.revision, PaymentId: "pay-" + o.id, Paid: true}
+	return &cofferv1.CommitOrderRequest{OrderId: o.id, Revision: o.offer.GetRevision(), PaymentId: "pay-" + o.id, AmountMinor: new(o.offer.GetDueMinor()), Paid: true}
 }
 
 func (o *order) cancellation() *cofferv1.ReleaseOrderRequest {
-	return &cofferv1.ReleaseOrderRequest{OrderId: o.id, Revision: o.revision}
+	return &cofferv1.ReleaseOrderRequest{OrderId: o.id, Revision: o.offer.GetRevision()}
 }
 
-func (o *order) refund(id string, amount int64) *cofferv1.RefundOrderRequest {
-	return &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: id, AmountsMinor: map[string]int64{o.benefit: amount}}
+func (o *order) refund(id string, units int64) *cofferv1.RefundOrderRequest {
+	return &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: id, Lines: []*cofferv1.RefundLine{{LineId: "shirt", Quantity: units}}}
 }
 
 // fillCart holds the order's discount. Every third customer starts with a smaller cart.
 func (d *runner) fillCart(ctx context.Context, o *order) error {
 	d.tally.expectRow()
 	if o.rnd.IntN(3) == 0 {
-		if _, err := d.client.HoldOrder(ctx, o.cart(o.amount/2)); err != nil {
+		if err := d.holdCart(ctx, o, o.cart(1)); err != nil {
 			return err
 		}
 		d.tally.inc("carts_changed")
 	}
-	if _, err := d.client.HoldOrder(ctx, o.cart(o.amount)); err != nil {
+	if err := d.holdCart(ctx, o, o.cart(unitsPerCart)); err != nil {
 		return err
 	}
+	if refused := o.offer.GetRefused(); len(refused) > 0 {
+		return fmt.Errorf("the code was refused: %s", refused[0].GetReason())
+	}
+
+	o.amount = o.offer.GetDiscountMinor()
 	d.tally.move(o.budget, o.amount, 0, 0)
 	d.tally.inc("carts_held")
 	return nil

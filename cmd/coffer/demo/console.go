@@ -23,7 +23,7 @@ const sampleOrderInterval = 150 * time.Millisecond
 // sample data, such as a wallet, a queue and a sink, and keeps sending orders.
 func (d *runner) serveConsole(ctx context.Context, r *Report) error {
 	for _, populate := range []func(context.Context) error{
-		d.createWebhookSink, d.updateBudget, d.sellWithQuote, d.sellCredits, d.createDeadLetters, d.payInWrongCurrency, d.startCheckoutSagas, d.payOnline,
+		d.createWebhookSink, d.updateBudget, d.sellAndTakeBack, d.sellCredits, d.createDeadLetters, d.payInWrongCurrency, d.startCheckoutSagas, d.payOnline,
 	} {
 		if err := populate(ctx); err != nil {
 			return fmt.Errorf("create sample data: %w", err)
@@ -52,18 +52,19 @@ func (d *runner) serveConsole(ctx context.Context, r *Report) error {
 
 // sendSampleOrder sends one order, which is paid, cancelled, left open or partly refunded.
 func (d *runner) sendSampleOrder(ctx context.Context, i int) error {
-	o := &order{id: fmt.Sprintf("visit-%06d", i), benefit: "coupon:SPRING", budget: flashBudget, amount: 100 + rand.Int64N(4900)}
+	o := &order{id: fmt.Sprintf("visit-%06d", i), budget: flashBudget, amount: 100 + rand.Int64N(4900)}
 	switch {
 	case i%3 == 0:
 		o.budget = couponBudget
 	case i%5 == 0:
-		o.budget, o.benefit = onceBudget, "welcome"
+		o.budget = onceBudget
 	}
-	req := o.cart(o.amount)
+	req := o.cart(unitsPerCart)
 	if o.budget == onceBudget { // customers return, and reach its limit
-		req.Attributes["customer"] = fmt.Sprint("c-", i%150)
+		req.Customer, req.Codes = fmt.Sprint("c-", i%150), nil
+		req.Discounts = []*cofferv1.CartDiscount{{Campaign: onceBudget, AmountMinor: o.amount}}
 	}
-	if _, err := d.client.HoldOrder(ctx, req); err != nil || i%11 == 0 {
+	if err := d.holdCart(ctx, o, req); err != nil || i%11 == 0 {
 		return err
 	}
 	if i%7 == 0 {
@@ -73,7 +74,7 @@ func (d *runner) sendSampleOrder(ctx context.Context, i int) error {
 	if _, err := d.client.CommitOrder(ctx, o.payment()); err != nil || i%13 != 0 {
 		return err
 	}
-	_, err := d.client.RefundWholeOrder(ctx, o.refund("return-1", o.amount/3))
+	_, err := d.client.RefundWholeOrder(ctx, o.refund("return-1", 1))
 	return err
 }
 
@@ -126,35 +127,31 @@ func (d *runner) updateBudget(ctx context.Context) error {
 	return err
 }
 
-// sellWithQuote commits an order with a quote and refunds one unit of a line.
-func (d *runner) sellWithQuote(ctx context.Context) error {
-	o := &order{id: "basket-1", benefit: "coupon:SPRING", budget: flashBudget, amount: 2490}
-	req := o.cart(o.amount)
-	req.Attributes = map[string]string{"customer": "c-17"}
-	req.Benefits[0].Quote = &cofferv1.Quote{
-		QuoteId: "quote-1", Lines: []*cofferv1.QuoteLine{{LineId: "umbrella", Quantity: 2, AmountMinor: 1500}, {LineId: "boots", Quantity: 1, AmountMinor: 990}},
-		Funders: []*cofferv1.QuoteFunder{{FunderId: "shop", Weight: 60}, {FunderId: "brand", Weight: 40}},
-	}
-	if _, err := d.client.HoldOrder(ctx, req); err != nil {
+// sellAndTakeBack sells a cart, and takes one unit back.
+func (d *runner) sellAndTakeBack(ctx context.Context) error {
+	o := &order{id: "basket-1", budget: flashBudget, amount: 2490}
+	req := o.cart(2)
+	req.Customer = "c-17"
+	req.Lines = append(req.Lines, &cofferv1.CartLine{LineId: "umbrella", PriceMinor: 7500})
+	if err := d.holdCart(ctx, o, req); err != nil {
 		return err
 	}
 	if _, err := d.client.CommitOrder(ctx, o.payment()); err != nil {
 		return err
 	}
-	refund := &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: "return-1"}
-	refund.Lines = []*cofferv1.RefundLine{{LineId: "umbrella", Quantity: 1}}
-	_, err := d.client.RefundWholeOrder(ctx, refund)
+	_, err := d.client.RefundWholeOrder(ctx, o.refund("return-1", 1))
 	return err
 }
 
-// payInWrongCurrency submits a payment fact whose currency differs from the order's, which creates an exception.
+// payInWrongCurrency submits a payment fact whose currency differs from the order's, which opens a case.
 func (d *runner) payInWrongCurrency(ctx context.Context) error {
-	o := &order{id: "basket-2", benefit: "coupon:SPRING", budget: flashBudget, amount: 1800}
-	if _, err := d.client.Reserve(ctx, o.reserve(1, longTTL)); err != nil {
+	o := &order{id: "basket-2", budget: flashBudget, amount: 1800}
+	if err := d.holdCart(ctx, o, o.cart(1)); err != nil {
 		return err
 	}
 	_, err := d.client.SubmitFacts(ctx, &cofferv1.NewFact{
 		Source: "payments", EventId: "event-118", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: o.id, ReferenceId: "payment-118", Currency: "USD",
+		Revision: o.offer.GetRevision(), AmountMinor: new(o.offer.GetDueMinor()),
 	})
 	return err
 }

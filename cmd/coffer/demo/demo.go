@@ -38,6 +38,8 @@ type runner struct {
 	polls    int64        // HTTP calls made only to poll for expiry
 	done     atomic.Int64 // number of finished orders
 	progress atomic.Int64 // grows with each step of any phase
+	// charged has the amounts of the sample payments, by number.
+	charged [paymentCount + 1]int64
 	// baseline is the audit of the store before the run, or nil for a temporary store.
 	baseline *cofferv1.AuditReport
 	// screenMu serializes terminal output, whose last line may be a progress bar.

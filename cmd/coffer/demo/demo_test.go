@@ -105,7 +105,7 @@ func TestVisit(t *testing.T) {
 			defer leave()
 			for page, words := range map[string]string{
 				"?": "A gift for the first order", "budget?id=WELCOME&": "the year has a plan", "limit?id=once&": "for each customer", "order?id=basket-1&": "umbrella",
-				"cases?": "event-118", "cluster?": "leads", "wallet?id=studio&": "sorry for the outage", "queue?id=mail&": "no such user", "sink?id=shop&": "webhook",
+				"cases?": "basket-2", "cluster?": "leads", "wallet?id=studio&": "sorry for the outage", "queue?id=mail&": "no such user", "sink?id=shop&": "webhook",
 				"sagas?state=stuck&": "checkout-08", "payment?id=payment-2&": "ch-payment-2", "payment?id=payment-5&": "in maintenance",
 			} {
 				output, deadline := "", time.Now().Add(time.Minute) // sagas finish asynchronously

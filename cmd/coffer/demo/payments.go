@@ -39,11 +39,13 @@ func (d *runner) payOnline(ctx context.Context) error {
 		return err
 	}
 	for i := 1; i <= paymentCount; i++ {
-		o := &order{id: fmt.Sprintf("online-%d", i), benefit: "coupon:SPRING", budget: flashBudget, amount: int64(500 + 70*i)}
-		if _, err := d.client.Reserve(ctx, o.reserve(1, longTTL)); err != nil {
+		o := &order{id: fmt.Sprintf("online-%d", i), budget: flashBudget, amount: int64(500 + 70*i)}
+		if err := d.holdCart(ctx, o, o.cart(unitsPerCart)); err != nil {
 			return err
 		}
-		if _, err := d.client.StartPayment(ctx, &cofferv1.StartPaymentRequest{PaymentId: paymentID(i), OrderId: o.id, AmountMinor: paymentAmount(i), Currency: currency, Channel: channel}); err != nil {
+
+		d.charged[i] = o.offer.GetDueMinor()
+		if _, err := d.client.StartPayment(ctx, &cofferv1.StartPaymentRequest{PaymentId: paymentID(i), OrderId: o.id, Revision: o.offer.GetRevision(), AmountMinor: d.charged[i], Currency: currency, Channel: channel}); err != nil {
 			return err
 		}
 		report := &cofferv1.ReportPaymentRequest{PaymentId: paymentID(i), Result: cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED}
@@ -60,15 +62,12 @@ func (d *runner) payOnline(ctx context.Context) error {
 	return nil
 }
 
-// paymentAmount returns the amount of payment i in minor units.
-func paymentAmount(i int) int64 { return int64(4990 + 1000*i) }
-
 // sendStatement imports the channel's statement, which lists every payment as paid.
 func (d *runner) sendStatement(ctx context.Context) error {
 	day := time.Now().UTC().Format(time.DateOnly)
 	req := &cofferv1.BookStatementRequest{Channel: channel}
 	for i := 1; i <= paymentCount; i++ {
-		req.Bookings = append(req.Bookings, &cofferv1.StatementBooking{PaymentId: paymentID(i), AmountMinor: paymentAmount(i), Currency: currency, Date: day, Occurrence: 1})
+		req.Bookings = append(req.Bookings, &cofferv1.StatementBooking{PaymentId: paymentID(i), AmountMinor: d.charged[i], Currency: currency, Date: day, Occurrence: 1})
 	}
 	if _, err := d.client.BookStatement(ctx, req); err != nil {
 		return err

@@ -29,7 +29,7 @@ type order struct {
 	id, benefit string
 	budget      string
 	amount      int64
-	revision    uint64 // of the last cart
+	offer       *cofferv1.HoldCartResponse // of the last cart
 	scenario    *scenario
 	held        bool // set by the scenario when it leaves the order's hold to expire
 	rnd         *rand.Rand

@@ -111,9 +111,9 @@ func (d *runner) refund(ctx context.Context, o *order) error {
 	if err := d.checkout(ctx, o); err != nil {
 		return err
 	}
-	part := o.amount / 4
+	part := o.amount / unitsPerCart
 	for i := range 2 {
-		out, err := d.client.RefundWholeOrder(ctx, o.refund("r-1", part))
+		out, err := d.client.RefundWholeOrder(ctx, o.refund("r-1", 1))
 		if err != nil {
 			return err
 		}
@@ -124,11 +124,12 @@ func (d *runner) refund(ctx context.Context, o *order) error {
 	d.tally.move(o.budget, 0, 0, part)
 	d.tally.inc("refunds")
 	d.tally.inc("refund_repeats_answered")
-	overHalf := (o.amount-part)/2 + 1
+
+	// Three units are left, and each of these returns has two.
 	var wg sync.WaitGroup
 	errs := make([]error, 2)
 	for i, id := range []string{"r-2", "r-3"} {
-		wg.Go(func() { _, errs[i] = d.unbatched.RefundWholeOrder(ctx, o.refund(id, overHalf)) })
+		wg.Go(func() { _, errs[i] = d.unbatched.RefundWholeOrder(ctx, o.refund(id, 2)) })
 	}
 	wg.Wait()
 	accepted := 0
@@ -143,7 +144,7 @@ func (d *runner) refund(ctx context.Context, o *order) error {
 	if accepted != 1 {
 		return fmt.Errorf("%d of two refunds that together exceed the payment were accepted, want 1", accepted)
 	}
-	d.tally.move(o.budget, 0, 0, overHalf)
+	d.tally.move(o.budget, 0, 0, 2*part)
 	d.tally.inc("refunds")
 	d.tally.inc("refunds_above_payment_refused")
 	return nil
@@ -154,12 +155,12 @@ func (d *runner) reinstatedRefund(ctx context.Context, o *order) error {
 	if err := d.checkout(ctx, o); err != nil {
 		return err
 	}
-	part := o.amount / 3
-	if _, err := d.client.RefundWholeOrder(ctx, o.refund("r-1", part)); err != nil {
+	part := o.amount / unitsPerCart
+	if _, err := d.client.RefundWholeOrder(ctx, o.refund("r-1", 1)); err != nil {
 		return err
 	}
 	d.tally.move(o.budget, 0, 0, part)
-	if _, err := d.client.RefundWholeOrder(ctx, o.refund("r-2", o.amount-part)); err != nil {
+	if _, err := d.client.RefundWholeOrder(ctx, o.refund("r-2", unitsPerCart-1)); err != nil {
 		return err
 	}
 	d.tally.move(o.budget, 0, 0, o.amount-part)

@@ -105,7 +105,7 @@ var condensedLines = []struct {
 	text string
 	keys []string
 }{
-	{"carts held or changed (HoldOrder)", []string{"carts_held", "carts_changed"}},
+	{"carts held or changed (HoldCart)", []string{"carts_held", "carts_changed"}},
 	{"orders paid (CommitOrder)", []string{"carts_paid"}},
 	{"orders cancelled (ReleaseOrder)", []string{"cancelled_after_reserve"}},
 	{"refunds (RefundOrder)", []string{"refunds"}},

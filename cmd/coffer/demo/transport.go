@@ -16,10 +16,10 @@ type countingClient struct {
 	commands *atomic.Int64
 }
 
-// HoldOrder counts the command and sends it.
-func (c countingClient) HoldOrder(ctx context.Context, m *cofferv1.HoldOrderRequest) (*cofferv1.Order, error) {
+// HoldCart counts the command and sends it.
+func (c countingClient) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
 	c.commands.Add(1)
-	return c.Client.HoldOrder(ctx, m)
+	return c.Client.HoldCart(ctx, m)
 }
 
 // CommitOrder counts the command and sends it.
