@@ -13,7 +13,7 @@ func TestUsage(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ args, words string }{
 		{"nonsense", `nonsense is not a command of coffer`},
-		{"budget", "coffer budget requires a subcommand (allowed: create, fund, "},
+		{"budget", "coffer campaign requires a subcommand (allowed: create, fund, "},
 		{"--server http://x budget list", "unknown flag --server; put flags after the command"},
 		{"order reserve o b --budget X --amount 1 --ttl 10x", `--ttl is "10x" (allowed: 1ms to 9600h, as a number with a unit, such as 500ms, 15m, 24h or 7d)`},
 		{"budget get", "missing arguments: <budget>"},
@@ -206,7 +206,7 @@ func TestOrderLife(t *testing.T) {
 	fails(t, exitFailed, "BUDGET_FROZEN", "order", "reserve", "o-4", "b", "--budget", "SPRING", "--minor", "100", "--server", s.url)
 	contains(t, s.cli(t, "budget", "unfreeze", "SPRING"), "OPEN")
 	contains(t, s.cli(t, "budget", "get", "SPRING"), "late commit RECLAIM, exhaustion EXACT", "bucket", "900.00")
-	contains(t, s.cli(t, "budget", "close", "SPRING"), "CLOSED", "stays in the budget; withdraw it with: coffer budget defund SPRING --minor 88650")
+	contains(t, s.cli(t, "budget", "close", "SPRING"), "CLOSED", "stays in the budget; withdraw it with: coffer campaign defund SPRING --minor 88650")
 	fails(t, exitFailed, "RESERVATION_NOT_FOUND", "order", "get", "o-9", "b", "--server", s.url)
 	// Another tenant's budget is indistinguishable from an unknown one.
 	_, _, own := coffer(t, "budget", "get", "NOPE", "--server", s.url)

@@ -25,7 +25,7 @@ func tidy(t *testing.T, out string) {
 func TestBudgetOutput(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	const again = "already done; this is the original response, the budget may have changed since (coffer budget get SPRING)"
+	const again = "already done; this is the original response, the budget may have changed since (coffer campaign get SPRING)"
 	create := []string{"budget", "create", "SPRING", "--currency", "BRL", "--over-percent", "10", "--over-amount", "5.00", "--max-lifetime", "36h", "--reversal-sink", "POOL"}
 	s.cli(t, "budget", "create", "POOL", "--currency", "BRL")
 	contains(t, s.cli(t, create...), "budget SPRING created\n\n", "0.00")

@@ -147,7 +147,7 @@ func TestDevWelcome(t *testing.T) {
 	t.Parallel()
 	s := dev(t, io.Discard, "--dir", t.TempDir())
 	text := s.log.String()
-	contains(t, text, "coffer is listening at http://127.0.0.1:", "press Ctrl-C to stop", "budget create SPRING --currency BRL", "curl -s -H 'Content-Type: application/json'")
+	contains(t, text, "coffer is listening at http://127.0.0.1:", "press Ctrl-C to stop", "campaign create SPRING --currency BRL", "curl -s -H 'Content-Type: application/json'")
 	before, rest, _ := strings.Cut(text, "-d '")
 	body, _, _ := strings.Cut(rest, "'")
 	for line := range strings.Lines(before) {
@@ -165,7 +165,7 @@ func TestDevWelcome(t *testing.T) {
 	if err := errors.Join(err, res.Body.Close()); err != nil {
 		t.Fatal(err)
 	}
-	contains(t, string(raw), "RESERVATION_STATE_COMMITTED", `"1250"`, `"10000"`, "ORDER_VERDICT_SHIP")
+	contains(t, string(raw), "RESERVATION_STATE_COMMITTED", `"1000"`, `"10000"`, "ORDER_VERDICT_SHIP")
 	http.DefaultClient.CloseIdleConnections()
 }
 

@@ -22,6 +22,9 @@ type command struct {
 	help        string
 }
 
+// aliases has the other name of a top-level command.
+var aliases = map[string]string{"campaign": "budget"}
+
 // commands returns the top-level commands in help order, each with a new, zeroed flag struct. The groups that a
 // new user needs come first.
 func commands() []command {
@@ -30,7 +33,7 @@ func commands() []command {
 		{"demo", "Get started", new(nodecmd.Demo), "Simulate a promotion on three in-process nodes, pause one, kill one, and audit."},
 		{"clock", "Get started", new(nodecmd.Clock), "Advance a development node's time, to test expiry and renewals."},
 
-		{"budget", "Promotions and checkout", new(budgetcmd.Budget), "Create, fund and inspect budgets."},
+		{"campaign", "Promotions and checkout", new(budgetcmd.Budget), "Launch, fund and inspect campaigns, which the API calls budgets."},
 		{"code", "Promotions and checkout", new(codecmd.Code), "Create, assign and revoke coupon codes and gift cards."},
 		{"limit", "Promotions and checkout", new(budgetcmd.Limit), "Limit usage per customer, per code or globally."},
 		{"wallet", "Promotions and checkout", new(budgetcmd.Wallet), "Create wallets, grant credits and read statements."},

@@ -17,7 +17,7 @@ import (
 
 const description = `A ledger for promotion budgets, credits and other money-like benefits: each is
 paid exactly once. Start with "coffer demo", or run "coffer dev" in one terminal
-and "coffer budget create SPRING --currency BRL" in another.
+and the commands that it suggests in another.
 
 Exit codes: 0 success, 1 rejected or failed, 2 usage error. With --json, errors
 are also written to stdout as "error". "coffer --version" prints the version.`
@@ -95,12 +95,13 @@ func Reader() *commandline.Reader {
 // needs the whole grammar.
 func grammar(firstArg string) (options []kong.Option) {
 	all := commands()
-	stubOthers := firstArg != "completion" && slices.ContainsFunc(all, func(c command) bool { return c.name == firstArg })
+	isCalled := func(c command) bool { return c.name == firstArg || firstArg != "" && aliases[c.name] == firstArg }
+	stubOthers := firstArg != "completion" && slices.ContainsFunc(all, isCalled)
 	for _, c := range all {
-		if stubOthers && c.name != firstArg {
+		if stubOthers && !isCalled(c) {
 			c.grammar = new(struct{})
 		}
-		options = append(options, kong.DynamicCommand(c.name, c.help, c.group, c.grammar))
+		options = append(options, kong.DynamicCommand(c.name, c.help, c.group, c.grammar, fmt.Sprintf("aliases:%q", aliases[c.name])))
 	}
 	return options
 }

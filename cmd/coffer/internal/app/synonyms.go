@@ -5,7 +5,7 @@ import "github.com/coffer-ledger/coffer/cmd/coffer/commandline"
 // synonyms maps terms from payment, commerce and billing systems to the equivalent commands. They appear in help and
 // as suggestions for unknown commands.
 var synonyms = []commandline.Synonym{
-	{Words: []string{"voucher", "coupon", "authorize", "hold"}, Commands: []string{"order hold"}},
+	{Words: []string{"voucher", "coupon", "authorize", "hold"}, Commands: []string{"order cart"}},
 	{Words: []string{"promo-code"}, Commands: []string{"code create"}},
 	{Words: []string{"gift-card"}, Commands: []string{"card sell"}},
 	{Words: []string{"capture", "charge", "redeem", "pay"}, Commands: []string{"order commit"}},
@@ -13,13 +13,13 @@ var synonyms = []commandline.Synonym{
 	{Words: []string{"void"}, Commands: []string{"order release", "order resolve"}},
 	{Words: []string{"refund", "reversal"}, Commands: []string{"order refund", "job refund"}},
 	{Words: []string{"history", "timeline"}, Commands: []string{"order explain", "job explain"}},
-	{Words: []string{"status"}, Commands: []string{"order explain", "budget get"}},
-	{Words: []string{"balance"}, Commands: []string{"budget get", "wallet get"}},
-	{Words: []string{"top-up", "topup", "deposit"}, Commands: []string{"budget fund", "wallet grant"}},
-	{Words: []string{"withdraw"}, Commands: []string{"budget defund"}},
+	{Words: []string{"status"}, Commands: []string{"order explain", "campaign get"}},
+	{Words: []string{"balance"}, Commands: []string{"campaign get", "wallet get"}},
+	{Words: []string{"top-up", "topup", "deposit"}, Commands: []string{"campaign fund", "wallet grant"}},
+	{Words: []string{"withdraw"}, Commands: []string{"campaign defund"}},
 	{Words: []string{"chargeback", "dispute"}, Commands: []string{"order reverse-payment"}},
 	{Words: []string{"compare", "match"}, Commands: []string{"reconcile", "statement import"}},
-	{Words: []string{"stop", "delete"}, Commands: []string{"budget freeze", "budget close"}},
+	{Words: []string{"stop", "delete"}, Commands: []string{"campaign freeze", "campaign close"}},
 	{Words: []string{"confirm", "four-eyes"}, Commands: []string{"approval approve"}},
 	{Words: []string{"cases"}, Commands: []string{"case list"}},
 	{Words: []string{"backup", "dump"}, Commands: []string{"store snapshot"}},

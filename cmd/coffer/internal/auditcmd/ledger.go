@@ -25,7 +25,7 @@ type Ledger struct {
 
 type ledgerEntries struct {
 	Budget        string  `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	Bucket        *uint32 `help:"Only this bucket, from 0 (see: coffer budget buckets)." placeholder:"N" range:"0 to 256"`
+	Bucket        *uint32 `help:"Only this bucket, from 0 (see: coffer campaign buckets)." placeholder:"N" range:"0 to 256"`
 	cli.PageFlags `embed:""`
 }
 

@@ -30,7 +30,7 @@ A call that spans buckets waits for the slowest. The number of buckets never shr
 automatically.
 
 Example:
-  coffer budget reshard SPRING 16 --key sale-2026-05`
+  coffer campaign reshard SPRING 16 --key sale-2026-05`
 }
 
 func (b *budgetReshard) Run(c *cli.Context) error {
@@ -81,7 +81,7 @@ func (budgetBuckets) Help() string {
 	return `The rate, waiting, batches and conflicts columns cover only the node that responds.
 
 Example:
-  coffer budget buckets SPRING`
+  coffer campaign buckets SPRING`
 }
 
 func (b *budgetBuckets) Run(c *cli.Context) error {

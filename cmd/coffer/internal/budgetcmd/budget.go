@@ -13,11 +13,11 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Budget is the command "coffer budget".
+// Budget is the command "coffer campaign".
 type Budget struct {
 	cli.ServerFlags `embed:""`
 
-	Create   budgetCreate   `cmd:"" help:"Create an empty budget."`
+	Create   budgetCreate   `cmd:"" help:"Create a campaign, with its funds, code and discount."`
 	Fund     budgetFund     `cmd:"" help:"Add funds to a budget."`
 	Defund   budgetDefund   `cmd:"" help:"Withdraw unreserved funds from a budget."`
 	Freeze   budgetFreeze   `cmd:"" help:"Reject new reservations until the budget is unfrozen."`
@@ -33,10 +33,11 @@ type Budget struct {
 }
 
 type budgetCreate struct {
-	Budget         string        `arg:"" help:"Name: KEY or FUNDER/KEY."`
-	Currency       string        `help:"ISO 4217 code, or a custom unit such as CREDIT." required:"" placeholder:"BRL"`
+	Budget         string `arg:"" help:"Name: KEY or FUNDER/KEY."`
+	Currency       string `help:"ISO 4217 code, or a custom unit such as CREDIT." required:"" placeholder:"BRL"`
+	launchFlags    `embed:""`
 	Buckets        uint32        `help:"Number of buckets, 1 to 256. Buckets spread the load across nodes; a single node needs only one." default:"1" range:"1 to 256"`
-	LateCommit     string        `help:"How to handle a commit after expiry: reject, reclaim (take the funds again if available) or case (open a case for manual review)." enum:"reject,reclaim,case" default:"reject"`
+	LateCommit     string        `help:"How to handle a commit after expiry: reject, reclaim (take the funds again if available) or case (open a case for manual review). With --funds, the default is reclaim." enum:"reject,reclaim,case" default:"reject"`
 	Exhaustion     string        `help:"When to reject a reserve for insufficient funds: exact (the whole budget is short) or strict (its bucket is short)." enum:"exact,strict" default:"exact"`
 	OnUnavailable  string        `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:"fail-closed,skip-benefit" default:"fail-closed"`
 	Risk           string        `help:"Which findings freeze the budget immediately: default (an inconsistent ledger) or strict (also an order that is held twice, or paid but not committed)." enum:"default,strict" default:"default" placeholder:"CLASS"`
@@ -51,10 +52,16 @@ type budgetCreate struct {
 }
 
 func (budgetCreate) Help() string {
-	return `Creating a budget again with the same definition does nothing.
+	return `With --funds, the campaign is ready for orders. Without, it starts empty and has no codes.
 
-Example:
-  coffer budget create AUTUMN --currency BRL --late-commit reclaim`
+Repeating the command completes an interrupted launch, and never funds twice. Other values are
+rejected. If the funds need an approval, the campaign stays empty until they are approved, and
+another amount replaces the pending request.
+
+Examples:
+  coffer campaign create SPRING --currency BRL --funds 50000.00 --code SPRING10 --percent 10
+  coffer campaign create POST --currency BRL --funds 900.00 --code POST --free-shipping --per-customer 1
+  coffer campaign create AUTUMN --currency BRL --late-commit reclaim`
 }
 
 func (b *budgetCreate) Run(c *cli.Context) error {
@@ -84,6 +91,10 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 		p.Retention = durationpb.New(b.Retention)
 	}
 	req := &cofferv1.CreateBudgetRequest{Budget: b.Budget, Currency: b.Currency, Buckets: b.Buckets, Policy: p, Limits: b.Limit, DisplayName: b.Name, StartTime: cli.OptionalTime(b.Starts), EndTime: cli.OptionalTime(b.Ends), Alerts: b.alerts(nil)}
+	if b.Funds != "" {
+		return b.launch(c, req)
+	}
+
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.CreateBudget(ctx, req)
 		if err != nil {
@@ -111,7 +122,7 @@ func (budgetFund) Help() string {
 	return `Repeating the command with the same --key moves the money only once.
 
 Example:
-  coffer budget fund SPRING --amount 50000.00 --key topup-2026-05`
+  coffer campaign fund SPRING --amount 50000.00 --key topup-2026-05`
 }
 
 func (b *budgetFund) Run(c *cli.Context) error {
@@ -131,7 +142,7 @@ func (budgetDefund) Help() string {
 with the same --key moves the money only once.
 
 Example:
-  coffer budget defund SPRING --amount 1200.50 --key correction-17`
+  coffer campaign defund SPRING --amount 1200.50 --key correction-17`
 }
 
 func (b *budgetDefund) Run(c *cli.Context) error {
@@ -185,7 +196,7 @@ rejected during the freeze stays rejected; retry the order with the next --attem
 budget is frozen in all regions.
 
 Example:
-  coffer budget freeze SPRING`
+  coffer campaign freeze SPRING`
 }
 
 func (b *budgetFreeze) Run(c *cli.Context) error {
@@ -206,7 +217,7 @@ type budgetUnfreeze struct {
 	cli.ConfirmFlag `embed:""`
 }
 
-func (budgetUnfreeze) Help() string { return "Example:\n  coffer budget unfreeze SPRING" }
+func (budgetUnfreeze) Help() string { return "Example:\n  coffer campaign unfreeze SPRING" }
 
 func (b *budgetUnfreeze) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
@@ -231,7 +242,7 @@ func (budgetClose) Help() string {
 be reopened. A shared budget is closed in all regions.
 
 Example:
-  coffer budget close SPRING`
+  coffer campaign close SPRING`
 }
 
 func (b *budgetClose) Run(c *cli.Context) error {
@@ -244,7 +255,7 @@ func (b *budgetClose) Run(c *cli.Context) error {
 		err = printBudgetChange(c, s, b.KeyFlag, "closed", res, err)
 		cur := res.GetBudget().GetCurrency()
 		if left := res.GetBudget().GetBalances().GetAvailableMinor(); err == nil && left > 0 && !c.JSON {
-			c.Hintf("\n%s was available and stays in the budget; withdraw it with: coffer budget defund %s --minor %d\n",
+			c.Hintf("\n%s was available and stays in the budget; withdraw it with: coffer campaign defund %s --minor %d\n",
 				terminal.Money(left, cur), b.Budget, left)
 		}
 		return b.CheckConfirmed(c, res.GetRegions(), err)
@@ -285,5 +296,5 @@ func printBudgetResult(c *cli.Context, action string, b *cofferv1.Budget, replay
 
 // replayNotice returns the notice for a replayed response.
 func replayNotice(name string) string {
-	return "already done; this is the original response, the budget may have changed since (coffer budget get " + name + ")"
+	return "already done; this is the original response, the budget may have changed since (coffer campaign get " + name + ")"
 }

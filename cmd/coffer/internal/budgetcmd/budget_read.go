@@ -16,7 +16,7 @@ type budgetList struct {
 	cli.PageFlags `embed:""`
 }
 
-func (budgetList) Help() string { return "Example:\n  coffer budget list --json" }
+func (budgetList) Help() string { return "Example:\n  coffer campaign list --json" }
 
 func (b *budgetList) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
@@ -26,7 +26,7 @@ func (b *budgetList) Run(c *cli.Context) error {
 		}
 		return c.Show(res, func() {
 			if len(res.Budgets) == 0 && res.NextPageToken == "" {
-				c.Hintf("%s has no budgets; create one with: coffer budget create NAME --currency BRL\n", c.TenantName())
+				c.Hintf("%s has no budgets; create one with: coffer campaign create NAME --currency BRL\n", c.TenantName())
 				return
 			}
 			display.BudgetTable(c, res.Budgets)
@@ -40,7 +40,7 @@ type budgetGet struct {
 	cli.WatchFlag `embed:""`
 }
 
-func (budgetGet) Help() string { return "Example:\n  coffer budget get SPRING" }
+func (budgetGet) Help() string { return "Example:\n  coffer campaign get SPRING" }
 
 func (b *budgetGet) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
@@ -71,7 +71,7 @@ type budgetSpending struct {
 }
 
 func (budgetSpending) Help() string {
-	return "The samples are evenly spaced, and the last one is the current balance.\n\nExample:\n  coffer budget spending SPRING --last 24h --points 25"
+	return "The samples are evenly spaced, and the last one is the current balance.\n\nExample:\n  coffer campaign spending SPRING --last 24h --points 25"
 }
 
 func (b *budgetSpending) Run(c *cli.Context) error {

@@ -53,7 +53,7 @@ type budgetUpdate struct {
 	Limit          []string       `help:"Limit that applies to the budget's spending from now on; repeatable. Replaces the current list." placeholder:"NAME" xor:"limits"`
 	NoLimits       bool           `help:"Remove all limits from the budget." xor:"limits"`
 	budgetSettings `embed:""`
-	Version        uint64 `help:"Update only if the budget is still at this version (see: coffer budget get)." placeholder:"N" range:"1 or more"`
+	Version        uint64 `help:"Update only if the budget is still at this version (see: coffer campaign get)." placeholder:"N" range:"1 or more"`
 	cli.KeyFlag    `embed:""`
 	cli.DryRunFlag `embed:""`
 }
@@ -63,8 +63,8 @@ func (budgetUpdate) Help() string {
 apply to existing reservations, which stay reserved. The history keeps the previous values.
 
 Examples:
-  coffer budget update SPRING --late-commit reclaim --ends 2026-12-31T23:59:59Z
-  coffer budget update SPRING --alert-spent 80 --alert-dry 2h`
+  coffer campaign update SPRING --late-commit reclaim --ends 2026-12-31T23:59:59Z
+  coffer campaign update SPRING --alert-spent 80 --alert-dry 2h`
 }
 
 func (b *budgetUpdate) Run(c *cli.Context) error {
@@ -143,7 +143,7 @@ ListBudgetChanges, which this command calls, takes a round trip per change and e
 after two seconds. Programs must follow next_page_token even after a short page.
 
 Example:
-  coffer budget history SPRING`
+  coffer campaign history SPRING`
 }
 
 func (b *budgetHistory) Run(c *cli.Context) error {

@@ -112,7 +112,7 @@ func (r *regionStatus) Run(c *cli.Context) error {
 			return s.ExplainError(err)
 		}
 		if len(names) == 0 {
-			c.Hintf("%s shares no budget with other regions; share one with: coffer budget update NAME --region REGION\n", c.TenantName())
+			c.Hintf("%s shares no budget with other regions; share one with: coffer campaign update NAME --region REGION\n", c.TenantName())
 		}
 		for i, name := range names {
 			res, err := s.GetShares(ctx, name)

@@ -23,7 +23,7 @@ func (regionRecover) Help() string {
 	return `Adds the lost region's last known available funds, and any funds in transit to it, to this
 region's share. Use this only for a drained region that accepts no more orders: anything it
 spends afterwards is spent twice. If the region comes back, it gives up the funds
-automatically. To write the funds off, withdraw them afterwards (coffer budget defund).
+automatically. To write the funds off, withdraw them afterwards (coffer campaign defund).
 
 The output names what stays behind. With an approval rule for "limit", --all leaves the parts
 of codes and limits; raise their totals instead.

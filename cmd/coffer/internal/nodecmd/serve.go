@@ -316,11 +316,10 @@ coffer is listening at $URL, its store is $DIR (press Ctrl-C to stop)
 open $URL in a browser for the console, and $URL/docs for the API
 
 try, in another terminal:
-  coffer budget create SPRING --currency BRL --late-commit reclaim$AT
-  coffer budget fund SPRING --amount 50000.00 --key first-payment$AT
-  coffer order hold o-1 --revision 1 --item shoes=100.00 --benefit coupon,budget=SPRING,amount=12.50$AT
+  coffer campaign create SPRING --currency BRL --funds 50000.00 --code SPRING10 --percent 10$AT
+  coffer order cart o-1 --currency BRL --item shoes=100.00 --customer c-17 --code SPRING10$AT
   curl -s -H 'Content-Type: application/json' $URL/coffer.v1.ReservationService/CommitOrder \
-    -d '{"order_id":"o-1","revision":1,"payment_id":"pay-1","amount_minor":8750,"paid":true}'
+    -d '{"order_id":"o-1","revision":1,"payment_id":"pay-1","amount_minor":9000,"paid":true}'
   coffer order get o-1$AT
   coffer order explain o-1$AT
   coffer audit$AT

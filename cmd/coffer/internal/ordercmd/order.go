@@ -19,7 +19,7 @@ type Order struct {
 	cli.ServerFlags `embed:""`
 
 	Cart           orderCart           `cmd:"" help:"Price a cart with its codes, hold them, and show what is due."`
-	Hold           orderHold           `cmd:"" help:"Hold all benefits of a cart, or change them."`
+	Hold           orderHold           `cmd:"" help:"Hold benefits that you have priced yourself, or edit a paid order."`
 	Commit         orderCommit         `cmd:"" help:"Spend all holds of an order, or one in full or in part."`
 	Release        orderRelease        `cmd:"" help:"Release all holds of an order, or one."`
 	Refund         orderRefund         `cmd:"" aliases:"reverse" help:"Refund part or all of what was spent."`
