@@ -14,11 +14,18 @@ import (
 
 // patientSamples lengthens the deadlines of the manual's samples, so that a busy machine cannot fail them.
 var patientSamples = strings.NewReplacer(
+	`:7420").orders`, `:7420", deadline=60).orders`,
+	`:7420" });`, `:7420", deadlineMs: 60000 });`,
+	", regions={", ", deadline=60, regions={",
+	", regions: {", ", deadlineMs: 60000, regions: {",
 	"deadline=5)", "deadline=60)",
 	"deadlineMs: 5000 ", "deadlineMs: 60000 ",
 	", 5*time.Second)", ", time.Minute)",
 	"curl -sS -m 5 ", "curl -sS -m 60 ",
 )
+
+// patientGo gives a Go sample a deadline of a minute, in nanoseconds because the sample need not import time.
+var patientGo = strings.NewReplacer("ctx := context.Background()", "ctx, _ := context.WithTimeout(context.Background(), 60e9)")
 
 // sampleFor adapts a sample of the manual to a test's server.
 func sampleFor(serverURL, source string) string {
@@ -84,6 +91,7 @@ func TestPythonBilling(t *testing.T) {
 
 func runGo(t *testing.T, source string) string {
 	t.Helper()
+	source = patientGo.Replace(source)
 	file := filepath.Join(t.TempDir(), "main.go")
 	if err := os.WriteFile(file, []byte(source), 0o600); err != nil {
 		t.Fatal(err)

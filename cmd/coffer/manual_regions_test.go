@@ -17,7 +17,9 @@ func TestManualClientsFollowRegions(t *testing.T) {
 		t.Run(fence, func(t *testing.T) {
 			t.Parallel()
 			regionWith := func(name string) *served {
-				return serverAfter(t, "$ coffer budget create SPRING --currency BRL --region "+name+"\n$ coffer budget fund SPRING --amount 100\n")
+				s := serverAfter(t, "$ coffer campaign create SPRING --currency BRL --region "+name+"\n$ coffer campaign fund SPRING --amount 100\n")
+				s.cli(t, "code", "create", "SPRING", "SPRING10", "--payload", `{"percent":10}`)
+				return s
 			}
 			us, eu := regionWith("us"), regionWith("eu")
 			us.cli(t, "region", "add", "eu", "--address", eu.url)
