@@ -59,7 +59,6 @@ func TestCampaignIsLaunchedOnce(t *testing.T) {
 		{"BRL", "USD", "another currency"},
 		{"SPRING10", "SPRING11", "other codes"},
 		{"--percent 10", "--percent 20", "another discount"},
-		{"--percent", "--unique-codes 5 --percent", "other codes"},
 		{"--percent", "--uses 5 --percent", "other limits"},
 		{"--percent", "--name Spring --percent", "display_name"},
 	} {
@@ -85,10 +84,9 @@ func TestCampaignCompletesInterruptedLaunch(t *testing.T) {
 		}
 
 		for range 2 {
-			s.cli(t, words(launchSpring+" --uses 5 --unique-codes 3")...)
+			s.cli(t, words(launchSpring+" --uses 5")...)
 		}
 		s.wantOutput(t, "campaign list", "…SPRING OPEN 1 500.00…")
-		s.wantOutput(t, "code batch get SPRING-launch", "…of 3…")
 		s.wantOutput(t, "order cart o --currency BRL --item shoes=100 --code SPRING10", "…due 90.00…")
 	}
 }

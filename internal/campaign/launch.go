@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -19,7 +18,6 @@ const TotalSuffix = "-total"
 type API interface {
 	GetBudget(context.Context, *cofferv1.GetBudgetRequest) (*cofferv1.GetBudgetResponse, error)
 	GetCode(context.Context, *cofferv1.GetCodeRequest) (*cofferv1.GetCodeResponse, error)
-	GetCodeBatch(context.Context, *cofferv1.GetCodeBatchRequest) (*cofferv1.GetCodeBatchResponse, error)
 	ListCodes(context.Context, *cofferv1.ListCodesRequest) (*cofferv1.ListCodesResponse, error)
 	Preview(context.Context, *cofferv1.PreviewRequest) (*cofferv1.PreviewResponse, error)
 
@@ -82,7 +80,7 @@ func (l *Launch) Check(ctx context.Context, api API, now time.Time) error {
 	if err != nil || existing == nil {
 		return err
 	}
-	return l.checkSameCodes(ctx, api)
+	return l.checkSameCode(ctx, api)
 }
 
 func (l *Launch) checkFunds(ctx context.Context, api API, existing *cofferv1.Budget) error {
@@ -106,15 +104,8 @@ func (l *Launch) checkFunds(ctx context.Context, api API, existing *cofferv1.Bud
 	return nil
 }
 
-// checkSameCodes lets a repeat add only the codes that an interrupted launch has not reached.
-func (l *Launch) checkSameCodes(ctx context.Context, api API) error {
-	if l.Done && l.Codes.Unique > 0 {
-		_, err := api.GetCodeBatch(ctx, &cofferv1.GetCodeBatchRequest{BatchId: l.batch()})
-		if err != nil {
-			return cmp.Or(ignoreNotFound(err), l.existsWith("other codes"))
-		}
-	}
-
+// checkSameCode lets a repeat add a shared code only if an interrupted launch has not reached that step.
+func (l *Launch) checkSameCode(ctx context.Context, api API) error {
 	switch own := l.Codes.own; {
 	case l.Codes.Shared == "":
 		return nil
@@ -145,7 +136,7 @@ func (l *Launch) Run(ctx context.Context, api API) (*cofferv1.FundBudgetResponse
 	if codes.own != nil { // a repeat must not bring back a code that was revoked
 		codes.Shared = ""
 	}
-	if err := codes.Create(ctx, api, l.Budget.GetBudget(), l.batch()); err != nil {
+	if err := codes.Create(ctx, api, l.Budget.GetBudget(), l.Budget.GetBudget()+"-launch"); err != nil {
 		return nil, err
 	}
 	return api.FundBudget(ctx, l.funding())
@@ -156,8 +147,6 @@ func (l *Launch) funding() *cofferv1.FundBudgetRequest {
 	id := l.Budget.GetBudget()
 	return &cofferv1.FundBudgetRequest{Budget: id, Currency: l.Budget.GetCurrency(), AmountMinor: l.Funds, IdempotencyKey: "launch of " + id}
 }
-
-func (l *Launch) batch() string { return l.Budget.GetBudget() + "-launch" }
 
 func (l *Launch) existsWith(difference string) error {
 	return InputError("the campaign " + l.Budget.GetBudget() + " already exists with " + difference + "; change that campaign, or choose another ID")

@@ -17,10 +17,9 @@ import (
 type launchFlags struct {
 	Funds        string  `help:"The most that the campaign may cost, in major units." type:"decimal" placeholder:"50000.00" range:"more than 0"`
 	Code         string  `help:"A code that all customers share." placeholder:"CODE"`
-	UniqueCodes  int64   `help:"Number of single-use codes to generate in the background." placeholder:"N" range:"1 to 100000000"`
-	Percent      float64 `help:"Percentage that a code takes off the goods." placeholder:"12.5" range:"0 to 100"`
-	AmountOff    string  `help:"Fixed amount that a code takes off the goods." type:"decimal" placeholder:"10.00" range:"more than 0"`
-	FreeShipping bool    `help:"A code pays for the shipping."`
+	Percent      float64 `help:"Percentage that the code takes off the goods." placeholder:"12.5" range:"0 to 100"`
+	AmountOff    string  `help:"Fixed amount that the code takes off the goods." type:"decimal" placeholder:"10.00" range:"more than 0"`
+	FreeShipping bool    `help:"The code pays for the shipping."`
 	Minimum      string  `help:"The least that the goods must cost." type:"decimal" placeholder:"50.00" range:"more than 0"`
 	Cap          string  `help:"The most that a percentage or free shipping takes off." type:"decimal" placeholder:"30.00" range:"more than 0"`
 	Uses         int64   `help:"Maximum number of orders." placeholder:"N" range:"1 or more"`
@@ -29,7 +28,6 @@ type launchFlags struct {
 
 // Check rejects an incomplete launch, and gives a launch the console's default for late commits.
 func (b *budgetCreate) Check(given map[string]bool) error {
-	hasCodes := given["code"] || b.UniqueCodes > 0
 	hasDiscount := b.Percent != 0 || b.AmountOff != "" || b.FreeShipping
 
 	switch {
@@ -39,8 +37,8 @@ func (b *budgetCreate) Check(given map[string]bool) error {
 		return errors.New("to launch a campaign, pass --funds with an amount")
 	case b.Region != "":
 		return errors.New("--funds cannot be used with --region; create the campaign in each region, and then fund it once")
-	case hasCodes != hasDiscount:
-		return errors.New("pass --code or --unique-codes together with a discount: --percent, --amount-off or --free-shipping")
+	case given["code"] != hasDiscount:
+		return errors.New("pass --code together with a discount: --percent, --amount-off or --free-shipping")
 	case !given["late-commit"]:
 		b.LateCommit = "reclaim"
 	}
@@ -79,8 +77,7 @@ func (f *launchFlags) parse(budget *cofferv1.CreateBudgetRequest) (*campaign.Lau
 		Minimum: minor("--minimum", f.Minimum), Cap: minor("--cap", f.Cap),
 	})
 
-	codes := campaign.Codes{Shared: f.Code, Unique: f.UniqueCodes, Payload: payload}
-	l := &campaign.Launch{Budget: budget, Funds: minor("--funds", f.Funds), Codes: codes}
+	l := &campaign.Launch{Budget: budget, Funds: minor("--funds", f.Funds), Codes: campaign.Codes{Shared: f.Code, Payload: payload}}
 	l.LimitUses(f.Uses, f.PerCustomer)
 	return l, cmp.Or(invalid, err)
 }
