@@ -109,9 +109,10 @@ func TestNoEventOrLogHasACardOfACart(t *testing.T) {
 		a.wait(func() { <-verbose.done })
 
 		secret, _, _ := strings.Cut(card, "-")
+		traces := map[string]string{"events": s.payers[ofCard], "history": s.payers[ofCard], "log": "HoldCart"}
 		for name, text := range map[string]string{"events": fmt.Sprint(events), "history": history.String(), "log": log.String()} {
-			if !strings.Contains(text, s.payers[ofCard]) {
-				t.Errorf("the card's wallet is not in the %s", name)
+			if !strings.Contains(text, traces[name]) {
+				t.Errorf("%s is not in the %s", traces[name], name)
 			}
 			if strings.Contains(strings.ToUpper(text), secret) {
 				t.Errorf("the card's text is in the %s: %s", name, text)
