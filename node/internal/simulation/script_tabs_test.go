@@ -50,6 +50,46 @@ func raceTabs(a *agent) {
 	a.judge()
 }
 
+// With a distant store, a second tab and then a payment arrive at each round trip of a hold in turn.
+func TestCartIsOvertakenAtEveryStep(t *testing.T) {
+	long.Test(t)
+	withBackup(t, 0, nil, func(a *agent) {
+		const roundTrip = 10 * time.Millisecond
+		s := newTabShopper(a)
+		s.getBenefits()
+		a.site.distance, a.site.overlapping = roundTrip, false
+		a.separate(s.payers[ofDiscount], s.payers[ofCoupon])
+
+		hold := func(a *agent, price int64) *cofferv1.HoldCartResponse {
+			page, refused := send(a, (*api).HoldCart, s.cartOf(price), ledger.OrderPaid)
+			if refused == "" && page.GetDueMinor() != s.dueOf(price) {
+				a.fail(s.id, "goods of %d have the page %v, want %d due", price, page, s.dueOf(price))
+			}
+			return page
+		}
+
+		for lead := time.Duration(0); lead < 16*roundTrip; lead += roundTrip / 4 {
+			id := fmt.Sprint("o-", lead)
+			s.cart.OrderId = id
+
+			a.fork(func(a *agent) { hold(a, 3000) })
+			a.sleep(lead)
+			page := hold(a, 1000)
+			a.sleep(time.Second)
+
+			a.fork(func(a *agent) { hold(a, 2000) })
+			a.sleep(lead)
+			must(a, (*api).CommitOrder, paymentOf(page))
+			a.sleep(time.Second)
+			a.expectVerdict(id, cofferv1.OrderVerdict_ORDER_VERDICT_SHIP)
+
+			// The next order needs the code and the funds.
+			send(a, (*api).ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: id}, ledger.IllegalState)
+			must(a, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "all", Everything: true})
+		}
+	})
+}
+
 func TestWaitingStoreAnswersNoCart(t *testing.T) {
 	withBackup(t, 0, func(c *node.Config) { c.Restore.Wait = true }, func(a *agent) {
 		cart := newTabShopper(a).cartOf(1000)
