@@ -41,6 +41,8 @@ type Step struct {
 	Relabel bool
 	// FromCart is set for the retake of a revision that HoldCart has made, which only LateCase stops.
 	FromCart bool
+	// Sale is what the receipt of a Commit records, or nil.
+	Sale *OrderTotal
 }
 
 // LimitCredit is an amount of usage to be released from one limit counter. The limit's name, the subject and the start

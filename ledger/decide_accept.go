@@ -58,6 +58,7 @@ func accept(v *View, c *Command, ch change) Decision {
 
 	if c.Op == OpCommit && c.Step != nil {
 		rc.Voided = v.voidedWhileHeld(a, ch.amount)
+		rc.Sale = c.Step.Sale
 	}
 
 	rc.Outcome.Seq = d.Entry.Seq

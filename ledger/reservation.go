@@ -204,6 +204,14 @@ type Receipt struct {
 	Voided int64
 	// Adjustment is set on the receipt of an Adjust.
 	Adjustment *Adjustment
+	// Sale is set on the Commit that first spends a campaign in an order with a total. It requires store format 8.
+	Sale *OrderTotal
+}
+
+// OrderTotal is the total of an order's revision.
+type OrderTotal struct {
+	Amount   int64
+	Currency string
 }
 
 // Outcome is the state of a reservation right after a command.

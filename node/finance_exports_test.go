@@ -54,7 +54,7 @@ func (d financeDesk) buy() {
 	}
 }
 
-var exportedTime = regexp.MustCompile(`2026-\d\d-\d\dT[^,]*,`)
+var exportedTime = regexp.MustCompile(`202\d-\d\d-\d\dT[^,]*,`)
 
 // rowsOf returns a month's export without its heading and its times.
 func (d financeDesk) rowsOf(month string, req *cofferv1.ExportRequest) (string, error) {

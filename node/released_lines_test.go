@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -86,7 +87,29 @@ func (w release) storyOfLines() {
 	}
 }
 
+// wantListed checks that the backfill lists the story's orders with their debts.
+func (w release) wantListed() {
+	for more := true; more; {
+		var err error
+		more, err = w.store.Jobs.ListEarlierOrders(w.Context())
+		w.must(nil, err)
+	}
+
+	page, err := w.client.ListOrders(w.Context(), &cofferv1.ListOrdersRequest{})
+	w.must(nil, err)
+	for _, h := range itemizedHistories {
+		listed := func(o *cofferv1.PaidOrder) bool { return o.GetOrderId() == h.name && o.GetOwedMinor() == h.savedDebt }
+		if !slices.ContainsFunc(page.GetOrders(), listed) {
+			w.Errorf("order %s is not listed with a debt of %d", h.name, h.savedDebt)
+		}
+	}
+}
+
 func (w release) finishLines() {
+	if w.store.DB().KnownFormat() >= schema.Format8 {
+		w.wantListed()
+	}
+
 	owing, err := w.client.ListOwingOrders(w.Context(), &cofferv1.ListOwingOrdersRequest{})
 	w.must(nil, err)
 	if got := len(owing.GetOrders()); got != 2 {

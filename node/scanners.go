@@ -114,7 +114,8 @@ func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 		return nil
 	})
 	g.Go(func() error {
-		p.indexEarlierCommits(ctx, log)
+		p.backfill(ctx, log, schema.Format7, p.ledger.Jobs.IndexEarlierCommits)
+		p.backfill(ctx, log, schema.Format8, p.ledger.Jobs.ListEarlierOrders)
 		return nil
 	})
 	for _, s := range p.scanners() {
@@ -131,15 +132,15 @@ func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 	return g.Wait()
 }
 
-// indexEarlierCommits waits for store format 7, and then indexes the payments from before it.
-func (p *components) indexEarlierCommits(ctx context.Context, log zerolog.Logger) {
+// backfill waits for a store format, and then repeats the step that indexes the orders from before it.
+func (p *components) backfill(ctx context.Context, log zerolog.Logger, format uint64, step func(context.Context) (bool, error)) {
 	for ctx.Err() == nil {
-		if p.ledger.DB().KnownFormat() < schema.Format7 {
+		if p.ledger.DB().KnownFormat() < format {
 			pause.For(ctx, time.Second)
 			continue
 		}
 
-		switch more, err := p.ledger.Jobs.IndexEarlierCommits(ctx); {
+		switch more, err := step(ctx); {
 		case err != nil && ctx.Err() == nil:
 			log.Warn().Err(err).Msg("could not index the payments from an earlier version; will retry")
 			pause.For(ctx, time.Minute)

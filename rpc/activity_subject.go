@@ -36,6 +36,8 @@ var (
 		"brokers", "budget", "budgets", "by", "channel", "currency", "funder", "funders", "period_end", "period_start", "queue",
 		"roles", "time_zone", "topic", "types",
 	}
+	// erasableFields are never recorded, because the erasure of a customer would not find them here.
+	erasableFields = []protoreflect.FullName{"coffer.v1.RefundOrderRequest.reason", "coffer.v1.ReversePaymentRequest.reason"}
 	// urlFields are recorded without their user, path and query.
 	urlFields = []protoreflect.Name{"servers", "url"}
 )
@@ -65,7 +67,7 @@ func (s subject) addMessage(prefix string, m protoreflect.Message, room *int) {
 	for i := range fields.Len() {
 		f := fields.Get(i)
 		switch path, v := prefix+string(f.Name()), m.Get(f); {
-		case !m.Has(f), f.IsMap():
+		case !m.Has(f), f.IsMap(), slices.Contains(erasableFields, f.FullName()):
 		case !f.IsList():
 			s.addValue(path, f, v, room)
 		case v.List().Len() > maxListedItems, f.Name() == "rows", f.Name() == "records":

@@ -57,6 +57,9 @@ func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteReq
 		if r == nil {
 			r = checkDuplicate(seen, c, i)
 		}
+		if r == nil {
+			r = s.keepReason(ctx, c, cmp.Or(msg.GetRefundOrder().GetReason(), msg.GetReversePayment().GetReason()))
+		}
 		if r != nil {
 			res.Results[i] = s.rejectedResult(i, r)
 			continue

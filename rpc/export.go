@@ -33,6 +33,9 @@ func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, s
 	if r := checkRevenueOptions(m); r != nil {
 		return r
 	}
+	if m.GetAllOrders() && m.GetDataset() != cofferv1.ExportDataset_EXPORT_DATASET_SALES {
+		return ledger.Invalid("all_orders", "true", "with sales", "does not apply to this dataset")
+	}
 
 	q, err := s.query(ctx, m.GetScope())
 	if err != nil {
@@ -65,7 +68,7 @@ func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, s
 	case cofferv1.ExportDataset_EXPORT_DATASET_BALANCES:
 		return export(ctx, f, "balances", s.balanceRows)
 	case cofferv1.ExportDataset_EXPORT_DATASET_SALES:
-		return export(ctx, f, "sales", s.saleRows)
+		return s.exportSales(ctx, f, m.GetAllOrders())
 	case cofferv1.ExportDataset_EXPORT_DATASET_REVENUE:
 		return s.exportRevenue(ctx, f, m)
 	case cofferv1.ExportDataset_EXPORT_DATASET_POSTINGS:

@@ -146,13 +146,24 @@ var verdictNames = map[ledger.Verdict]string{
 	ledger.VerdictOverpaid: "OVERPAID", ledger.VerdictRefunded: "REFUNDED", ledger.VerdictReview: "REVIEW",
 }
 
-func (s *reportService) saleRows(ctx context.Context, q reports.Query, write func(*saleRow) error) error {
-	return s.reports.Sales(ctx, q, func(o *reports.Sale) error {
-		return write(&saleRow{
-			PayTime: o.Paid.UnixMilli(), OrderID: o.Order, Verdict: verdictNames[o.Verdict], Currency: o.Currency, Decimals: decimals(o.Currency),
-			SalesMinor: o.Gross, ReturnsMinor: o.Gross - o.Total, TotalMinor: o.Total,
-			DiscountsMinor: o.Discounts, WalletsMinor: o.Wallets, PaymentsMinor: o.Payments,
-			StoreCreditMinor: o.StoreCredit, OwedMinor: o.Owed, DifferenceMinor: o.Difference,
-		})
+func (s *reportService) exportSales(ctx context.Context, f *exportFile, allOrders bool) error {
+	return export(ctx, f, "sales", func(ctx context.Context, q reports.Query, write func(*saleRow) error) error {
+		visit := func(o *reports.Sale) error { return write(saleRowOf(o)) }
+
+		if allOrders {
+			if err := s.reports.SalesWithoutBenefit(ctx, q, visit); err != nil {
+				return err
+			}
+		}
+		return s.reports.Sales(ctx, q, visit)
 	})
+}
+
+func saleRowOf(o *reports.Sale) *saleRow {
+	return &saleRow{
+		PayTime: o.Paid.UnixMilli(), OrderID: o.Order, Verdict: verdictNames[o.Verdict], Currency: o.Currency, Decimals: decimals(o.Currency),
+		SalesMinor: o.Gross, ReturnsMinor: o.Gross - o.Total, TotalMinor: o.Total,
+		DiscountsMinor: o.Discounts, WalletsMinor: o.Wallets, PaymentsMinor: o.Payments,
+		StoreCreditMinor: o.StoreCredit, OwedMinor: o.Owed, DifferenceMinor: o.Difference,
+	}
 }

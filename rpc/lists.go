@@ -60,7 +60,9 @@ func (s *reservationService) FindReservations(
 	if err != nil {
 		return nil, err
 	}
-	res := &cofferv1.FindReservationsResponse{NextPageToken: found.Next, RefusedOrderIds: found.Refused, ArchiveOmitted: found.ArchiveOmitted}
+	res := &cofferv1.FindReservationsResponse{
+		NextPageToken: found.Next, RefusedOrderIds: found.Refused, OrderIds: found.Orders, ArchiveOmitted: found.ArchiveOmitted,
+	}
 	for _, f := range found.Reservations {
 		reservations, jobs := convert.ListedOf(s.reads.Now(), f)
 		res.Reservations, res.Jobs = append(res.Reservations, reservations...), append(res.Jobs, jobs...)

@@ -1,14 +1,13 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/order"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
@@ -57,7 +56,7 @@ func (s *reservationService) ReleaseOrder(ctx context.Context, m *cofferv1.Relea
 func (s *reservationService) RefundOrder(
 	ctx context.Context, m *cofferv1.RefundOrderRequest,
 ) (*cofferv1.RefundOrderResponse, error) {
-	o, err := s.runOrderCommand(ctx, convert.RefundOrderOf(tenantOf(ctx), m))
+	o, err := s.runRefund(ctx, convert.RefundOrderOf(tenantOf(ctx), m), m.GetReason())
 	if err != nil {
 		return nil, err
 	}
@@ -71,11 +70,38 @@ func (s *reservationService) ReversePayment(
 	if r != nil {
 		return nil, r
 	}
-	o, err := s.runOrderCommand(ctx, c)
+	o, err := s.runRefund(ctx, c, m.GetReason())
 	if err != nil {
 		return nil, err
 	}
 	return &cofferv1.ReversePaymentResponse{Order: o}, nil
+}
+
+func (s *reservationService) runRefund(ctx context.Context, c ledger.Command, reason string) (*cofferv1.Order, error) {
+	if r := s.keepReason(ctx, &c, reason); r != nil {
+		return nil, r
+	}
+	return s.runOrderCommand(ctx, c)
+}
+
+// keepReason stores the reason of a refund or reversal, if it has one, where an erasure can reach it.
+func (s *reservationService) keepReason(ctx context.Context, c *ledger.Command, reason string) *ledger.Rejection {
+	if reason == "" {
+		return nil
+	}
+	if s.privacy == nil {
+		return ledger.Invalid("reason", "given", "none", "cannot be stored by this server")
+	}
+
+	reason = strings.Join(strings.Fields(reason), " ")
+	if r := cmp.Or(ledger.CheckID("order_id", c.Key.Order), ledger.CheckOptionalID("reason", reason)); r != nil {
+		return r
+	}
+
+	if err := s.privacy.KeepRefundReason(ctx, c, reason, callerFrom(ctx).Person); err != nil {
+		return convert.RejectionOf(err)
+	}
+	return nil
 }
 
 // orderReader extends Reader, whose methods are frozen.
@@ -101,35 +127,4 @@ func (s *reservationService) GetOrder(
 		return nil, err
 	}
 	return convert.OrderSummaryOf(m.GetOrderId(), summary), nil
-}
-
-// debtReader extends Reader likewise.
-type debtReader interface {
-	Debts(ctx context.Context, tenant string, page db.Page) (debts []fact.Row, next string, err error)
-}
-
-var _ debtReader = (*views.Views)(nil)
-
-func (s *reservationService) ListOwingOrders(
-	ctx context.Context, m *cofferv1.ListOwingOrdersRequest,
-) (*cofferv1.ListOwingOrdersResponse, error) {
-	reader, ok := s.reads.(debtReader)
-	if !ok {
-		return nil, errors.New("list owing orders: the server's reader has no debts")
-	}
-
-	debts, next, err := reader.Debts(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
-	if err != nil {
-		return nil, err
-	}
-
-	res := &cofferv1.ListOwingOrdersResponse{NextPageToken: next}
-	for i := range debts {
-		d := &debts[i]
-		res.Orders = append(res.Orders, &cofferv1.OwingOrder{
-			OrderId: d.Order, OwedMinor: d.Stake.Amount, Currency: d.Stake.Currency,
-			StartTime: convert.Timestamp(d.Received), Overdue: d.State == fact.Exception,
-		})
-	}
-	return res, nil
 }

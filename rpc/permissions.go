@@ -79,6 +79,7 @@ var permissions = map[string]permission{
 	cofferv1connect.ReservationServiceReleaseOrderProcedure:     {serviceRole | checkoutRole | supportRole, false},
 	cofferv1connect.ReservationServiceRefundOrderProcedure:      {serviceRole | proposerRole | checkoutRole | supportRole, false},
 	cofferv1connect.ReservationServiceReversePaymentProcedure:   {serviceRole | proposerRole | checkoutRole | supportRole, false},
+	cofferv1connect.ReservationServiceListOrdersProcedure:       {readerRoles | orderStaff, false},
 	cofferv1connect.ReservationServiceListOwingOrdersProcedure:  {readerRoles | orderStaff, false},
 	cofferv1connect.ReservationServiceGetOrderProcedure:         {readerRoles | checkoutRole | orderStaff, false},
 	cofferv1connect.ReservationServiceReserveProcedure:          {serviceRole, false},
@@ -240,6 +241,7 @@ var permissions = map[string]permission{
 	cofferv1connect.ImportServiceImportRecordsProcedure:     {operatorOnly, false},
 	cofferv1connect.ImportServiceListImportTargetsProcedure: {operatorOnly, false},
 
+	cofferv1connect.ReportServiceGetSalesProcedure:  {readerRoles | staffRoles, false},
 	cofferv1connect.ReportServiceGetReportProcedure: {reviewerRoles | financeRole, false},
 	cofferv1connect.ReportServiceExportProcedure:    {auditorRole | marketingRole | financeRole, false},
 

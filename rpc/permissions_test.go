@@ -36,6 +36,8 @@ ReservationService RefundOrder service proposer
 ReservationService ReversePayment service proposer
 ReservationService GetOrder service auditor approver proposer
 ReservationService ListOwingOrders service auditor approver proposer
+ReservationService ListOrders service auditor approver proposer
+ReportService GetSales service auditor approver proposer
 ReservationService Reserve service
 ReservationService Commit service proposer
 ReservationService Extend service
@@ -173,6 +175,7 @@ checkout PaymentService StartPayment ReportPayment RefundPayment GetPayment
 checkout FactService SubmitFacts GetFact
 limiter LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage UpdateLimit
 marketing BudgetService GetBudget ListBudgets GetSpending GetShares CreateBudget FundBudget
+marketing ReportService GetSales
 marketing BudgetService DefundBudget FreezeBudget UnfreezeBudget CloseBudget UpdateBudget ListBudgetChanges
 marketing LimitService GetLimit ListLimits GetLimitUsage CreateLimit UpdateLimit DeleteLimit
 marketing CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches CreateCode
@@ -183,13 +186,14 @@ marketing LedgerService ListRefusals
 marketing ReservationService Preview
 marketing ReportService Export
 support BudgetService GetBudget ListBudgets GetSpending GetShares
+support ReportService GetSales
 support LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage UpdateLimit
 support CouponService UpdateCode FindGiftCards GetCodeRedemptions
 support CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches ListCustomerCodes
 support CouponService CheckCode CheckCodes
 support ApprovalService GetApprovalPolicy ListApprovals GetApproval Reject
 support LedgerService ListRefusals ExplainOrder
-support ReservationService GetOrder ListOwingOrders GetReservation ListReservations FindReservations RefundOrder Refund
+support ReservationService GetOrder ListOrders ListOwingOrders GetReservation ListReservations FindReservations RefundOrder Refund
 support ReservationService Reverse ReversePayment Preview Execute
 support CreditService GetWallet ListWallets Statement GetJob CreateWallet Grant
 support CreditService Refund ReleaseHold
@@ -199,13 +203,14 @@ support CouponService RevokeCode
 support PaymentService GetPayment ListPayments
 support FactService GetFact
 finance BudgetService GetBudget ListBudgets GetSpending GetShares ListBudgetChanges GetBuckets
+finance ReportService GetSales
 finance LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage
 finance CouponService GetCodeRedemptions
 finance CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches ListCustomerCodes
 finance ApprovalService GetApprovalPolicy ListApprovals GetApproval
 finance LedgerService ListRefusals ExplainOrder ListEntries Replay VerifyChain ListCases
 finance LedgerService Reconcile
-finance ReservationService GetOrder ListOwingOrders GetReservation ListReservations FindReservations Preview Execute
+finance ReservationService GetOrder ListOrders ListOwingOrders GetReservation ListReservations FindReservations Preview Execute
 finance CreditService GetWallet ListWallets Statement GetJob
 finance PaymentService GetPayment ListPayments BookStatement CloseStatement ListStatements ResolveStatement
 finance PaymentService GetChannel ListChannels

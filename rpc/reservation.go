@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
@@ -22,7 +23,8 @@ type reservationService struct {
 	exec    Executor
 	reads   Reader
 	lists   Lists
-	facts   FactLists // may be nil
+	facts   FactLists      // may be nil
+	privacy *privacy.Store // may be nil
 	preview Previewer
 	// approvals holds the commands that await approval. It may be nil.
 	approvals Approvals

@@ -65,6 +65,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{
 		cartService: newCartService(&deps, s.carts), exec: regions.wrap(gatedExecutor{deps.Executor, s.carts}), regions: regions,
 		reads: deps.Reader, lists: deps.Lists, facts: deps.FactLists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m,
+		privacy: deps.Privacy,
 	})
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, &creditService{
 		exec: regions.wrap(deps.Executor), reads: deps.Reader, cards: deps.Imports, privacy: deps.Privacy, regions: regions,

@@ -14,6 +14,7 @@ func spendSteps(o *Order) (steps []ledger.Command) {
 	r := o.History.Revisions.Find(o.Pending.Revision)
 	for i := range r.Costs {
 		if step, needed := spendStep(o, &r.Costs[i]); needed {
+			step.Step.Sale = saleToRecord(o, r, &r.Costs[i], steps)
 			steps = append(steps, step)
 		}
 	}

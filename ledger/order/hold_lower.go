@@ -83,6 +83,8 @@ func (withHistory) recordRevision(c cart) uint64 {
 		}
 	}
 
+	keepAttributes(o, &r)
+
 	r.Basket = c.basket(&r)
 	if c.keepsRevision(&r) {
 		return o.Accepted

@@ -104,9 +104,7 @@ func (f refundIntake) checkRoom(c *ledger.Command) *ledger.Rejection {
 
 // recordRepeat checks a repeated command, and has any steps that were rejected tried again.
 func (f refundIntake) recordRepeat(c *ledger.Command, r *revision.Refund) error {
-	// A refund has no request if its undo came first.
-	statesMoney := r.Request.PaymentAmount != nil || r.Request.Goodwill > 0
-	requested := r.Request.Everything || statesMoney || len(r.Request.Lines)+len(r.Request.Amounts) > 0
+	requested := r.IsRequested()
 	if c.Op == ledger.OpRefundOrder && requested {
 		if fields := r.Request.Differing(c.Cart.Refund); len(fields) > 0 {
 			conflict := refundConflict(r.ID, fields...)
@@ -153,7 +151,8 @@ func refundConflict(id string, fields ...string) *ledger.Rejection {
 
 // recordRefund records a new refund. A provider's report is priced later, so that it waits instead of being rejected.
 func (f refundIntake) recordRefund(c *ledger.Command) error {
-	r := revision.Refund{ID: c.ID, Request: *c.Cart.Refund, By: c.By.Person, Correlation: c.Correlation, Resent: c.By.Resent}
+	r := revision.Refund{ID: c.ID, Request: *c.Cart.Refund}
+	f.attribute(&r, c)
 
 	if c.RepairsOrder() {
 		r.Repair = revision.NewRepair(f.standing().Money, r.Request.Payment)
@@ -187,7 +186,7 @@ func (f refundIntake) recordUndo(c *ledger.Command, known *revision.Refund) erro
 
 	r.BeginUndo()
 	r.Shares = f.refunded(&r)
-	r.By, r.Correlation, r.Resent = c.By.Person, c.Correlation, c.By.Resent
+	f.attributeUndo(&r, c)
 
 	if err := f.admitUndo(&r, c.By); err != nil {
 		return err
@@ -202,6 +201,22 @@ func (f refundIntake) recordUndo(c *ledger.Command, known *revision.Refund) erro
 		f.History.Refunds.Uncover()
 	}
 	return nil
+}
+
+// attribute records that c has requested r.
+func (f refundIntake) attribute(r *revision.Refund, c *ledger.Command) {
+	r.By, r.Correlation, r.Resent = c.By.Person, c.Correlation, c.By.Resent
+	if f.History.Format8 {
+		r.At = f.Now
+	}
+}
+
+// attributeUndo records that c has undone r.
+func (f refundIntake) attributeUndo(r *revision.Refund, c *ledger.Command) {
+	if f.History.Format8 {
+		r.Made = new(r.LastAct())
+	}
+	f.attribute(r, c)
 }
 
 // admitUndo checks the approval of an undo.

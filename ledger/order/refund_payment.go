@@ -30,7 +30,7 @@ func (f refundIntake) cancelReversal(c *ledger.Command, r *revision.Refund) erro
 	}
 
 	r.Reversal.Cancelled = true
-	r.By, r.Correlation, r.Resent = c.By.Person, c.Correlation, c.By.Resent
+	f.attributeUndo(r, c)
 	f.History.Refunds.Uncover()
 	return nil
 }

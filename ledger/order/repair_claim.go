@@ -86,7 +86,7 @@ func (f refundIntake) undoRepair(c *ledger.Command) {
 		r.Shares = f.refunded(r)
 	}
 
-	r.By, r.Correlation, r.Resent = c.By.Person, c.Correlation, c.By.Resent
+	f.attributeUndo(r, c)
 	f.History.Refunds.Uncover()
 }
 

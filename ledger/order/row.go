@@ -42,6 +42,16 @@ type Row struct {
 	Commits []Committed
 	// InlineHistory is the encoded history, if the row holds it. Only the store uses it.
 	InlineHistory string
+
+	// The remaining fields require store format 8; see record.go.
+
+	// Attributes are set once a revision has had no benefit to keep them. Named is when they last changed.
+	Attributes []ledger.Attribute
+	Named      time.Time
+	// Paid is when the order was first paid.
+	Paid time.Time
+	// Idle is when a cart last changed, if it is unpaid and has no benefit.
+	Idle time.Time
 }
 
 // Committed identifies a completed CommitOrder by the hash of its payment ID and the revision that it paid for.

@@ -1,6 +1,11 @@
 package order
 
-import "github.com/coffer-ledger/coffer/ledger"
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
 
 // Sale is the account of an order with a total:
 //
@@ -42,4 +47,34 @@ func (o *Order) Sale() *Sale {
 	}
 	sale.Discounts = a.Benefits.Spent - sale.Wallets
 	return sale
+}
+
+// saleToRecord returns what the commit of a cost adds to the sales of its campaign, or nil. A campaign counts an order once:
+// two of its discounts on a cart of 100 have sold 100, and a later edit to 120 adds nothing.
+func saleToRecord(o *Order, r *revision.Revision, cost *revision.Cost, earlier []ledger.Command) *ledger.OrderTotal {
+	a := o.attempt(cost)
+	ofWallet := a.Charge != nil
+	if !o.History.Format8 || r.Price == nil || ofWallet {
+		return nil
+	}
+
+	campaign := a.Leg.Bucket.Budget
+	sameCampaign := func(step ledger.Command) bool { return step.Budget == campaign }
+	if slices.ContainsFunc(earlier, sameCampaign) || hasSold(o, campaign) {
+		return nil
+	}
+	return &ledger.OrderTotal{Amount: r.Price.Total, Currency: r.Price.Currency}
+}
+
+// hasSold reports whether a campaign has counted the order, or was spent in it before the pending change.
+func hasSold(o *Order, campaign ledger.BudgetID) bool {
+	counted := func(rc ledger.Receipt) bool { return rc.Sale != nil }
+
+	for a := range paidAttempts(o) {
+		spentBefore := firstSpent(a).Before(o.Pending.Started)
+		if a.Leg.Bucket.Budget == campaign && (spentBefore || slices.ContainsFunc(a.Receipts, counted)) {
+			return true
+		}
+	}
+	return false
 }

@@ -306,7 +306,7 @@ func (a *Archive) startFiles(ctx context.Context, stuckBudgets map[ledger.Budget
 		return err
 	}
 
-	return errors.Join(err, sweep(), db.Overlap(ctx, len(due), 1, func(i int) error {
+	return errors.Join(err, sweep(), a.deleteCarts(ctx), db.Overlap(ctx, len(due), 1, func(i int) error {
 		if err := prepare(); err != nil {
 			return err
 		}

@@ -59,6 +59,11 @@ func (c *Client) GetOrder(ctx context.Context, req *cofferv1.GetOrderRequest) (*
 	return call(ctx, c, kindRead, c.reservations.GetOrder, req)
 }
 
+// ListOrders returns one page of the paid orders, newest first.
+func (c *Client) ListOrders(ctx context.Context, req *cofferv1.ListOrdersRequest) (*cofferv1.ListOrdersResponse, error) {
+	return call(ctx, c, kindRead, c.reservations.ListOrders, req)
+}
+
 // ListOwingOrders returns one page of the orders that owe their customers money.
 func (c *Client) ListOwingOrders(ctx context.Context, req *cofferv1.ListOwingOrdersRequest) (*cofferv1.ListOwingOrdersResponse, error) {
 	return call(ctx, c, kindRead, c.reservations.ListOwingOrders, req)

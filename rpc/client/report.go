@@ -46,3 +46,8 @@ func (c *Client) GetReportWith(ctx context.Context, req *cofferv1.GetReportReque
 	res, _, err := callWithAttempts(ctx, c, kindRead, c.reports.GetReport, req, new(int))
 	return res, err
 }
+
+// GetSales returns what campaigns have sold and cost, by day.
+func (c *Client) GetSales(ctx context.Context, req *cofferv1.GetSalesRequest) (*cofferv1.GetSalesResponse, error) {
+	return call(ctx, c, kindRead, c.reports.GetSales, req)
+}

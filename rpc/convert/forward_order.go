@@ -33,6 +33,9 @@ func forwardOrderFields(c *ledger.Command, m *cofferv1.ForwardedCommand) {
 		Retake: s.Retake, Reported: s.Reported, Exact: s.Exact, RefundedMinor: s.Refunded, Relabel: s.Relabel, Reclaim: s.Reclaim,
 		FromCart: s.FromCart,
 	}
+	if s.Sale != nil {
+		m.Step.SaleMinor, m.Step.SaleCurrency = s.Sale.Amount, s.Sale.Currency
+	}
 	for _, credit := range s.Credits {
 		m.Step.Credits = append(m.Step.Credits, &cofferv1.OrderStepCredit{
 			Limit: credit.Limit, Subject: credit.Subject, WindowTime: Timestamp(credit.Window), Amount: credit.Amount,
@@ -67,6 +70,9 @@ func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
 		Fence: s.GetFence(), Revision: s.GetRevision(), Undo: s.GetUndo(), Discard: s.GetDiscard(),
 		Retake: s.GetRetake(), Reported: s.GetReported(), Exact: s.GetExact(), Refunded: s.GetRefundedMinor(), Relabel: s.GetRelabel(),
 		Reclaim: s.GetReclaim(), FromCart: s.GetFromCart(),
+	}
+	if s.GetSaleCurrency() != "" {
+		c.Step.Sale = &ledger.OrderTotal{Amount: s.GetSaleMinor(), Currency: s.GetSaleCurrency()}
 	}
 	c.Step.Expires, _ = TimeOf("expire_time", s.GetExpireTime())
 	for _, credit := range s.GetCredits() {

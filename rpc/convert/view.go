@@ -256,6 +256,13 @@ func ExplanationOf(now time.Time, e *views.Explanation) *cofferv1.ExplainOrderRe
 		m.Reservations = append(m.Reservations, AttemptsOf(now, &e.Reservations[i])...)
 	}
 	WithAllocations(m.Reservations, e.Allocations)
+
+	m.Attributes = attributesMessage(e.Attributes)
+	for _, h := range e.History {
+		m.History = append(m.History, &cofferv1.OrderHistoryEvent{
+			Time: Timestamp(h.Time), Text: Text(h.Text), RefundId: h.Refund, Undo: h.Undo, Actor: h.Actor, Reason: h.Reason,
+		})
+	}
 	return m
 }
 

@@ -36,6 +36,9 @@ func (s Services) address(ctx context.Context, q string) ([]Match, error) {
 			}
 			orders = append(orders, Match{"order", r.GetOrderId(), r.GetOrderId(), "placed by " + r.GetAttributes()[attribute]})
 		}
+		for _, id := range res.GetOrderIds() {
+			orders = append(orders, Match{"order", id, id, "placed by " + address})
+		}
 		for _, id := range res.GetRefusedOrderIds() {
 			orders = append(orders, Match{"order", id, id, "refused"})
 		}

@@ -50,7 +50,7 @@ type Match struct {
 // caller finds orders by their IDs, because that list has pages.
 func (s Services) Find(ctx context.Context, q string) ([]Match, error) {
 	finders := []func(context.Context, string) ([]Match, error){
-		s.buyer, s.refusedCustomer, s.holder, s.code, s.cards, s.soldCard, s.budget, s.campaigns, s.limit, s.payment, s.address,
+		s.buyer, s.shopper, s.refusedCustomer, s.holder, s.code, s.cards, s.soldCard, s.budget, s.campaigns, s.limit, s.payment, s.address,
 	}
 	found := make([][]Match, len(finders))
 	var g errgroup.Group
@@ -105,6 +105,12 @@ func (s Services) buyer(ctx context.Context, id string) ([]Match, error) {
 		Attributes: map[string]string{ledger.CustomerAttribute: id}, NewestFirst: true, PageSize: 4,
 	})
 	return customer(id, len(res.GetReservations())+len(res.GetJobs())), err
+}
+
+// shopper finds a customer whose carts have had no benefit.
+func (s Services) shopper(ctx context.Context, id string) ([]Match, error) {
+	res, err := s.Reservations.FindReservations(ctx, &cofferv1.FindReservationsRequest{Id: id, Attribute: ledger.CustomerAttribute, PageSize: 4})
+	return customer(id, len(res.GetOrderIds())), err
 }
 
 func (s Services) refusedCustomer(ctx context.Context, id string) ([]Match, error) {

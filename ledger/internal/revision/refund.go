@@ -1,6 +1,10 @@
 package revision
 
-import "github.com/coffer-ledger/coffer/ledger"
+import (
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
 
 // MaxRefunds is the maximum number of refunds of one order. None is ever forgotten.
 const MaxRefunds = 128
@@ -13,6 +17,9 @@ type Refund struct {
 	// By, Correlation and Resent attribute the entries of the refund or, once it is undone, of the undo.
 	By, Correlation string
 	Resent          bool
+	// At is the time of that call. After an undo, Made keeps the call of the refund. Both require store format 8.
+	At   time.Time
+	Made *Act
 
 	// Priced, Undone and Tried are the stored form of the [RefundState]. Only [Refund.Advance] changes them.
 	Priced, Undone, Tried bool
@@ -69,6 +76,21 @@ type Refund struct {
 	// Reported is set while a fact reports the refund's problem. Reports counts those facts.
 	Reported bool
 	Reports  uint32
+}
+
+// Act says when a refund or an undo was requested, and by whom. Correlation may refer to an erasable reason.
+type Act struct {
+	At              time.Time
+	By, Correlation string
+}
+
+// LastAct returns the call of the refund or, once it is undone, of the undo.
+func (r *Refund) LastAct() Act { return Act{At: r.At, By: r.By, Correlation: r.Correlation} }
+
+// IsRequested reports whether the refund has a request, which it lacks if its undo came first.
+func (r *Refund) IsRequested() bool {
+	statesMoney := r.Request.PaymentAmount != nil || r.Request.Goodwill > 0
+	return r.Request.Everything || statesMoney || len(r.Request.Lines)+len(r.Request.Amounts) > 0
 }
 
 // A reversal says that a payment has gone back. It is stored as a refund, whose shares are the benefits that return with

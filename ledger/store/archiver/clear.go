@@ -199,13 +199,15 @@ func (a *Archiver) addToTotals(tx kv.Tx, r kv.Reader, gone []*ledger.Reservation
 
 // deleteFacts deletes the facts and the order rows of fully archived orders.
 func (a *Archiver) deleteFacts(tx kv.Tx, r kv.Reader, candidates []candidate) error {
-	benefitReads := make([]kv.Rows, len(candidates))
+	benefitReads, orderReads := make([]kv.Rows, len(candidates)), make([]kv.Value, len(candidates))
 	for i := range candidates {
 		cand := &candidates[i]
 		if !cand.sharesRows() || i > 0 && candidates[i-1].sharesRows() && candidates[i-1].Reservation.Key.Order == cand.Reservation.Key.Order {
 			continue // no shared rows, or the previous candidate is a benefit of the same order
 		}
-		benefitReads[i] = r.Range(a.keys.OrderPrefix(cand.Reservation.Key.Tenant, cand.Reservation.Key.Order).All(), kv.RangeOptions{})
+		k := cand.Reservation.Key
+		benefitReads[i] = r.Range(a.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{})
+		orderReads[i] = r.Get(a.keys.Order(k.Tenant, k.Order))
 	}
 	for i := range candidates {
 		cand := &candidates[i]
@@ -222,14 +224,26 @@ func (a *Archiver) deleteFacts(tx kv.Tx, r kv.Reader, candidates []candidate) er
 		}) {
 			continue
 		}
-		k := cand.Reservation.Key
-		if cand.InCart {
-			tx.Clear(a.keys.Order(k.Tenant, k.Order)) // no change is pending, so there is no index entry to delete
+		if err := a.deleteOrder(tx, cand.Reservation.Key, orderReads[i]); err != nil {
+			return err
 		}
-		tx.ClearRange(a.keys.HistoryOf(k.Tenant, k.Order).All())
 		for j := range cand.facts {
 			a.jobs.DeleteFact(tx, &cand.facts[j])
 		}
 	}
+	return nil
+}
+
+// deleteOrder deletes an order's history, and its row with the keys that lead to it.
+func (a *Archiver) deleteOrder(tx kv.Tx, k ledger.OrderKey, read kv.Value) error {
+	tx.ClearRange(a.keys.HistoryOf(k.Tenant, k.Order).All())
+
+	value, exists, err := read.Wait()
+	if err != nil || !exists {
+		return err
+	}
+
+	row, _ := schema.DecodeOrderRow(k.Tenant, k.Order, value) // even a damaged row has its key
+	schema.Orders.Put(a.keys, tx, row, nil)
 	return nil
 }

@@ -92,7 +92,7 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 		}
 	}
 
-	return out, db.Interleave(r, len(involved), func(r kv.Reader, n int) error {
+	err = db.Interleave(r, len(involved), func(r kv.Reader, n int) error {
 		cand := &out[involved[n]]
 		pending, err := a.hasPendingActivity(r, f, cand, orders[involved[n]])
 		if err == nil && !pending && len(sagas) > 0 {
@@ -104,6 +104,11 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 		}
 		return err
 	})
+	if err != nil {
+		return nil, err
+	}
+
+	return out, db.Interleave(r, len(out), func(r kv.Reader, i int) error { return a.keepWithOrder(r, f, &out[i]) })
 }
 
 // decodeCandidate fills in cand as far as a reservation's own rows tell.

@@ -1,7 +1,6 @@
 package archiver
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -16,20 +15,19 @@ import (
 // archived, so the first paid benefit to leave keeps the few bytes that the export of sales needs.
 func (a *Archiver) readSales(r kv.Reader, candidates []candidate) ([]*order.Sale, error) {
 	return db.Gather(r, candidates, func(r kv.Reader, c candidate) (*order.Sale, error) {
-		isPaid := func(at ledger.Attempt) bool { return revision.IsPaid(&at) }
-		mayBeSale := c.eligibility == eligible && c.InCart && slices.ContainsFunc(c.Attempts, isPaid)
+		mayBeSale := c.eligibility == eligible && c.InCart && c.isPaid()
 		if !mayBeSale || a.db.KnownFormat() < schema.Format7 {
 			return nil, nil
 		}
 
-		o, err := a.ReadOrder(r, c.Reservation.Key.Tenant, c.Reservation.Key.Order)
-		switch {
-		case schema.IsCorrupt(err), errors.Is(err, &ledger.Rejection{Code: ledger.OperationLimit}): // the other orders proceed
-			return nil, nil
-		case err != nil:
+		o, err := a.ReadableOrder(r, c.Reservation.Key.Tenant, c.Reservation.Key.Order)
+		if o == nil {
 			return nil, err
-		default:
-			return o.Sale(), nil
 		}
+		return o.Sale(), nil
 	})
+}
+
+func (c *candidate) isPaid() bool {
+	return slices.ContainsFunc(c.Attempts, func(a ledger.Attempt) bool { return revision.IsPaid(&a) })
 }

@@ -108,6 +108,9 @@ func (s *Cluster) RaiseFormat(ctx context.Context) (st FormatStatus, err error) 
 		if st.Format < schema.Format5 && st.Allowed >= schema.Format5 {
 			tx.Set(s.keys.Meta(schema.MetaRaised), nil)
 		}
+		if st.Format < schema.Format8 && st.Allowed >= schema.Format8 {
+			tx.Set(s.keys.Meta(schema.MetaPaidOrders), s.keys.Relative(s.keys.Table(schema.TableReservation)))
+		}
 		st.Format = st.Allowed
 		tx.Set(s.keys.Meta(schema.MetaFormat), schema.EncodeFormat(st.Format))
 		tx.Set(s.keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(info.Incarnation, st.Format))

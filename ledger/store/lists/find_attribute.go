@@ -64,7 +64,7 @@ func (x *Lists) findRefused(ctx context.Context, tenant string, a ledger.Attribu
 	return err
 }
 
-// findHinted adds the reservations that were rejected or have another spelling.
+// findHinted adds the reservations that were rejected or have another spelling, and the orders whose own rows match.
 func (x *Lists) findHinted(ctx context.Context, tenant string, folded ledger.Attribute, limit int, f *Finding) error {
 	keys, _, err := hints.WithAttribute(ctx, x.db, tenant, folded, limit)
 	if err != nil {
@@ -77,11 +77,16 @@ func (x *Lists) findHinted(ctx context.Context, tenant string, folded ledger.Att
 
 	return hints.Fetch(ctx, x.db, keys, func(rows []kv.KeyValue) error {
 		for _, row := range hints.Existing(rows) {
-			res, err := x.keys.DecodeReservationRow(row)
+			res, err := hints.Decode(x.keys, row)
 			if err != nil {
 				return err
 			}
-			if slices.ContainsFunc(res.Attempts, matches) {
+
+			switch {
+			case !slices.ContainsFunc(res.Attempts, matches):
+			case res.Key.Benefit == "":
+				f.addOrder(res.Key.Order)
+			default:
 				f.add(res)
 			}
 		}

@@ -172,6 +172,8 @@ type Finding struct {
 	Reservations []*ledger.Reservation
 	// Refused lists the orders whose commands were rejected and that have no matching reservation.
 	Refused []string
+	// Orders lists the orders that match by their own records, and have no matching reservation.
+	Orders []string
 	// Next is the token of the next page, or empty on the last page.
 	Next string
 	// ArchiveOmitted reports that the tenant has archived orders, which can be found only by order ID or payment ID.
@@ -213,7 +215,7 @@ func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Findi
 		}
 		f.ArchiveOmitted = len(startRows) > 0
 		raw, ok, err := paidOrderRead.Wait()
-		if ok && f.ArchiveOmitted {
+		if ok {
 			paidOrder, err = schema.DecodeInbox(raw)
 		}
 		return err
@@ -235,7 +237,12 @@ func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Findi
 			}
 		}
 	}
-	err = x.findCalls(ctx, tenant, id, &f)
+	if err := x.findCalls(ctx, tenant, id, &f); err != nil {
+		return f, err
+	}
+
+	f.addOrder(paidOrder)
+	err = x.findOrders(ctx, tenant, id, size, &f)
 	return f, err
 }
 

@@ -76,6 +76,12 @@ func (d *paymentTxn) tellHistory(tx kv.Tx, view *payment.View, old *payment.Paym
 		d.history.Store(tx, d.now, tellRefunds(view, p))
 		d.result.Unsettled = d.history.Unsettled()
 	}
+
+	if d.store.db.KnownFormat() >= schema.Format8 {
+		for i := range p.Refunds {
+			tx.Set(d.store.keys.RefundedOrders(p.Tenant, p.Refunds[i].ID).Str(p.Order), nil)
+		}
+	}
 }
 
 // tellRefunds passes what p has given back to its order's history. work reports whether the verdict may have changed.

@@ -13,12 +13,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// anonymizeOrder changes a reservation and its rows in the order index.
+// anonymizeOrder changes a reservation and its rows in the order index, or the attributes in an order's row.
 func (r *run) anonymizeOrder(row kv.KeyValue) (*change, error) {
-	res, err := r.keys.DecodeReservationRow(row)
+	res, err := hints.Decode(r.keys, row)
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +30,13 @@ func (r *run) anonymizeOrder(row kv.KeyValue) (*change, error) {
 	if !changed {
 		return nil, nil
 	}
-	c := &change{Record: Record{Kind: KindOrder, ID: res.Key.Order}, order: res.Key.Order, totals: charges.LeavesOf(res)}
+	c := &change{Record: Record{Kind: KindOrder, ID: res.Key.Order}, order: res.Key.Order}
+	if isOrderRow := res.Key.Benefit == ""; isOrderRow {
+		c.write, err = r.relabel(row, res.Attempts[0].Attributes)
+		return c, err
+	}
+
+	c.totals = charges.LeavesOf(res)
 	if busy {
 		return c, nil
 	}
@@ -43,6 +50,21 @@ func (r *run) anonymizeOrder(row kv.KeyValue) (*change, error) {
 		}
 	}
 	return c, nil
+}
+
+// relabel returns the write that replaces the attributes in an order's row.
+func (r *run) relabel(row kv.KeyValue, attributes []ledger.Attribute) (func(kv.Tx), error) {
+	old, err := schema.Orders.Decode(r.keys, row)
+	if err != nil {
+		return nil, err
+	}
+
+	next := *old
+	next.Attributes = attributes
+	return func(tx kv.Tx) {
+		r.task.CleanFrom = 0
+		schema.Orders.Put(r.keys, tx, old, &next)
+	}, nil
 }
 
 // anonymizeAttempts changes a reservation after its survey, and reports whether there was anything to change.

@@ -28,6 +28,33 @@ func (s *Store) KeepReason(ctx context.Context, reason *schema.Reason) error {
 	})
 }
 
+// KeepRefundReason stores the reason for a refund or an undo that is about to run. It does nothing if the order has
+// recorded that command, so a retry neither changes a reason nor brings back one that was erased.
+func (s *Store) KeepRefundReason(ctx context.Context, c *ledger.Command, text, author string) error {
+	undo := c.Op == ledger.OpUndoRefund
+	reason := &schema.Reason{Tenant: c.Key.Tenant, Order: c.Key.Order, Text: text, Author: author}
+	reason.ID = schema.RefundReasonID(c.Key.Order, c.ID, undo)
+
+	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		if err := s.db.Require(tx, schema.Format5, "an erasable reason"); err != nil {
+			return err
+		}
+
+		o, err := s.views.ReadOrder(tx, c.Key.Tenant, c.Key.Order)
+		if err != nil {
+			return err
+		}
+
+		known := o.History.Refund(c.ID)
+		recorded := known != nil && (!undo || known.Cancelled())
+		inStore := o.Revision > 0 || slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool { return res.Archive == 0 })
+		if inStore && !recorded {
+			schema.Reasons.Put(s.keys, tx, nil, reason)
+		}
+		return nil
+	})
+}
+
 // RevealReasons replaces the references in the texts with their reasons. It reads nothing if there are none.
 func (s *Store) RevealReasons(ctx context.Context, tenant string, texts ...*string) error {
 	return reasons.Reveal(ctx, s.db, tenant, texts)

@@ -23,15 +23,19 @@ func (r *run) findShared(ctx context.Context) error {
 		return err
 	}
 
-	// Reservations sort before the records of files, so one cursor serves both.
-	err = r.scan(ctx, r.keys.TenantReservations(r.task.Tenant), func(rows []kv.KeyValue) error {
+	mark := func(rows []kv.KeyValue) error {
 		r.markOthersIn(rows)
 		return r.passed(rows[len(rows)-1].Key, len(rows))
-	})
-	if err != nil {
+	}
+
+	// Reservations, the records of files and the rows of orders sort in this sequence, so one cursor serves all.
+	if err := r.scan(ctx, r.keys.TenantReservations(r.task.Tenant), mark); err != nil {
 		return err
 	}
-	return r.eachFile(ctx, hints.AllFiles(r.db), func(f hints.File) error { return r.markOthersInFile(ctx, f) })
+	if err := r.eachFile(ctx, hints.AllFiles(r.db), func(f hints.File) error { return r.markOthersInFile(ctx, f) }); err != nil {
+		return err
+	}
+	return r.scan(ctx, slotted(schema.TableOrder)(r.keys, r.task.Tenant), mark)
 }
 
 // sampleValues reads ever more orders with each value, until one is somebody else's or none is left.
@@ -83,7 +87,7 @@ func (r *run) markOthersAmong(ctx context.Context, keys hints.Set) error {
 
 func (r *run) markOthersIn(rows []kv.KeyValue) {
 	for _, row := range rows {
-		if res, err := r.keys.DecodeReservationRow(row); err == nil { // the audit reports unreadable rows
+		if res, err := hints.Decode(r.keys, row); err == nil { // the audit reports unreadable rows
 			r.markOthers(res)
 		}
 	}

@@ -12,7 +12,7 @@ const ordersStageName, archiveStageName = "orders", "archive"
 
 // Stages that both erasures and sweeps have.
 var (
-	ordersStage   = stage{name: ordersStageName, ranges: slotted(schema.TableReservation), visit: (*run).anonymizeOrder, find: (*run).findOrders}
+	ordersStage   = stage{name: ordersStageName, ranges: wholeOrders, visit: (*run).anonymizeOrder, find: (*run).findOrders}
 	archiveStage  = stage{name: archiveStageName, begin: (*run).anonymizeArchive}
 	cartsStage    = stage{name: "carts", ranges: slotted(schema.TableOrder), visit: (*run).anonymizeCart, find: (*run).findTexts}
 	pastUseStage  = stage{"past usage", (*run).loadLimits, ofTenant(schema.TablePastUse), (*run).deletePastUse, (*run).findPastUse}
@@ -32,7 +32,7 @@ var sweepStages = []stage{
 var erasureStages = []stage{
 	// These change nothing. The first is cheap, and is all that a waiting erasure usually repeats.
 	{name: "open business", begin: (*run).findOpenBusiness},
-	{name: "survey of orders", ranges: slotted(schema.TableReservation), visit: (*run).surveyRow, find: (*run).findOrders},
+	{name: "survey of orders", ranges: wholeOrders, visit: (*run).surveyRow, find: (*run).findOrders},
 	{name: "survey of the archive", begin: (*run).surveyArchive},
 	{name: "survey of imported uses", begin: (*run).surveyPastUse},
 	{name: "wallets", begin: (*run).checkWallets},
@@ -80,6 +80,11 @@ func slotted(table string) func(*schema.Keys, string) []kv.Range {
 		}
 		return ranges
 	}
+}
+
+// wholeOrders selects a tenant's reservations, and the rows of its orders.
+func wholeOrders(k *schema.Keys, tenant string) []kv.Range {
+	return append(slotted(schema.TableReservation)(k, tenant), slotted(schema.TableOrder)(k, tenant)...)
 }
 
 // ofTenant selects a tenant's rows of a table whose keys begin with the tenant.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -46,7 +47,7 @@ func (r *run) findOpenBusiness(ctx context.Context) error {
 }
 
 func (r *run) surveyRow(row kv.KeyValue) (*change, error) {
-	res, err := r.keys.DecodeReservationRow(row)
+	res, err := hints.Decode(r.keys, row)
 	if err == nil {
 		r.survey(res)
 	}

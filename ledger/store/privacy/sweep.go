@@ -42,12 +42,18 @@ func (s *Store) Sweep(ctx context.Context, cutoff time.Time) (*Sweep, error) {
 		return w, err
 	}
 
-	return w, s.db.SkipScan(ctx, func(key []byte) ([]byte, error) {
-		k := s.keys.Read(key, schema.TableBudget)
-		task := &schema.Erasure{Tenant: k.Str(), ID: ledger.ErasedByPolicy}
-		w.runs = append(w.runs, &run{Store: s, task: task, cutoff: cutoff})
-		return s.keys.Table(schema.TableBudget).Str(task.Tenant).All().End, k.Err
-	}, s.keys.Table(schema.TableBudget).All())
+	withBudgets, err := s.db.Tenants(ctx, s.keys.Table(schema.TableBudget))
+	if err != nil {
+		return w, err
+	}
+	withOrders, err := s.db.Tenants(ctx, schema.OrdersPaid.Prefix(s.keys))
+
+	tenants := slices.Concat(withBudgets, withOrders)
+	slices.Sort(tenants)
+	for _, tenant := range slices.Compact(tenants) {
+		w.runs = append(w.runs, &run{Store: s, task: &schema.Erasure{Tenant: tenant, ID: ledger.ErasedByPolicy}, cutoff: cutoff})
+	}
+	return w, err
 }
 
 // Step continues the sweep with the next tenant in turn, and reports whether work remains.

@@ -54,6 +54,7 @@ j  - terms of imported balances, under keys that are also in the ledger
 k* codes
 l  limits
 m* payments
+n  - IDs of orders and refunds
 o  carts
 p  - sessions of staff
 q  batches

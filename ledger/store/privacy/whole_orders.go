@@ -19,8 +19,9 @@ const ordersPerTx = 64
 
 // orderRest is what an order has besides the reservations that were met.
 type orderRest struct {
-	reservations []*ledger.Reservation
-	reasonKeys   [][]byte
+	// parts holds the other reservations, and the attributes in the order's row, by key.
+	parts      map[string]*ledger.Reservation
+	reasonKeys [][]byte
 }
 
 // meet notes a reservation of the subject for followOrders, unless this stage has followed its order.
@@ -79,8 +80,8 @@ func (r *run) followOrders(ctx context.Context) error {
 		r.orders[ids[i]] = r.task.Stage
 		reasonKeys = append(reasonKeys, rest.reasonKeys...)
 
-		for _, res := range rest.reservations {
-			switch key := r.keys.Reservation(res.Key); {
+		for _, part := range slices.Sorted(maps.Keys(rest.parts)) {
+			switch key, res := []byte(part), rest.parts[part]; {
 			case res.Archive != 0:
 				archived[res.Archive] = append(archived[res.Archive], r.keys.Relative(key))
 			case r.isGuest(res):
@@ -108,15 +109,21 @@ func (r *run) followOrders(ctx context.Context) error {
 // readRest skips unreadable rows, which the audit reports.
 func (r *run) readRest(rd kv.Reader, order string) (rest orderRest, err error) {
 	reasons := rd.Range(schema.ReasonsByOrder.Prefix(r.keys, r.task.Tenant, order).All(), kv.RangeOptions{})
+	ownRead := rd.Range(kv.KeyRange(r.keys.Order(r.task.Tenant, order)), kv.RangeOptions{})
 	rows, _, err := rd.Range(r.keys.OrderPrefix(r.task.Tenant, order).All(), kv.RangeOptions{}).Wait()
 	if err != nil {
 		return rest, err
 	}
+	own, _, err := ownRead.Wait()
+	if err != nil {
+		return rest, err
+	}
 
-	for _, row := range rows {
-		res, err := r.keys.DecodeReservationRow(row)
+	rest.parts = map[string]*ledger.Reservation{}
+	for _, row := range slices.Concat(rows, own) {
+		res, err := hints.Decode(r.keys, row)
 		if err == nil && !slices.Contains(r.met[order], res.Key.Benefit) {
-			rest.reservations = append(rest.reservations, res)
+			rest.parts[string(row.Key)] = res
 		}
 	}
 

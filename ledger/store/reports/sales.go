@@ -54,6 +54,39 @@ func (s *Reports) Sales(ctx context.Context, q Query, visit func(*Sale) error) e
 	return flush()
 }
 
+// SalesWithoutBenefit is like Sales for the orders that were first paid in the period, and have spent no benefit.
+func (s *Reports) SalesWithoutBenefit(ctx context.Context, q Query, visit func(*Sale) error) error {
+	if q.Filtered() {
+		return ledger.Invalid("all_orders", "true", "without a budget, funder or kind", "adds orders that have no budget")
+	}
+
+	selected := views.OrderQuery{Tenant: q.Tenant, Period: q.Period, WithoutBenefit: true}
+	for token := ""; ; {
+		page, err := s.views.PaidOrders(ctx, selected, db.Page{Size: db.MaxPageSize, Token: token})
+		if err != nil {
+			return err
+		}
+		if page.Incomplete {
+			return ledger.Invalid("all_orders", "true", "once store format 8 has listed the earlier orders", "would leave orders out")
+		}
+
+		for i := range page.Orders {
+			o := &page.Orders[i]
+			if hasTotal := o.Currency != ""; !hasTotal {
+				continue
+			}
+			if err := visit(&Sale{o.ID, o.Paid, &o.Sale}); err != nil {
+				return err
+			}
+		}
+
+		token = page.Next
+		if token == "" {
+			return nil
+		}
+	}
+}
+
 // paidAt returns when an attempt was first spent.
 func paidAt(a *ledger.Attempt) (_ time.Time, spent bool) {
 	steps := report.Steps(a)

@@ -66,6 +66,7 @@ const (
 	reservationUnpaidParts
 	reservationGrant
 	reservationRejectedCommits
+	reservationSales
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {

@@ -39,11 +39,7 @@ func useFlags(u *ledger.Use) (flags uint64) {
 
 // uses writes an attempt's attributes and limit usage.
 func (e *enc) uses(a *ledger.Attempt) {
-	e.uvarint(uint64(len(a.Attributes)))
-	for _, at := range a.Attributes {
-		e.str(at.Name)
-		e.str(at.Value)
-	}
+	e.attributes(a.Attributes)
 	e.uvarint(uint64(len(a.Uses)))
 	for i := range a.Uses {
 		u := &a.Uses[i]
@@ -56,16 +52,29 @@ func (e *enc) uses(a *ledger.Attempt) {
 }
 
 func (d *dec) uses(a *ledger.Attempt) {
-	a.Attributes = make([]ledger.Attribute, d.bounded(ledger.MaxAttributes))
-	for i := range a.Attributes {
-		a.Attributes[i] = ledger.Attribute{Name: d.internedStr(), Value: d.str()}
-	}
+	a.Attributes = d.attributes()
 	a.Uses = make([]ledger.Use, d.bounded(ledger.MaxUses))
 	for i := range a.Uses {
 		a.Uses[i] = ledger.Use{Limit: d.internedStr(), Created: d.timeFrom(a.Created), Window: d.timeFrom(a.Created), Of: uint8(d.bounded(255))}
 		flags := d.bounded(useMoney | useFold)
 		a.Uses[i].Money, a.Uses[i].Fold = flags&useMoney != 0, flags&useFold != 0
 	}
+}
+
+func (e *enc) attributes(all []ledger.Attribute) {
+	e.uvarint(uint64(len(all)))
+	for _, at := range all {
+		e.str(at.Name)
+		e.str(at.Value)
+	}
+}
+
+func (d *dec) attributes() []ledger.Attribute {
+	all := make([]ledger.Attribute, d.bounded(ledger.MaxAttributes))
+	for i := range all {
+		all[i] = ledger.Attribute{Name: d.internedStr(), Value: d.str()}
+	}
+	return all
 }
 
 // limitsReached writes the limits that a rejection reported.

@@ -66,6 +66,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	e.unpaidParts(r)
 	e.redeemedGrant(r)
 	e.rejectedCommits(r)
+	e.receiptSales(r)
 	return e
 }
 
@@ -184,6 +185,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	d.unpaidParts(r)
 	d.redeemedGrant(r)
 	d.rejectedCommits(r)
+	d.receiptSales(r)
 	return d.end()
 }
 

@@ -220,6 +220,9 @@ const (
 	orderResent
 	orderFromCart
 	orderMinimumCharge
+	orderAttributes
+	orderPaid
+	orderIdle
 )
 
 // orderTags appends what formats 4 to 8 add to an order's row.
@@ -249,6 +252,7 @@ func (e *enc) orderTags(o *order.Row) {
 	e.mark(orderResent, p != nil && p.Command.By.Resent)
 	e.mark(orderFromCart, p != nil && p.Command.Cart.FromCart)
 	e.tagged(orderMinimumCharge, p != nil && p.Command.Cart.MinimumCharge != 0, func() { e.svarint(p.Command.Cart.MinimumCharge) })
+	e.orderRecord(o)
 }
 
 func (d *dec) orderTags(o *order.Row) {
@@ -265,6 +269,7 @@ func (d *dec) orderTags(o *order.Row) {
 		o.Pending.Command.Cart.FromCart = d.mark(orderFromCart)
 		d.tagged(orderMinimumCharge, func() { o.Pending.Command.Cart.MinimumCharge = d.svarint() })
 	}
+	d.orderRecord(o)
 }
 
 func (d *dec) recordedChange(p *order.Change) {

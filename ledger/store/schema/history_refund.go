@@ -23,6 +23,9 @@ const refundResent tag = 11
 // refundGoodwillLine is the tag of the line that goodwill names (format 8).
 const refundGoodwillLine tag = 12
 
+// Tags of the time of a refund's last call, and of the call that an undo has taken back (format 8).
+const refundTime, refundMade tag = 13, 14
+
 // EncodeOrderRefund encodes a refund of an order.
 func EncodeOrderRefund(r *revision.Refund) []byte {
 	e := enc(make([]byte, 0, 128))
@@ -54,6 +57,12 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 	e.refundLines(r)
 	e.mark(refundResent, r.Resent)
 	e.goodwillLine(refundGoodwillLine, &r.Request)
+	e.tagged(refundTime, !r.At.IsZero(), func() { e.time(r.At) })
+	e.tagged(refundMade, r.Made != nil, func() {
+		e.time(r.Made.At)
+		e.str(r.Made.By)
+		e.str(r.Made.Correlation)
+	})
 	return e
 }
 
@@ -79,6 +88,8 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 	d.refundLines(&r)
 	r.Resent = d.mark(refundResent)
 	d.goodwillLine(refundGoodwillLine, &r.Request)
+	d.tagged(refundTime, func() { r.At = d.time() })
+	d.tagged(refundMade, func() { r.Made = &revision.Act{At: d.time(), By: d.str(), Correlation: d.str()} })
 	return r, d.end()
 }
 

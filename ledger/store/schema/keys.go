@@ -71,6 +71,7 @@ var _ = map[string]struct{}{
 	TableCode: {}, TableCodeBatch: {}, TableGuess: {}, TableActivity: {}, TablePastUse: {}, TableLot: {}, tableCatalog: {}, tableOpening: {},
 	TableSink: {}, TableCursor: {}, tableRelay: {}, tableParked: {}, TableIndex: {},
 	TableLimit: {}, TableCount: {}, TableShare: {}, TableCalls: {}, TableSaga: {}, TablePayment: {}, tableCaseList: {}, tableReconcile: {}, TableApproval: {}, TableArchive: {}, TableRegion: {}, TableOrder: {}, TableHistory: {},
+	tableOrderKeys: {},
 }
 
 // Layout constants. They are part of the stored format.

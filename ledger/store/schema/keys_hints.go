@@ -105,12 +105,19 @@ func (s *Keys) Rehint(tx kv.Tx, row []byte, old, next []Term) {
 }
 
 // TextTerms returns the terms of a row, which may be nil.
-func (t *Table[R]) TextTerms(r *R) []Term {
-	if r == nil || t.hasText == nil || !t.hasText(r) {
+func (t *Table[R]) TextTerms(r *R) (terms []Term) {
+	if r == nil {
 		return nil
 	}
-	tenant, _ := t.Identify(r)
-	return []Term{TextTerm(tenant)}
+
+	if t.terms != nil {
+		terms = t.terms(r)
+	}
+	if t.hasText != nil && t.hasText(r) {
+		tenant, _ := t.Identify(r)
+		terms = append(terms, TextTerm(tenant))
+	}
+	return terms
 }
 
 // ReservationTerms returns all terms that a reservation may be filed under.

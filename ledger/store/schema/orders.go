@@ -21,6 +21,7 @@ var Orders = &Table[order.Row]{
 	hasText: func(o *order.Row) bool {
 		return len(o.Refusals) > 0 || o.Pending != nil && len(o.Pending.Command.Attributes) > 0
 	},
+	terms: func(o *order.Row) []Term { return ReservationTerms(AsReservation(o)) },
 	decode: func(_ *Keys, o *order.Row, row kv.KeyValue) (*order.Row, error) {
 		return DecodeOrderRow(o.Tenant, o.ID, row.Value)
 	},

@@ -18,11 +18,21 @@ import (
 //
 // It is never in both places.
 
-// FitsInline reports whether a reservation can carry an order's row. Such a row has no index entry and no free text, so
+// FitsInline reports whether a reservation can carry an order's row. Such a row has no work and no personal data, so
 // scanners and erasures need not find it.
 func FitsInline(o *order.Row) bool {
 	settled := o.Pending == nil && o.Due.IsZero()
-	return settled && len(o.Refusals) == 0 && o.InlineHistory != ""
+	personal := len(o.Refusals)+len(o.Attributes) > 0
+	return settled && !personal && o.InlineHistory != ""
+}
+
+// PutInlineOrder is like [Table.Put] for an inline row. It returns the value for the carrier, which the caller must store.
+func (s *Keys) PutInlineOrder(tx kv.Tx, old, next *order.Row) string {
+	before := cmp.Or(old, &order.Row{})
+	if reindexed := !before.Paid.Equal(next.Paid) || !before.Idle.Equal(next.Idle); reindexed { // saves building the keys
+		Orders.reindex(tx, Orders.Footprint(s, old), Orders.Footprint(s, next))
+	}
+	return string(EncodeOrderRow(next))
 }
 
 // DecodeInlineOrder decodes the order's row that a reservation carries.

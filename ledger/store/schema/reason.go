@@ -1,6 +1,12 @@
 package schema
 
-import "github.com/coffer-ledger/coffer/ledger/kv"
+import (
+	"crypto/sha256"
+	"encoding/base32"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+)
 
 // Reason is free text that a person gave for a command. The command and its entries hold only a reference to it.
 type Reason struct {
@@ -24,6 +30,13 @@ func (r *Reason) Reference() string { return ReasonPrefix + r.ID }
 
 // String returns what readers see in place of the reference. The ID keeps it unique, as the name of a grant must be.
 func (r *Reason) String() string { return r.Text + " (" + r.Author + ", " + r.ID + ")" }
+
+// RefundReasonID returns the ID of the reason that the API was given for a refund or its undo. Nothing refers to such a
+// reason, so entries and events do not show it.
+func RefundReasonID(order, refund string, undo bool) string {
+	hash := sha256.Sum256(fmt.Appendf(nil, "%q %q %t", order, refund, undo))
+	return base32.StdEncoding.EncodeToString(hash[:])[:13]
+}
 
 // Reasons is the table of reasons (format 5).
 var Reasons = &Table[Reason]{

@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"slices"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/order"
 )
@@ -44,4 +46,42 @@ func SaleInStub(v []byte) (*order.Sale, error) {
 
 	d.uvarint() // the file
 	return d.sale(), CorruptIf("stub of a reservation", d.end())
+}
+
+// saleReceipt returns the index of the receipt with which an attempt has recorded a sale, or -1.
+func saleReceipt(a *ledger.Attempt) int {
+	for i := range a.Receipts {
+		if a.Receipts[i].Sale != nil {
+			return i
+		}
+	}
+	return -1
+}
+
+// receiptSales writes the sale of each attempt, which has at most one (format 8).
+func (e *enc) receiptSales(r *ledger.Reservation) {
+	present := slices.ContainsFunc(r.Attempts, func(a ledger.Attempt) bool { return saleReceipt(&a) >= 0 })
+
+	e.tagged(reservationSales, present, func() {
+		for i := range r.Attempts {
+			a := &r.Attempts[i]
+			at := saleReceipt(a)
+			e.uvarint(uint64(at + 1))
+			if at >= 0 {
+				e.svarint(a.Receipts[at].Sale.Amount)
+				e.str(a.Receipts[at].Sale.Currency)
+			}
+		}
+	})
+}
+
+func (d *dec) receiptSales(r *ledger.Reservation) {
+	d.tagged(reservationSales, func() {
+		for i := range r.Attempts {
+			receipts := r.Attempts[i].Receipts
+			if n := d.bounded(uint64(len(receipts))); n > 0 {
+				receipts[n-1].Sale = &ledger.OrderTotal{Amount: d.svarint(), Currency: d.internedStr()}
+			}
+		}
+	})
 }

@@ -19,7 +19,9 @@ type Table[R any] struct {
 	// decode decodes a row. keyFields has only the fields that were parsed from the row's key.
 	decode func(s *Keys, keyFields *R, row kv.KeyValue) (*R, error)
 	// hasText reports whether an erasure must look at a row, whoever it is about; see [TextTerm].
-	hasText  func(*R) bool
+	hasText func(*R) bool
+	// terms, if set, returns the row's other terms.
+	terms    func(*R) []Term
 	Indexes  []*Index[R]
 	Counters []*Index[R]
 }
@@ -117,22 +119,34 @@ func (t *Table[R]) Put(s *Keys, tx kv.Tx, old, next *R) {
 // a row in place, or that have already encoded it.
 func (t *Table[R]) Replace(s *Keys, tx kv.Tx, old Footprint, next *R, value []byte) {
 	current := t.Footprint(s, next)
-	// clearIfChanged deletes the old key if it differs from the new one, and reports whether it differs.
-	clearIfChanged := func(from, to []byte) bool {
-		moved := !bytes.Equal(from, to)
-		if moved && from != nil {
-			tx.Clear(from)
-		}
-		return moved
-	}
-	if clearIfChanged(old.row, current.row); next != nil {
+	moved := clearIfChanged(tx, old.row, current.row)
+	if next != nil {
 		tx.Set(current.row, value)
 	}
-	s.Rehint(tx, old.row, old.terms, nil)
-	s.Rehint(tx, current.row, nil, current.terms)
+
+	stays := func(term Term) bool {
+		return !moved && slices.Contains(old.terms, term) && slices.Contains(current.terms, term)
+	}
+	s.Rehint(tx, old.row, slices.DeleteFunc(slices.Clone(old.terms), stays), nil)
+	s.Rehint(tx, current.row, nil, slices.DeleteFunc(slices.Clone(current.terms), stays))
+
+	t.reindex(tx, old, current)
+}
+
+// clearIfChanged deletes the old key if it differs from the new one, and reports whether it differs.
+func clearIfChanged(tx kv.Tx, from, to []byte) bool {
+	moved := !bytes.Equal(from, to)
+	if moved && from != nil {
+		tx.Clear(from)
+	}
+	return moved
+}
+
+// reindex updates the indexes and counters.
+func (t *Table[R]) reindex(tx kv.Tx, old, current Footprint) {
 	for i, e := range current.entries {
 		prev := old.entries[i]
-		if changed := clearIfChanged(prev.Key, e.Key) || !bytes.Equal(prev.Value, e.Value); e.Key != nil && (changed || t.Indexes[i].AllowMissing) {
+		if changed := clearIfChanged(tx, prev.Key, e.Key) || !bytes.Equal(prev.Value, e.Value); e.Key != nil && (changed || t.Indexes[i].AllowMissing) {
 			tx.Set(e.Key, e.Value)
 		}
 	}

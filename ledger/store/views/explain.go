@@ -51,7 +51,14 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 	if err := s.addRelatedEvents(ctx, ex, ledger.OrderKey{Tenant: tenant, Order: order, Benefit: benefit}, calls); err != nil {
 		return nil, err
 	}
-	if len(ex.Reservations) == 0 && len(calls) == 0 && len(orderCases) == 0 && len(ex.Timeline) == 0 {
+	hasRow := false
+	if benefit == "" {
+		hasRow, err = s.addHistory(ctx, ex, tenant)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if records := len(ex.Reservations) + len(calls) + len(orderCases) + len(ex.Timeline); records == 0 && !hasRow {
 		r := &ledger.Rejection{Code: ledger.ReservationNotFound, Field: "order_id", Value: fmt.Sprintf("%.40q", order), Message: "has no reservation"}
 		if benefit != "" {
 			r.Message = fmt.Sprintf("has no reservation of benefit %.40q", benefit)

@@ -78,6 +78,9 @@ type Explanation struct {
 	Timeline    []TimelineEvent
 	// OpenCases holds the IDs of the order's open cases, other than requests for approval.
 	OpenCases []string
+	// History and Attributes describe the order as a whole. They are empty if one benefit is explained.
+	History    []HistoryEvent
+	Attributes []ledger.Attribute
 
 	// payments holds the facts and the history of the order, if the repair of an open case depends on them.
 	payments fact.View

@@ -117,6 +117,8 @@ func TestLargestPagesAtADistance(t *testing.T) {
 		{"ListStatements", `"channel":"c-0"`, few},
 		{"ListFacts", `"state":"FACT_STATE_PENDING"`, n},
 		{"ListOwingOrders", ``, 0},
+		{"ListOrders", ``, 0},
+		{"GetSales", ``, 0},
 		{"ListSagas", ``, min(n, 128)},
 		{"ListQueues", ``, few + 2},
 		{"ListJobs", `"queue":"steps"`, n},

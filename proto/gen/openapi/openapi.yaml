@@ -2991,6 +2991,16 @@ components:
       type: object
     ExplainOrderResponse:
       properties:
+        attributes:
+          additionalProperties:
+            type: string
+          description: The order's attributes, such as its customer.
+          type: object
+        history:
+          description: The order's first payment, and its refunds, payouts, reversals and undos, oldest first, even if they have moved no benefit. Empty if a benefit is selected, and once the order is archived.
+          items:
+            $ref: '#/components/schemas/OrderHistoryEvent'
+          type: array
         open_case_ids:
           description: The ids of the order's open cases.
           items:
@@ -3288,6 +3298,11 @@ components:
         next_page_token:
           description: Empty on the last page.
           type: string
+        order_ids:
+          description: Further orders that match although none of their benefits does, such as those without a benefit.
+          items:
+            type: string
+          type: array
         refused_order_ids:
           description: The orders and jobs that match only through rejected commands and never reserved the benefit in question, or through a payment or refund that could not be applied. Use ExplainOrder to see the reasons.
           items:
@@ -4011,6 +4026,51 @@ components:
       properties:
         saga:
           $ref: '#/components/schemas/Saga'
+      type: object
+    GetSalesRequest:
+      properties:
+        budget:
+          description: If set, includes only this campaign.
+          maxLength: 257
+          type: string
+        period_end:
+          maxLength: 10
+          type: string
+        period_start:
+          description: The first and the last month (2026-04) or day (2026-04-15), for up to 366 days. Defaults to the last 30 days.
+          maxLength: 10
+          type: string
+        time_zone:
+          description: The IANA time zone of the days. Defaults to UTC.
+          maxLength: 64
+          type: string
+      type: object
+    GetSalesResponse:
+      description: GetSalesResponse has one row per campaign and currency in each list. Rows whose figures are all zero are omitted.
+      properties:
+        days:
+          description: The rows of each day, oldest first.
+          items:
+            $ref: '#/components/schemas/SalesRow'
+          type: array
+        first_day:
+          description: The days that the response covers, such as 2026-04-15.
+          type: string
+        last_day:
+          type: string
+        lifetime:
+          description: The totals from the start of each campaign through the last day.
+          items:
+            $ref: '#/components/schemas/SalesRow'
+          type: array
+        totals:
+          description: Their totals.
+          items:
+            $ref: '#/components/schemas/SalesRow'
+          type: array
+        unavailable:
+          description: True if there are no rows because the order index is off or is being built, or because there would be too many.
+          type: boolean
       type: object
     GetSharesRequest:
       properties:
@@ -5495,6 +5555,43 @@ components:
           description: Empty on the last page.
           type: string
       type: object
+    ListOrdersRequest:
+      properties:
+        customer:
+          description: If set, lists only this customer's orders. Those from the last two seconds may be missing.
+          maxLength: 128
+          type: string
+        page_size:
+          description: Maximum number of results, up to 1000. Defaults to 100. A page may have fewer.
+          type: integer
+        page_token:
+          maxLength: 2048
+          type: string
+        period_end:
+          maxLength: 40
+          type: string
+        period_start:
+          description: The first and the last month (2026-04), day (2026-04-15) or RFC 3339 time at which the orders were first paid.
+          maxLength: 40
+          type: string
+        time_zone:
+          description: The IANA time zone of months and days. Defaults to UTC.
+          maxLength: 64
+          type: string
+      type: object
+    ListOrdersResponse:
+      properties:
+        incomplete:
+          description: True after an upgrade, until the earlier orders have been added to the list.
+          type: boolean
+        next_page_token:
+          description: Empty on the last page.
+          type: string
+        orders:
+          items:
+            $ref: '#/components/schemas/PaidOrder'
+          type: array
+      type: object
     ListOwingOrdersRequest:
       properties:
         page_size:
@@ -6158,6 +6255,28 @@ components:
           maxLength: 128
           type: string
       type: object
+    OrderHistoryEvent:
+      description: OrderHistoryEvent is something that was done to an order as a whole.
+      properties:
+        actor:
+          description: Who did it and why, if that is known.
+          type: string
+        reason:
+          type: string
+        refund_id:
+          description: The refund, payout or reversal, and whether this is its undo. Empty for the payment.
+          type: string
+        text:
+          description: What was done, as a sentence.
+          type: string
+        time:
+          description: Unset for a refund from before store format 8.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        undo:
+          type: boolean
+      type: object
     OrderLine:
       description: OrderLine is an order as recorded in an order file.
       properties:
@@ -6425,6 +6544,55 @@ components:
           description: Since when the order has owed money without a break.
           example: "2026-05-31T12:00:00Z"
           format: date-time
+          type: string
+      type: object
+    PaidOrder:
+      description: PaidOrder is the current state of an order that has been paid. An order without a total has no currency or amounts.
+      properties:
+        currency:
+          type: string
+        customer:
+          description: Empty for a guest, and after an erasure.
+          type: string
+        discounts_minor:
+          description: What campaigns have paid, and what gift cards and store credit have, less what has returned to them.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        order_id:
+          type: string
+        owed_minor:
+          description: What the customer is still owed for returns and goodwill.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        pay_time:
+          description: The time of its first payment.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        sales_minor:
+          description: The price before discounts, and what is left of it after returns.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        total_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        verdict:
+          enum:
+            - ORDER_VERDICT_UNSPECIFIED
+            - ORDER_VERDICT_UNPAID
+            - ORDER_VERDICT_SHIP
+            - ORDER_VERDICT_UNDERPAID
+            - ORDER_VERDICT_OVERPAID
+            - ORDER_VERDICT_REFUNDED
+            - ORDER_VERDICT_REVIEW
+          type: string
+        wallets_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
       type: object
     ParkedKey:
@@ -7318,6 +7486,10 @@ components:
           type: string
         payment_id:
           description: 'The payment that the provider has refunded. With it, a refund that does not fit yet is not rejected: it waits for the payment''s commit, and opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment returns no benefit.'
+          maxLength: 128
+          type: string
+        reason:
+          description: Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of the order's customer removes it. A repeat does not change it.
           maxLength: 128
           type: string
         refund_id:
@@ -8406,6 +8578,10 @@ components:
           description: The payment that has gone back. Required unless undo is set.
           maxLength: 128
           type: string
+        reason:
+          description: As in RefundOrder.
+          maxLength: 128
+          type: string
         reversal_id:
           description: The reversal's id within the order, such as that of the dispute. It must differ from the ids of the order's refunds.
           maxLength: 128
@@ -8653,6 +8829,31 @@ components:
         tries:
           description: The number of times the message for the current state was sent.
           type: integer
+      type: object
+    SalesRow:
+      description: SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it has a total and the store has format 8 by then. An order with two campaigns counts for both.
+      properties:
+        budget:
+          type: string
+        cost_minor:
+          description: What the campaign has spent on any order, less what refunds have returned to it.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        currency:
+          type: string
+        day:
+          description: Empty in a row of totals.
+          type: string
+        orders:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        sales_minor:
+          description: 'The totals of those orders. The figure is gross: discounts and returns are not deducted. The export of sales has both.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
       type: object
     ScheduledGrant:
       properties:
@@ -14108,6 +14309,30 @@ paths:
       summary: GetReport
       tags:
         - ReportService
+  /coffer.v1.ReportService/GetSales:
+    post:
+      description: GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's figures are not final.
+      operationId: ReportGetSales
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetSalesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/GetSalesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: GetSales
+      tags:
+        - ReportService
   /coffer.v1.ReservationService/Commit:
     post:
       description: Commit spends all or part of a hold.
@@ -14363,6 +14588,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: HoldOrder
+      tags:
+        - ReservationService
+  /coffer.v1.ReservationService/ListOrders:
+    post:
+      description: ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store format 8.
+      operationId: ReservationListOrders
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListOrdersRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListOrdersResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ListOrders
       tags:
         - ReservationService
   /coffer.v1.ReservationService/ListOwingOrders:

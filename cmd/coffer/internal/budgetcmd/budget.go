@@ -28,6 +28,7 @@ type Budget struct {
 	Reshard  budgetReshard  `cmd:"" help:"Change a budget's number of buckets while it is in use."`
 	Buckets  budgetBuckets  `cmd:"" help:"Show the balance and load of each bucket."`
 	Spending budgetSpending `cmd:"" help:"Show a budget's balances over time."`
+	Sales    budgetSales    `cmd:"" help:"Show what campaigns have sold and cost."`
 	List     budgetList     `cmd:"" help:"List the tenant's budgets."`
 	Get      budgetGet      `cmd:"" help:"Show one budget and its buckets."`
 }

@@ -196,6 +196,9 @@ func ReservationTable(c *cli.Context, list []*cofferv1.Reservation) {
 func PrintExplanation(c *cli.Context, res *cofferv1.ExplainOrderResponse) {
 	c.Printf("order %s\n", res.OrderId)
 	var attributes []string
+	for name, value := range res.GetAttributes() {
+		attributes = append(attributes, name+"="+value)
+	}
 	for _, r := range res.Reservations {
 		for name, value := range r.GetAttributes() {
 			attributes = append(attributes, name+"="+value)
@@ -209,7 +212,21 @@ func PrintExplanation(c *cli.Context, res *cofferv1.ExplainOrderResponse) {
 		ReservationTable(c, res.Reservations)
 		c.Printf("\n")
 	}
-	PrintTimeline(c, res.Timeline)
+	if len(res.History) > 0 {
+		printHistory(c, res.History)
+	}
+	if len(res.Timeline) > 0 {
+		PrintTimeline(c, res.Timeline)
+	}
+}
+
+func printHistory(c *cli.Context, events []*cofferv1.OrderHistoryEvent) {
+	t := c.Table([]string{"time", "history", "id", "actor", "reason"})
+	for _, e := range events {
+		t.Row(terminal.Timestamp(e.GetTime()), e.GetText(), e.GetRefundId(), e.GetActor(), e.GetReason())
+	}
+	t.Print()
+	c.Printf("\n")
 }
 
 // PrintTimeline prints an order's timeline as a table.

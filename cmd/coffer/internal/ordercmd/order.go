@@ -26,7 +26,7 @@ type Order struct {
 	ReversePayment orderReversePayment `cmd:"" help:"Report that a payment has gone back, though no goods did."`
 	Get            orderGet            `cmd:"" help:"Show an order's status, benefits and refunds."`
 	Explain        orderExplain        `cmd:"" help:"Show everything that happened to an order."`
-	List           orderList           `cmd:"" help:"List the orders of a budget by state and age."`
+	List           orderList           `cmd:"" help:"List the paid orders, or the benefits of a campaign or wallet."`
 	Owing          orderOwing          `cmd:"" help:"List the orders that owe their customers money."`
 	Find           orderFind           `cmd:"" help:"Find orders by payment, refund, operation or correlation ID."`
 

@@ -84,6 +84,9 @@ func (o *orderFind) find(ctx context.Context, s *cli.Server) (f *findings, err e
 	if req := o.related(f); req != nil {
 		res, err := s.ListReservations(ctx, req)
 		f.orders.Reservations, f.orders.Jobs, f.orders.NextPageToken = res.GetReservations(), res.GetJobs(), res.GetNextPageToken()
+		if err == nil && o.Page == "" {
+			err = f.addOrdersWith(ctx, s, req.GetAttributes())
+		}
 		return f, err
 	}
 	if o.Page != "" {
@@ -91,6 +94,18 @@ func (o *orderFind) find(ctx context.Context, s *cli.Server) (f *findings, err e
 		f.orders, err = s.FindReservations(ctx, byID)
 	}
 	return f, err
+}
+
+// addOrdersWith adds the orders that have one of the attributes, but no benefit with it.
+func (f *findings) addOrdersWith(ctx context.Context, s *cli.Server, attributes map[string]string) error {
+	for name, value := range attributes {
+		res, err := s.FindReservations(ctx, &cofferv1.FindReservationsRequest{Attribute: name, Id: value})
+		if err != nil {
+			return err
+		}
+		f.orders.OrderIds = append(f.orders.OrderIds, res.GetOrderIds()...)
+	}
+	return nil
 }
 
 // related returns the request for the orders of the customer, code or attribute that was found instead of orders, or nil.
@@ -122,8 +137,11 @@ func (f *findings) print(c *cli.Context) {
 		c.Printf("\n")
 	}
 	res := f.orders
-	if len(res.Reservations)+len(res.Jobs) > 0 || len(res.RefusedOrderIds)+len(f.matches) == 0 {
+	if len(res.Reservations)+len(res.Jobs) > 0 || len(res.RefusedOrderIds)+len(res.OrderIds)+len(f.matches) == 0 {
 		printMatches(c, res.Reservations, res.Jobs)
+	}
+	for _, order := range res.OrderIds {
+		c.Printf("order %s: coffer order get %s shows it\n", order, order)
 	}
 	if res.ArchiveOmitted {
 		c.Printf("archived orders were searched only by order id and payment id\n")

@@ -15,37 +15,52 @@ import (
 )
 
 type orderList struct {
-	Budget        string            `arg:"" optional:"" help:"Name of the budget or wallet: KEY or FUNDER/KEY. Optional with --attribute."`
-	Attribute     map[string]string `help:"Only orders reserved with this attribute, such as customer=c-17; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
-	State         string            `help:"Only orders in this state: ${enum}." enum:"any,reserved,committed,partly_reversed,reversed,released,expired" default:"any"`
-	OlderThan     time.Duration     `help:"Only orders reserved more than this long ago." placeholder:"10m" range:"more than 0s"`
-	NewerThan     time.Duration     `help:"Only orders reserved within this period." placeholder:"1h" range:"more than 0s"`
-	Newest        bool              `help:"List the newest orders first instead of the oldest."`
-	cli.PageFlags `embed:""`
+	Budget         string `arg:"" optional:"" help:"Campaign or wallet whose benefits to list: KEY or FUNDER/KEY."`
+	paidOrderFlags `embed:""`
+	Attribute      map[string]string `help:"Only orders reserved with this attribute, such as customer=c-17; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
+	State          string            `help:"Only orders in this state: ${enum}." enum:"any,reserved,committed,partly_reversed,reversed,released,expired" default:"any"`
+	OlderThan      time.Duration     `help:"Only orders reserved more than this long ago." placeholder:"10m" range:"more than 0s"`
+	NewerThan      time.Duration     `help:"Only orders reserved within this period." placeholder:"1h" range:"more than 0s"`
+	Newest         bool              `help:"List the newest orders first instead of the oldest."`
+	cli.PageFlags  `embed:""`
 }
 
 func (orderList) Help() string {
-	return `Lists a budget's reservations in their current state. Changes from the last two seconds may
-be missing.
+	return `Lists the paid orders, newest first, until they are archived.
+
+With a budget or --attribute, it lists reservations instead, in their current state. Changes
+from the last two seconds may be missing.
 
 The index lags further under large batches. An order whose first event was lost stays absent
 after "coffer events restore".
 
 Examples:
+  coffer order list
+  coffer order list --customer c-17 --from 2026-04
   coffer order list SPRING --newest
   coffer order list SPRING --state reserved --older-than 10m
   coffer order list --attribute customer=c-17`
 }
 
-// Check requires a budget or --attribute.
-func (o *orderList) Check(map[string]bool) error {
-	if o.Budget == "" && len(o.Attribute) == 0 {
+func (o *orderList) ofBenefits() bool { return o.Budget != "" || len(o.Attribute) > 0 }
+
+// Check rejects a filter of the other list.
+func (o *orderList) Check(given map[string]bool) error {
+	filtersBenefits := given["state"] || given["older-than"] || given["newer-than"]
+	switch {
+	case !o.ofBenefits() && filtersBenefits:
 		return errors.New("specify a budget or wallet, or pass --attribute, such as --attribute customer=c-17")
+	case o.ofBenefits() && o.paidOrderFlags != paidOrderFlags{}:
+		return errors.New("--customer, --from, --to and --time-zone select paid orders; omit the budget and --attribute")
 	}
 	return nil
 }
 
 func (o *orderList) Run(c *cli.Context) error {
+	if !o.ofBenefits() {
+		return o.listPaid(c)
+	}
+
 	req := &cofferv1.ListReservationsRequest{
 		Budget: o.Budget, State: cofferv1.ReservationState(cofferv1.ReservationState_value["RESERVATION_STATE_"+strings.ToUpper(o.State)]),
 		Attributes: o.Attribute, NewestFirst: o.Newest, PageSize: o.Rows, PageToken: o.Page,

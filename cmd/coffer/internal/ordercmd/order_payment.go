@@ -20,6 +20,7 @@ type orderReversePayment struct {
 	Amount              string `help:"How much has gone back (default: all of it)." placeholder:"12.34"`
 	Currency            string `help:"Currency of the amount (default: that of the payment)." placeholder:"BRL"`
 	Undo                bool   `help:"Take the reversal back, as when a dispute is won."`
+	Reason              string `help:"Why it is done. Only the order's history shows it." placeholder:"TEXT"`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
 }
@@ -61,7 +62,7 @@ func (o *orderReversePayment) Run(c *cli.Context) error {
 
 		return runOnOrder(ctx, c, s, o.DryRun, s.ReversePayment, &cofferv1.ReversePaymentRequest{
 			OrderId: o.Order, ReversalId: o.Reversal, PaymentId: o.Payment, AmountMinor: amount, Undo: o.Undo, CorrelationId: o.Correlation,
-			Wallets: cofferv1.ReversalWallets(cofferv1.ReversalWallets_value["REVERSAL_WALLETS_"+cli.EnumName(o.Wallets)]),
+			Wallets: cofferv1.ReversalWallets(cofferv1.ReversalWallets_value["REVERSAL_WALLETS_"+cli.EnumName(o.Wallets)]), Reason: o.Reason,
 		})
 	})
 }

@@ -46,7 +46,7 @@ type orderExplain struct {
 func (orderExplain) Help() string {
 	return `Shows the commands that took effect, and the duplicate and rejected ones with their reasons,
 counts and correlation IDs. Those from the last few seconds may be missing. Without
---benefit, it also shows the order's payments.
+--benefit, it also shows the order's payments, and who made each refund and why.
 
 Of consecutive changes to a hold, only the last is shown; the ledger has all of them. An
 order keeps the refusals of its latest revision, without their time. Earlier ones come from

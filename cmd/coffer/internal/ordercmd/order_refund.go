@@ -32,6 +32,7 @@ type orderRefund struct {
 	Attempt             uint32   `help:"Attempt number of the benefit, 1 to 16." default:"1" range:"1 to 16"`
 	Line                []string `help:"Deprecated: use --item." placeholder:"LINE" sep:"none" hidden:""`
 	Quantity            []int64  `help:"Deprecated: use --item." placeholder:"N" range:"1 to 1000000000" hidden:""`
+	Reason              string   `help:"Why it is done. Only the order's history shows it." placeholder:"TEXT"`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
 }
@@ -70,7 +71,7 @@ func (o *orderRefund) Check(given map[string]bool) error {
 	if o.Benefit == "" {
 		return o.checkWholeOrder(given)
 	}
-	for _, flag := range []string{"benefit", "keep-wallets", "undo", "payment", "payment-amount", "currency", "fee", "goodwill", "goodwill-line"} {
+	for _, flag := range []string{"benefit", "keep-wallets", "undo", "payment", "payment-amount", "currency", "fee", "goodwill", "goodwill-line", "reason"} {
 		if given[flag] {
 			return fmt.Errorf("--%s applies to the whole order; omit the benefit after the order ID", flag)
 		}

@@ -27,6 +27,7 @@ type Export struct {
 	Accounts   string `help:"YAML file that renames the accounts of a journal or of postings." placeholder:"FILE"`
 	Daily      bool   `help:"Export revenue or postings by day instead of by month."`
 	Currency   string `help:"Only the revenue or postings in this currency." placeholder:"USD"`
+	AllOrders  bool   `help:"Add the orders that have spent no benefit to sales."`
 
 	cli.ServerFlags `embed:""`
 }
@@ -188,7 +189,7 @@ func (e *Export) request(c *cli.Context) (*cofferv1.ExportRequest, error) {
 	return &cofferv1.ExportRequest{
 		Dataset: cofferv1.ExportDataset(cofferv1.ExportDataset_value["EXPORT_DATASET_"+cli.EnumName(e.Dataset)]),
 		Format:  cofferv1.ExportFormat(cofferv1.ExportFormat_value["EXPORT_FORMAT_"+cli.EnumName(format)]), Scope: scope,
-		Accounts: accounts, Daily: e.Daily, Currency: e.Currency,
+		Accounts: accounts, Daily: e.Daily, Currency: e.Currency, AllOrders: e.AllOrders,
 	}, err
 }
 

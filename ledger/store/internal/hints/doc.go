@@ -9,7 +9,8 @@
 //	attempt by folded values, and by day     the follower; see FileByDay
 //	archived order, by file and slot         the archive scanner, after each file
 //	counter that no order leads to           the import, sweep or erasure that causes it
-//	row with free text                       schema.Table
+//	row with free text, and order with       schema.Table
+//	attributes of its own
 //	any of them from before the index        the follower's backfill
 //
 // A lookup adds what is not indexed yet: the entries behind the follower, and the latest files. It may return too much,

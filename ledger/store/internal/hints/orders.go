@@ -1,9 +1,11 @@
 package hints
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
@@ -108,13 +110,50 @@ func OfBudget(ctx context.Context, d *db.DB, id ledger.BudgetID, states []ledger
 	return found, nil
 }
 
-// WithAttribute returns the stored reservations that have or had an attribute in any spelling, except those of
-// [Unindexed]. If there are more than about limit, it returns some and sets more.
+// WithAttribute returns the stored reservations and rows of orders that have or had an attribute in any spelling, except
+// those of [Unindexed]. If there are more than about limit, it returns some and sets more.
 func WithAttribute(ctx context.Context, d *db.DB, tenant string, a ledger.Attribute, limit int) (found Set, more bool, err error) {
 	// Every other spelling than the folded one has a hint.
 	folded := d.Keys.With(tenant, ledger.Attribute{Name: a.Name, Value: schema.Folded(a.Value)})
 	q := lookup{tenant: tenant, lists: []schema.Key{folded}, created: schema.Key(nil).All(), term: schema.AttributeTerm(tenant, a)}
 	return q.run(ctx, d, limit)
+}
+
+// orderTables spans the reservations and the rows of orders.
+var orderTables = kv.Range{Begin: unprefixed.Table(schema.TableReservation), End: unprefixed.Table(schema.TableOrder).All().End}
+
+// owner returns the order in the relative key of a reservation or of an order's row. It is zero for any other key.
+func owner(key string) ledger.OrderKey {
+	r := schema.KeyReader{B: []byte(key)}
+	if table := r.Str(); table != schema.TableReservation && table != schema.TableOrder {
+		return ledger.OrderKey{}
+	}
+
+	r.Uint() // slot
+	return ledger.OrderKey{Tenant: r.Str(), Order: r.Str()}
+}
+
+// Orders returns the IDs of the orders that the rows belong to.
+func (s Set) Orders() (ids []string) {
+	for key := range s {
+		ids = append(ids, owner(key).Order)
+	}
+
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// Decode decodes a reservation, or the attributes in an order's row as by [schema.AsReservation].
+func Decode(keys *schema.Keys, row kv.KeyValue) (*ledger.Reservation, error) {
+	if !bytes.HasPrefix(row.Key, keys.Table(schema.TableOrder)) {
+		return keys.DecodeReservationRow(row)
+	}
+
+	o, err := schema.Orders.Decode(keys, row)
+	if err != nil {
+		return nil, err
+	}
+	return schema.AsReservation(o), nil
 }
 
 // lookup names lists of attempts in the index proper, and the term of the reservations that those lack.
@@ -131,17 +170,14 @@ func (q *lookup) run(ctx context.Context, d *db.DB, limit int) (found Set, more 
 	if err != nil {
 		return nil, false, err
 	}
-	found, more, err = collect(ctx, d, []schema.Key{d.Keys.Hints(q.term)}, unprefixed.Table(schema.TableReservation).All(), limit)
+	found, more, err = collect(ctx, d, []schema.Key{d.Keys.Hints(q.term)}, orderTables, limit)
 	if err != nil {
 		return nil, false, err
 	}
 
-	// Another tenant's term may have the same hash.
-	maps.DeleteFunc(found, func(key string, _ bool) bool {
-		r := unprefixed.Read([]byte(key), schema.TableReservation)
-		r.Uint() // slot
-		return r.Str() != q.tenant
-	})
+	// Another tenant's term may have the same hash, and so may that of a table in between.
+	maps.DeleteFunc(found, func(key string, _ bool) bool { return owner(key).Tenant != q.tenant })
+
 	for suffix := range attempts {
 		key, _, err := schema.ReadIndexed(q.tenant, []byte(suffix))
 		if err != nil {

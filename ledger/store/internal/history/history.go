@@ -39,6 +39,8 @@ type Rows struct {
 	tenant, id string
 	read       kv.Rows
 	stored     []kv.KeyValue
+	// refunds is the number of refunds that were read.
+	refunds int
 }
 
 // Of returns the history of an order, and reads nothing yet.
@@ -57,10 +59,15 @@ func (s *Rows) Prefetch(r kv.Reader) {
 // Wait returns the history. row is the order's row, or nil if it has none.
 func (s *Rows) Wait(row *order.Row) (*revision.History, error) {
 	h, err := s.decode(row)
-	if err == nil && row != nil {
+	if err != nil {
+		return nil, err
+	}
+
+	if row != nil {
 		h.Accepted, h.Decided = row.Accepted, row.Revision
 	}
-	return h, err
+	s.refunds = len(h.Refunds)
+	return h, nil
 }
 
 func (s *Rows) decode(row *order.Row) (_ *revision.History, err error) {

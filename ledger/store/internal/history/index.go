@@ -1,10 +1,12 @@
 package history
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -33,4 +35,54 @@ func (s *Rows) IndexPayments(tx kv.Tx, now time.Time, h *revision.History) {
 		tx.Set(key(awaited), schema.EncodeOpened(now))
 		p.Indexed = true
 	}
+}
+
+// IndexRefunds lets the search find the order by the refunds that h has gained since it was read. The store must have
+// format 8.
+func (s *Rows) IndexRefunds(tx kv.Tx, h *revision.History) {
+	for i := s.refunds; i < len(h.Refunds); i++ {
+		tx.Set(s.keys.RefundedOrders(s.tenant, h.Refunds[i].ID).Str(s.id), nil)
+	}
+}
+
+// List adds an order that was paid before store format 8 to [schema.OrdersPaid]. An inline row stays inline. The order
+// may come from a snapshot, so that only the rows that change can conflict with commands.
+func (o *Order) List(tx kv.Tx, now time.Time) error {
+	benefits, err := o.Benefits()
+	if err != nil || o.row == nil || !o.row.Paid.IsZero() {
+		return err
+	}
+
+	// If no benefit tells when it was paid, the last change of its money is the best guess.
+	next := order.Order{Row: *o.row, History: o.History, Benefits: benefits, Now: cmp.Or(o.History.Changed, now)}
+	next.Stamp()
+	if next.Paid.IsZero() {
+		return nil
+	}
+
+	keys := o.rows.keys
+	if o.carrier == nil {
+		tx.AddReadConflict(kv.KeyRange(schema.Orders.Key(keys, o.row)))
+		schema.Orders.Put(keys, tx, o.row, &next.Row)
+		return nil
+	}
+
+	o.carrier.InlineOrder = keys.PutInlineOrder(tx, o.row, &next.Row)
+	key := keys.Reservation(o.carrier.Key)
+	tx.AddReadConflict(kv.KeyRange(key))
+	tx.Set(key, schema.AppendReservation(nil, o.carrier))
+	return nil
+}
+
+// Keep takes the order out of [schema.OrdersIdle].
+func (o *Order) Keep(tx kv.Tx) {
+	next := o.Row()
+	next.Idle = time.Time{}
+	o.put(tx, &next)
+}
+
+// Delete deletes an order that has no reservation.
+func (o *Order) Delete(tx kv.Tx) {
+	o.rows.replace(tx, nil)
+	schema.Orders.Put(o.rows.keys, tx, o.row, nil)
 }

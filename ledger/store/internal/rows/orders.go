@@ -242,6 +242,12 @@ func (s *Rows) flushOrders() {
 			rowChanged := o.history.Write(s.tx, o.History, &o.Row, inline)
 			changed = changed || rowChanged
 		}
+		if o.History != nil && o.History.Format8 {
+			o.history.IndexRefunds(s.tx, o.History)
+			if changed {
+				o.Stamp()
+			}
+		}
 		if changed {
 			s.putRow(o)
 		}

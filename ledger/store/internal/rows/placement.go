@@ -72,7 +72,7 @@ func (s *Rows) putRow(o *Order) {
 
 	inline := ""
 	if fits && o.carrier != nil {
-		inline = string(schema.EncodeOrderRow(&o.Row))
+		inline = s.keys.PutInlineOrder(s.tx, o.stored.Value, &o.Row)
 	} else {
 		schema.Orders.Put(s.keys, s.tx, o.stored.Value, &o.Row)
 	}

@@ -53,6 +53,9 @@ func (c *cursor) advance(b *ledger.Block, effects effects, emit func(*change)) (
 	} else {
 		emitShares(c.group(id), b, effects, emit)
 	}
+	if c.class == campaigns {
+		emitSales(b, effects, emit)
+	}
 
 	before := c.totals
 	c.addEntries(b)

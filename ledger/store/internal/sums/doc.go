@@ -9,7 +9,8 @@
 // # Rows
 //
 // A row holds what the blocks of one span of time have changed in one group: a campaign, a funder's wallets or gift cards
-// in one currency, or a funder's share of their payments. Each block is added to spans of five lengths, from a millisecond
+// in one currency, a funder's share of their payments, or what a campaign has sold in one currency.
+// Each block is added to spans of five lengths, from a millisecond
 // to 32 days, so a few hundred rows cover any period. The days of every time zone begin on a quarter of an hour, so
 // shorter spans are deleted after [FineRetention]. Milliseconds are appended in runs, and other rows change by atomic adds,
 // so partitions never conflict.

@@ -28,6 +28,7 @@ type effect struct {
 	freeRefunded, overdraftRefunded int64
 	// freeSpent and freeUsed matter only for blocks without [ledger.WalletTotals].
 	freeSpent, freeUsed int64
+	sale                *ledger.OrderTotal
 }
 
 // effects holds the effect of entries that need their receipts.
@@ -217,6 +218,11 @@ func (known effects) derive(l *lookup, a *ledger.Attempt, allocations []views.Al
 		e.shares = append(e.shares, shares...)
 		if fromGrants {
 			e.addOrigins(step.ByGrant())
+		}
+	}
+	for i := range a.Receipts {
+		if rc := &a.Receipts[i]; rc.Sale != nil && rc.Outcome.Seq == seq {
+			e.sale = rc.Sale
 		}
 	}
 	known[l.entry] = e

@@ -103,6 +103,8 @@ const (
 	giftCards
 	campaignShares
 	walletShares
+	// campaignSales has the orders of a campaign as additions, and their totals as spent (store format 8).
+	campaignSales
 )
 
 // width returns the number of figures that the class uses.

@@ -452,7 +452,10 @@ type OrderStep struct {
 	// True for the retake of a repair, which late_commit does not stop.
 	Reclaim bool `protobuf:"varint,13,opt,name=reclaim,proto3" json:"reclaim,omitempty"`
 	// True for the retake of a revision that HoldCart has made.
-	FromCart      bool `protobuf:"varint,14,opt,name=from_cart,json=fromCart,proto3" json:"from_cart,omitempty"`
+	FromCart bool `protobuf:"varint,14,opt,name=from_cart,json=fromCart,proto3" json:"from_cart,omitempty"`
+	// The order's total, for the COMMIT that first spends a campaign in it.
+	SaleMinor     int64  `protobuf:"varint,15,opt,name=sale_minor,json=saleMinor,proto3" json:"sale_minor,omitempty"`
+	SaleCurrency  string `protobuf:"bytes,16,opt,name=sale_currency,json=saleCurrency,proto3" json:"sale_currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -583,6 +586,20 @@ func (x *OrderStep) GetFromCart() bool {
 		return x.FromCart
 	}
 	return false
+}
+
+func (x *OrderStep) GetSaleMinor() int64 {
+	if x != nil {
+		return x.SaleMinor
+	}
+	return 0
+}
+
+func (x *OrderStep) GetSaleCurrency() string {
+	if x != nil {
+		return x.SaleCurrency
+	}
+	return ""
 }
 
 // OrderStepCredit is limit usage that a revision will return.
@@ -952,7 +969,7 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\";\n" +
 	"\vOrderBucket\x12\x16\n" +
 	"\x06budget\x18\x01 \x01(\tR\x06budget\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\rR\x05index\"\xb8\x03\n" +
+	"\x05index\x18\x02 \x01(\rR\x05index\"\xfc\x03\n" +
 	"\tOrderStep\x12\x14\n" +
 	"\x05fence\x18\x01 \x01(\x04R\x05fence\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x16\n" +
@@ -969,7 +986,10 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x0erefunded_minor\x18\v \x01(\x03R\rrefundedMinor\x12\x18\n" +
 	"\arelabel\x18\f \x01(\bR\arelabel\x12\x18\n" +
 	"\areclaim\x18\r \x01(\bR\areclaim\x12\x1b\n" +
-	"\tfrom_cart\x18\x0e \x01(\bR\bfromCart\"\x96\x01\n" +
+	"\tfrom_cart\x18\x0e \x01(\bR\bfromCart\x12\x1d\n" +
+	"\n" +
+	"sale_minor\x18\x0f \x01(\x03R\tsaleMinor\x12#\n" +
+	"\rsale_currency\x18\x10 \x01(\tR\fsaleCurrency\"\x96\x01\n" +
 	"\x0fOrderStepCredit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12;\n" +

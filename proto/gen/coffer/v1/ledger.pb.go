@@ -589,7 +589,12 @@ type ExplainOrderResponse struct {
 	Reservations []*Reservation         `protobuf:"bytes,2,rep,name=reservations,proto3" json:"reservations,omitempty"`
 	Timeline     []*TimelineEvent       `protobuf:"bytes,3,rep,name=timeline,proto3" json:"timeline,omitempty"`
 	// The ids of the order's open cases.
-	OpenCaseIds   []string `protobuf:"bytes,4,rep,name=open_case_ids,json=openCaseIds,proto3" json:"open_case_ids,omitempty"`
+	OpenCaseIds []string `protobuf:"bytes,4,rep,name=open_case_ids,json=openCaseIds,proto3" json:"open_case_ids,omitempty"`
+	// The order's first payment, and its refunds, payouts, reversals and undos, oldest first, even if they have moved no
+	// benefit. Empty if a benefit is selected, and once the order is archived.
+	History []*OrderHistoryEvent `protobuf:"bytes,5,rep,name=history,proto3" json:"history,omitempty"`
+	// The order's attributes, such as its customer.
+	Attributes    map[string]string `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -652,6 +657,109 @@ func (x *ExplainOrderResponse) GetOpenCaseIds() []string {
 	return nil
 }
 
+func (x *ExplainOrderResponse) GetHistory() []*OrderHistoryEvent {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
+func (x *ExplainOrderResponse) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
+// OrderHistoryEvent is something that was done to an order as a whole.
+type OrderHistoryEvent struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Unset for a refund from before store format 8.
+	Time *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
+	// What was done, as a sentence.
+	Text string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	// The refund, payout or reversal, and whether this is its undo. Empty for the payment.
+	RefundId string `protobuf:"bytes,3,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
+	Undo     bool   `protobuf:"varint,4,opt,name=undo,proto3" json:"undo,omitempty"`
+	// Who did it and why, if that is known.
+	Actor         string `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrderHistoryEvent) Reset() {
+	*x = OrderHistoryEvent{}
+	mi := &file_coffer_v1_ledger_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrderHistoryEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrderHistoryEvent) ProtoMessage() {}
+
+func (x *OrderHistoryEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_ledger_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrderHistoryEvent.ProtoReflect.Descriptor instead.
+func (*OrderHistoryEvent) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *OrderHistoryEvent) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *OrderHistoryEvent) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *OrderHistoryEvent) GetRefundId() string {
+	if x != nil {
+		return x.RefundId
+	}
+	return ""
+}
+
+func (x *OrderHistoryEvent) GetUndo() bool {
+	if x != nil {
+		return x.Undo
+	}
+	return false
+}
+
+func (x *OrderHistoryEvent) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *OrderHistoryEvent) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // ListRefusalsRequest requires customer, budget or both.
 type ListRefusalsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -665,7 +773,7 @@ type ListRefusalsRequest struct {
 
 func (x *ListRefusalsRequest) Reset() {
 	*x = ListRefusalsRequest{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[7]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -677,7 +785,7 @@ func (x *ListRefusalsRequest) String() string {
 func (*ListRefusalsRequest) ProtoMessage() {}
 
 func (x *ListRefusalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[7]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -690,7 +798,7 @@ func (x *ListRefusalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRefusalsRequest.ProtoReflect.Descriptor instead.
 func (*ListRefusalsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListRefusalsRequest) GetCustomer() string {
@@ -719,7 +827,7 @@ type ListRefusalsResponse struct {
 
 func (x *ListRefusalsResponse) Reset() {
 	*x = ListRefusalsResponse{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[8]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -731,7 +839,7 @@ func (x *ListRefusalsResponse) String() string {
 func (*ListRefusalsResponse) ProtoMessage() {}
 
 func (x *ListRefusalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[8]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -744,7 +852,7 @@ func (x *ListRefusalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRefusalsResponse.ProtoReflect.Descriptor instead.
 func (*ListRefusalsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListRefusalsResponse) GetRefusals() []*Refusal {
@@ -784,7 +892,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[9]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -796,7 +904,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[9]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -809,7 +917,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Refusal) GetReason() string {
@@ -884,7 +992,7 @@ type VerifyChainRequest struct {
 
 func (x *VerifyChainRequest) Reset() {
 	*x = VerifyChainRequest{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[10]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -896,7 +1004,7 @@ func (x *VerifyChainRequest) String() string {
 func (*VerifyChainRequest) ProtoMessage() {}
 
 func (x *VerifyChainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[10]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -909,7 +1017,7 @@ func (x *VerifyChainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyChainRequest.ProtoReflect.Descriptor instead.
 func (*VerifyChainRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *VerifyChainRequest) GetBudget() string {
@@ -936,7 +1044,7 @@ type BucketChain struct {
 
 func (x *BucketChain) Reset() {
 	*x = BucketChain{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[11]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -948,7 +1056,7 @@ func (x *BucketChain) String() string {
 func (*BucketChain) ProtoMessage() {}
 
 func (x *BucketChain) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[11]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -961,7 +1069,7 @@ func (x *BucketChain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketChain.ProtoReflect.Descriptor instead.
 func (*BucketChain) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *BucketChain) GetBucket() uint32 {
@@ -1025,7 +1133,7 @@ type VerifyChainResponse struct {
 
 func (x *VerifyChainResponse) Reset() {
 	*x = VerifyChainResponse{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[12]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1037,7 +1145,7 @@ func (x *VerifyChainResponse) String() string {
 func (*VerifyChainResponse) ProtoMessage() {}
 
 func (x *VerifyChainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[12]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1050,7 +1158,7 @@ func (x *VerifyChainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyChainResponse.ProtoReflect.Descriptor instead.
 func (*VerifyChainResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *VerifyChainResponse) GetBudget() string {
@@ -1094,7 +1202,7 @@ type ReconcileRequest struct {
 
 func (x *ReconcileRequest) Reset() {
 	*x = ReconcileRequest{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[13]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1106,7 +1214,7 @@ func (x *ReconcileRequest) String() string {
 func (*ReconcileRequest) ProtoMessage() {}
 
 func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[13]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1119,7 +1227,7 @@ func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileRequest.ProtoReflect.Descriptor instead.
 func (*ReconcileRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReconcileRequest) GetCutoffTime() *timestamppb.Timestamp {
@@ -1182,7 +1290,7 @@ type OrderLine struct {
 
 func (x *OrderLine) Reset() {
 	*x = OrderLine{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[14]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1194,7 +1302,7 @@ func (x *OrderLine) String() string {
 func (*OrderLine) ProtoMessage() {}
 
 func (x *OrderLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[14]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1207,7 +1315,7 @@ func (x *OrderLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderLine.ProtoReflect.Descriptor instead.
 func (*OrderLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OrderLine) GetOrderId() string {
@@ -1283,7 +1391,7 @@ type OrderBenefit struct {
 
 func (x *OrderBenefit) Reset() {
 	*x = OrderBenefit{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[15]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1295,7 +1403,7 @@ func (x *OrderBenefit) String() string {
 func (*OrderBenefit) ProtoMessage() {}
 
 func (x *OrderBenefit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[15]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1308,7 +1416,7 @@ func (x *OrderBenefit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderBenefit.ProtoReflect.Descriptor instead.
 func (*OrderBenefit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OrderBenefit) GetBenefitKey() string {
@@ -1345,7 +1453,7 @@ type Difference struct {
 
 func (x *Difference) Reset() {
 	*x = Difference{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[16]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1465,7 @@ func (x *Difference) String() string {
 func (*Difference) ProtoMessage() {}
 
 func (x *Difference) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[16]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1478,7 @@ func (x *Difference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Difference.ProtoReflect.Descriptor instead.
 func (*Difference) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Difference) GetCaseId() string {
@@ -1443,7 +1551,7 @@ type ReconcileResponse struct {
 
 func (x *ReconcileResponse) Reset() {
 	*x = ReconcileResponse{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[17]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1563,7 @@ func (x *ReconcileResponse) String() string {
 func (*ReconcileResponse) ProtoMessage() {}
 
 func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[17]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1576,7 @@ func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileResponse.ProtoReflect.Descriptor instead.
 func (*ReconcileResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReconcileResponse) GetCutoffTime() *timestamppb.Timestamp {
@@ -1538,7 +1646,7 @@ type LocateRequest struct {
 
 func (x *LocateRequest) Reset() {
 	*x = LocateRequest{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[18]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1658,7 @@ func (x *LocateRequest) String() string {
 func (*LocateRequest) ProtoMessage() {}
 
 func (x *LocateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[18]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1671,7 @@ func (x *LocateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateRequest.ProtoReflect.Descriptor instead.
 func (*LocateRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LocateRequest) GetOrders() []*OrderQuestion {
@@ -1599,7 +1707,7 @@ type OrderQuestion struct {
 
 func (x *OrderQuestion) Reset() {
 	*x = OrderQuestion{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[19]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1611,7 +1719,7 @@ func (x *OrderQuestion) String() string {
 func (*OrderQuestion) ProtoMessage() {}
 
 func (x *OrderQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[19]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1624,7 +1732,7 @@ func (x *OrderQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderQuestion.ProtoReflect.Descriptor instead.
 func (*OrderQuestion) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *OrderQuestion) GetOrderId() string {
@@ -1653,7 +1761,7 @@ type LocateResponse struct {
 
 func (x *LocateResponse) Reset() {
 	*x = LocateResponse{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[20]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1665,7 +1773,7 @@ func (x *LocateResponse) String() string {
 func (*LocateResponse) ProtoMessage() {}
 
 func (x *LocateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[20]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1678,7 +1786,7 @@ func (x *LocateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateResponse.ProtoReflect.Descriptor instead.
 func (*LocateResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LocateResponse) GetOrders() []*OrderAnswer {
@@ -1719,7 +1827,7 @@ type OrderAnswer struct {
 
 func (x *OrderAnswer) Reset() {
 	*x = OrderAnswer{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[21]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +1839,7 @@ func (x *OrderAnswer) String() string {
 func (*OrderAnswer) ProtoMessage() {}
 
 func (x *OrderAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[21]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +1852,7 @@ func (x *OrderAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderAnswer.ProtoReflect.Descriptor instead.
 func (*OrderAnswer) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *OrderAnswer) GetHasBenefits() bool {
@@ -1822,12 +1930,26 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12)\n" +
 	"\vbenefit_key\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\n" +
-	"benefitKey\"\xc7\x01\n" +
+	"benefitKey\"\x8f\x03\n" +
 	"\x14ExplainOrderResponse\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12:\n" +
 	"\freservations\x18\x02 \x03(\v2\x16.coffer.v1.ReservationR\freservations\x124\n" +
 	"\btimeline\x18\x03 \x03(\v2\x18.coffer.v1.TimelineEventR\btimeline\x12\"\n" +
-	"\ropen_case_ids\x18\x04 \x03(\tR\vopenCaseIds\"]\n" +
+	"\ropen_case_ids\x18\x04 \x03(\tR\vopenCaseIds\x126\n" +
+	"\ahistory\x18\x05 \x03(\v2\x1c.coffer.v1.OrderHistoryEventR\ahistory\x12O\n" +
+	"\n" +
+	"attributes\x18\x06 \x03(\v2/.coffer.v1.ExplainOrderResponse.AttributesEntryR\n" +
+	"attributes\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb6\x01\n" +
+	"\x11OrderHistoryEvent\x12.\n" +
+	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1b\n" +
+	"\trefund_id\x18\x03 \x01(\tR\brefundId\x12\x12\n" +
+	"\x04undo\x18\x04 \x01(\bR\x04undo\x12\x14\n" +
+	"\x05actor\x18\x05 \x01(\tR\x05actor\x12\x16\n" +
+	"\x06reason\x18\x06 \x01(\tR\x06reason\"]\n" +
 	"\x13ListRefusalsRequest\x12$\n" +
 	"\bcustomer\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\x12 \n" +
 	"\x06budget\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\"r\n" +
@@ -1958,7 +2080,7 @@ func file_coffer_v1_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_coffer_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_coffer_v1_ledger_proto_goTypes = []any{
 	(OrderState)(0),               // 0: coffer.v1.OrderState
 	(CodeAnswer)(0),               // 1: coffer.v1.CodeAnswer
@@ -1969,77 +2091,82 @@ var file_coffer_v1_ledger_proto_goTypes = []any{
 	(*ReplayResponse)(nil),        // 6: coffer.v1.ReplayResponse
 	(*ExplainOrderRequest)(nil),   // 7: coffer.v1.ExplainOrderRequest
 	(*ExplainOrderResponse)(nil),  // 8: coffer.v1.ExplainOrderResponse
-	(*ListRefusalsRequest)(nil),   // 9: coffer.v1.ListRefusalsRequest
-	(*ListRefusalsResponse)(nil),  // 10: coffer.v1.ListRefusalsResponse
-	(*Refusal)(nil),               // 11: coffer.v1.Refusal
-	(*VerifyChainRequest)(nil),    // 12: coffer.v1.VerifyChainRequest
-	(*BucketChain)(nil),           // 13: coffer.v1.BucketChain
-	(*VerifyChainResponse)(nil),   // 14: coffer.v1.VerifyChainResponse
-	(*ReconcileRequest)(nil),      // 15: coffer.v1.ReconcileRequest
-	(*OrderLine)(nil),             // 16: coffer.v1.OrderLine
-	(*OrderBenefit)(nil),          // 17: coffer.v1.OrderBenefit
-	(*Difference)(nil),            // 18: coffer.v1.Difference
-	(*ReconcileResponse)(nil),     // 19: coffer.v1.ReconcileResponse
-	(*LocateRequest)(nil),         // 20: coffer.v1.LocateRequest
-	(*OrderQuestion)(nil),         // 21: coffer.v1.OrderQuestion
-	(*LocateResponse)(nil),        // 22: coffer.v1.LocateResponse
-	(*OrderAnswer)(nil),           // 23: coffer.v1.OrderAnswer
-	(*Entry)(nil),                 // 24: coffer.v1.Entry
-	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
-	(*Balances)(nil),              // 26: coffer.v1.Balances
-	(*Reservation)(nil),           // 27: coffer.v1.Reservation
-	(*TimelineEvent)(nil),         // 28: coffer.v1.TimelineEvent
-	(*durationpb.Duration)(nil),   // 29: google.protobuf.Duration
-	(*NewFact)(nil),               // 30: coffer.v1.NewFact
-	(*ListCasesRequest)(nil),      // 31: coffer.v1.ListCasesRequest
-	(*ListCasesResponse)(nil),     // 32: coffer.v1.ListCasesResponse
+	(*OrderHistoryEvent)(nil),     // 9: coffer.v1.OrderHistoryEvent
+	(*ListRefusalsRequest)(nil),   // 10: coffer.v1.ListRefusalsRequest
+	(*ListRefusalsResponse)(nil),  // 11: coffer.v1.ListRefusalsResponse
+	(*Refusal)(nil),               // 12: coffer.v1.Refusal
+	(*VerifyChainRequest)(nil),    // 13: coffer.v1.VerifyChainRequest
+	(*BucketChain)(nil),           // 14: coffer.v1.BucketChain
+	(*VerifyChainResponse)(nil),   // 15: coffer.v1.VerifyChainResponse
+	(*ReconcileRequest)(nil),      // 16: coffer.v1.ReconcileRequest
+	(*OrderLine)(nil),             // 17: coffer.v1.OrderLine
+	(*OrderBenefit)(nil),          // 18: coffer.v1.OrderBenefit
+	(*Difference)(nil),            // 19: coffer.v1.Difference
+	(*ReconcileResponse)(nil),     // 20: coffer.v1.ReconcileResponse
+	(*LocateRequest)(nil),         // 21: coffer.v1.LocateRequest
+	(*OrderQuestion)(nil),         // 22: coffer.v1.OrderQuestion
+	(*LocateResponse)(nil),        // 23: coffer.v1.LocateResponse
+	(*OrderAnswer)(nil),           // 24: coffer.v1.OrderAnswer
+	nil,                           // 25: coffer.v1.ExplainOrderResponse.AttributesEntry
+	(*Entry)(nil),                 // 26: coffer.v1.Entry
+	(*timestamppb.Timestamp)(nil), // 27: google.protobuf.Timestamp
+	(*Balances)(nil),              // 28: coffer.v1.Balances
+	(*Reservation)(nil),           // 29: coffer.v1.Reservation
+	(*TimelineEvent)(nil),         // 30: coffer.v1.TimelineEvent
+	(*durationpb.Duration)(nil),   // 31: google.protobuf.Duration
+	(*NewFact)(nil),               // 32: coffer.v1.NewFact
+	(*ListCasesRequest)(nil),      // 33: coffer.v1.ListCasesRequest
+	(*ListCasesResponse)(nil),     // 34: coffer.v1.ListCasesResponse
 }
 var file_coffer_v1_ledger_proto_depIdxs = []int32{
-	24, // 0: coffer.v1.ListEntriesResponse.entries:type_name -> coffer.v1.Entry
-	25, // 1: coffer.v1.ReplayRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	26, // 2: coffer.v1.BucketReplay.replayed:type_name -> coffer.v1.Balances
-	26, // 3: coffer.v1.BucketReplay.stored:type_name -> coffer.v1.Balances
-	25, // 4: coffer.v1.ReplayResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	26, // 0: coffer.v1.ListEntriesResponse.entries:type_name -> coffer.v1.Entry
+	27, // 1: coffer.v1.ReplayRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	28, // 2: coffer.v1.BucketReplay.replayed:type_name -> coffer.v1.Balances
+	28, // 3: coffer.v1.BucketReplay.stored:type_name -> coffer.v1.Balances
+	27, // 4: coffer.v1.ReplayResponse.cutoff_time:type_name -> google.protobuf.Timestamp
 	5,  // 5: coffer.v1.ReplayResponse.buckets:type_name -> coffer.v1.BucketReplay
-	26, // 6: coffer.v1.ReplayResponse.total:type_name -> coffer.v1.Balances
-	27, // 7: coffer.v1.ExplainOrderResponse.reservations:type_name -> coffer.v1.Reservation
-	28, // 8: coffer.v1.ExplainOrderResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	11, // 9: coffer.v1.ListRefusalsResponse.refusals:type_name -> coffer.v1.Refusal
-	11, // 10: coffer.v1.ListRefusalsResponse.counts:type_name -> coffer.v1.Refusal
-	25, // 11: coffer.v1.Refusal.last_time:type_name -> google.protobuf.Timestamp
-	13, // 12: coffer.v1.VerifyChainResponse.buckets:type_name -> coffer.v1.BucketChain
-	25, // 13: coffer.v1.ReconcileRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	29, // 14: coffer.v1.ReconcileRequest.grace:type_name -> google.protobuf.Duration
-	16, // 15: coffer.v1.ReconcileRequest.orders:type_name -> coffer.v1.OrderLine
-	0,  // 16: coffer.v1.OrderLine.state:type_name -> coffer.v1.OrderState
-	17, // 17: coffer.v1.OrderLine.benefits:type_name -> coffer.v1.OrderBenefit
-	25, // 18: coffer.v1.ReconcileResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	18, // 19: coffer.v1.ReconcileResponse.differences:type_name -> coffer.v1.Difference
-	21, // 20: coffer.v1.LocateRequest.orders:type_name -> coffer.v1.OrderQuestion
-	30, // 21: coffer.v1.OrderQuestion.facts:type_name -> coffer.v1.NewFact
-	23, // 22: coffer.v1.LocateResponse.orders:type_name -> coffer.v1.OrderAnswer
-	1,  // 23: coffer.v1.LocateResponse.codes:type_name -> coffer.v1.CodeAnswer
-	2,  // 24: coffer.v1.LedgerService.ListEntries:input_type -> coffer.v1.ListEntriesRequest
-	4,  // 25: coffer.v1.LedgerService.Replay:input_type -> coffer.v1.ReplayRequest
-	7,  // 26: coffer.v1.LedgerService.ExplainOrder:input_type -> coffer.v1.ExplainOrderRequest
-	9,  // 27: coffer.v1.LedgerService.ListRefusals:input_type -> coffer.v1.ListRefusalsRequest
-	12, // 28: coffer.v1.LedgerService.VerifyChain:input_type -> coffer.v1.VerifyChainRequest
-	15, // 29: coffer.v1.LedgerService.Reconcile:input_type -> coffer.v1.ReconcileRequest
-	20, // 30: coffer.v1.LedgerService.Locate:input_type -> coffer.v1.LocateRequest
-	31, // 31: coffer.v1.LedgerService.ListCases:input_type -> coffer.v1.ListCasesRequest
-	3,  // 32: coffer.v1.LedgerService.ListEntries:output_type -> coffer.v1.ListEntriesResponse
-	6,  // 33: coffer.v1.LedgerService.Replay:output_type -> coffer.v1.ReplayResponse
-	8,  // 34: coffer.v1.LedgerService.ExplainOrder:output_type -> coffer.v1.ExplainOrderResponse
-	10, // 35: coffer.v1.LedgerService.ListRefusals:output_type -> coffer.v1.ListRefusalsResponse
-	14, // 36: coffer.v1.LedgerService.VerifyChain:output_type -> coffer.v1.VerifyChainResponse
-	19, // 37: coffer.v1.LedgerService.Reconcile:output_type -> coffer.v1.ReconcileResponse
-	22, // 38: coffer.v1.LedgerService.Locate:output_type -> coffer.v1.LocateResponse
-	32, // 39: coffer.v1.LedgerService.ListCases:output_type -> coffer.v1.ListCasesResponse
-	32, // [32:40] is the sub-list for method output_type
-	24, // [24:32] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	28, // 6: coffer.v1.ReplayResponse.total:type_name -> coffer.v1.Balances
+	29, // 7: coffer.v1.ExplainOrderResponse.reservations:type_name -> coffer.v1.Reservation
+	30, // 8: coffer.v1.ExplainOrderResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	9,  // 9: coffer.v1.ExplainOrderResponse.history:type_name -> coffer.v1.OrderHistoryEvent
+	25, // 10: coffer.v1.ExplainOrderResponse.attributes:type_name -> coffer.v1.ExplainOrderResponse.AttributesEntry
+	27, // 11: coffer.v1.OrderHistoryEvent.time:type_name -> google.protobuf.Timestamp
+	12, // 12: coffer.v1.ListRefusalsResponse.refusals:type_name -> coffer.v1.Refusal
+	12, // 13: coffer.v1.ListRefusalsResponse.counts:type_name -> coffer.v1.Refusal
+	27, // 14: coffer.v1.Refusal.last_time:type_name -> google.protobuf.Timestamp
+	14, // 15: coffer.v1.VerifyChainResponse.buckets:type_name -> coffer.v1.BucketChain
+	27, // 16: coffer.v1.ReconcileRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	31, // 17: coffer.v1.ReconcileRequest.grace:type_name -> google.protobuf.Duration
+	17, // 18: coffer.v1.ReconcileRequest.orders:type_name -> coffer.v1.OrderLine
+	0,  // 19: coffer.v1.OrderLine.state:type_name -> coffer.v1.OrderState
+	18, // 20: coffer.v1.OrderLine.benefits:type_name -> coffer.v1.OrderBenefit
+	27, // 21: coffer.v1.ReconcileResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	19, // 22: coffer.v1.ReconcileResponse.differences:type_name -> coffer.v1.Difference
+	22, // 23: coffer.v1.LocateRequest.orders:type_name -> coffer.v1.OrderQuestion
+	32, // 24: coffer.v1.OrderQuestion.facts:type_name -> coffer.v1.NewFact
+	24, // 25: coffer.v1.LocateResponse.orders:type_name -> coffer.v1.OrderAnswer
+	1,  // 26: coffer.v1.LocateResponse.codes:type_name -> coffer.v1.CodeAnswer
+	2,  // 27: coffer.v1.LedgerService.ListEntries:input_type -> coffer.v1.ListEntriesRequest
+	4,  // 28: coffer.v1.LedgerService.Replay:input_type -> coffer.v1.ReplayRequest
+	7,  // 29: coffer.v1.LedgerService.ExplainOrder:input_type -> coffer.v1.ExplainOrderRequest
+	10, // 30: coffer.v1.LedgerService.ListRefusals:input_type -> coffer.v1.ListRefusalsRequest
+	13, // 31: coffer.v1.LedgerService.VerifyChain:input_type -> coffer.v1.VerifyChainRequest
+	16, // 32: coffer.v1.LedgerService.Reconcile:input_type -> coffer.v1.ReconcileRequest
+	21, // 33: coffer.v1.LedgerService.Locate:input_type -> coffer.v1.LocateRequest
+	33, // 34: coffer.v1.LedgerService.ListCases:input_type -> coffer.v1.ListCasesRequest
+	3,  // 35: coffer.v1.LedgerService.ListEntries:output_type -> coffer.v1.ListEntriesResponse
+	6,  // 36: coffer.v1.LedgerService.Replay:output_type -> coffer.v1.ReplayResponse
+	8,  // 37: coffer.v1.LedgerService.ExplainOrder:output_type -> coffer.v1.ExplainOrderResponse
+	11, // 38: coffer.v1.LedgerService.ListRefusals:output_type -> coffer.v1.ListRefusalsResponse
+	15, // 39: coffer.v1.LedgerService.VerifyChain:output_type -> coffer.v1.VerifyChainResponse
+	20, // 40: coffer.v1.LedgerService.Reconcile:output_type -> coffer.v1.ReconcileResponse
+	23, // 41: coffer.v1.LedgerService.Locate:output_type -> coffer.v1.LocateResponse
+	34, // 42: coffer.v1.LedgerService.ListCases:output_type -> coffer.v1.ListCasesResponse
+	35, // [35:43] is the sub-list for method output_type
+	27, // [27:35] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_ledger_proto_init() }
@@ -2051,14 +2178,14 @@ func file_coffer_v1_ledger_proto_init() {
 	file_coffer_v1_fact_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_ledger_proto_msgTypes[0].OneofWrappers = []any{}
-	file_coffer_v1_ledger_proto_msgTypes[14].OneofWrappers = []any{}
+	file_coffer_v1_ledger_proto_msgTypes[15].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_ledger_proto_rawDesc), len(file_coffer_v1_ledger_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   22,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

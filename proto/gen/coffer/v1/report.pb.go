@@ -1016,6 +1016,256 @@ func (x *GetReportResponse) GetUnearned() []*UnearnedRow {
 	return nil
 }
 
+type GetSalesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// If set, includes only this campaign.
+	Budget string `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
+	// The first and the last month (2026-04) or day (2026-04-15), for up to 366 days. Defaults to the last 30 days.
+	PeriodStart string `protobuf:"bytes,2,opt,name=period_start,json=periodStart,proto3" json:"period_start,omitempty"`
+	PeriodEnd   string `protobuf:"bytes,3,opt,name=period_end,json=periodEnd,proto3" json:"period_end,omitempty"`
+	// The IANA time zone of the days. Defaults to UTC.
+	TimeZone      string `protobuf:"bytes,4,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSalesRequest) Reset() {
+	*x = GetSalesRequest{}
+	mi := &file_coffer_v1_report_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSalesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSalesRequest) ProtoMessage() {}
+
+func (x *GetSalesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_report_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSalesRequest.ProtoReflect.Descriptor instead.
+func (*GetSalesRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *GetSalesRequest) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *GetSalesRequest) GetPeriodStart() string {
+	if x != nil {
+		return x.PeriodStart
+	}
+	return ""
+}
+
+func (x *GetSalesRequest) GetPeriodEnd() string {
+	if x != nil {
+		return x.PeriodEnd
+	}
+	return ""
+}
+
+func (x *GetSalesRequest) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+// GetSalesResponse has one row per campaign and currency in each list. Rows whose figures are all zero are omitted.
+type GetSalesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The rows of each day, oldest first.
+	Days []*SalesRow `protobuf:"bytes,1,rep,name=days,proto3" json:"days,omitempty"`
+	// Their totals.
+	Totals []*SalesRow `protobuf:"bytes,2,rep,name=totals,proto3" json:"totals,omitempty"`
+	// The totals from the start of each campaign through the last day.
+	Lifetime []*SalesRow `protobuf:"bytes,3,rep,name=lifetime,proto3" json:"lifetime,omitempty"`
+	// The days that the response covers, such as 2026-04-15.
+	FirstDay string `protobuf:"bytes,4,opt,name=first_day,json=firstDay,proto3" json:"first_day,omitempty"`
+	LastDay  string `protobuf:"bytes,5,opt,name=last_day,json=lastDay,proto3" json:"last_day,omitempty"`
+	// True if there are no rows because the order index is off or is being built, or because there would be too many.
+	Unavailable   bool `protobuf:"varint,6,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSalesResponse) Reset() {
+	*x = GetSalesResponse{}
+	mi := &file_coffer_v1_report_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSalesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSalesResponse) ProtoMessage() {}
+
+func (x *GetSalesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_report_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSalesResponse.ProtoReflect.Descriptor instead.
+func (*GetSalesResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *GetSalesResponse) GetDays() []*SalesRow {
+	if x != nil {
+		return x.Days
+	}
+	return nil
+}
+
+func (x *GetSalesResponse) GetTotals() []*SalesRow {
+	if x != nil {
+		return x.Totals
+	}
+	return nil
+}
+
+func (x *GetSalesResponse) GetLifetime() []*SalesRow {
+	if x != nil {
+		return x.Lifetime
+	}
+	return nil
+}
+
+func (x *GetSalesResponse) GetFirstDay() string {
+	if x != nil {
+		return x.FirstDay
+	}
+	return ""
+}
+
+func (x *GetSalesResponse) GetLastDay() string {
+	if x != nil {
+		return x.LastDay
+	}
+	return ""
+}
+
+func (x *GetSalesResponse) GetUnavailable() bool {
+	if x != nil {
+		return x.Unavailable
+	}
+	return false
+}
+
+// SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it
+// has a total and the store has format 8 by then. An order with two campaigns counts for both.
+type SalesRow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty in a row of totals.
+	Day      string `protobuf:"bytes,1,opt,name=day,proto3" json:"day,omitempty"`
+	Budget   string `protobuf:"bytes,2,opt,name=budget,proto3" json:"budget,omitempty"`
+	Currency string `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	Orders   int64  `protobuf:"varint,4,opt,name=orders,proto3" json:"orders,omitempty"`
+	// The totals of those orders. The figure is gross: discounts and returns are not deducted. The export of sales has both.
+	SalesMinor int64 `protobuf:"varint,5,opt,name=sales_minor,json=salesMinor,proto3" json:"sales_minor,omitempty"`
+	// What the campaign has spent on any order, less what refunds have returned to it.
+	CostMinor     int64 `protobuf:"varint,6,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SalesRow) Reset() {
+	*x = SalesRow{}
+	mi := &file_coffer_v1_report_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SalesRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SalesRow) ProtoMessage() {}
+
+func (x *SalesRow) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_report_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SalesRow.ProtoReflect.Descriptor instead.
+func (*SalesRow) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *SalesRow) GetDay() string {
+	if x != nil {
+		return x.Day
+	}
+	return ""
+}
+
+func (x *SalesRow) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *SalesRow) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *SalesRow) GetOrders() int64 {
+	if x != nil {
+		return x.Orders
+	}
+	return 0
+}
+
+func (x *SalesRow) GetSalesMinor() int64 {
+	if x != nil {
+		return x.SalesMinor
+	}
+	return 0
+}
+
+func (x *SalesRow) GetCostMinor() int64 {
+	if x != nil {
+		return x.CostMinor
+	}
+	return 0
+}
+
 type ExportRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Dataset ExportDataset          `protobuf:"varint,1,opt,name=dataset,proto3,enum=coffer.v1.ExportDataset" json:"dataset,omitempty"`
@@ -1026,14 +1276,17 @@ type ExportRequest struct {
 	// If true, revenue and postings are by day instead of by month.
 	Daily bool `protobuf:"varint,5,opt,name=daily,proto3" json:"daily,omitempty"`
 	// If set, revenue and postings have only this currency.
-	Currency      string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
+	Currency string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
+	// If true, sales also has the orders that were first paid in the period and have spent no benefit. It requires store
+	// format 8, and excludes the scope's budget and funder.
+	AllOrders     bool `protobuf:"varint,7,opt,name=all_orders,json=allOrders,proto3" json:"all_orders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_coffer_v1_report_proto_msgTypes[6]
+	mi := &file_coffer_v1_report_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1045,7 +1298,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_report_proto_msgTypes[6]
+	mi := &file_coffer_v1_report_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1058,7 +1311,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ExportRequest) GetDataset() ExportDataset {
@@ -1103,6 +1356,13 @@ func (x *ExportRequest) GetCurrency() string {
 	return ""
 }
 
+func (x *ExportRequest) GetAllOrders() bool {
+	if x != nil {
+		return x.AllOrders
+	}
+	return false
+}
+
 type ExportResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The next bytes of the file.
@@ -1120,7 +1380,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_coffer_v1_report_proto_msgTypes[7]
+	mi := &file_coffer_v1_report_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1132,7 +1392,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_report_proto_msgTypes[7]
+	mi := &file_coffer_v1_report_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1145,7 +1405,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ExportResponse) GetData() []byte {
@@ -1280,14 +1540,40 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\x0fmissing_regions\x18\n" +
 	" \x03(\tR\x0emissingRegions\x12/\n" +
 	"\arevenue\x18\v \x03(\v2\x15.coffer.v1.RevenueRowR\arevenue\x122\n" +
-	"\bunearned\x18\f \x03(\v2\x16.coffer.v1.UnearnedRowR\bunearned\"\xfc\x02\n" +
+	"\bunearned\x18\f \x03(\v2\x16.coffer.v1.UnearnedRowR\bunearned\"\xad\x01\n" +
+	"\x0fGetSalesRequest\x12 \n" +
+	"\x06budget\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12*\n" +
+	"\fperiod_start\x18\x02 \x01(\tB\a\xbaH\x04r\x02(\n" +
+	"R\vperiodStart\x12&\n" +
+	"\n" +
+	"period_end\x18\x03 \x01(\tB\a\xbaH\x04r\x02(\n" +
+	"R\tperiodEnd\x12$\n" +
+	"\ttime_zone\x18\x04 \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\"\xf3\x01\n" +
+	"\x10GetSalesResponse\x12'\n" +
+	"\x04days\x18\x01 \x03(\v2\x13.coffer.v1.SalesRowR\x04days\x12+\n" +
+	"\x06totals\x18\x02 \x03(\v2\x13.coffer.v1.SalesRowR\x06totals\x12/\n" +
+	"\blifetime\x18\x03 \x03(\v2\x13.coffer.v1.SalesRowR\blifetime\x12\x1b\n" +
+	"\tfirst_day\x18\x04 \x01(\tR\bfirstDay\x12\x19\n" +
+	"\blast_day\x18\x05 \x01(\tR\alastDay\x12 \n" +
+	"\vunavailable\x18\x06 \x01(\bR\vunavailable\"\xa8\x01\n" +
+	"\bSalesRow\x12\x10\n" +
+	"\x03day\x18\x01 \x01(\tR\x03day\x12\x16\n" +
+	"\x06budget\x18\x02 \x01(\tR\x06budget\x12\x1a\n" +
+	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x12\x16\n" +
+	"\x06orders\x18\x04 \x01(\x03R\x06orders\x12\x1f\n" +
+	"\vsales_minor\x18\x05 \x01(\x03R\n" +
+	"salesMinor\x12\x1d\n" +
+	"\n" +
+	"cost_minor\x18\x06 \x01(\x03R\tcostMinor\"\x9b\x03\n" +
 	"\rExportRequest\x12<\n" +
 	"\adataset\x18\x01 \x01(\x0e2\x18.coffer.v1.ExportDatasetB\b\xbaH\x05\x82\x01\x02\x10\x01R\adataset\x129\n" +
 	"\x06format\x18\x02 \x01(\x0e2\x17.coffer.v1.ExportFormatB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06format\x12,\n" +
 	"\x05scope\x18\x03 \x01(\v2\x16.coffer.v1.ReportScopeR\x05scope\x12L\n" +
 	"\baccounts\x18\x04 \x03(\v2&.coffer.v1.ExportRequest.AccountsEntryB\b\xbaH\x05\x9a\x01\x02\x10 R\baccounts\x12\x14\n" +
 	"\x05daily\x18\x05 \x01(\bR\x05daily\x12#\n" +
-	"\bcurrency\x18\x06 \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x1a;\n" +
+	"\bcurrency\x18\x06 \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x12\x1d\n" +
+	"\n" +
+	"all_orders\x18\a \x01(\bR\tallOrders\x1a;\n" +
 	"\rAccountsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc9\x01\n" +
@@ -1322,9 +1608,10 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\x11EXPORT_FORMAT_CSV\x10\x01\x12\x19\n" +
 	"\x15EXPORT_FORMAT_PARQUET\x10\x02\x12\x1d\n" +
 	"\x19EXPORT_FORMAT_SPREADSHEET\x10\x03\x12\x16\n" +
-	"\x12EXPORT_FORMAT_XERO\x10\x042\x9d\x01\n" +
+	"\x12EXPORT_FORMAT_XERO\x10\x042\xe7\x01\n" +
 	"\rReportService\x12K\n" +
-	"\tGetReport\x12\x1b.coffer.v1.GetReportRequest\x1a\x1c.coffer.v1.GetReportResponse\"\x03\x90\x02\x01\x12?\n" +
+	"\tGetReport\x12\x1b.coffer.v1.GetReportRequest\x1a\x1c.coffer.v1.GetReportResponse\"\x03\x90\x02\x01\x12H\n" +
+	"\bGetSales\x12\x1a.coffer.v1.GetSalesRequest\x1a\x1b.coffer.v1.GetSalesResponse\"\x03\x90\x02\x01\x12?\n" +
 	"\x06Export\x12\x18.coffer.v1.ExportRequest\x1a\x19.coffer.v1.ExportResponse0\x01B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
@@ -1340,7 +1627,7 @@ func file_coffer_v1_report_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_report_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_coffer_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_coffer_v1_report_proto_goTypes = []any{
 	(ExportDataset)(0),            // 0: coffer.v1.ExportDataset
 	(ExportFormat)(0),             // 1: coffer.v1.ExportFormat
@@ -1350,18 +1637,21 @@ var file_coffer_v1_report_proto_goTypes = []any{
 	(*RevenueRow)(nil),            // 5: coffer.v1.RevenueRow
 	(*UnearnedRow)(nil),           // 6: coffer.v1.UnearnedRow
 	(*GetReportResponse)(nil),     // 7: coffer.v1.GetReportResponse
-	(*ExportRequest)(nil),         // 8: coffer.v1.ExportRequest
-	(*ExportResponse)(nil),        // 9: coffer.v1.ExportResponse
-	nil,                           // 10: coffer.v1.ExportRequest.AccountsEntry
-	(BudgetKind)(0),               // 11: coffer.v1.BudgetKind
-	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
+	(*GetSalesRequest)(nil),       // 8: coffer.v1.GetSalesRequest
+	(*GetSalesResponse)(nil),      // 9: coffer.v1.GetSalesResponse
+	(*SalesRow)(nil),              // 10: coffer.v1.SalesRow
+	(*ExportRequest)(nil),         // 11: coffer.v1.ExportRequest
+	(*ExportResponse)(nil),        // 12: coffer.v1.ExportResponse
+	nil,                           // 13: coffer.v1.ExportRequest.AccountsEntry
+	(BudgetKind)(0),               // 14: coffer.v1.BudgetKind
+	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
 }
 var file_coffer_v1_report_proto_depIdxs = []int32{
-	11, // 0: coffer.v1.ReportScope.kind:type_name -> coffer.v1.BudgetKind
+	14, // 0: coffer.v1.ReportScope.kind:type_name -> coffer.v1.BudgetKind
 	2,  // 1: coffer.v1.GetReportRequest.scope:type_name -> coffer.v1.ReportScope
-	12, // 2: coffer.v1.ReportRow.from_time:type_name -> google.protobuf.Timestamp
-	12, // 3: coffer.v1.ReportRow.cutoff_time:type_name -> google.protobuf.Timestamp
-	12, // 4: coffer.v1.GetReportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	15, // 2: coffer.v1.ReportRow.from_time:type_name -> google.protobuf.Timestamp
+	15, // 3: coffer.v1.ReportRow.cutoff_time:type_name -> google.protobuf.Timestamp
+	15, // 4: coffer.v1.GetReportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
 	4,  // 5: coffer.v1.GetReportResponse.budgets:type_name -> coffer.v1.ReportRow
 	4,  // 6: coffer.v1.GetReportResponse.funders:type_name -> coffer.v1.ReportRow
 	4,  // 7: coffer.v1.GetReportResponse.liabilities:type_name -> coffer.v1.ReportRow
@@ -1371,20 +1661,25 @@ var file_coffer_v1_report_proto_depIdxs = []int32{
 	4,  // 11: coffer.v1.GetReportResponse.all_regions:type_name -> coffer.v1.ReportRow
 	5,  // 12: coffer.v1.GetReportResponse.revenue:type_name -> coffer.v1.RevenueRow
 	6,  // 13: coffer.v1.GetReportResponse.unearned:type_name -> coffer.v1.UnearnedRow
-	0,  // 14: coffer.v1.ExportRequest.dataset:type_name -> coffer.v1.ExportDataset
-	1,  // 15: coffer.v1.ExportRequest.format:type_name -> coffer.v1.ExportFormat
-	2,  // 16: coffer.v1.ExportRequest.scope:type_name -> coffer.v1.ReportScope
-	10, // 17: coffer.v1.ExportRequest.accounts:type_name -> coffer.v1.ExportRequest.AccountsEntry
-	12, // 18: coffer.v1.ExportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	3,  // 19: coffer.v1.ReportService.GetReport:input_type -> coffer.v1.GetReportRequest
-	8,  // 20: coffer.v1.ReportService.Export:input_type -> coffer.v1.ExportRequest
-	7,  // 21: coffer.v1.ReportService.GetReport:output_type -> coffer.v1.GetReportResponse
-	9,  // 22: coffer.v1.ReportService.Export:output_type -> coffer.v1.ExportResponse
-	21, // [21:23] is the sub-list for method output_type
-	19, // [19:21] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	10, // 14: coffer.v1.GetSalesResponse.days:type_name -> coffer.v1.SalesRow
+	10, // 15: coffer.v1.GetSalesResponse.totals:type_name -> coffer.v1.SalesRow
+	10, // 16: coffer.v1.GetSalesResponse.lifetime:type_name -> coffer.v1.SalesRow
+	0,  // 17: coffer.v1.ExportRequest.dataset:type_name -> coffer.v1.ExportDataset
+	1,  // 18: coffer.v1.ExportRequest.format:type_name -> coffer.v1.ExportFormat
+	2,  // 19: coffer.v1.ExportRequest.scope:type_name -> coffer.v1.ReportScope
+	13, // 20: coffer.v1.ExportRequest.accounts:type_name -> coffer.v1.ExportRequest.AccountsEntry
+	15, // 21: coffer.v1.ExportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	3,  // 22: coffer.v1.ReportService.GetReport:input_type -> coffer.v1.GetReportRequest
+	8,  // 23: coffer.v1.ReportService.GetSales:input_type -> coffer.v1.GetSalesRequest
+	11, // 24: coffer.v1.ReportService.Export:input_type -> coffer.v1.ExportRequest
+	7,  // 25: coffer.v1.ReportService.GetReport:output_type -> coffer.v1.GetReportResponse
+	9,  // 26: coffer.v1.ReportService.GetSales:output_type -> coffer.v1.GetSalesResponse
+	12, // 27: coffer.v1.ReportService.Export:output_type -> coffer.v1.ExportResponse
+	25, // [25:28] is the sub-list for method output_type
+	22, // [22:25] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_report_proto_init() }
@@ -1399,7 +1694,7 @@ func file_coffer_v1_report_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_report_proto_rawDesc), len(file_coffer_v1_report_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   9,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

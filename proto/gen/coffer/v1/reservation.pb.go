@@ -1247,6 +1247,9 @@ type RefundOrderRequest struct {
 	// The line that the goodwill is for. Only its money share falls, so a later return of the line owes that much less.
 	// The goodwill cannot exceed that share. By default, all lines bear the goodwill in proportion.
 	GoodwillLineId string `protobuf:"bytes,12,opt,name=goodwill_line_id,json=goodwillLineId,proto3" json:"goodwill_line_id,omitempty"`
+	// Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of the order's
+	// customer removes it. A repeat does not change it.
+	Reason string `protobuf:"bytes,13,opt,name=reason,proto3" json:"reason,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1367,6 +1370,13 @@ func (x *RefundOrderRequest) GetGoodwillLineId() string {
 	return ""
 }
 
+func (x *RefundOrderRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 func (x *RefundOrderRequest) GetCorrelationId() string {
 	if x != nil {
 		return x.CorrelationId
@@ -1434,6 +1444,8 @@ type ReversePaymentRequest struct {
 	// Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is final for this
 	// id, and spends the benefits again only if the paid revision lacks them.
 	Undo bool `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"`
+	// As in RefundOrder.
+	Reason string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1510,6 +1522,13 @@ func (x *ReversePaymentRequest) GetUndo() bool {
 		return x.Undo
 	}
 	return false
+}
+
+func (x *ReversePaymentRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
 }
 
 func (x *ReversePaymentRequest) GetCorrelationId() string {
@@ -2168,6 +2187,278 @@ func (x *StoreCredit) GetAmountMinor() int64 {
 	return 0
 }
 
+type ListOrdersRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// If set, lists only this customer's orders. Those from the last two seconds may be missing.
+	Customer string `protobuf:"bytes,1,opt,name=customer,proto3" json:"customer,omitempty"`
+	// The first and the last month (2026-04), day (2026-04-15) or RFC 3339 time at which the orders were first paid.
+	PeriodStart string `protobuf:"bytes,2,opt,name=period_start,json=periodStart,proto3" json:"period_start,omitempty"`
+	PeriodEnd   string `protobuf:"bytes,3,opt,name=period_end,json=periodEnd,proto3" json:"period_end,omitempty"`
+	// The IANA time zone of months and days. Defaults to UTC.
+	TimeZone string `protobuf:"bytes,4,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// Maximum number of results, up to 1000. Defaults to 100. A page may have fewer.
+	PageSize      uint32 `protobuf:"varint,5,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken     string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListOrdersRequest) Reset() {
+	*x = ListOrdersRequest{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListOrdersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListOrdersRequest) ProtoMessage() {}
+
+func (x *ListOrdersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListOrdersRequest.ProtoReflect.Descriptor instead.
+func (*ListOrdersRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *ListOrdersRequest) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *ListOrdersRequest) GetPeriodStart() string {
+	if x != nil {
+		return x.PeriodStart
+	}
+	return ""
+}
+
+func (x *ListOrdersRequest) GetPeriodEnd() string {
+	if x != nil {
+		return x.PeriodEnd
+	}
+	return ""
+}
+
+func (x *ListOrdersRequest) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *ListOrdersRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListOrdersRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+type ListOrdersResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Orders []*PaidOrder           `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
+	// Empty on the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// True after an upgrade, until the earlier orders have been added to the list.
+	Incomplete    bool `protobuf:"varint,3,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListOrdersResponse) Reset() {
+	*x = ListOrdersResponse{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListOrdersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListOrdersResponse) ProtoMessage() {}
+
+func (x *ListOrdersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListOrdersResponse.ProtoReflect.Descriptor instead.
+func (*ListOrdersResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *ListOrdersResponse) GetOrders() []*PaidOrder {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+func (x *ListOrdersResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *ListOrdersResponse) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
+}
+
+// PaidOrder is the current state of an order that has been paid. An order without a total has no currency or amounts.
+type PaidOrder struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// The time of its first payment.
+	PayTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=pay_time,json=payTime,proto3" json:"pay_time,omitempty"`
+	// Empty for a guest, and after an erasure.
+	Customer string       `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
+	Verdict  OrderVerdict `protobuf:"varint,4,opt,name=verdict,proto3,enum=coffer.v1.OrderVerdict" json:"verdict,omitempty"`
+	Currency string       `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The price before discounts, and what is left of it after returns.
+	SalesMinor int64 `protobuf:"varint,6,opt,name=sales_minor,json=salesMinor,proto3" json:"sales_minor,omitempty"`
+	TotalMinor int64 `protobuf:"varint,7,opt,name=total_minor,json=totalMinor,proto3" json:"total_minor,omitempty"`
+	// What campaigns have paid, and what gift cards and store credit have, less what has returned to them.
+	DiscountsMinor int64 `protobuf:"varint,8,opt,name=discounts_minor,json=discountsMinor,proto3" json:"discounts_minor,omitempty"`
+	WalletsMinor   int64 `protobuf:"varint,9,opt,name=wallets_minor,json=walletsMinor,proto3" json:"wallets_minor,omitempty"`
+	// What the customer is still owed for returns and goodwill.
+	OwedMinor     int64 `protobuf:"varint,10,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PaidOrder) Reset() {
+	*x = PaidOrder{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PaidOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PaidOrder) ProtoMessage() {}
+
+func (x *PaidOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PaidOrder.ProtoReflect.Descriptor instead.
+func (*PaidOrder) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *PaidOrder) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *PaidOrder) GetPayTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.PayTime
+	}
+	return nil
+}
+
+func (x *PaidOrder) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *PaidOrder) GetVerdict() OrderVerdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return OrderVerdict_ORDER_VERDICT_UNSPECIFIED
+}
+
+func (x *PaidOrder) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *PaidOrder) GetSalesMinor() int64 {
+	if x != nil {
+		return x.SalesMinor
+	}
+	return 0
+}
+
+func (x *PaidOrder) GetTotalMinor() int64 {
+	if x != nil {
+		return x.TotalMinor
+	}
+	return 0
+}
+
+func (x *PaidOrder) GetDiscountsMinor() int64 {
+	if x != nil {
+		return x.DiscountsMinor
+	}
+	return 0
+}
+
+func (x *PaidOrder) GetWalletsMinor() int64 {
+	if x != nil {
+		return x.WalletsMinor
+	}
+	return 0
+}
+
+func (x *PaidOrder) GetOwedMinor() int64 {
+	if x != nil {
+		return x.OwedMinor
+	}
+	return 0
+}
+
 type ListOwingOrdersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Maximum number of results, up to 1000. Defaults to 100.
@@ -2179,7 +2470,7 @@ type ListOwingOrdersRequest struct {
 
 func (x *ListOwingOrdersRequest) Reset() {
 	*x = ListOwingOrdersRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2191,7 +2482,7 @@ func (x *ListOwingOrdersRequest) String() string {
 func (*ListOwingOrdersRequest) ProtoMessage() {}
 
 func (x *ListOwingOrdersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2204,7 +2495,7 @@ func (x *ListOwingOrdersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOwingOrdersRequest.ProtoReflect.Descriptor instead.
 func (*ListOwingOrdersRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListOwingOrdersRequest) GetPageSize() uint32 {
@@ -2232,7 +2523,7 @@ type ListOwingOrdersResponse struct {
 
 func (x *ListOwingOrdersResponse) Reset() {
 	*x = ListOwingOrdersResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2244,7 +2535,7 @@ func (x *ListOwingOrdersResponse) String() string {
 func (*ListOwingOrdersResponse) ProtoMessage() {}
 
 func (x *ListOwingOrdersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2257,7 +2548,7 @@ func (x *ListOwingOrdersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOwingOrdersResponse.ProtoReflect.Descriptor instead.
 func (*ListOwingOrdersResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListOwingOrdersResponse) GetOrders() []*OwingOrder {
@@ -2290,7 +2581,7 @@ type OwingOrder struct {
 
 func (x *OwingOrder) Reset() {
 	*x = OwingOrder{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2302,7 +2593,7 @@ func (x *OwingOrder) String() string {
 func (*OwingOrder) ProtoMessage() {}
 
 func (x *OwingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2315,7 +2606,7 @@ func (x *OwingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwingOrder.ProtoReflect.Descriptor instead.
 func (*OwingOrder) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *OwingOrder) GetOrderId() string {
@@ -2375,7 +2666,7 @@ type OrderPayment struct {
 
 func (x *OrderPayment) Reset() {
 	*x = OrderPayment{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2387,7 +2678,7 @@ func (x *OrderPayment) String() string {
 func (*OrderPayment) ProtoMessage() {}
 
 func (x *OrderPayment) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2400,7 +2691,7 @@ func (x *OrderPayment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderPayment.ProtoReflect.Descriptor instead.
 func (*OrderPayment) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *OrderPayment) GetPaymentId() string {
@@ -2492,7 +2783,7 @@ type Order struct {
 
 func (x *Order) Reset() {
 	*x = Order{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2504,7 +2795,7 @@ func (x *Order) String() string {
 func (*Order) ProtoMessage() {}
 
 func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2517,7 +2808,7 @@ func (x *Order) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Order.ProtoReflect.Descriptor instead.
 func (*Order) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Order) GetOrderId() string {
@@ -2647,7 +2938,7 @@ type BenefitState struct {
 
 func (x *BenefitState) Reset() {
 	*x = BenefitState{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2659,7 +2950,7 @@ func (x *BenefitState) String() string {
 func (*BenefitState) ProtoMessage() {}
 
 func (x *BenefitState) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2672,7 +2963,7 @@ func (x *BenefitState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BenefitState.ProtoReflect.Descriptor instead.
 func (*BenefitState) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BenefitState) GetBenefitKey() string {
@@ -2783,7 +3074,7 @@ type ReserveRequest struct {
 
 func (x *ReserveRequest) Reset() {
 	*x = ReserveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2795,7 +3086,7 @@ func (x *ReserveRequest) String() string {
 func (*ReserveRequest) ProtoMessage() {}
 
 func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2808,7 +3099,7 @@ func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveRequest.ProtoReflect.Descriptor instead.
 func (*ReserveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReserveRequest) GetOrderId() string {
@@ -2927,7 +3218,7 @@ type Quote struct {
 
 func (x *Quote) Reset() {
 	*x = Quote{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2939,7 +3230,7 @@ func (x *Quote) String() string {
 func (*Quote) ProtoMessage() {}
 
 func (x *Quote) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2952,7 +3243,7 @@ func (x *Quote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quote.ProtoReflect.Descriptor instead.
 func (*Quote) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Quote) GetQuoteId() string {
@@ -2996,7 +3287,7 @@ type QuoteLine struct {
 
 func (x *QuoteLine) Reset() {
 	*x = QuoteLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3008,7 +3299,7 @@ func (x *QuoteLine) String() string {
 func (*QuoteLine) ProtoMessage() {}
 
 func (x *QuoteLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3021,7 +3312,7 @@ func (x *QuoteLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteLine.ProtoReflect.Descriptor instead.
 func (*QuoteLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *QuoteLine) GetLineId() string {
@@ -3056,7 +3347,7 @@ type QuoteFunder struct {
 
 func (x *QuoteFunder) Reset() {
 	*x = QuoteFunder{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3359,7 @@ func (x *QuoteFunder) String() string {
 func (*QuoteFunder) ProtoMessage() {}
 
 func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3372,7 @@ func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteFunder.ProtoReflect.Descriptor instead.
 func (*QuoteFunder) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *QuoteFunder) GetFunderId() string {
@@ -3107,7 +3398,7 @@ type ReserveResponse struct {
 
 func (x *ReserveResponse) Reset() {
 	*x = ReserveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3119,7 +3410,7 @@ func (x *ReserveResponse) String() string {
 func (*ReserveResponse) ProtoMessage() {}
 
 func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3132,7 +3423,7 @@ func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveResponse.ProtoReflect.Descriptor instead.
 func (*ReserveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReserveResponse) GetOutcome() *Outcome {
@@ -3174,7 +3465,7 @@ type CommitRequest struct {
 
 func (x *CommitRequest) Reset() {
 	*x = CommitRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3186,7 +3477,7 @@ func (x *CommitRequest) String() string {
 func (*CommitRequest) ProtoMessage() {}
 
 func (x *CommitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3199,7 +3490,7 @@ func (x *CommitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRequest.ProtoReflect.Descriptor instead.
 func (*CommitRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CommitRequest) GetOrderId() string {
@@ -3281,7 +3572,7 @@ type CommitResponse struct {
 
 func (x *CommitResponse) Reset() {
 	*x = CommitResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3293,7 +3584,7 @@ func (x *CommitResponse) String() string {
 func (*CommitResponse) ProtoMessage() {}
 
 func (x *CommitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3306,7 +3597,7 @@ func (x *CommitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResponse.ProtoReflect.Descriptor instead.
 func (*CommitResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CommitResponse) GetOutcome() *Outcome {
@@ -3337,7 +3628,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3349,7 +3640,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3362,7 +3653,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ExtendRequest) GetOrderId() string {
@@ -3423,7 +3714,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3435,7 +3726,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3448,7 +3739,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ExtendResponse) GetOutcome() *Outcome {
@@ -3475,7 +3766,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3487,7 +3778,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3500,7 +3791,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReleaseRequest) GetOrderId() string {
@@ -3554,7 +3845,7 @@ type ReleaseResponse struct {
 
 func (x *ReleaseResponse) Reset() {
 	*x = ReleaseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3566,7 +3857,7 @@ func (x *ReleaseResponse) String() string {
 func (*ReleaseResponse) ProtoMessage() {}
 
 func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3579,7 +3870,7 @@ func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReleaseResponse) GetOutcome() *Outcome {
@@ -3610,7 +3901,7 @@ type ReclaimRequest struct {
 
 func (x *ReclaimRequest) Reset() {
 	*x = ReclaimRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3622,7 +3913,7 @@ func (x *ReclaimRequest) String() string {
 func (*ReclaimRequest) ProtoMessage() {}
 
 func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3635,7 +3926,7 @@ func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimRequest.ProtoReflect.Descriptor instead.
 func (*ReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReclaimRequest) GetOrderId() string {
@@ -3696,7 +3987,7 @@ type ReclaimResponse struct {
 
 func (x *ReclaimResponse) Reset() {
 	*x = ReclaimResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3708,7 +3999,7 @@ func (x *ReclaimResponse) String() string {
 func (*ReclaimResponse) ProtoMessage() {}
 
 func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3721,7 +4012,7 @@ func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimResponse.ProtoReflect.Descriptor instead.
 func (*ReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReclaimResponse) GetOutcome() *Outcome {
@@ -3756,7 +4047,7 @@ type ReverseRequest struct {
 
 func (x *ReverseRequest) Reset() {
 	*x = ReverseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3768,7 +4059,7 @@ func (x *ReverseRequest) String() string {
 func (*ReverseRequest) ProtoMessage() {}
 
 func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3781,7 +4072,7 @@ func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseRequest.ProtoReflect.Descriptor instead.
 func (*ReverseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReverseRequest) GetOrderId() string {
@@ -3857,7 +4148,7 @@ type RefundLine struct {
 
 func (x *RefundLine) Reset() {
 	*x = RefundLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3869,7 +4160,7 @@ func (x *RefundLine) String() string {
 func (*RefundLine) ProtoMessage() {}
 
 func (x *RefundLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3882,7 +4173,7 @@ func (x *RefundLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundLine.ProtoReflect.Descriptor instead.
 func (*RefundLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RefundLine) GetLineId() string {
@@ -3908,7 +4199,7 @@ type ReverseResponse struct {
 
 func (x *ReverseResponse) Reset() {
 	*x = ReverseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3920,7 +4211,7 @@ func (x *ReverseResponse) String() string {
 func (*ReverseResponse) ProtoMessage() {}
 
 func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3933,7 +4224,7 @@ func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseResponse.ProtoReflect.Descriptor instead.
 func (*ReverseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReverseResponse) GetOutcome() *Outcome {
@@ -3961,7 +4252,7 @@ type ReinstateRequest struct {
 
 func (x *ReinstateRequest) Reset() {
 	*x = ReinstateRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3973,7 +4264,7 @@ func (x *ReinstateRequest) String() string {
 func (*ReinstateRequest) ProtoMessage() {}
 
 func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3986,7 +4277,7 @@ func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateRequest.ProtoReflect.Descriptor instead.
 func (*ReinstateRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReinstateRequest) GetOrderId() string {
@@ -4040,7 +4331,7 @@ type ReinstateResponse struct {
 
 func (x *ReinstateResponse) Reset() {
 	*x = ReinstateResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4052,7 +4343,7 @@ func (x *ReinstateResponse) String() string {
 func (*ReinstateResponse) ProtoMessage() {}
 
 func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4065,7 +4356,7 @@ func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateResponse.ProtoReflect.Descriptor instead.
 func (*ReinstateResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReinstateResponse) GetOutcome() *Outcome {
@@ -4093,7 +4384,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4105,7 +4396,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4118,7 +4409,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ResolveRequest) GetOrderId() string {
@@ -4174,7 +4465,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4186,7 +4477,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4199,7 +4490,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ResolveResponse) GetResolution() Resolution {
@@ -4233,7 +4524,7 @@ type GetReservationRequest struct {
 
 func (x *GetReservationRequest) Reset() {
 	*x = GetReservationRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4245,7 +4536,7 @@ func (x *GetReservationRequest) String() string {
 func (*GetReservationRequest) ProtoMessage() {}
 
 func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4258,7 +4549,7 @@ func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationRequest.ProtoReflect.Descriptor instead.
 func (*GetReservationRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GetReservationRequest) GetOrderId() string {
@@ -4285,7 +4576,7 @@ type GetReservationResponse struct {
 
 func (x *GetReservationResponse) Reset() {
 	*x = GetReservationResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4297,7 +4588,7 @@ func (x *GetReservationResponse) String() string {
 func (*GetReservationResponse) ProtoMessage() {}
 
 func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4310,7 +4601,7 @@ func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationResponse.ProtoReflect.Descriptor instead.
 func (*GetReservationResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GetReservationResponse) GetAttempts() []*Reservation {
@@ -4346,7 +4637,7 @@ type ListReservationsRequest struct {
 
 func (x *ListReservationsRequest) Reset() {
 	*x = ListReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4358,7 +4649,7 @@ func (x *ListReservationsRequest) String() string {
 func (*ListReservationsRequest) ProtoMessage() {}
 
 func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4371,7 +4662,7 @@ func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsRequest.ProtoReflect.Descriptor instead.
 func (*ListReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListReservationsRequest) GetBudget() string {
@@ -4456,7 +4747,7 @@ type ListReservationsResponse struct {
 
 func (x *ListReservationsResponse) Reset() {
 	*x = ListReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4468,7 +4759,7 @@ func (x *ListReservationsResponse) String() string {
 func (*ListReservationsResponse) ProtoMessage() {}
 
 func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4481,7 +4772,7 @@ func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsResponse.ProtoReflect.Descriptor instead.
 func (*ListReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ListReservationsResponse) GetReservations() []*Reservation {
@@ -4534,7 +4825,7 @@ type FindReservationsRequest struct {
 
 func (x *FindReservationsRequest) Reset() {
 	*x = FindReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4546,7 +4837,7 @@ func (x *FindReservationsRequest) String() string {
 func (*FindReservationsRequest) ProtoMessage() {}
 
 func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4559,7 +4850,7 @@ func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsRequest.ProtoReflect.Descriptor instead.
 func (*FindReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FindReservationsRequest) GetId() string {
@@ -4602,13 +4893,15 @@ type FindReservationsResponse struct {
 	RefusedOrderIds []string `protobuf:"bytes,4,rep,name=refused_order_ids,json=refusedOrderIds,proto3" json:"refused_order_ids,omitempty"`
 	// True if the tenant has archived orders. They can be found only by order id or by the id of a registered payment.
 	ArchiveOmitted bool `protobuf:"varint,5,opt,name=archive_omitted,json=archiveOmitted,proto3" json:"archive_omitted,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Further orders that match although none of their benefits does, such as those without a benefit.
+	OrderIds      []string `protobuf:"bytes,6,rep,name=order_ids,json=orderIds,proto3" json:"order_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FindReservationsResponse) Reset() {
 	*x = FindReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4620,7 +4913,7 @@ func (x *FindReservationsResponse) String() string {
 func (*FindReservationsResponse) ProtoMessage() {}
 
 func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4633,7 +4926,7 @@ func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsResponse.ProtoReflect.Descriptor instead.
 func (*FindReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *FindReservationsResponse) GetReservations() []*Reservation {
@@ -4671,6 +4964,13 @@ func (x *FindReservationsResponse) GetArchiveOmitted() bool {
 	return false
 }
 
+func (x *FindReservationsResponse) GetOrderIds() []string {
+	if x != nil {
+		return x.OrderIds
+	}
+	return nil
+}
+
 type Command struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Command:
@@ -4704,7 +5004,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4716,7 +5016,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4729,7 +5029,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Command) GetCommand() isCommand_Command {
@@ -5047,7 +5347,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5059,7 +5359,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5072,7 +5372,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExecuteRequest) GetCommands() []*Command {
@@ -5100,7 +5400,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5112,7 +5412,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5125,7 +5425,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{54}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CommandResult) GetResult() isCommandResult_Result {
@@ -5218,7 +5518,7 @@ type CommandError struct {
 
 func (x *CommandError) Reset() {
 	*x = CommandError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5230,7 +5530,7 @@ func (x *CommandError) String() string {
 func (*CommandError) ProtoMessage() {}
 
 func (x *CommandError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5243,7 +5543,7 @@ func (x *CommandError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandError.ProtoReflect.Descriptor instead.
 func (*CommandError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CommandError) GetCode() string {
@@ -5269,7 +5569,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5281,7 +5581,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5294,7 +5594,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{56}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ExecuteResponse) GetResults() []*CommandResult {
@@ -5325,7 +5625,7 @@ type ExecuteBulkRequest struct {
 
 func (x *ExecuteBulkRequest) Reset() {
 	*x = ExecuteBulkRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5337,7 +5637,7 @@ func (x *ExecuteBulkRequest) String() string {
 func (*ExecuteBulkRequest) ProtoMessage() {}
 
 func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5350,7 +5650,7 @@ func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{57}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ExecuteBulkRequest) GetTemplate() *Command {
@@ -5405,7 +5705,7 @@ type AttributeColumn struct {
 
 func (x *AttributeColumn) Reset() {
 	*x = AttributeColumn{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5417,7 +5717,7 @@ func (x *AttributeColumn) String() string {
 func (*AttributeColumn) ProtoMessage() {}
 
 func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5430,7 +5730,7 @@ func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttributeColumn.ProtoReflect.Descriptor instead.
 func (*AttributeColumn) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{58}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *AttributeColumn) GetValues() []string {
@@ -5451,7 +5751,7 @@ type RowError struct {
 
 func (x *RowError) Reset() {
 	*x = RowError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5463,7 +5763,7 @@ func (x *RowError) String() string {
 func (*RowError) ProtoMessage() {}
 
 func (x *RowError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5476,7 +5776,7 @@ func (x *RowError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowError.ProtoReflect.Descriptor instead.
 func (*RowError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{59}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RowError) GetRow() uint32 {
@@ -5507,7 +5807,7 @@ type ExecuteBulkResponse struct {
 
 func (x *ExecuteBulkResponse) Reset() {
 	*x = ExecuteBulkResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5519,7 +5819,7 @@ func (x *ExecuteBulkResponse) String() string {
 func (*ExecuteBulkResponse) ProtoMessage() {}
 
 func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5532,7 +5832,7 @@ func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{60}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ExecuteBulkResponse) GetStatuses() []RowStatus {
@@ -5586,7 +5886,7 @@ type PreviewRequest struct {
 
 func (x *PreviewRequest) Reset() {
 	*x = PreviewRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5598,7 +5898,7 @@ func (x *PreviewRequest) String() string {
 func (*PreviewRequest) ProtoMessage() {}
 
 func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5611,7 +5911,7 @@ func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{61}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *PreviewRequest) GetOf() isPreviewRequest_Of {
@@ -5935,7 +6235,7 @@ type PreviewResponse struct {
 
 func (x *PreviewResponse) Reset() {
 	*x = PreviewResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5947,7 +6247,7 @@ func (x *PreviewResponse) String() string {
 func (*PreviewResponse) ProtoMessage() {}
 
 func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5960,7 +6260,7 @@ func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewResponse.ProtoReflect.Descriptor instead.
 func (*PreviewResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{62}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *PreviewResponse) GetResult() *CommandResult {
@@ -6024,7 +6324,7 @@ type WalletChange struct {
 
 func (x *WalletChange) Reset() {
 	*x = WalletChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6036,7 +6336,7 @@ func (x *WalletChange) String() string {
 func (*WalletChange) ProtoMessage() {}
 
 func (x *WalletChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6049,7 +6349,7 @@ func (x *WalletChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletChange.ProtoReflect.Descriptor instead.
 func (*WalletChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{63}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *WalletChange) GetBefore() *Wallet {
@@ -6078,7 +6378,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6090,7 +6390,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6103,7 +6403,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{64}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *LimitChange) GetBefore() *LimitUsage {
@@ -6214,7 +6514,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
 	"\x14ReleaseOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xd0\x05\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xf2\x05\n" +
 	"\x12RefundOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12'\n" +
@@ -6233,14 +6533,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\tfee_minor\x18\n" +
 	" \x01(\x03B\a\xbaH\x04\"\x02(\x00R\bfeeMinor\x12.\n" +
 	"\x0egoodwill_minor\x18\v \x01(\x03B\a\xbaH\x04\"\x02(\x00R\rgoodwillMinor\x122\n" +
-	"\x10goodwill_line_id\x18\f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x0egoodwillLineId\x12/\n" +
+	"\x10goodwill_line_id\x18\f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x0egoodwillLineId\x12 \n" +
+	"\x06reason\x18\r \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06reason\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a?\n" +
 	"\x11AmountsMinorEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01B\x17\n" +
 	"\x15_payment_amount_minor\"=\n" +
 	"\x13RefundOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xdb\x02\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xfd\x02\n" +
 	"\x15ReversePaymentRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
@@ -6251,7 +6552,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"payment_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\tpaymentId\x12/\n" +
 	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02 \x00H\x00R\vamountMinor\x88\x01\x01\x12>\n" +
 	"\awallets\x18\x05 \x01(\x0e2\x1a.coffer.v1.ReversalWalletsB\b\xbaH\x05\x82\x01\x02\x10\x01R\awallets\x12\x12\n" +
-	"\x04undo\x18\x06 \x01(\bR\x04undo\x12/\n" +
+	"\x04undo\x18\x06 \x01(\bR\x04undo\x12 \n" +
+	"\x06reason\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06reason\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationIdB\x0f\n" +
 	"\r_amount_minor\"@\n" +
 	"\x16ReversePaymentResponse\x12&\n" +
@@ -6315,7 +6617,37 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\vStoreCredit\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05grant\x18\x02 \x01(\tR\x05grant\x12!\n" +
-	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\"h\n" +
+	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\"\x83\x02\n" +
+	"\x11ListOrdersRequest\x12$\n" +
+	"\bcustomer\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\x12*\n" +
+	"\fperiod_start\x18\x02 \x01(\tB\a\xbaH\x04r\x02((R\vperiodStart\x12&\n" +
+	"\n" +
+	"period_end\x18\x03 \x01(\tB\a\xbaH\x04r\x02((R\tperiodEnd\x12$\n" +
+	"\ttime_zone\x18\x04 \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12%\n" +
+	"\tpage_size\x18\x05 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
+	"\n" +
+	"page_token\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\x8a\x01\n" +
+	"\x12ListOrdersResponse\x12,\n" +
+	"\x06orders\x18\x01 \x03(\v2\x14.coffer.v1.PaidOrderR\x06orders\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\x03 \x01(\bR\n" +
+	"incomplete\"\xf7\x02\n" +
+	"\tPaidOrder\x12\x19\n" +
+	"\border_id\x18\x01 \x01(\tR\aorderId\x125\n" +
+	"\bpay_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\apayTime\x12\x1a\n" +
+	"\bcustomer\x18\x03 \x01(\tR\bcustomer\x121\n" +
+	"\averdict\x18\x04 \x01(\x0e2\x17.coffer.v1.OrderVerdictR\averdict\x12\x1a\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x1f\n" +
+	"\vsales_minor\x18\x06 \x01(\x03R\n" +
+	"salesMinor\x12\x1f\n" +
+	"\vtotal_minor\x18\a \x01(\x03R\n" +
+	"totalMinor\x12'\n" +
+	"\x0fdiscounts_minor\x18\b \x01(\x03R\x0ediscountsMinor\x12#\n" +
+	"\rwallets_minor\x18\t \x01(\x03R\fwalletsMinor\x12\x1d\n" +
+	"\n" +
+	"owed_minor\x18\n" +
+	" \x01(\x03R\towedMinor\"h\n" +
 	"\x16ListOwingOrdersRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
@@ -6566,13 +6898,14 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12&\n" +
-	"\tattribute\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\tattribute\"\xf7\x01\n" +
+	"\tattribute\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\tattribute\"\x94\x02\n" +
 	"\x18FindReservationsResponse\x12:\n" +
 	"\freservations\x18\x01 \x03(\v2\x16.coffer.v1.ReservationR\freservations\x12\"\n" +
 	"\x04jobs\x18\x02 \x03(\v2\x0e.coffer.v1.JobR\x04jobs\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12*\n" +
 	"\x11refused_order_ids\x18\x04 \x03(\tR\x0frefusedOrderIds\x12'\n" +
-	"\x0farchive_omitted\x18\x05 \x01(\bR\x0earchiveOmitted\"\xac\t\n" +
+	"\x0farchive_omitted\x18\x05 \x01(\bR\x0earchiveOmitted\x12\x1b\n" +
+	"\torder_ids\x18\x06 \x03(\tR\borderIds\"\xac\t\n" +
 	"\aCommand\x125\n" +
 	"\areserve\x18\x01 \x01(\v2\x19.coffer.v1.ReserveRequestH\x00R\areserve\x122\n" +
 	"\x06commit\x18\x02 \x01(\v2\x18.coffer.v1.CommitRequestH\x00R\x06commit\x122\n" +
@@ -6706,7 +7039,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x12ROW_STATUS_APPLIED\x10\x01\x12\x17\n" +
 	"\x13ROW_STATUS_REPLAYED\x10\x02\x12\x16\n" +
 	"\x12ROW_STATUS_SKIPPED\x10\x03\x12\x17\n" +
-	"\x13ROW_STATUS_REJECTED\x10\x042\xd6\r\n" +
+	"\x13ROW_STATUS_REJECTED\x10\x042\xa6\x0e\n" +
 	"\x12ReservationService\x12C\n" +
 	"\bHoldCart\x12\x1a.coffer.v1.HoldCartRequest\x1a\x1b.coffer.v1.HoldCartResponse\x12F\n" +
 	"\tHoldOrder\x12\x1b.coffer.v1.HoldOrderRequest\x1a\x1c.coffer.v1.HoldOrderResponse\x12L\n" +
@@ -6714,7 +7047,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\fReleaseOrder\x12\x1e.coffer.v1.ReleaseOrderRequest\x1a\x1f.coffer.v1.ReleaseOrderResponse\x12L\n" +
 	"\vRefundOrder\x12\x1d.coffer.v1.RefundOrderRequest\x1a\x1e.coffer.v1.RefundOrderResponse\x12U\n" +
 	"\x0eReversePayment\x12 .coffer.v1.ReversePaymentRequest\x1a!.coffer.v1.ReversePaymentResponse\x12H\n" +
-	"\bGetOrder\x12\x1a.coffer.v1.GetOrderRequest\x1a\x1b.coffer.v1.GetOrderResponse\"\x03\x90\x02\x01\x12]\n" +
+	"\bGetOrder\x12\x1a.coffer.v1.GetOrderRequest\x1a\x1b.coffer.v1.GetOrderResponse\"\x03\x90\x02\x01\x12N\n" +
+	"\n" +
+	"ListOrders\x12\x1c.coffer.v1.ListOrdersRequest\x1a\x1d.coffer.v1.ListOrdersResponse\"\x03\x90\x02\x01\x12]\n" +
 	"\x0fListOwingOrders\x12!.coffer.v1.ListOwingOrdersRequest\x1a\".coffer.v1.ListOwingOrdersResponse\"\x03\x90\x02\x01\x12@\n" +
 	"\aReserve\x12\x19.coffer.v1.ReserveRequest\x1a\x1a.coffer.v1.ReserveResponse\x12=\n" +
 	"\x06Commit\x12\x18.coffer.v1.CommitRequest\x1a\x19.coffer.v1.CommitResponse\x12=\n" +
@@ -6745,7 +7080,7 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
 var file_coffer_v1_reservation_proto_goTypes = []any{
 	(OrderRefundState)(0),               // 0: coffer.v1.OrderRefundState
 	(OrderStatus)(0),                    // 1: coffer.v1.OrderStatus
@@ -6772,283 +7107,291 @@ var file_coffer_v1_reservation_proto_goTypes = []any{
 	(*GetOrderResponse)(nil),            // 22: coffer.v1.GetOrderResponse
 	(*PricedLineShares)(nil),            // 23: coffer.v1.PricedLineShares
 	(*StoreCredit)(nil),                 // 24: coffer.v1.StoreCredit
-	(*ListOwingOrdersRequest)(nil),      // 25: coffer.v1.ListOwingOrdersRequest
-	(*ListOwingOrdersResponse)(nil),     // 26: coffer.v1.ListOwingOrdersResponse
-	(*OwingOrder)(nil),                  // 27: coffer.v1.OwingOrder
-	(*OrderPayment)(nil),                // 28: coffer.v1.OrderPayment
-	(*Order)(nil),                       // 29: coffer.v1.Order
-	(*BenefitState)(nil),                // 30: coffer.v1.BenefitState
-	(*ReserveRequest)(nil),              // 31: coffer.v1.ReserveRequest
-	(*Quote)(nil),                       // 32: coffer.v1.Quote
-	(*QuoteLine)(nil),                   // 33: coffer.v1.QuoteLine
-	(*QuoteFunder)(nil),                 // 34: coffer.v1.QuoteFunder
-	(*ReserveResponse)(nil),             // 35: coffer.v1.ReserveResponse
-	(*CommitRequest)(nil),               // 36: coffer.v1.CommitRequest
-	(*CommitResponse)(nil),              // 37: coffer.v1.CommitResponse
-	(*ExtendRequest)(nil),               // 38: coffer.v1.ExtendRequest
-	(*ExtendResponse)(nil),              // 39: coffer.v1.ExtendResponse
-	(*ReleaseRequest)(nil),              // 40: coffer.v1.ReleaseRequest
-	(*ReleaseResponse)(nil),             // 41: coffer.v1.ReleaseResponse
-	(*ReclaimRequest)(nil),              // 42: coffer.v1.ReclaimRequest
-	(*ReclaimResponse)(nil),             // 43: coffer.v1.ReclaimResponse
-	(*ReverseRequest)(nil),              // 44: coffer.v1.ReverseRequest
-	(*RefundLine)(nil),                  // 45: coffer.v1.RefundLine
-	(*ReverseResponse)(nil),             // 46: coffer.v1.ReverseResponse
-	(*ReinstateRequest)(nil),            // 47: coffer.v1.ReinstateRequest
-	(*ReinstateResponse)(nil),           // 48: coffer.v1.ReinstateResponse
-	(*ResolveRequest)(nil),              // 49: coffer.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 50: coffer.v1.ResolveResponse
-	(*GetReservationRequest)(nil),       // 51: coffer.v1.GetReservationRequest
-	(*GetReservationResponse)(nil),      // 52: coffer.v1.GetReservationResponse
-	(*ListReservationsRequest)(nil),     // 53: coffer.v1.ListReservationsRequest
-	(*ListReservationsResponse)(nil),    // 54: coffer.v1.ListReservationsResponse
-	(*FindReservationsRequest)(nil),     // 55: coffer.v1.FindReservationsRequest
-	(*FindReservationsResponse)(nil),    // 56: coffer.v1.FindReservationsResponse
-	(*Command)(nil),                     // 57: coffer.v1.Command
-	(*ExecuteRequest)(nil),              // 58: coffer.v1.ExecuteRequest
-	(*CommandResult)(nil),               // 59: coffer.v1.CommandResult
-	(*CommandError)(nil),                // 60: coffer.v1.CommandError
-	(*ExecuteResponse)(nil),             // 61: coffer.v1.ExecuteResponse
-	(*ExecuteBulkRequest)(nil),          // 62: coffer.v1.ExecuteBulkRequest
-	(*AttributeColumn)(nil),             // 63: coffer.v1.AttributeColumn
-	(*RowError)(nil),                    // 64: coffer.v1.RowError
-	(*ExecuteBulkResponse)(nil),         // 65: coffer.v1.ExecuteBulkResponse
-	(*PreviewRequest)(nil),              // 66: coffer.v1.PreviewRequest
-	(*PreviewResponse)(nil),             // 67: coffer.v1.PreviewResponse
-	(*WalletChange)(nil),                // 68: coffer.v1.WalletChange
-	(*LimitChange)(nil),                 // 69: coffer.v1.LimitChange
-	nil,                                 // 70: coffer.v1.HoldOrderRequest.AttributesEntry
-	nil,                                 // 71: coffer.v1.CommitOrderRequest.QuotesEntry
-	nil,                                 // 72: coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	nil,                                 // 73: coffer.v1.PricedLineShares.SharesMinorEntry
-	nil,                                 // 74: coffer.v1.ReserveRequest.AttributesEntry
-	nil,                                 // 75: coffer.v1.ListReservationsRequest.AttributesEntry
-	nil,                                 // 76: coffer.v1.ExecuteBulkRequest.AttributesEntry
-	(*AppliedBenefit)(nil),              // 77: coffer.v1.AppliedBenefit
-	(*RefusedBenefit)(nil),              // 78: coffer.v1.RefusedBenefit
-	(*CartLinePrice)(nil),               // 79: coffer.v1.CartLinePrice
-	(*timestamppb.Timestamp)(nil),       // 80: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),         // 81: google.protobuf.Duration
-	(CodeType)(0),                       // 82: coffer.v1.CodeType
-	(ReversalWallets)(0),                // 83: coffer.v1.ReversalWallets
-	(ReservationState)(0),               // 84: coffer.v1.ReservationState
-	(Rounding)(0),                       // 85: coffer.v1.Rounding
-	(*Outcome)(nil),                     // 86: coffer.v1.Outcome
-	(Operation)(0),                      // 87: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 88: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 89: coffer.v1.Reservation
-	(*Job)(nil),                         // 90: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 91: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 92: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 93: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 94: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 95: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 96: coffer.v1.ReleaseHoldRequest
-	(*FundBudgetRequest)(nil),           // 97: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 98: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 99: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 100: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 101: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 102: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 103: coffer.v1.UpdateBudgetRequest
-	(*GrantRequest)(nil),                // 104: coffer.v1.GrantRequest
-	(*VoidGrantRequest)(nil),            // 105: coffer.v1.VoidGrantRequest
-	(*UpdateGrantRequest)(nil),          // 106: coffer.v1.UpdateGrantRequest
-	(*SetPlanRequest)(nil),              // 107: coffer.v1.SetPlanRequest
-	(*EndPlanRequest)(nil),              // 108: coffer.v1.EndPlanRequest
-	(*UpdateWalletRequest)(nil),         // 109: coffer.v1.UpdateWalletRequest
-	(*MergeWalletsRequest)(nil),         // 110: coffer.v1.MergeWalletsRequest
-	(*ExtendGiftCardRequest)(nil),       // 111: coffer.v1.ExtendGiftCardRequest
-	(*TransferCreditsRequest)(nil),      // 112: coffer.v1.TransferCreditsRequest
-	(*UndoVoidRequest)(nil),             // 113: coffer.v1.UndoVoidRequest
-	(*Budget)(nil),                      // 114: coffer.v1.Budget
-	(*Event)(nil),                       // 115: coffer.v1.Event
-	(*Wallet)(nil),                      // 116: coffer.v1.Wallet
-	(*LimitUsage)(nil),                  // 117: coffer.v1.LimitUsage
-	(*HoldCartRequest)(nil),             // 118: coffer.v1.HoldCartRequest
+	(*ListOrdersRequest)(nil),           // 25: coffer.v1.ListOrdersRequest
+	(*ListOrdersResponse)(nil),          // 26: coffer.v1.ListOrdersResponse
+	(*PaidOrder)(nil),                   // 27: coffer.v1.PaidOrder
+	(*ListOwingOrdersRequest)(nil),      // 28: coffer.v1.ListOwingOrdersRequest
+	(*ListOwingOrdersResponse)(nil),     // 29: coffer.v1.ListOwingOrdersResponse
+	(*OwingOrder)(nil),                  // 30: coffer.v1.OwingOrder
+	(*OrderPayment)(nil),                // 31: coffer.v1.OrderPayment
+	(*Order)(nil),                       // 32: coffer.v1.Order
+	(*BenefitState)(nil),                // 33: coffer.v1.BenefitState
+	(*ReserveRequest)(nil),              // 34: coffer.v1.ReserveRequest
+	(*Quote)(nil),                       // 35: coffer.v1.Quote
+	(*QuoteLine)(nil),                   // 36: coffer.v1.QuoteLine
+	(*QuoteFunder)(nil),                 // 37: coffer.v1.QuoteFunder
+	(*ReserveResponse)(nil),             // 38: coffer.v1.ReserveResponse
+	(*CommitRequest)(nil),               // 39: coffer.v1.CommitRequest
+	(*CommitResponse)(nil),              // 40: coffer.v1.CommitResponse
+	(*ExtendRequest)(nil),               // 41: coffer.v1.ExtendRequest
+	(*ExtendResponse)(nil),              // 42: coffer.v1.ExtendResponse
+	(*ReleaseRequest)(nil),              // 43: coffer.v1.ReleaseRequest
+	(*ReleaseResponse)(nil),             // 44: coffer.v1.ReleaseResponse
+	(*ReclaimRequest)(nil),              // 45: coffer.v1.ReclaimRequest
+	(*ReclaimResponse)(nil),             // 46: coffer.v1.ReclaimResponse
+	(*ReverseRequest)(nil),              // 47: coffer.v1.ReverseRequest
+	(*RefundLine)(nil),                  // 48: coffer.v1.RefundLine
+	(*ReverseResponse)(nil),             // 49: coffer.v1.ReverseResponse
+	(*ReinstateRequest)(nil),            // 50: coffer.v1.ReinstateRequest
+	(*ReinstateResponse)(nil),           // 51: coffer.v1.ReinstateResponse
+	(*ResolveRequest)(nil),              // 52: coffer.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 53: coffer.v1.ResolveResponse
+	(*GetReservationRequest)(nil),       // 54: coffer.v1.GetReservationRequest
+	(*GetReservationResponse)(nil),      // 55: coffer.v1.GetReservationResponse
+	(*ListReservationsRequest)(nil),     // 56: coffer.v1.ListReservationsRequest
+	(*ListReservationsResponse)(nil),    // 57: coffer.v1.ListReservationsResponse
+	(*FindReservationsRequest)(nil),     // 58: coffer.v1.FindReservationsRequest
+	(*FindReservationsResponse)(nil),    // 59: coffer.v1.FindReservationsResponse
+	(*Command)(nil),                     // 60: coffer.v1.Command
+	(*ExecuteRequest)(nil),              // 61: coffer.v1.ExecuteRequest
+	(*CommandResult)(nil),               // 62: coffer.v1.CommandResult
+	(*CommandError)(nil),                // 63: coffer.v1.CommandError
+	(*ExecuteResponse)(nil),             // 64: coffer.v1.ExecuteResponse
+	(*ExecuteBulkRequest)(nil),          // 65: coffer.v1.ExecuteBulkRequest
+	(*AttributeColumn)(nil),             // 66: coffer.v1.AttributeColumn
+	(*RowError)(nil),                    // 67: coffer.v1.RowError
+	(*ExecuteBulkResponse)(nil),         // 68: coffer.v1.ExecuteBulkResponse
+	(*PreviewRequest)(nil),              // 69: coffer.v1.PreviewRequest
+	(*PreviewResponse)(nil),             // 70: coffer.v1.PreviewResponse
+	(*WalletChange)(nil),                // 71: coffer.v1.WalletChange
+	(*LimitChange)(nil),                 // 72: coffer.v1.LimitChange
+	nil,                                 // 73: coffer.v1.HoldOrderRequest.AttributesEntry
+	nil,                                 // 74: coffer.v1.CommitOrderRequest.QuotesEntry
+	nil,                                 // 75: coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	nil,                                 // 76: coffer.v1.PricedLineShares.SharesMinorEntry
+	nil,                                 // 77: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 78: coffer.v1.ListReservationsRequest.AttributesEntry
+	nil,                                 // 79: coffer.v1.ExecuteBulkRequest.AttributesEntry
+	(*AppliedBenefit)(nil),              // 80: coffer.v1.AppliedBenefit
+	(*RefusedBenefit)(nil),              // 81: coffer.v1.RefusedBenefit
+	(*CartLinePrice)(nil),               // 82: coffer.v1.CartLinePrice
+	(*timestamppb.Timestamp)(nil),       // 83: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),         // 84: google.protobuf.Duration
+	(CodeType)(0),                       // 85: coffer.v1.CodeType
+	(ReversalWallets)(0),                // 86: coffer.v1.ReversalWallets
+	(ReservationState)(0),               // 87: coffer.v1.ReservationState
+	(Rounding)(0),                       // 88: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 89: coffer.v1.Outcome
+	(Operation)(0),                      // 90: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 91: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 92: coffer.v1.Reservation
+	(*Job)(nil),                         // 93: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 94: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 95: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 96: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 97: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 98: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 99: coffer.v1.ReleaseHoldRequest
+	(*FundBudgetRequest)(nil),           // 100: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 101: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 102: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 103: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 104: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 105: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 106: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 107: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 108: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 109: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 110: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 111: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 112: coffer.v1.UpdateWalletRequest
+	(*MergeWalletsRequest)(nil),         // 113: coffer.v1.MergeWalletsRequest
+	(*ExtendGiftCardRequest)(nil),       // 114: coffer.v1.ExtendGiftCardRequest
+	(*TransferCreditsRequest)(nil),      // 115: coffer.v1.TransferCreditsRequest
+	(*UndoVoidRequest)(nil),             // 116: coffer.v1.UndoVoidRequest
+	(*Budget)(nil),                      // 117: coffer.v1.Budget
+	(*Event)(nil),                       // 118: coffer.v1.Event
+	(*Wallet)(nil),                      // 119: coffer.v1.Wallet
+	(*LimitUsage)(nil),                  // 120: coffer.v1.LimitUsage
+	(*HoldCartRequest)(nil),             // 121: coffer.v1.HoldCartRequest
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
-	77,  // 0: coffer.v1.HoldCartResponse.applied:type_name -> coffer.v1.AppliedBenefit
-	78,  // 1: coffer.v1.HoldCartResponse.refused:type_name -> coffer.v1.RefusedBenefit
-	79,  // 2: coffer.v1.HoldCartResponse.lines:type_name -> coffer.v1.CartLinePrice
-	80,  // 3: coffer.v1.HoldCartResponse.expire_time:type_name -> google.protobuf.Timestamp
+	80,  // 0: coffer.v1.HoldCartResponse.applied:type_name -> coffer.v1.AppliedBenefit
+	81,  // 1: coffer.v1.HoldCartResponse.refused:type_name -> coffer.v1.RefusedBenefit
+	82,  // 2: coffer.v1.HoldCartResponse.lines:type_name -> coffer.v1.CartLinePrice
+	83,  // 3: coffer.v1.HoldCartResponse.expire_time:type_name -> google.protobuf.Timestamp
 	6,   // 4: coffer.v1.HoldCartResponse.hold:type_name -> coffer.v1.HoldOrderRequest
 	8,   // 5: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
-	81,  // 6: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
-	70,  // 7: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	84,  // 6: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	73,  // 7: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
 	7,   // 8: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
-	32,  // 9: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
-	82,  // 10: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
-	29,  // 11: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
-	71,  // 12: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
-	29,  // 13: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
-	29,  // 14: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
-	45,  // 15: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
-	72,  // 16: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	29,  // 17: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
-	83,  // 18: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
-	29,  // 19: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
+	35,  // 9: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
+	85,  // 10: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
+	32,  // 11: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
+	74,  // 12: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	32,  // 13: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
+	32,  // 14: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
+	48,  // 15: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
+	75,  // 16: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	32,  // 17: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
+	86,  // 18: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
+	32,  // 19: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
 	0,   // 20: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
 	20,  // 21: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
 	19,  // 22: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
-	45,  // 23: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
-	29,  // 24: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
+	48,  // 23: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
+	32,  // 24: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
 	1,   // 25: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
 	18,  // 26: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
-	28,  // 27: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
+	31,  // 27: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
 	23,  // 28: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
 	24,  // 29: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
 	7,   // 30: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
-	73,  // 31: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
-	27,  // 32: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
-	80,  // 33: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
-	30,  // 34: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
-	18,  // 35: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
-	2,   // 36: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
-	84,  // 37: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
-	80,  // 38: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
-	81,  // 39: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
-	32,  // 40: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	74,  // 41: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	85,  // 42: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
-	33,  // 43: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
-	34,  // 44: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	86,  // 45: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	32,  // 46: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	86,  // 47: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	81,  // 48: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	86,  // 49: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	86,  // 50: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	86,  // 51: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	45,  // 52: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	86,  // 53: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	86,  // 54: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	87,  // 55: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
-	3,   // 56: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	86,  // 57: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	88,  // 58: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	89,  // 59: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	84,  // 60: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	81,  // 61: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	81,  // 62: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	75,  // 63: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	89,  // 64: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	90,  // 65: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	89,  // 66: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	90,  // 67: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
-	31,  // 68: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
-	36,  // 69: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
-	38,  // 70: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
-	40,  // 71: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
-	42,  // 72: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
-	44,  // 73: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
-	47,  // 74: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
-	49,  // 75: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	6,   // 76: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
-	10,  // 77: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
-	12,  // 78: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
-	14,  // 79: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
-	16,  // 80: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
-	91,  // 81: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	92,  // 82: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	93,  // 83: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	94,  // 84: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	95,  // 85: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	96,  // 86: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
-	57,  // 87: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	86,  // 88: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	50,  // 89: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	60,  // 90: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	29,  // 91: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	29,  // 92: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
-	88,  // 93: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	59,  // 94: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	57,  // 95: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	76,  // 96: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
-	60,  // 97: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
-	4,   // 98: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
-	64,  // 99: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
-	57,  // 100: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	97,  // 101: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	98,  // 102: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	99,  // 103: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	100, // 104: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	101, // 105: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	102, // 106: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	103, // 107: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	104, // 108: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	105, // 109: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	106, // 110: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	107, // 111: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	108, // 112: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	109, // 113: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	110, // 114: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
-	111, // 115: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	112, // 116: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
-	113, // 117: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
-	59,  // 118: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	114, // 119: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	114, // 120: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	69,  // 121: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	115, // 122: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	68,  // 123: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
-	116, // 124: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
-	116, // 125: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
-	117, // 126: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	117, // 127: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	32,  // 128: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	63,  // 129: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	118, // 130: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
-	6,   // 131: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	10,  // 132: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	12,  // 133: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	14,  // 134: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	16,  // 135: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	21,  // 136: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	25,  // 137: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
-	31,  // 138: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	36,  // 139: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	38,  // 140: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	40,  // 141: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	42,  // 142: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	44,  // 143: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	44,  // 144: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	47,  // 145: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	49,  // 146: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	51,  // 147: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	53,  // 148: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	55,  // 149: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	66,  // 150: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	58,  // 151: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	62,  // 152: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	5,   // 153: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
-	9,   // 154: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	11,  // 155: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	13,  // 156: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	15,  // 157: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	17,  // 158: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	22,  // 159: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	26,  // 160: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
-	35,  // 161: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	37,  // 162: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	39,  // 163: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	41,  // 164: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	43,  // 165: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	46,  // 166: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	46,  // 167: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	48,  // 168: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	50,  // 169: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	52,  // 170: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	54,  // 171: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	56,  // 172: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	67,  // 173: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	61,  // 174: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	65,  // 175: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	153, // [153:176] is the sub-list for method output_type
-	130, // [130:153] is the sub-list for method input_type
-	130, // [130:130] is the sub-list for extension type_name
-	130, // [130:130] is the sub-list for extension extendee
-	0,   // [0:130] is the sub-list for field type_name
+	76,  // 31: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
+	27,  // 32: coffer.v1.ListOrdersResponse.orders:type_name -> coffer.v1.PaidOrder
+	83,  // 33: coffer.v1.PaidOrder.pay_time:type_name -> google.protobuf.Timestamp
+	2,   // 34: coffer.v1.PaidOrder.verdict:type_name -> coffer.v1.OrderVerdict
+	30,  // 35: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
+	83,  // 36: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
+	33,  // 37: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
+	18,  // 38: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
+	2,   // 39: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
+	87,  // 40: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	83,  // 41: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	84,  // 42: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	35,  // 43: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
+	77,  // 44: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	88,  // 45: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	36,  // 46: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
+	37,  // 47: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
+	89,  // 48: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	35,  // 49: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
+	89,  // 50: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	84,  // 51: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	89,  // 52: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	89,  // 53: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	89,  // 54: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	48,  // 55: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
+	89,  // 56: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	89,  // 57: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	90,  // 58: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	3,   // 59: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
+	89,  // 60: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	91,  // 61: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	92,  // 62: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	87,  // 63: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	84,  // 64: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	84,  // 65: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	78,  // 66: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	92,  // 67: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	93,  // 68: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	92,  // 69: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	93,  // 70: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	34,  // 71: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
+	39,  // 72: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
+	41,  // 73: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
+	43,  // 74: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
+	45,  // 75: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
+	47,  // 76: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
+	50,  // 77: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
+	52,  // 78: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
+	6,   // 79: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
+	10,  // 80: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
+	12,  // 81: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
+	14,  // 82: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
+	16,  // 83: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
+	94,  // 84: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	95,  // 85: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	96,  // 86: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	97,  // 87: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	98,  // 88: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	99,  // 89: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	60,  // 90: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
+	89,  // 91: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	53,  // 92: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	63,  // 93: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	32,  // 94: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	32,  // 95: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
+	91,  // 96: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	62,  // 97: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	60,  // 98: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	79,  // 99: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	63,  // 100: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	4,   // 101: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	67,  // 102: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	60,  // 103: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	100, // 104: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	101, // 105: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	102, // 106: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	103, // 107: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	104, // 108: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	105, // 109: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	106, // 110: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	107, // 111: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	108, // 112: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	109, // 113: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	110, // 114: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	111, // 115: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	112, // 116: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	113, // 117: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
+	114, // 118: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
+	115, // 119: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	116, // 120: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
+	62,  // 121: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	117, // 122: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	117, // 123: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	72,  // 124: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	118, // 125: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	71,  // 126: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
+	119, // 127: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
+	119, // 128: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
+	120, // 129: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	120, // 130: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	35,  // 131: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	66,  // 132: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	121, // 133: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
+	6,   // 134: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	10,  // 135: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	12,  // 136: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	14,  // 137: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	16,  // 138: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	21,  // 139: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	25,  // 140: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
+	28,  // 141: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
+	34,  // 142: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	39,  // 143: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	41,  // 144: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	43,  // 145: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	45,  // 146: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	47,  // 147: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	47,  // 148: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	50,  // 149: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	52,  // 150: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	54,  // 151: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	56,  // 152: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	58,  // 153: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	69,  // 154: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	61,  // 155: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	65,  // 156: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	5,   // 157: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
+	9,   // 158: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	11,  // 159: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	13,  // 160: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	15,  // 161: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	17,  // 162: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	22,  // 163: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	26,  // 164: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
+	29,  // 165: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	38,  // 166: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	40,  // 167: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	42,  // 168: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	44,  // 169: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	46,  // 170: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	49,  // 171: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	49,  // 172: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	51,  // 173: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	53,  // 174: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	55,  // 175: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	57,  // 176: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	59,  // 177: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	70,  // 178: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	64,  // 179: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	68,  // 180: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	157, // [157:181] is the sub-list for method output_type
+	133, // [133:157] is the sub-list for method input_type
+	133, // [133:133] is the sub-list for extension type_name
+	133, // [133:133] is the sub-list for extension extendee
+	0,   // [0:133] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -7066,9 +7409,9 @@ func file_coffer_v1_reservation_proto_init() {
 	file_coffer_v1_reservation_proto_msgTypes[9].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[11].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[13].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[23].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[24].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[52].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[26].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[27].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[55].OneofWrappers = []any{
 		(*Command_Reserve)(nil),
 		(*Command_Commit)(nil),
 		(*Command_Extend)(nil),
@@ -7089,13 +7432,13 @@ func file_coffer_v1_reservation_proto_init() {
 		(*Command_Settle)(nil),
 		(*Command_ReleaseHold)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[54].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[57].OneofWrappers = []any{
 		(*CommandResult_Outcome)(nil),
 		(*CommandResult_Resolution)(nil),
 		(*CommandResult_Error)(nil),
 		(*CommandResult_Order)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[61].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[64].OneofWrappers = []any{
 		(*PreviewRequest_Command)(nil),
 		(*PreviewRequest_Fund)(nil),
 		(*PreviewRequest_Defund)(nil),
@@ -7122,7 +7465,7 @@ func file_coffer_v1_reservation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_reservation_proto_rawDesc), len(file_coffer_v1_reservation_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   72,
+			NumMessages:   75,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1825,6 +1825,7 @@ class ReservationService(AsyncService):
         fee_minor: int | None = None,
         goodwill_minor: int | None = None,
         goodwill_line_id: str | None = None,
+        reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.RefundOrderResponse:
         """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
@@ -1885,6 +1886,9 @@ class ReservationService(AsyncService):
         line owes that much less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in
         proportion.
 
+        reason: Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of
+        the order's customer removes it. A repeat does not change it.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
@@ -1900,6 +1904,7 @@ class ReservationService(AsyncService):
             "fee_minor": fee_minor,
             "goodwill_minor": goodwill_minor,
             "goodwill_line_id": goodwill_line_id,
+            "reason": reason,
             "correlation_id": correlation_id,
         })
 
@@ -1912,6 +1917,7 @@ class ReservationService(AsyncService):
         amount_minor: int | None = None,
         wallets: messages.ReversalWallets | None = None,
         undo: bool | None = None,
+        reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReversePaymentResponse:
         """ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a
@@ -1945,6 +1951,8 @@ class ReservationService(AsyncService):
         undo: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is
         final for this id, and spends the benefits again only if the paid revision lacks them.
 
+        reason: As in RefundOrder.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/ReversePayment", messages.ReversePaymentResponse, {
@@ -1954,6 +1962,7 @@ class ReservationService(AsyncService):
             "amount_minor": amount_minor,
             "wallets": wallets,
             "undo": undo,
+            "reason": reason,
             "correlation_id": correlation_id,
         })
 
@@ -1966,6 +1975,37 @@ class ReservationService(AsyncService):
         """
         return await self._unary("ReservationService/GetOrder", messages.GetOrderResponse, {
             "order_id": order_id,
+        })
+
+    async def list_orders(
+        self,
+        *,
+        customer: str | None = None,
+        period_start: str | None = None,
+        period_end: str | None = None,
+        time_zone: str | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListOrdersResponse:
+        """ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store
+        format 8.
+
+        customer: If set, lists only this customer's orders. Those from the last two seconds may be missing.
+
+        period_start: The first and the last month (2026-04), day (2026-04-15) or RFC 3339 time at which the orders
+        were first paid.
+
+        time_zone: The IANA time zone of months and days. Defaults to UTC.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100. A page may have fewer.
+        """
+        return await self._unary("ReservationService/ListOrders", messages.ListOrdersResponse, {
+            "customer": customer,
+            "period_start": period_start,
+            "period_end": period_end,
+            "time_zone": time_zone,
+            "page_size": page_size,
+            "page_token": page_token,
         })
 
     async def list_owing_orders(
@@ -4508,6 +4548,31 @@ class ReportService(AsyncService):
             "revenue": revenue,
         })
 
+    async def get_sales(
+        self,
+        *,
+        budget: str | None = None,
+        period_start: str | None = None,
+        period_end: str | None = None,
+        time_zone: str | None = None,
+    ) -> messages.GetSalesResponse:
+        """GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's
+        figures are not final.
+
+        budget: If set, includes only this campaign.
+
+        period_start: The first and the last month (2026-04) or day (2026-04-15), for up to 366 days. Defaults to
+        the last 30 days.
+
+        time_zone: The IANA time zone of the days. Defaults to UTC.
+        """
+        return await self._unary("ReportService/GetSales", messages.GetSalesResponse, {
+            "budget": budget,
+            "period_start": period_start,
+            "period_end": period_end,
+            "time_zone": time_zone,
+        })
+
     def export(
         self,
         *,
@@ -4517,6 +4582,7 @@ class ReportService(AsyncService):
         accounts: Dict[str, str] | None = None,
         daily: bool | None = None,
         currency: str | None = None,
+        all_orders: bool | None = None,
     ) -> AsyncGenerator[messages.ExportResponse, None]:
         """Export streams a CSV or Parquet file. The file is complete only if the last response has done set.
 
@@ -4525,6 +4591,9 @@ class ReportService(AsyncService):
         daily: If true, revenue and postings are by day instead of by month.
 
         currency: If set, revenue and postings have only this currency.
+
+        all_orders: If true, sales also has the orders that were first paid in the period and have spent no benefit.
+        It requires store format 8, and excludes the scope's budget and funder.
         """
         return self._stream("ReportService/Export", messages.ExportResponse, {
             "dataset": dataset,
@@ -4533,6 +4602,7 @@ class ReportService(AsyncService):
             "accounts": accounts,
             "daily": daily,
             "currency": currency,
+            "all_orders": all_orders,
         })
 
 

@@ -2164,6 +2164,35 @@ class GetOrderResponse(TypedDict):
     store_credits: List[StoreCredit]
 
 
+class PaidOrder(TypedDict):
+    """PaidOrder is the current state of an order that has been paid. An order without a total has no currency or
+    amounts.
+    """
+    order_id: str
+    #: The time of its first payment.
+    pay_time: NotRequired[str]
+    #: Empty for a guest, and after an erasure.
+    customer: str
+    verdict: OrderVerdict
+    currency: str
+    #: The price before discounts, and what is left of it after returns.
+    sales_minor: int
+    total_minor: int
+    #: What campaigns have paid, and what gift cards and store credit have, less what has returned to them.
+    discounts_minor: int
+    wallets_minor: int
+    #: What the customer is still owed for returns and goodwill.
+    owed_minor: int
+
+
+class ListOrdersResponse(TypedDict):
+    orders: List[PaidOrder]
+    #: Empty on the last page.
+    next_page_token: str
+    #: True after an upgrade, until the earlier orders have been added to the list.
+    incomplete: bool
+
+
 class OwingOrder(TypedDict):
     """OwingOrder is an order that owes its customer money.
     """
@@ -2394,6 +2423,8 @@ class FindReservationsResponse(TypedDict):
     #: True if the tenant has archived orders. They can be found only by order id or by the id of a registered
     #: payment.
     archive_omitted: bool
+    #: Further orders that match although none of their benefits does, such as those without a benefit.
+    order_ids: List[str]
 
 
 class ReserveRequest(TypedDict, total=False):
@@ -2639,6 +2670,9 @@ class RefundOrderRequest(TypedDict, total=False):
     #: The line that the goodwill is for. Only its money share falls, so a later return of the line owes that much
     #: less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in proportion.
     goodwill_line_id: str
+    #: Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of the order's
+    #: customer removes it. A repeat does not change it.
+    reason: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -2658,6 +2692,8 @@ class ReversePaymentRequest(TypedDict, total=False):
     #: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is final for
     #: this id, and spends the benefits again only if the paid revision lacks them.
     undo: bool
+    #: As in RefundOrder.
+    reason: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -4283,12 +4319,32 @@ class ReplayResponse(TypedDict):
     snapshot: bool
 
 
+class OrderHistoryEvent(TypedDict):
+    """OrderHistoryEvent is something that was done to an order as a whole.
+    """
+    #: Unset for a refund from before store format 8.
+    time: NotRequired[str]
+    #: What was done, as a sentence.
+    text: str
+    #: The refund, payout or reversal, and whether this is its undo. Empty for the payment.
+    refund_id: str
+    undo: bool
+    #: Who did it and why, if that is known.
+    actor: str
+    reason: str
+
+
 class ExplainOrderResponse(TypedDict):
     order_id: str
     reservations: List[Reservation]
     timeline: List[TimelineEvent]
     #: The ids of the order's open cases.
     open_case_ids: List[str]
+    #: The order's first payment, and its refunds, payouts, reversals and undos, oldest first, even if they have
+    #: moved no benefit. Empty if a benefit is selected, and once the order is archived.
+    history: List[OrderHistoryEvent]
+    #: The order's attributes, such as its customer.
+    attributes: Dict[str, str]
 
 
 class Refusal(TypedDict):
@@ -5213,6 +5269,40 @@ class GetReportResponse(TypedDict):
     revenue: List[RevenueRow]
     #: The usage that has brought no revenue, per month and unit.
     unearned: List[UnearnedRow]
+
+
+class SalesRow(TypedDict):
+    """SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign,
+    if it has a total and the store has format 8 by then. An order with two campaigns counts for both.
+    """
+    #: Empty in a row of totals.
+    day: str
+    budget: str
+    currency: str
+    orders: int
+    #: The totals of those orders. The figure is gross: discounts and returns are not deducted. The export of sales
+    #: has both.
+    sales_minor: int
+    #: What the campaign has spent on any order, less what refunds have returned to it.
+    cost_minor: int
+
+
+class GetSalesResponse(TypedDict):
+    """GetSalesResponse has one row per campaign and currency in each list. Rows whose figures are all zero are
+    omitted.
+    """
+    #: The rows of each day, oldest first.
+    days: List[SalesRow]
+    #: Their totals.
+    totals: List[SalesRow]
+    #: The totals from the start of each campaign through the last day.
+    lifetime: List[SalesRow]
+    #: The days that the response covers, such as 2026-04-15.
+    first_day: str
+    last_day: str
+    #: True if there are no rows because the order index is off or is being built, or because there would be too
+    #: many.
+    unavailable: bool
 
 
 #: ExportDataset selects the rows of an export.

@@ -222,6 +222,7 @@ class Orders(Service):
         fee_minor: int | None = None,
         goodwill_minor: int | None = None,
         goodwill_line_id: str | None = None,
+        reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
         """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
@@ -282,6 +283,9 @@ class Orders(Service):
         line owes that much less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in
         proportion.
 
+        reason: Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of
+        the order's customer removes it. A repeat does not change it.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         response = self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
@@ -297,6 +301,7 @@ class Orders(Service):
             "fee_minor": fee_minor,
             "goodwill_minor": goodwill_minor,
             "goodwill_line_id": goodwill_line_id,
+            "reason": reason,
             "correlation_id": correlation_id,
         })
         return response["order"]
@@ -310,6 +315,7 @@ class Orders(Service):
         amount_minor: int | None = None,
         wallets: messages.ReversalWallets | None = None,
         undo: bool | None = None,
+        reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
         """ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a
@@ -343,6 +349,8 @@ class Orders(Service):
         undo: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is
         final for this id, and spends the benefits again only if the paid revision lacks them.
 
+        reason: As in RefundOrder.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         response = self._unary("ReservationService/ReversePayment", messages.ReversePaymentResponse, {
@@ -352,6 +360,7 @@ class Orders(Service):
             "amount_minor": amount_minor,
             "wallets": wallets,
             "undo": undo,
+            "reason": reason,
             "correlation_id": correlation_id,
         })
         return response["order"]
@@ -548,6 +557,7 @@ class AsyncOrders(AsyncService):
         fee_minor: int | None = None,
         goodwill_minor: int | None = None,
         goodwill_line_id: str | None = None,
+        reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
         """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
@@ -608,6 +618,9 @@ class AsyncOrders(AsyncService):
         line owes that much less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in
         proportion.
 
+        reason: Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of
+        the order's customer removes it. A repeat does not change it.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         response = await self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
@@ -623,6 +636,7 @@ class AsyncOrders(AsyncService):
             "fee_minor": fee_minor,
             "goodwill_minor": goodwill_minor,
             "goodwill_line_id": goodwill_line_id,
+            "reason": reason,
             "correlation_id": correlation_id,
         })
         return response["order"]
@@ -636,6 +650,7 @@ class AsyncOrders(AsyncService):
         amount_minor: int | None = None,
         wallets: messages.ReversalWallets | None = None,
         undo: bool | None = None,
+        reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
         """ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a
@@ -669,6 +684,8 @@ class AsyncOrders(AsyncService):
         undo: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is
         final for this id, and spends the benefits again only if the paid revision lacks them.
 
+        reason: As in RefundOrder.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         response = await self._unary("ReservationService/ReversePayment", messages.ReversePaymentResponse, {
@@ -678,6 +695,7 @@ class AsyncOrders(AsyncService):
             "amount_minor": amount_minor,
             "wallets": wallets,
             "undo": undo,
+            "reason": reason,
             "correlation_id": correlation_id,
         })
         return response["order"]

@@ -30,6 +30,7 @@ READ_ONLY: frozenset[str] = frozenset({
     "SinkService/GetParked",
     "SinkService/ListSkipped",
     "ReservationService/GetOrder",
+    "ReservationService/ListOrders",
     "ReservationService/ListOwingOrders",
     "ReservationService/GetReservation",
     "ReservationService/ListReservations",
@@ -77,6 +78,7 @@ READ_ONLY: frozenset[str] = frozenset({
     "QueueService/ListQueues",
     "QueueService/ListDeadLetters",
     "ReportService/GetReport",
+    "ReportService/GetSales",
     "SagaService/GetSaga",
     "SagaService/ListSagas",
 })
@@ -2007,6 +2009,7 @@ class ReservationService(Service):
         fee_minor: int | None = None,
         goodwill_minor: int | None = None,
         goodwill_line_id: str | None = None,
+        reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.RefundOrderResponse:
         """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
@@ -2067,6 +2070,9 @@ class ReservationService(Service):
         line owes that much less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in
         proportion.
 
+        reason: Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of
+        the order's customer removes it. A repeat does not change it.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
@@ -2082,6 +2088,7 @@ class ReservationService(Service):
             "fee_minor": fee_minor,
             "goodwill_minor": goodwill_minor,
             "goodwill_line_id": goodwill_line_id,
+            "reason": reason,
             "correlation_id": correlation_id,
         })
 
@@ -2094,6 +2101,7 @@ class ReservationService(Service):
         amount_minor: int | None = None,
         wallets: messages.ReversalWallets | None = None,
         undo: bool | None = None,
+        reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReversePaymentResponse:
         """ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a
@@ -2127,6 +2135,8 @@ class ReservationService(Service):
         undo: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is
         final for this id, and spends the benefits again only if the paid revision lacks them.
 
+        reason: As in RefundOrder.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/ReversePayment", messages.ReversePaymentResponse, {
@@ -2136,6 +2146,7 @@ class ReservationService(Service):
             "amount_minor": amount_minor,
             "wallets": wallets,
             "undo": undo,
+            "reason": reason,
             "correlation_id": correlation_id,
         })
 
@@ -2148,6 +2159,37 @@ class ReservationService(Service):
         """
         return self._unary("ReservationService/GetOrder", messages.GetOrderResponse, {
             "order_id": order_id,
+        })
+
+    def list_orders(
+        self,
+        *,
+        customer: str | None = None,
+        period_start: str | None = None,
+        period_end: str | None = None,
+        time_zone: str | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListOrdersResponse:
+        """ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store
+        format 8.
+
+        customer: If set, lists only this customer's orders. Those from the last two seconds may be missing.
+
+        period_start: The first and the last month (2026-04), day (2026-04-15) or RFC 3339 time at which the orders
+        were first paid.
+
+        time_zone: The IANA time zone of months and days. Defaults to UTC.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100. A page may have fewer.
+        """
+        return self._unary("ReservationService/ListOrders", messages.ListOrdersResponse, {
+            "customer": customer,
+            "period_start": period_start,
+            "period_end": period_end,
+            "time_zone": time_zone,
+            "page_size": page_size,
+            "page_token": page_token,
         })
 
     def list_owing_orders(
@@ -4690,6 +4732,31 @@ class ReportService(Service):
             "revenue": revenue,
         })
 
+    def get_sales(
+        self,
+        *,
+        budget: str | None = None,
+        period_start: str | None = None,
+        period_end: str | None = None,
+        time_zone: str | None = None,
+    ) -> messages.GetSalesResponse:
+        """GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's
+        figures are not final.
+
+        budget: If set, includes only this campaign.
+
+        period_start: The first and the last month (2026-04) or day (2026-04-15), for up to 366 days. Defaults to
+        the last 30 days.
+
+        time_zone: The IANA time zone of the days. Defaults to UTC.
+        """
+        return self._unary("ReportService/GetSales", messages.GetSalesResponse, {
+            "budget": budget,
+            "period_start": period_start,
+            "period_end": period_end,
+            "time_zone": time_zone,
+        })
+
     def export(
         self,
         *,
@@ -4699,6 +4766,7 @@ class ReportService(Service):
         accounts: Dict[str, str] | None = None,
         daily: bool | None = None,
         currency: str | None = None,
+        all_orders: bool | None = None,
     ) -> Iterator[messages.ExportResponse]:
         """Export streams a CSV or Parquet file. The file is complete only if the last response has done set.
 
@@ -4707,6 +4775,9 @@ class ReportService(Service):
         daily: If true, revenue and postings are by day instead of by month.
 
         currency: If set, revenue and postings have only this currency.
+
+        all_orders: If true, sales also has the orders that were first paid in the period and have spent no benefit.
+        It requires store format 8, and excludes the scope's budget and funder.
         """
         return self._stream("ReportService/Export", messages.ExportResponse, {
             "dataset": dataset,
@@ -4715,6 +4786,7 @@ class ReportService(Service):
             "accounts": accounts,
             "daily": daily,
             "currency": currency,
+            "all_orders": all_orders,
         })
 
 

@@ -26,6 +26,8 @@ const (
 const (
 	// ReportServiceGetReportProcedure is the procedure name of the ReportService's GetReport RPC.
 	ReportServiceGetReportProcedure = "/coffer.v1.ReportService/GetReport"
+	// ReportServiceGetSalesProcedure is the procedure name of the ReportService's GetSales RPC.
+	ReportServiceGetSalesProcedure = "/coffer.v1.ReportService/GetSales"
 	// ReportServiceExportProcedure is the procedure name of the ReportService's Export RPC.
 	ReportServiceExportProcedure = "/coffer.v1.ReportService/Export"
 )
@@ -36,6 +38,14 @@ var (
 			StreamType:       connect.StreamTypeUnary,
 			Schema:           v1.File_coffer_v1_report_proto.Services().ByName("ReportService").Methods().ByName("GetReport"),
 			Procedure:        ReportServiceGetReportProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	reportServiceGetSalesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_report_proto.Services().ByName("ReportService").Methods().ByName("GetSales"),
+			Procedure:        ReportServiceGetSalesProcedure,
 			IdempotencyLevel: connect.IdempotencyNoSideEffects,
 		}
 	})
@@ -52,6 +62,9 @@ var (
 type ReportServiceClient interface {
 	// GetReport returns the monthly roll-forward of budgets and funders, and the liability of wallets and gift cards.
 	GetReport(context.Context, *v1.GetReportRequest) (*v1.GetReportResponse, error)
+	// GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's figures are
+	// not final.
+	GetSales(context.Context, *v1.GetSalesRequest) (*v1.GetSalesResponse, error)
 	// Export streams a CSV or Parquet file. The file is complete only if the last response has done set.
 	Export(context.Context, *v1.ExportRequest) (ReportServiceExportClientStream, error)
 }
@@ -86,6 +99,9 @@ func (s ReportServiceExportClientStream) Close() error {
 type ReportServiceHandler interface {
 	// GetReport returns the monthly roll-forward of budgets and funders, and the liability of wallets and gift cards.
 	GetReport(context.Context, *v1.GetReportRequest) (*v1.GetReportResponse, error)
+	// GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's figures are
+	// not final.
+	GetSales(context.Context, *v1.GetSalesRequest) (*v1.GetSalesResponse, error)
 	// Export streams a CSV or Parquet file. The file is complete only if the last response has done set.
 	Export(context.Context, *v1.ExportRequest, ReportServiceExportServerStream) error
 }
@@ -96,6 +112,7 @@ func RegisterReportServiceHandler(server *connect.Server, svc ReportServiceHandl
 	adapter := reportServiceHandler{svc: svc}
 	server.Register(
 		connect.Method{Spec: reportServiceGetReportSpec(), Handler: adapter.getReport},
+		connect.Method{Spec: reportServiceGetSalesSpec(), Handler: adapter.getSales},
 		connect.Method{Spec: reportServiceExportSpec(), Handler: adapter.export},
 	)
 }
@@ -122,6 +139,10 @@ func (UnimplementedReportServiceHandler) GetReport(context.Context, *v1.GetRepor
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReportService.GetReport is not implemented")
 }
 
+func (UnimplementedReportServiceHandler) GetSales(context.Context, *v1.GetSalesRequest) (*v1.GetSalesResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReportService.GetSales is not implemented")
+}
+
 func (UnimplementedReportServiceHandler) Export(context.Context, *v1.ExportRequest, ReportServiceExportServerStream) error {
 	return connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReportService.Export is not implemented")
 }
@@ -133,6 +154,14 @@ type reportServiceClient struct {
 func (c *reportServiceClient) GetReport(ctx context.Context, req *v1.GetReportRequest) (*v1.GetReportResponse, error) {
 	var res v1.GetReportResponse
 	if err := c.client.CallUnary(ctx, reportServiceGetReportSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *reportServiceClient) GetSales(ctx context.Context, req *v1.GetSalesRequest) (*v1.GetSalesResponse, error) {
+	var res v1.GetSalesResponse
+	if err := c.client.CallUnary(ctx, reportServiceGetSalesSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -154,6 +183,18 @@ func (h reportServiceHandler) getReport(ctx context.Context, _ connect.Spec, str
 		return err
 	}
 	res, err := h.svc.GetReport(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h reportServiceHandler) getSales(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetSalesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetSales(ctx, &req)
 	if err != nil {
 		return err
 	}

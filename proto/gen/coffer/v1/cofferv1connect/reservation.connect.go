@@ -45,6 +45,9 @@ const (
 	// ReservationServiceGetOrderProcedure is the procedure name of the ReservationService's GetOrder
 	// RPC.
 	ReservationServiceGetOrderProcedure = "/coffer.v1.ReservationService/GetOrder"
+	// ReservationServiceListOrdersProcedure is the procedure name of the ReservationService's
+	// ListOrders RPC.
+	ReservationServiceListOrdersProcedure = "/coffer.v1.ReservationService/ListOrders"
 	// ReservationServiceListOwingOrdersProcedure is the procedure name of the ReservationService's
 	// ListOwingOrders RPC.
 	ReservationServiceListOwingOrdersProcedure = "/coffer.v1.ReservationService/ListOwingOrders"
@@ -133,6 +136,14 @@ var (
 			StreamType:       connect.StreamTypeUnary,
 			Schema:           v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("GetOrder"),
 			Procedure:        ReservationServiceGetOrderProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	reservationServiceListOrdersSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("ListOrders"),
+			Procedure:        ReservationServiceListOrdersProcedure,
 			IdempotencyLevel: connect.IdempotencyNoSideEffects,
 		}
 	})
@@ -320,6 +331,8 @@ type ReservationServiceClient interface {
 	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
 	// GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
+	// ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store format 8.
+	ListOrders(context.Context, *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error)
 	// ListOwingOrders lists the orders that owe their customers money, oldest debt first.
 	ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
@@ -453,6 +466,8 @@ type ReservationServiceHandler interface {
 	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
 	// GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
+	// ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store format 8.
+	ListOrders(context.Context, *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error)
 	// ListOwingOrders lists the orders that owe their customers money, oldest debt first.
 	ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
@@ -527,6 +542,7 @@ func RegisterReservationServiceHandler(server *connect.Server, svc ReservationSe
 		connect.Method{Spec: reservationServiceRefundOrderSpec(), Handler: adapter.refundOrder},
 		connect.Method{Spec: reservationServiceReversePaymentSpec(), Handler: adapter.reversePayment},
 		connect.Method{Spec: reservationServiceGetOrderSpec(), Handler: adapter.getOrder},
+		connect.Method{Spec: reservationServiceListOrdersSpec(), Handler: adapter.listOrders},
 		connect.Method{Spec: reservationServiceListOwingOrdersSpec(), Handler: adapter.listOwingOrders},
 		connect.Method{Spec: reservationServiceReserveSpec(), Handler: adapter.reserve},
 		connect.Method{Spec: reservationServiceCommitSpec(), Handler: adapter.commit},
@@ -575,6 +591,10 @@ func (UnimplementedReservationServiceHandler) ReversePayment(context.Context, *v
 
 func (UnimplementedReservationServiceHandler) GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.GetOrder is not implemented")
+}
+
+func (UnimplementedReservationServiceHandler) ListOrders(context.Context, *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.ListOrders is not implemented")
 }
 
 func (UnimplementedReservationServiceHandler) ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error) {
@@ -696,6 +716,14 @@ func (c *reservationServiceClient) ReversePayment(ctx context.Context, req *v1.R
 func (c *reservationServiceClient) GetOrder(ctx context.Context, req *v1.GetOrderRequest) (*v1.GetOrderResponse, error) {
 	var res v1.GetOrderResponse
 	if err := c.client.CallUnary(ctx, reservationServiceGetOrderSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *reservationServiceClient) ListOrders(ctx context.Context, req *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error) {
+	var res v1.ListOrdersResponse
+	if err := c.client.CallUnary(ctx, reservationServiceListOrdersSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -909,6 +937,18 @@ func (h reservationServiceHandler) getOrder(ctx context.Context, _ connect.Spec,
 		return err
 	}
 	res, err := h.svc.GetOrder(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h reservationServiceHandler) listOrders(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListOrdersRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListOrders(ctx, &req)
 	if err != nil {
 		return err
 	}

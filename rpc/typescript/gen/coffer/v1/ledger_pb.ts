@@ -18,7 +18,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/ledger.proto.
  */
 export const file_coffer_v1_ledger: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvbGVkZ2VyLnByb3RvEgljb2ZmZXIudjEiawoSTGlzdEVudHJpZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRITCgZidWNrZXQYAiABKA1IAIgBARIRCglwYWdlX3NpemUYAyABKA0SEgoKcGFnZV90b2tlbhgEIAEoCUIJCgdfYnVja2V0IlEKE0xpc3RFbnRyaWVzUmVzcG9uc2USIQoHZW50cmllcxgBIAMoCzIQLmNvZmZlci52MS5FbnRyeRIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiUAoNUmVwbGF5UmVxdWVzdBIOCgZidWRnZXQYASABKAkSLwoLY3V0b2ZmX3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIvIBCgxCdWNrZXRSZXBsYXkSDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEgsKA3NlcRgDIAEoBBIPCgdlbnRyaWVzGAQgASgEEiUKCHJlcGxheWVkGAUgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzEiMKBnN0b3JlZBgGIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIPCgdwcm9ibGVtGAcgASgJEg4KBmJsb2NrcxgIIAEoBBIRCgloZWFkX2hhc2gYCSABKAwSDAoEa2luZBgKIAEoCRIRCglvZmZfbWlub3IYCyABKAMizwEKDlJlcGxheVJlc3BvbnNlEg4KBmJ1ZGdldBgBIAEoCRIQCghjdXJyZW5jeRgCIAEoCRIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKAoHYnVja2V0cxgEIAMoCzIXLmNvZmZlci52MS5CdWNrZXRSZXBsYXkSIgoFdG90YWwYBSABKAsyEy5jb2ZmZXIudjEuQmFsYW5jZXMSCgoCb2sYBiABKAgSEAoIc25hcHNob3QYByABKAgiPAoTRXhwbGFpbk9yZGVyUmVxdWVzdBIQCghvcmRlcl9pZBgBIAEoCRITCgtiZW5lZml0X2tleRgCIAEoCSKZAQoURXhwbGFpbk9yZGVyUmVzcG9uc2USEAoIb3JkZXJfaWQYASABKAkSLAoMcmVzZXJ2YXRpb25zGAIgAygLMhYuY29mZmVyLnYxLlJlc2VydmF0aW9uEioKCHRpbWVsaW5lGAMgAygLMhguY29mZmVyLnYxLlRpbWVsaW5lRXZlbnQSFQoNb3Blbl9jYXNlX2lkcxgEIAMoCSI3ChNMaXN0UmVmdXNhbHNSZXF1ZXN0EhAKCGN1c3RvbWVyGAEgASgJEg4KBmJ1ZGdldBgCIAEoCSJgChRMaXN0UmVmdXNhbHNSZXNwb25zZRIkCghyZWZ1c2FscxgBIAMoCzISLmNvZmZlci52MS5SZWZ1c2FsEiIKBmNvdW50cxgCIAMoCzISLmNvZmZlci52MS5SZWZ1c2FsIrwBCgdSZWZ1c2FsEg4KBnJlYXNvbhgBIAEoCRINCgVjYXVzZRgCIAEoCRINCgVjb3VudBgDIAEoBBItCglsYXN0X3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBmJ1ZGdldBgFIAEoCRIQCghvcmRlcl9pZBgGIAEoCRITCgtiZW5lZml0X2tleRgHIAEoCRIMCgR0ZXh0GAggASgJEg8KB2NvZGVfaWQYCSABKAkiJAoSVmVyaWZ5Q2hhaW5SZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCSKIAQoLQnVja2V0Q2hhaW4SDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEg4KBmJsb2NrcxgDIAEoBBIPCgdlbnRyaWVzGAQgASgEEhEKCWhlYWRfaGFzaBgFIAEoDBIPCgdwcm9ibGVtGAYgASgJEg8KB21pc3NpbmcYByABKAkiWgoTVmVyaWZ5Q2hhaW5SZXNwb25zZRIOCgZidWRnZXQYASABKAkSJwoHYnVja2V0cxgCIAMoCzIWLmNvZmZlci52MS5CdWNrZXRDaGFpbhIKCgJvaxgDIAEoCCLEAQoQUmVjb25jaWxlUmVxdWVzdBIvCgtjdXRvZmZfdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKAoFZ3JhY2UYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SJAoGb3JkZXJzGAMgAygLMhQuY29mZmVyLnYxLk9yZGVyTGluZRISCgpwYWdlX3Rva2VuGAQgASgJEhsKE21heV9pbmNsdWRlX3dhbGxldHMYBSABKAgiogIKCU9yZGVyTGluZRIQCghvcmRlcl9pZBgBIAEoCRIkCgVzdGF0ZRgCIAEoDjIVLmNvZmZlci52MS5PcmRlclN0YXRlEhAKCGN1cnJlbmN5GAMgASgJEhcKCnBhaWRfbWlub3IYBCABKANIAIgBARIbCg5yZWZ1bmRlZF9taW5vchgFIAEoA0gBiAEBEikKCGJlbmVmaXRzGAYgAygLMhcuY29mZmVyLnYxLk9yZGVyQmVuZWZpdBIYChBpbmNsdWRlc193YWxsZXRzGAcgASgIEhYKDmZ1bGx5X3JlZnVuZGVkGAggASgIEhYKDnBheW91dF9wZW5kaW5nGAkgASgIQg0KC19wYWlkX21pbm9yQhEKD19yZWZ1bmRlZF9taW5vciI5CgxPcmRlckJlbmVmaXQSEwoLYmVuZWZpdF9rZXkYASABKAkSFAoMYW1vdW50X21pbm9yGAIgASgDIocBCgpEaWZmZXJlbmNlEg8KB2Nhc2VfaWQYASABKAkSDAoEa2luZBgCIAEoCRIQCghvcmRlcl9pZBgDIAEoCRIOCgZidWRnZXQYBCABKAkSFAoMYW1vdW50X21pbm9yGAUgASgDEhAKCGN1cnJlbmN5GAYgASgJEhAKCGV2aWRlbmNlGAcgASgJIvYBChFSZWNvbmNpbGVSZXNwb25zZRIvCgtjdXRvZmZfdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGb3JkZXJzGAIgASgNEg4KBm1vdmluZxgDIAEoDRIqCgtkaWZmZXJlbmNlcxgEIAMoCzIVLmNvZmZlci52MS5EaWZmZXJlbmNlEhcKD25leHRfcGFnZV90b2tlbhgFIAEoCRISCgp1bnJlYWRhYmxlGAYgAygJEhkKEW9ubHlfd2l0aF93YWxsZXRzGAcgASgNEhwKFG9ubHlfd2l0aG91dF93YWxsZXRzGAggASgNIlkKDUxvY2F0ZVJlcXVlc3QSKAoGb3JkZXJzGAEgAygLMhguY29mZmVyLnYxLk9yZGVyUXVlc3Rpb24SDwoHd2FsbGV0cxgCIAMoCRINCgVjb2RlcxgDIAMoCSJECg1PcmRlclF1ZXN0aW9uEhAKCG9yZGVyX2lkGAEgASgJEiEKBWZhY3RzGAIgAygLMhIuY29mZmVyLnYxLk5ld0ZhY3QibwoOTG9jYXRlUmVzcG9uc2USJgoGb3JkZXJzGAEgAygLMhYuY29mZmVyLnYxLk9yZGVyQW5zd2VyEg8KB3dhbGxldHMYAiADKAgSJAoFY29kZXMYAyADKA4yFS5jb2ZmZXIudjEuQ29kZUFuc3dlciJkCgtPcmRlckFuc3dlchIUCgxoYXNfYmVuZWZpdHMYASABKAgSEAoIcmV2aXNpb24YAiABKAQSGgoSaGFzX3JlbGVhc2VkX2hvbGRzGAMgASgIEhEKCWhhc19mYWN0cxgEIAMoCCpaCgpPcmRlclN0YXRlEhsKF09SREVSX1NUQVRFX1VOU1BFQ0lGSUVEEAASFAoQT1JERVJfU1RBVEVfUEFJRBABEhkKFU9SREVSX1NUQVRFX0NBTkNFTExFRBACKnEKCkNvZGVBbnN3ZXISGwoXQ09ERV9BTlNXRVJfVU5TUEVDSUZJRUQQABIXChNDT0RFX0FOU1dFUl9VTktOT1dOEAESFgoSQ09ERV9BTlNXRVJfVVNBQkxFEAISFQoRQ09ERV9BTlNXRVJfRU5ERUQQAzKBBQoNTGVkZ2VyU2VydmljZRJRCgtMaXN0RW50cmllcxIdLmNvZmZlci52MS5MaXN0RW50cmllc1JlcXVlc3QaHi5jb2ZmZXIudjEuTGlzdEVudHJpZXNSZXNwb25zZSIDkAIBEkIKBlJlcGxheRIYLmNvZmZlci52MS5SZXBsYXlSZXF1ZXN0GhkuY29mZmVyLnYxLlJlcGxheVJlc3BvbnNlIgOQAgESVAoMRXhwbGFpbk9yZGVyEh4uY29mZmVyLnYxLkV4cGxhaW5PcmRlclJlcXVlc3QaHy5jb2ZmZXIudjEuRXhwbGFpbk9yZGVyUmVzcG9uc2UiA5ACARJUCgxMaXN0UmVmdXNhbHMSHi5jb2ZmZXIudjEuTGlzdFJlZnVzYWxzUmVxdWVzdBofLmNvZmZlci52MS5MaXN0UmVmdXNhbHNSZXNwb25zZSIDkAIBElEKC1ZlcmlmeUNoYWluEh0uY29mZmVyLnYxLlZlcmlmeUNoYWluUmVxdWVzdBoeLmNvZmZlci52MS5WZXJpZnlDaGFpblJlc3BvbnNlIgOQAgESRgoJUmVjb25jaWxlEhsuY29mZmVyLnYxLlJlY29uY2lsZVJlcXVlc3QaHC5jb2ZmZXIudjEuUmVjb25jaWxlUmVzcG9uc2USQgoGTG9jYXRlEhguY29mZmVyLnYxLkxvY2F0ZVJlcXVlc3QaGS5jb2ZmZXIudjEuTG9jYXRlUmVzcG9uc2UiA5ACARJOCglMaXN0Q2FzZXMSGy5jb2ZmZXIudjEuTGlzdENhc2VzUmVxdWVzdBocLmNvZmZlci52MS5MaXN0Q2FzZXNSZXNwb25zZSIGiAIBkAIBQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_coffer_v1_case, file_coffer_v1_fact, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvbGVkZ2VyLnByb3RvEgljb2ZmZXIudjEiawoSTGlzdEVudHJpZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRITCgZidWNrZXQYAiABKA1IAIgBARIRCglwYWdlX3NpemUYAyABKA0SEgoKcGFnZV90b2tlbhgEIAEoCUIJCgdfYnVja2V0IlEKE0xpc3RFbnRyaWVzUmVzcG9uc2USIQoHZW50cmllcxgBIAMoCzIQLmNvZmZlci52MS5FbnRyeRIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiUAoNUmVwbGF5UmVxdWVzdBIOCgZidWRnZXQYASABKAkSLwoLY3V0b2ZmX3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIvIBCgxCdWNrZXRSZXBsYXkSDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEgsKA3NlcRgDIAEoBBIPCgdlbnRyaWVzGAQgASgEEiUKCHJlcGxheWVkGAUgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzEiMKBnN0b3JlZBgGIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIPCgdwcm9ibGVtGAcgASgJEg4KBmJsb2NrcxgIIAEoBBIRCgloZWFkX2hhc2gYCSABKAwSDAoEa2luZBgKIAEoCRIRCglvZmZfbWlub3IYCyABKAMizwEKDlJlcGxheVJlc3BvbnNlEg4KBmJ1ZGdldBgBIAEoCRIQCghjdXJyZW5jeRgCIAEoCRIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKAoHYnVja2V0cxgEIAMoCzIXLmNvZmZlci52MS5CdWNrZXRSZXBsYXkSIgoFdG90YWwYBSABKAsyEy5jb2ZmZXIudjEuQmFsYW5jZXMSCgoCb2sYBiABKAgSEAoIc25hcHNob3QYByABKAgiPAoTRXhwbGFpbk9yZGVyUmVxdWVzdBIQCghvcmRlcl9pZBgBIAEoCRITCgtiZW5lZml0X2tleRgCIAEoCSLAAgoURXhwbGFpbk9yZGVyUmVzcG9uc2USEAoIb3JkZXJfaWQYASABKAkSLAoMcmVzZXJ2YXRpb25zGAIgAygLMhYuY29mZmVyLnYxLlJlc2VydmF0aW9uEioKCHRpbWVsaW5lGAMgAygLMhguY29mZmVyLnYxLlRpbWVsaW5lRXZlbnQSFQoNb3Blbl9jYXNlX2lkcxgEIAMoCRItCgdoaXN0b3J5GAUgAygLMhwuY29mZmVyLnYxLk9yZGVySGlzdG9yeUV2ZW50EkMKCmF0dHJpYnV0ZXMYBiADKAsyLy5jb2ZmZXIudjEuRXhwbGFpbk9yZGVyUmVzcG9uc2UuQXR0cmlidXRlc0VudHJ5GjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIosBChFPcmRlckhpc3RvcnlFdmVudBIoCgR0aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgR0ZXh0GAIgASgJEhEKCXJlZnVuZF9pZBgDIAEoCRIMCgR1bmRvGAQgASgIEg0KBWFjdG9yGAUgASgJEg4KBnJlYXNvbhgGIAEoCSI3ChNMaXN0UmVmdXNhbHNSZXF1ZXN0EhAKCGN1c3RvbWVyGAEgASgJEg4KBmJ1ZGdldBgCIAEoCSJgChRMaXN0UmVmdXNhbHNSZXNwb25zZRIkCghyZWZ1c2FscxgBIAMoCzISLmNvZmZlci52MS5SZWZ1c2FsEiIKBmNvdW50cxgCIAMoCzISLmNvZmZlci52MS5SZWZ1c2FsIrwBCgdSZWZ1c2FsEg4KBnJlYXNvbhgBIAEoCRINCgVjYXVzZRgCIAEoCRINCgVjb3VudBgDIAEoBBItCglsYXN0X3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBmJ1ZGdldBgFIAEoCRIQCghvcmRlcl9pZBgGIAEoCRITCgtiZW5lZml0X2tleRgHIAEoCRIMCgR0ZXh0GAggASgJEg8KB2NvZGVfaWQYCSABKAkiJAoSVmVyaWZ5Q2hhaW5SZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCSKIAQoLQnVja2V0Q2hhaW4SDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEg4KBmJsb2NrcxgDIAEoBBIPCgdlbnRyaWVzGAQgASgEEhEKCWhlYWRfaGFzaBgFIAEoDBIPCgdwcm9ibGVtGAYgASgJEg8KB21pc3NpbmcYByABKAkiWgoTVmVyaWZ5Q2hhaW5SZXNwb25zZRIOCgZidWRnZXQYASABKAkSJwoHYnVja2V0cxgCIAMoCzIWLmNvZmZlci52MS5CdWNrZXRDaGFpbhIKCgJvaxgDIAEoCCLEAQoQUmVjb25jaWxlUmVxdWVzdBIvCgtjdXRvZmZfdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKAoFZ3JhY2UYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SJAoGb3JkZXJzGAMgAygLMhQuY29mZmVyLnYxLk9yZGVyTGluZRISCgpwYWdlX3Rva2VuGAQgASgJEhsKE21heV9pbmNsdWRlX3dhbGxldHMYBSABKAgiogIKCU9yZGVyTGluZRIQCghvcmRlcl9pZBgBIAEoCRIkCgVzdGF0ZRgCIAEoDjIVLmNvZmZlci52MS5PcmRlclN0YXRlEhAKCGN1cnJlbmN5GAMgASgJEhcKCnBhaWRfbWlub3IYBCABKANIAIgBARIbCg5yZWZ1bmRlZF9taW5vchgFIAEoA0gBiAEBEikKCGJlbmVmaXRzGAYgAygLMhcuY29mZmVyLnYxLk9yZGVyQmVuZWZpdBIYChBpbmNsdWRlc193YWxsZXRzGAcgASgIEhYKDmZ1bGx5X3JlZnVuZGVkGAggASgIEhYKDnBheW91dF9wZW5kaW5nGAkgASgIQg0KC19wYWlkX21pbm9yQhEKD19yZWZ1bmRlZF9taW5vciI5CgxPcmRlckJlbmVmaXQSEwoLYmVuZWZpdF9rZXkYASABKAkSFAoMYW1vdW50X21pbm9yGAIgASgDIocBCgpEaWZmZXJlbmNlEg8KB2Nhc2VfaWQYASABKAkSDAoEa2luZBgCIAEoCRIQCghvcmRlcl9pZBgDIAEoCRIOCgZidWRnZXQYBCABKAkSFAoMYW1vdW50X21pbm9yGAUgASgDEhAKCGN1cnJlbmN5GAYgASgJEhAKCGV2aWRlbmNlGAcgASgJIvYBChFSZWNvbmNpbGVSZXNwb25zZRIvCgtjdXRvZmZfdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGb3JkZXJzGAIgASgNEg4KBm1vdmluZxgDIAEoDRIqCgtkaWZmZXJlbmNlcxgEIAMoCzIVLmNvZmZlci52MS5EaWZmZXJlbmNlEhcKD25leHRfcGFnZV90b2tlbhgFIAEoCRISCgp1bnJlYWRhYmxlGAYgAygJEhkKEW9ubHlfd2l0aF93YWxsZXRzGAcgASgNEhwKFG9ubHlfd2l0aG91dF93YWxsZXRzGAggASgNIlkKDUxvY2F0ZVJlcXVlc3QSKAoGb3JkZXJzGAEgAygLMhguY29mZmVyLnYxLk9yZGVyUXVlc3Rpb24SDwoHd2FsbGV0cxgCIAMoCRINCgVjb2RlcxgDIAMoCSJECg1PcmRlclF1ZXN0aW9uEhAKCG9yZGVyX2lkGAEgASgJEiEKBWZhY3RzGAIgAygLMhIuY29mZmVyLnYxLk5ld0ZhY3QibwoOTG9jYXRlUmVzcG9uc2USJgoGb3JkZXJzGAEgAygLMhYuY29mZmVyLnYxLk9yZGVyQW5zd2VyEg8KB3dhbGxldHMYAiADKAgSJAoFY29kZXMYAyADKA4yFS5jb2ZmZXIudjEuQ29kZUFuc3dlciJkCgtPcmRlckFuc3dlchIUCgxoYXNfYmVuZWZpdHMYASABKAgSEAoIcmV2aXNpb24YAiABKAQSGgoSaGFzX3JlbGVhc2VkX2hvbGRzGAMgASgIEhEKCWhhc19mYWN0cxgEIAMoCCpaCgpPcmRlclN0YXRlEhsKF09SREVSX1NUQVRFX1VOU1BFQ0lGSUVEEAASFAoQT1JERVJfU1RBVEVfUEFJRBABEhkKFU9SREVSX1NUQVRFX0NBTkNFTExFRBACKnEKCkNvZGVBbnN3ZXISGwoXQ09ERV9BTlNXRVJfVU5TUEVDSUZJRUQQABIXChNDT0RFX0FOU1dFUl9VTktOT1dOEAESFgoSQ09ERV9BTlNXRVJfVVNBQkxFEAISFQoRQ09ERV9BTlNXRVJfRU5ERUQQAzKBBQoNTGVkZ2VyU2VydmljZRJRCgtMaXN0RW50cmllcxIdLmNvZmZlci52MS5MaXN0RW50cmllc1JlcXVlc3QaHi5jb2ZmZXIudjEuTGlzdEVudHJpZXNSZXNwb25zZSIDkAIBEkIKBlJlcGxheRIYLmNvZmZlci52MS5SZXBsYXlSZXF1ZXN0GhkuY29mZmVyLnYxLlJlcGxheVJlc3BvbnNlIgOQAgESVAoMRXhwbGFpbk9yZGVyEh4uY29mZmVyLnYxLkV4cGxhaW5PcmRlclJlcXVlc3QaHy5jb2ZmZXIudjEuRXhwbGFpbk9yZGVyUmVzcG9uc2UiA5ACARJUCgxMaXN0UmVmdXNhbHMSHi5jb2ZmZXIudjEuTGlzdFJlZnVzYWxzUmVxdWVzdBofLmNvZmZlci52MS5MaXN0UmVmdXNhbHNSZXNwb25zZSIDkAIBElEKC1ZlcmlmeUNoYWluEh0uY29mZmVyLnYxLlZlcmlmeUNoYWluUmVxdWVzdBoeLmNvZmZlci52MS5WZXJpZnlDaGFpblJlc3BvbnNlIgOQAgESRgoJUmVjb25jaWxlEhsuY29mZmVyLnYxLlJlY29uY2lsZVJlcXVlc3QaHC5jb2ZmZXIudjEuUmVjb25jaWxlUmVzcG9uc2USQgoGTG9jYXRlEhguY29mZmVyLnYxLkxvY2F0ZVJlcXVlc3QaGS5jb2ZmZXIudjEuTG9jYXRlUmVzcG9uc2UiA5ACARJOCglMaXN0Q2FzZXMSGy5jb2ZmZXIudjEuTGlzdENhc2VzUmVxdWVzdBocLmNvZmZlci52MS5MaXN0Q2FzZXNSZXNwb25zZSIGiAIBkAIBQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_coffer_v1_case, file_coffer_v1_fact, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * @generated from message coffer.v1.ListEntriesRequest
@@ -280,6 +280,21 @@ export type ExplainOrderResponse = Message<"coffer.v1.ExplainOrderResponse"> & {
    * @generated from field: repeated string open_case_ids = 4;
    */
   openCaseIds: string[];
+
+  /**
+   * The order's first payment, and its refunds, payouts, reversals and undos, oldest first, even if they have moved no
+   * benefit. Empty if a benefit is selected, and once the order is archived.
+   *
+   * @generated from field: repeated coffer.v1.OrderHistoryEvent history = 5;
+   */
+  history: OrderHistoryEvent[];
+
+  /**
+   * The order's attributes, such as its customer.
+   *
+   * @generated from field: map<string, string> attributes = 6;
+   */
+  attributes: { [key: string]: string };
 };
 
 /**
@@ -288,6 +303,58 @@ export type ExplainOrderResponse = Message<"coffer.v1.ExplainOrderResponse"> & {
  */
 export const ExplainOrderResponseSchema: GenMessage<ExplainOrderResponse> = /*@__PURE__*/
   messageDesc(file_coffer_v1_ledger, 6);
+
+/**
+ * OrderHistoryEvent is something that was done to an order as a whole.
+ *
+ * @generated from message coffer.v1.OrderHistoryEvent
+ */
+export type OrderHistoryEvent = Message<"coffer.v1.OrderHistoryEvent"> & {
+  /**
+   * Unset for a refund from before store format 8.
+   *
+   * @generated from field: google.protobuf.Timestamp time = 1;
+   */
+  time?: Timestamp | undefined;
+
+  /**
+   * What was done, as a sentence.
+   *
+   * @generated from field: string text = 2;
+   */
+  text: string;
+
+  /**
+   * The refund, payout or reversal, and whether this is its undo. Empty for the payment.
+   *
+   * @generated from field: string refund_id = 3;
+   */
+  refundId: string;
+
+  /**
+   * @generated from field: bool undo = 4;
+   */
+  undo: boolean;
+
+  /**
+   * Who did it and why, if that is known.
+   *
+   * @generated from field: string actor = 5;
+   */
+  actor: string;
+
+  /**
+   * @generated from field: string reason = 6;
+   */
+  reason: string;
+};
+
+/**
+ * Describes the message coffer.v1.OrderHistoryEvent.
+ * Use `create(OrderHistoryEventSchema)` to create a new message.
+ */
+export const OrderHistoryEventSchema: GenMessage<OrderHistoryEvent> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_ledger, 7);
 
 /**
  * ListRefusalsRequest requires customer, budget or both.
@@ -315,7 +382,7 @@ export type ListRefusalsRequest = Message<"coffer.v1.ListRefusalsRequest"> & {
  * Use `create(ListRefusalsRequestSchema)` to create a new message.
  */
 export const ListRefusalsRequestSchema: GenMessage<ListRefusalsRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 7);
+  messageDesc(file_coffer_v1_ledger, 8);
 
 /**
  * @generated from message coffer.v1.ListRefusalsResponse
@@ -341,7 +408,7 @@ export type ListRefusalsResponse = Message<"coffer.v1.ListRefusalsResponse"> & {
  * Use `create(ListRefusalsResponseSchema)` to create a new message.
  */
 export const ListRefusalsResponseSchema: GenMessage<ListRefusalsResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 8);
+  messageDesc(file_coffer_v1_ledger, 9);
 
 /**
  * Refusal is a rejected reserve, hold, charge or cart benefit, or a group of them.
@@ -410,7 +477,7 @@ export type Refusal = Message<"coffer.v1.Refusal"> & {
  * Use `create(RefusalSchema)` to create a new message.
  */
 export const RefusalSchema: GenMessage<Refusal> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 9);
+  messageDesc(file_coffer_v1_ledger, 10);
 
 /**
  * @generated from message coffer.v1.VerifyChainRequest
@@ -427,7 +494,7 @@ export type VerifyChainRequest = Message<"coffer.v1.VerifyChainRequest"> & {
  * Use `create(VerifyChainRequestSchema)` to create a new message.
  */
 export const VerifyChainRequestSchema: GenMessage<VerifyChainRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 10);
+  messageDesc(file_coffer_v1_ledger, 11);
 
 /**
  * @generated from message coffer.v1.BucketChain
@@ -478,7 +545,7 @@ export type BucketChain = Message<"coffer.v1.BucketChain"> & {
  * Use `create(BucketChainSchema)` to create a new message.
  */
 export const BucketChainSchema: GenMessage<BucketChain> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 11);
+  messageDesc(file_coffer_v1_ledger, 12);
 
 /**
  * @generated from message coffer.v1.VerifyChainResponse
@@ -507,7 +574,7 @@ export type VerifyChainResponse = Message<"coffer.v1.VerifyChainResponse"> & {
  * Use `create(VerifyChainResponseSchema)` to create a new message.
  */
 export const VerifyChainResponseSchema: GenMessage<VerifyChainResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 12);
+  messageDesc(file_coffer_v1_ledger, 13);
 
 /**
  * @generated from message coffer.v1.ReconcileRequest
@@ -555,7 +622,7 @@ export type ReconcileRequest = Message<"coffer.v1.ReconcileRequest"> & {
  * Use `create(ReconcileRequestSchema)` to create a new message.
  */
 export const ReconcileRequestSchema: GenMessage<ReconcileRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 13);
+  messageDesc(file_coffer_v1_ledger, 14);
 
 /**
  * OrderLine is an order as recorded in an order file.
@@ -626,7 +693,7 @@ export type OrderLine = Message<"coffer.v1.OrderLine"> & {
  * Use `create(OrderLineSchema)` to create a new message.
  */
 export const OrderLineSchema: GenMessage<OrderLine> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 14);
+  messageDesc(file_coffer_v1_ledger, 15);
 
 /**
  * @generated from message coffer.v1.OrderBenefit
@@ -648,7 +715,7 @@ export type OrderBenefit = Message<"coffer.v1.OrderBenefit"> & {
  * Use `create(OrderBenefitSchema)` to create a new message.
  */
 export const OrderBenefitSchema: GenMessage<OrderBenefit> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 15);
+  messageDesc(file_coffer_v1_ledger, 16);
 
 /**
  * Difference is a discrepancy between the ledger and other records of an order.
@@ -705,7 +772,7 @@ export type Difference = Message<"coffer.v1.Difference"> & {
  * Use `create(DifferenceSchema)` to create a new message.
  */
 export const DifferenceSchema: GenMessage<Difference> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 16);
+  messageDesc(file_coffer_v1_ledger, 17);
 
 /**
  * @generated from message coffer.v1.ReconcileResponse
@@ -765,7 +832,7 @@ export type ReconcileResponse = Message<"coffer.v1.ReconcileResponse"> & {
  * Use `create(ReconcileResponseSchema)` to create a new message.
  */
 export const ReconcileResponseSchema: GenMessage<ReconcileResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 17);
+  messageDesc(file_coffer_v1_ledger, 18);
 
 /**
  * @generated from message coffer.v1.LocateRequest
@@ -792,7 +859,7 @@ export type LocateRequest = Message<"coffer.v1.LocateRequest"> & {
  * Use `create(LocateRequestSchema)` to create a new message.
  */
 export const LocateRequestSchema: GenMessage<LocateRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 18);
+  messageDesc(file_coffer_v1_ledger, 19);
 
 /**
  * OrderQuestion asks about an order or a charge.
@@ -818,7 +885,7 @@ export type OrderQuestion = Message<"coffer.v1.OrderQuestion"> & {
  * Use `create(OrderQuestionSchema)` to create a new message.
  */
 export const OrderQuestionSchema: GenMessage<OrderQuestion> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 19);
+  messageDesc(file_coffer_v1_ledger, 20);
 
 /**
  * LocateResponse has one entry for each of the request.
@@ -847,7 +914,7 @@ export type LocateResponse = Message<"coffer.v1.LocateResponse"> & {
  * Use `create(LocateResponseSchema)` to create a new message.
  */
 export const LocateResponseSchema: GenMessage<LocateResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 20);
+  messageDesc(file_coffer_v1_ledger, 21);
 
 /**
  * OrderAnswer is what a region has of an order. A misdirected call can leave a revision or an ended hold behind, so the
@@ -888,7 +955,7 @@ export type OrderAnswer = Message<"coffer.v1.OrderAnswer"> & {
  * Use `create(OrderAnswerSchema)` to create a new message.
  */
 export const OrderAnswerSchema: GenMessage<OrderAnswer> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 21);
+  messageDesc(file_coffer_v1_ledger, 22);
 
 /**
  * OrderState is the final state of an order according to an order file.

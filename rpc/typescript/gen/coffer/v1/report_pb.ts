@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/report.proto.
  */
 export const file_coffer_v1_report: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvcmVwb3J0LnByb3RvEgljb2ZmZXIudjEijwEKC1JlcG9ydFNjb3BlEhQKDHBlcmlvZF9zdGFydBgBIAEoCRISCgpwZXJpb2RfZW5kGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCRIOCgZidWRnZXQYBCABKAkSDgoGZnVuZGVyGAUgASgJEiMKBGtpbmQYBiABKA4yFS5jb2ZmZXIudjEuQnVkZ2V0S2luZCKAAQoQR2V0UmVwb3J0UmVxdWVzdBIlCgVzY29wZRgBIAEoCzIWLmNvZmZlci52MS5SZXBvcnRTY29wZRIOCgZzaGFyZXMYAiABKAgSDwoHb3JpZ2lucxgDIAEoCBITCgthbGxfcmVnaW9ucxgEIAEoCBIPCgdyZXZlbnVlGAUgASgIIvwDCglSZXBvcnRSb3cSDQoFbW9udGgYASABKAkSLQoJZnJvbV90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGYnVkZ2V0GAQgASgJEg4KBmZ1bmRlchgFIAEoCRIMCgRraW5kGAYgASgJEhAKCGN1cnJlbmN5GAcgASgJEhAKCGRlY2ltYWxzGAggASgNEg0KBWNvdW50GAkgASgEEhUKDW9wZW5pbmdfbWlub3IYCiABKAMSFAoMZnVuZGVkX21pbm9yGAsgASgDEhMKC3NwZW50X21pbm9yGAwgASgDEhYKDnJlZnVuZGVkX21pbm9yGA0gASgDEhUKDWV4cGlyZWRfbWlub3IYDiABKAMSFQoNY2xvc2luZ19taW5vchgPIAEoAxIWCg5yZXNlcnZlZF9taW5vchgQIAEoAxIZChFvdXRzdGFuZGluZ19taW5vchgRIAEoAxISCgpkZWJ0X21pbm9yGBIgASgDEhYKDmltcG9ydGVkX21pbm9yGBMgASgDEg4KBm9yaWdpbhgUIAEoCRIOCgZyZWdpb24YFSABKAkSGAoQaW5fdHJhbnNpdF9taW5vchgWIAEoAyLrAgoKUmV2ZW51ZVJvdxINCgVtb250aBgBIAEoCRIMCgRraW5kGAIgASgJEhAKCGN1cnJlbmN5GAMgASgJEhAKCGRlY2ltYWxzGAQgASgNEhUKDW9wZW5pbmdfbWlub3IYBSABKAMSEgoKc29sZF9taW5vchgGIAEoAxIWCg5pbXBvcnRlZF9taW5vchgHIAEoAxIUCgxpc3N1ZWRfbWlub3IYCCABKAMSGQoRdHJhbnNmZXJyZWRfbWlub3IYCSABKAMSGAoQdGFrZW5fYmFja19taW5vchgKIAEoAxIVCg1yZXZlbnVlX21pbm9yGAsgASgDEhYKDnJlZGVlbWVkX21pbm9yGAwgASgDEhYKDmJyZWFrYWdlX21pbm9yGA0gASgDEhUKDWNsb3NpbmdfbWlub3IYDiABKAMSFgoOZGlzY291bnRfbWlub3IYDyABKAMSGAoQdW5yZWNvcmRlZF9taW5vchgQIAEoAyKCAQoLVW5lYXJuZWRSb3cSDQoFbW9udGgYASABKAkSEAoIY3VycmVuY3kYAiABKAkSEAoIZGVjaW1hbHMYAyABKA0SEgoKZnJlZV9taW5vchgEIAEoAxIWCg51bnByaWNlZF9taW5vchgFIAEoAxIUCgx1bnBhaWRfbWlub3IYBiABKAMi2gMKEUdldFJlcG9ydFJlc3BvbnNlEi8KC2N1dG9mZl90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgl0aW1lX3pvbmUYAiABKAkSJQoHYnVkZ2V0cxgDIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHZnVuZGVycxgEIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLbGlhYmlsaXRpZXMYBSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EiQKBnNoYXJlcxgGIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHb3JpZ2lucxgHIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHcmVnaW9ucxgIIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLYWxsX3JlZ2lvbnMYCSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EhcKD21pc3NpbmdfcmVnaW9ucxgKIAMoCRImCgdyZXZlbnVlGAsgAygLMhUuY29mZmVyLnYxLlJldmVudWVSb3cSKAoIdW5lYXJuZWQYDCADKAsyFi5jb2ZmZXIudjEuVW5lYXJuZWRSb3cilgIKDUV4cG9ydFJlcXVlc3QSKQoHZGF0YXNldBgBIAEoDjIYLmNvZmZlci52MS5FeHBvcnREYXRhc2V0EicKBmZvcm1hdBgCIAEoDjIXLmNvZmZlci52MS5FeHBvcnRGb3JtYXQSJQoFc2NvcGUYAyABKAsyFi5jb2ZmZXIudjEuUmVwb3J0U2NvcGUSOAoIYWNjb3VudHMYBCADKAsyJi5jb2ZmZXIudjEuRXhwb3J0UmVxdWVzdC5BY2NvdW50c0VudHJ5Eg0KBWRhaWx5GAUgASgIEhAKCGN1cnJlbmN5GAYgASgJGi8KDUFjY291bnRzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKUAQoORXhwb3J0UmVzcG9uc2USDAoEZGF0YRgBIAEoDBIRCglmaWxlX25hbWUYAiABKAkSFAoMY29udGVudF90eXBlGAMgASgJEi8KC2N1dG9mZl90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgRkb25lGAUgASgIEgwKBHJvd3MYBiABKAQq0QMKDUV4cG9ydERhdGFzZXQSHgoaRVhQT1JUX0RBVEFTRVRfVU5TUEVDSUZJRUQQABIaChZFWFBPUlRfREFUQVNFVF9FTlRSSUVTEAESGQoVRVhQT1JUX0RBVEFTRVRfT1JERVJTEAISHQoZRVhQT1JUX0RBVEFTRVRfU1RBVEVNRU5UUxADEhkKFUVYUE9SVF9EQVRBU0VUX1JFUE9SVBAEEhgKFEVYUE9SVF9EQVRBU0VUX0NPREVTEAUSGwoXRVhQT1JUX0RBVEFTRVRfQUNUSVZJVFkQBhIaChZFWFBPUlRfREFUQVNFVF9XQUxMRVRTEAcSGAoURVhQT1JUX0RBVEFTRVRfVVNBR0UQCBIZChVFWFBPUlRfREFUQVNFVF9TSEFSRVMQCRIbChdFWFBPUlRfREFUQVNFVF9TUEVORElORxAKEhoKFkVYUE9SVF9EQVRBU0VUX0pPVVJOQUwQCxIbChdFWFBPUlRfREFUQVNFVF9CQUxBTkNFUxAMEhoKFkVYUE9SVF9EQVRBU0VUX1JFVkVOVUUQDRIbChdFWFBPUlRfREFUQVNFVF9QT1NUSU5HUxAOEhgKFEVYUE9SVF9EQVRBU0VUX1NBTEVTEA8qlgEKDEV4cG9ydEZvcm1hdBIdChlFWFBPUlRfRk9STUFUX1VOU1BFQ0lGSUVEEAASFQoRRVhQT1JUX0ZPUk1BVF9DU1YQARIZChVFWFBPUlRfRk9STUFUX1BBUlFVRVQQAhIdChlFWFBPUlRfRk9STUFUX1NQUkVBRFNIRUVUEAMSFgoSRVhQT1JUX0ZPUk1BVF9YRVJPEAQynQEKDVJlcG9ydFNlcnZpY2USSwoJR2V0UmVwb3J0EhsuY29mZmVyLnYxLkdldFJlcG9ydFJlcXVlc3QaHC5jb2ZmZXIudjEuR2V0UmVwb3J0UmVzcG9uc2UiA5ACARI/CgZFeHBvcnQSGC5jb2ZmZXIudjEuRXhwb3J0UmVxdWVzdBoZLmNvZmZlci52MS5FeHBvcnRSZXNwb25zZTABQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_coffer_v1_budget, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvcmVwb3J0LnByb3RvEgljb2ZmZXIudjEijwEKC1JlcG9ydFNjb3BlEhQKDHBlcmlvZF9zdGFydBgBIAEoCRISCgpwZXJpb2RfZW5kGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCRIOCgZidWRnZXQYBCABKAkSDgoGZnVuZGVyGAUgASgJEiMKBGtpbmQYBiABKA4yFS5jb2ZmZXIudjEuQnVkZ2V0S2luZCKAAQoQR2V0UmVwb3J0UmVxdWVzdBIlCgVzY29wZRgBIAEoCzIWLmNvZmZlci52MS5SZXBvcnRTY29wZRIOCgZzaGFyZXMYAiABKAgSDwoHb3JpZ2lucxgDIAEoCBITCgthbGxfcmVnaW9ucxgEIAEoCBIPCgdyZXZlbnVlGAUgASgIIvwDCglSZXBvcnRSb3cSDQoFbW9udGgYASABKAkSLQoJZnJvbV90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGYnVkZ2V0GAQgASgJEg4KBmZ1bmRlchgFIAEoCRIMCgRraW5kGAYgASgJEhAKCGN1cnJlbmN5GAcgASgJEhAKCGRlY2ltYWxzGAggASgNEg0KBWNvdW50GAkgASgEEhUKDW9wZW5pbmdfbWlub3IYCiABKAMSFAoMZnVuZGVkX21pbm9yGAsgASgDEhMKC3NwZW50X21pbm9yGAwgASgDEhYKDnJlZnVuZGVkX21pbm9yGA0gASgDEhUKDWV4cGlyZWRfbWlub3IYDiABKAMSFQoNY2xvc2luZ19taW5vchgPIAEoAxIWCg5yZXNlcnZlZF9taW5vchgQIAEoAxIZChFvdXRzdGFuZGluZ19taW5vchgRIAEoAxISCgpkZWJ0X21pbm9yGBIgASgDEhYKDmltcG9ydGVkX21pbm9yGBMgASgDEg4KBm9yaWdpbhgUIAEoCRIOCgZyZWdpb24YFSABKAkSGAoQaW5fdHJhbnNpdF9taW5vchgWIAEoAyLrAgoKUmV2ZW51ZVJvdxINCgVtb250aBgBIAEoCRIMCgRraW5kGAIgASgJEhAKCGN1cnJlbmN5GAMgASgJEhAKCGRlY2ltYWxzGAQgASgNEhUKDW9wZW5pbmdfbWlub3IYBSABKAMSEgoKc29sZF9taW5vchgGIAEoAxIWCg5pbXBvcnRlZF9taW5vchgHIAEoAxIUCgxpc3N1ZWRfbWlub3IYCCABKAMSGQoRdHJhbnNmZXJyZWRfbWlub3IYCSABKAMSGAoQdGFrZW5fYmFja19taW5vchgKIAEoAxIVCg1yZXZlbnVlX21pbm9yGAsgASgDEhYKDnJlZGVlbWVkX21pbm9yGAwgASgDEhYKDmJyZWFrYWdlX21pbm9yGA0gASgDEhUKDWNsb3NpbmdfbWlub3IYDiABKAMSFgoOZGlzY291bnRfbWlub3IYDyABKAMSGAoQdW5yZWNvcmRlZF9taW5vchgQIAEoAyKCAQoLVW5lYXJuZWRSb3cSDQoFbW9udGgYASABKAkSEAoIY3VycmVuY3kYAiABKAkSEAoIZGVjaW1hbHMYAyABKA0SEgoKZnJlZV9taW5vchgEIAEoAxIWCg51bnByaWNlZF9taW5vchgFIAEoAxIUCgx1bnBhaWRfbWlub3IYBiABKAMi2gMKEUdldFJlcG9ydFJlc3BvbnNlEi8KC2N1dG9mZl90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgl0aW1lX3pvbmUYAiABKAkSJQoHYnVkZ2V0cxgDIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHZnVuZGVycxgEIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLbGlhYmlsaXRpZXMYBSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EiQKBnNoYXJlcxgGIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHb3JpZ2lucxgHIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHcmVnaW9ucxgIIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLYWxsX3JlZ2lvbnMYCSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EhcKD21pc3NpbmdfcmVnaW9ucxgKIAMoCRImCgdyZXZlbnVlGAsgAygLMhUuY29mZmVyLnYxLlJldmVudWVSb3cSKAoIdW5lYXJuZWQYDCADKAsyFi5jb2ZmZXIudjEuVW5lYXJuZWRSb3ciXgoPR2V0U2FsZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIUCgxwZXJpb2Rfc3RhcnQYAiABKAkSEgoKcGVyaW9kX2VuZBgDIAEoCRIRCgl0aW1lX3pvbmUYBCABKAkiuwEKEEdldFNhbGVzUmVzcG9uc2USIQoEZGF5cxgBIAMoCzITLmNvZmZlci52MS5TYWxlc1JvdxIjCgZ0b3RhbHMYAiADKAsyEy5jb2ZmZXIudjEuU2FsZXNSb3cSJQoIbGlmZXRpbWUYAyADKAsyEy5jb2ZmZXIudjEuU2FsZXNSb3cSEQoJZmlyc3RfZGF5GAQgASgJEhAKCGxhc3RfZGF5GAUgASgJEhMKC3VuYXZhaWxhYmxlGAYgASgIInIKCFNhbGVzUm93EgsKA2RheRgBIAEoCRIOCgZidWRnZXQYAiABKAkSEAoIY3VycmVuY3kYAyABKAkSDgoGb3JkZXJzGAQgASgDEhMKC3NhbGVzX21pbm9yGAUgASgDEhIKCmNvc3RfbWlub3IYBiABKAMiqgIKDUV4cG9ydFJlcXVlc3QSKQoHZGF0YXNldBgBIAEoDjIYLmNvZmZlci52MS5FeHBvcnREYXRhc2V0EicKBmZvcm1hdBgCIAEoDjIXLmNvZmZlci52MS5FeHBvcnRGb3JtYXQSJQoFc2NvcGUYAyABKAsyFi5jb2ZmZXIudjEuUmVwb3J0U2NvcGUSOAoIYWNjb3VudHMYBCADKAsyJi5jb2ZmZXIudjEuRXhwb3J0UmVxdWVzdC5BY2NvdW50c0VudHJ5Eg0KBWRhaWx5GAUgASgIEhAKCGN1cnJlbmN5GAYgASgJEhIKCmFsbF9vcmRlcnMYByABKAgaLwoNQWNjb3VudHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIpQBCg5FeHBvcnRSZXNwb25zZRIMCgRkYXRhGAEgASgMEhEKCWZpbGVfbmFtZRgCIAEoCRIUCgxjb250ZW50X3R5cGUYAyABKAkSLwoLY3V0b2ZmX3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBGRvbmUYBSABKAgSDAoEcm93cxgGIAEoBCrRAwoNRXhwb3J0RGF0YXNldBIeChpFWFBPUlRfREFUQVNFVF9VTlNQRUNJRklFRBAAEhoKFkVYUE9SVF9EQVRBU0VUX0VOVFJJRVMQARIZChVFWFBPUlRfREFUQVNFVF9PUkRFUlMQAhIdChlFWFBPUlRfREFUQVNFVF9TVEFURU1FTlRTEAMSGQoVRVhQT1JUX0RBVEFTRVRfUkVQT1JUEAQSGAoURVhQT1JUX0RBVEFTRVRfQ09ERVMQBRIbChdFWFBPUlRfREFUQVNFVF9BQ1RJVklUWRAGEhoKFkVYUE9SVF9EQVRBU0VUX1dBTExFVFMQBxIYChRFWFBPUlRfREFUQVNFVF9VU0FHRRAIEhkKFUVYUE9SVF9EQVRBU0VUX1NIQVJFUxAJEhsKF0VYUE9SVF9EQVRBU0VUX1NQRU5ESU5HEAoSGgoWRVhQT1JUX0RBVEFTRVRfSk9VUk5BTBALEhsKF0VYUE9SVF9EQVRBU0VUX0JBTEFOQ0VTEAwSGgoWRVhQT1JUX0RBVEFTRVRfUkVWRU5VRRANEhsKF0VYUE9SVF9EQVRBU0VUX1BPU1RJTkdTEA4SGAoURVhQT1JUX0RBVEFTRVRfU0FMRVMQDyqWAQoMRXhwb3J0Rm9ybWF0Eh0KGUVYUE9SVF9GT1JNQVRfVU5TUEVDSUZJRUQQABIVChFFWFBPUlRfRk9STUFUX0NTVhABEhkKFUVYUE9SVF9GT1JNQVRfUEFSUVVFVBACEh0KGUVYUE9SVF9GT1JNQVRfU1BSRUFEU0hFRVQQAxIWChJFWFBPUlRfRk9STUFUX1hFUk8QBDLnAQoNUmVwb3J0U2VydmljZRJLCglHZXRSZXBvcnQSGy5jb2ZmZXIudjEuR2V0UmVwb3J0UmVxdWVzdBocLmNvZmZlci52MS5HZXRSZXBvcnRSZXNwb25zZSIDkAIBEkgKCEdldFNhbGVzEhouY29mZmVyLnYxLkdldFNhbGVzUmVxdWVzdBobLmNvZmZlci52MS5HZXRTYWxlc1Jlc3BvbnNlIgOQAgESPwoGRXhwb3J0EhguY29mZmVyLnYxLkV4cG9ydFJlcXVlc3QaGS5jb2ZmZXIudjEuRXhwb3J0UmVzcG9uc2UwAUI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_budget, file_google_protobuf_timestamp]);
 
 /**
  * ReportScope selects a period and the budgets to include. By default it includes all budgets and wallets.
@@ -557,6 +557,149 @@ export const GetReportResponseSchema: GenMessage<GetReportResponse> = /*@__PURE_
   messageDesc(file_coffer_v1_report, 5);
 
 /**
+ * @generated from message coffer.v1.GetSalesRequest
+ */
+export type GetSalesRequest = Message<"coffer.v1.GetSalesRequest"> & {
+  /**
+   * If set, includes only this campaign.
+   *
+   * @generated from field: string budget = 1;
+   */
+  budget: string;
+
+  /**
+   * The first and the last month (2026-04) or day (2026-04-15), for up to 366 days. Defaults to the last 30 days.
+   *
+   * @generated from field: string period_start = 2;
+   */
+  periodStart: string;
+
+  /**
+   * @generated from field: string period_end = 3;
+   */
+  periodEnd: string;
+
+  /**
+   * The IANA time zone of the days. Defaults to UTC.
+   *
+   * @generated from field: string time_zone = 4;
+   */
+  timeZone: string;
+};
+
+/**
+ * Describes the message coffer.v1.GetSalesRequest.
+ * Use `create(GetSalesRequestSchema)` to create a new message.
+ */
+export const GetSalesRequestSchema: GenMessage<GetSalesRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_report, 6);
+
+/**
+ * GetSalesResponse has one row per campaign and currency in each list. Rows whose figures are all zero are omitted.
+ *
+ * @generated from message coffer.v1.GetSalesResponse
+ */
+export type GetSalesResponse = Message<"coffer.v1.GetSalesResponse"> & {
+  /**
+   * The rows of each day, oldest first.
+   *
+   * @generated from field: repeated coffer.v1.SalesRow days = 1;
+   */
+  days: SalesRow[];
+
+  /**
+   * Their totals.
+   *
+   * @generated from field: repeated coffer.v1.SalesRow totals = 2;
+   */
+  totals: SalesRow[];
+
+  /**
+   * The totals from the start of each campaign through the last day.
+   *
+   * @generated from field: repeated coffer.v1.SalesRow lifetime = 3;
+   */
+  lifetime: SalesRow[];
+
+  /**
+   * The days that the response covers, such as 2026-04-15.
+   *
+   * @generated from field: string first_day = 4;
+   */
+  firstDay: string;
+
+  /**
+   * @generated from field: string last_day = 5;
+   */
+  lastDay: string;
+
+  /**
+   * True if there are no rows because the order index is off or is being built, or because there would be too many.
+   *
+   * @generated from field: bool unavailable = 6;
+   */
+  unavailable: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.GetSalesResponse.
+ * Use `create(GetSalesResponseSchema)` to create a new message.
+ */
+export const GetSalesResponseSchema: GenMessage<GetSalesResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_report, 7);
+
+/**
+ * SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it
+ * has a total and the store has format 8 by then. An order with two campaigns counts for both.
+ *
+ * @generated from message coffer.v1.SalesRow
+ */
+export type SalesRow = Message<"coffer.v1.SalesRow"> & {
+  /**
+   * Empty in a row of totals.
+   *
+   * @generated from field: string day = 1;
+   */
+  day: string;
+
+  /**
+   * @generated from field: string budget = 2;
+   */
+  budget: string;
+
+  /**
+   * @generated from field: string currency = 3;
+   */
+  currency: string;
+
+  /**
+   * @generated from field: int64 orders = 4;
+   */
+  orders: bigint;
+
+  /**
+   * The totals of those orders. The figure is gross: discounts and returns are not deducted. The export of sales has both.
+   *
+   * @generated from field: int64 sales_minor = 5;
+   */
+  salesMinor: bigint;
+
+  /**
+   * What the campaign has spent on any order, less what refunds have returned to it.
+   *
+   * @generated from field: int64 cost_minor = 6;
+   */
+  costMinor: bigint;
+};
+
+/**
+ * Describes the message coffer.v1.SalesRow.
+ * Use `create(SalesRowSchema)` to create a new message.
+ */
+export const SalesRowSchema: GenMessage<SalesRow> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_report, 8);
+
+/**
  * @generated from message coffer.v1.ExportRequest
  */
 export type ExportRequest = Message<"coffer.v1.ExportRequest"> & {
@@ -595,6 +738,14 @@ export type ExportRequest = Message<"coffer.v1.ExportRequest"> & {
    * @generated from field: string currency = 6;
    */
   currency: string;
+
+  /**
+   * If true, sales also has the orders that were first paid in the period and have spent no benefit. It requires store
+   * format 8, and excludes the scope's budget and funder.
+   *
+   * @generated from field: bool all_orders = 7;
+   */
+  allOrders: boolean;
 };
 
 /**
@@ -602,7 +753,7 @@ export type ExportRequest = Message<"coffer.v1.ExportRequest"> & {
  * Use `create(ExportRequestSchema)` to create a new message.
  */
 export const ExportRequestSchema: GenMessage<ExportRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_report, 6);
+  messageDesc(file_coffer_v1_report, 9);
 
 /**
  * @generated from message coffer.v1.ExportResponse
@@ -650,7 +801,7 @@ export type ExportResponse = Message<"coffer.v1.ExportResponse"> & {
  * Use `create(ExportResponseSchema)` to create a new message.
  */
 export const ExportResponseSchema: GenMessage<ExportResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_report, 7);
+  messageDesc(file_coffer_v1_report, 10);
 
 /**
  * ExportDataset selects the rows of an export.
@@ -840,6 +991,17 @@ export const ReportService: GenService<{
     methodKind: "unary";
     input: typeof GetReportRequestSchema;
     output: typeof GetReportResponseSchema;
+  },
+  /**
+   * GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's figures are
+   * not final.
+   *
+   * @generated from rpc coffer.v1.ReportService.GetSales
+   */
+  getSales: {
+    methodKind: "unary";
+    input: typeof GetSalesRequestSchema;
+    output: typeof GetSalesResponseSchema;
   },
   /**
    * Export streams a CSV or Parquet file. The file is complete only if the last response has done set.

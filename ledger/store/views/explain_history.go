@@ -1,0 +1,133 @@
+package views
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/order"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// HistoryEvent is an order's first payment, or one of its refunds, payouts, reversals and undos.
+type HistoryEvent struct {
+	// Time is zero for a refund from before store format 8.
+	Time          time.Time
+	Text, Refund  string
+	Undo          bool
+	Actor, Reason string
+
+	correlation string
+}
+
+// addHistory adds what an order's own rows say, and reports whether it has any.
+func (s *Views) addHistory(ctx context.Context, ex *Explanation, tenant string) (exists bool, err error) {
+	err = s.db.Read(ctx, func(r kv.Reader) error {
+		o, err := s.ReadOrder(r, tenant, ex.Order)
+		if err != nil {
+			return err
+		}
+
+		exists = o.Revision > 0
+		ex.Attributes, ex.History = o.CurrentAttributes(), historyOf(o)
+		return db.Interleave(r, len(ex.History), func(r kv.Reader, i int) error { return s.addReason(r, o, &ex.History[i]) })
+	})
+	if isUnreadable(err) { // the timeline of its benefits is needed all the more
+		return true, nil
+	}
+	return exists, err
+}
+
+func historyOf(o *order.Order) (events []HistoryEvent) {
+	if !o.Paid.IsZero() {
+		events = append(events, HistoryEvent{Time: o.Paid, Text: "The customer paid."})
+	}
+
+	for i := range o.History.Refunds {
+		r := &o.History.Refunds[i]
+		add := func(act revision.Act, undo bool, verb string) {
+			text := describeRefund(o.History, r) + " was " + verb + "."
+			events = append(events, HistoryEvent{Time: act.At, Text: text, Refund: r.ID, Undo: undo, Actor: act.By, correlation: act.Correlation})
+		}
+
+		if !r.Cancelled() {
+			add(r.LastAct(), false, "recorded")
+			continue
+		}
+		if r.IsRequested() {
+			add(*cmp.Or(r.Made, &revision.Act{}), false, "recorded")
+		}
+		add(r.LastAct(), true, "undone")
+	}
+
+	// A refund without a time came after the payment, and before the refunds that have one.
+	slices.SortStableFunc(events, func(a, b HistoryEvent) int { return cmp.Or(a.Time, o.Paid).Compare(cmp.Or(b.Time, o.Paid)) })
+	return events
+}
+
+// describeRefund returns the subject of a sentence about r.
+func describeRefund(h *revision.History, r *revision.Refund) string {
+	request, currency := &r.Request, ""
+	if current := h.Current(); current != nil && current.Price != nil {
+		currency = current.Price.Currency
+	}
+
+	// Without a total, the order does not know the currency.
+	money := ""
+	if request.PaymentAmount != nil && currency != "" {
+		money = " of " + formatMoney(*request.PaymentAmount, currency)
+	}
+	if request.Payment != "" {
+		money += " on payment " + request.Payment
+	}
+
+	switch {
+	case request.Reversal || r.Reversal != nil:
+		return "A reversal" + money
+	case request.Goodwill > 0:
+		return "Goodwill of " + formatMoney(request.Goodwill, currency)
+	case r.Return != nil:
+		return "A return of " + describeUnits(r.Return.All()) + " for " + formatMoney(r.Return.Price(), currency)
+	case len(request.Lines) > 0:
+		return "A return of " + describeUnits(request.Lines)
+	case request.Everything:
+		return "A full refund" + money
+	case h.HasLines() && request.PaymentAmount != nil:
+		return "A payout" + money
+	default:
+		return "A refund" + money
+	}
+}
+
+func describeUnits(lines []ledger.RefundLine) string {
+	units := make([]string, len(lines))
+	for i, l := range lines {
+		units[i] = fmt.Sprint(l.Quantity, " × ", l.ID)
+	}
+	return strings.Join(units, ", ")
+}
+
+// addReason reads the reason of an event. The console refers to its reasons by the correlation ID.
+func (s *Views) addReason(r kv.Reader, o *order.Order, e *HistoryEvent) error {
+	if e.Refund == "" {
+		return nil
+	}
+
+	id, ofConsole := strings.CutPrefix(e.correlation, schema.ReasonPrefix)
+	if !ofConsole {
+		id = schema.RefundReasonID(o.ID, e.Refund, e.Undo)
+	}
+
+	reason, err := schema.Reasons.Get(s.keys, r, schema.Reasons.Prefix(s.keys, o.Tenant, id))
+	if reason != nil {
+		e.Reason, e.Actor = reason.Text, cmp.Or(reason.Author, e.Actor)
+	}
+	return err
+}
