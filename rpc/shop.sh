@@ -6,7 +6,6 @@
 set -euo pipefail
 server=${1:-http://127.0.0.1:7420} orders=${2:-50}
 deadline=20 # seconds per call, with its retries
-socks=2000  # the price of a pair, in cents
 
 # field NAME: prints the first field of that name in the last response.
 field() { [[ $response =~ \"$1\":\ *\"?([^\",}]*) ]] && echo "${BASH_REMATCH[1]}"; }
@@ -21,7 +20,7 @@ call() {
   shift
   while (($#)); do
     case $2 in
-      true | \[*) fields+=",\"$1\":$2" ;; # already JSON
+      true | \[* | \{*) fields+=",\"$1\":$2" ;; # already JSON
       *) fields+=",\"$1\":\"$2\"" ;;
     esac
     shift 2
@@ -45,22 +44,12 @@ call() {
 # unknown: succeeds if the last call may have taken effect.
 unknown() { [[ $(field code) =~ ^(unavailable|deadline_exceeded|internal)?$ ]]; }
 
-# release REVISION: returns the holds of $order, and blocks that revision if it is still in flight.
-release() { call ReservationService/ReleaseOrder order_id "$order" revision "$1" || fail; }
+# hold_cart CODES: prices and holds the $lines of $order.
+hold_cart() {
+  call ReservationService/HoldCart order_id "$order" currency BRL lines "$lines" codes "$1" customer "c-$number" address 203.0.113.7 || return 1
 
-# hold REVISION [LINE PRICE]...: sends the whole cart of $order with a discount of 10%, and succeeds if it is held.
-hold() {
-  local revision=$1 lines= total=0
-  shift
-  while (($#)); do
-    lines+=",{\"line_id\":\"$1\",\"price_minor\":$2}" total=$((total + $2))
-    shift 2
-  done
-  call ReservationService/HoldOrder order_id "$order" revision "$revision" lines "[${lines#,}]" currency BRL ttl 900s benefits \
-    "[{\"benefit_key\":\"coupon\",\"code\":\"$code\",\"code_type\":\"CODE_TYPE_COUPON\",\"amount_minor\":$((total / 10))}]" && return 0
-  [[ $(field reason) == INSUFFICIENT_BUDGET ]] || unknown || fail
-  release "$revision"
-  return 1
+  # The hold has the codes' text. A shop with a database stores it apart, to resend it after a restore.
+  response=${response%%\"hold\":*}
 }
 
 # return_socks: returns one line of $order. If no response arrives, the order shows whether the return took effect.
@@ -80,29 +69,31 @@ budgets=("SPRING-$run" "WELCOME-$run") reserved=(0 0) committed=(0 0) refunded=(
 for budget in "${budgets[@]}"; do
   call BudgetService/CreateBudget budget "$budget" currency BRL || fail
   call BudgetService/FundBudget budget "$budget" currency BRL amount_minor $((200 * orders)) idempotency_key "$budget" || fail
-  call CouponService/CreateCode budget "$budget" code "$budget" || fail
+  call CouponService/CreateCode budget "$budget" code "$budget" terms '{"payload":"{\"percent\":10}"}' || fail
 done
 
 for ((number = 1; number <= orders; number++)); do
   order=$run-$number b=$((number % 2)) shoes=$((3000 + 250 * (number % 10)))
-  code=${budgets[b]} discount=$(((socks + shoes) / 10))
-  call CouponService/CheckCode code "$code" code_type CODE_TYPE_COUPON order_id "$order" || fail
-  [[ $(field valid) == true ]] || continue # sold without the coupon
-  hold 1 socks $socks || continue
-  hold 2 socks $socks shoes $shoes || continue
-  due=$(field due_minor) || fail
-  if ((number % 8 == 0)); then # the card is declined, and the customer may try again
+  lines='[{"line_id":"socks","price_minor":2000},{"line_id":"shoes","price_minor":'$shoes'}]'
+  if ! hold_cart "[\"${budgets[b]}\"]"; then
+    unknown || fail
+    hold_cart '[]' || fail # sold at the full price
+  fi
+  revision=$(field revision) due=$(field due_minor) discount=$(field discount_minor)
+  socks_discount=$(response=${response#*\"socks\"} field discount_minor)
+
+  if ((number % 8 == 0)); then # the customer closes the payment page, and may come back
     reserved[b]=$((reserved[b] + discount))
-  elif ((number % 5 == 0)); then # the customer cancels
-    release 2
+  elif ((number % 5 == 0)); then # the customer cancels the order
+    call ReservationService/ReleaseOrder order_id "$order" || fail
   else
-    call ReservationService/CommitOrder order_id "$order" revision 2 payment_id "pay-$order" amount_minor "$due" paid true || fail
+    call ReservationService/CommitOrder order_id "$order" revision "$revision" payment_id "pay-$order" amount_minor "$due" paid true || fail
     [[ $(field verdict) == ORDER_VERDICT_SHIP ]] || fail
     committed[b]=$((committed[b] + discount))
     if ((number % 7 == 0)); then
       return_socks
       pay_out "$(field owed_minor)"
-      refunded[b]=$((refunded[b] + socks / 10))
+      refunded[b]=$((refunded[b] + socks_discount))
     fi
   fi
 done

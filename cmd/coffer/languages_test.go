@@ -76,9 +76,9 @@ func TestShops(t *testing.T) {
 	all.Wait()
 }
 
-// lossy returns the URL of a proxy that drops the holds of each shop's fourth order and all responses to returns. Only
-// ReleaseOrder and GetOrder can recover from these. It adds the marketing token to the calls that set up and read a
-// campaign, and the checkout token to all others.
+// lossy returns the URL of a proxy that drops each shop's fourth cart while it has a code, and all responses to returns.
+// Only a sale at the full price and GetOrder can recover from these. It adds the marketing token to the calls that set up
+// and read a campaign, and the checkout token to all others.
 func lossy(t *testing.T, server, marketing, checkout string) string {
 	to, err := url.Parse(server)
 	if err != nil {
@@ -95,7 +95,7 @@ func lossy(t *testing.T, server, marketing, checkout string) string {
 		body, err := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		switch {
-		case err != nil || fourth.Match(body) && bytes.Contains(body, []byte("coupon")):
+		case err != nil || fourth.Match(body) && bytes.Contains(body, []byte("SPRING")):
 			panic(http.ErrAbortHandler)
 		case bytes.Contains(body, refund):
 			on.ServeHTTP(httptest.NewRecorder(), r)

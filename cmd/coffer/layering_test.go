@@ -140,7 +140,7 @@ rpc/access: ledger
 rpc/bulk: ledger proto/gen
 rpc/client: ledger ledger/work proto/gen rpc/bulk rpc/internal/redial
 rpc/client/examples: ledger proto/gen rpc/client
-rpc/client/shop: ledger proto/gen rpc/client
+rpc/client/shop: proto/gen rpc/client
 rpc/codec: ledger proto/gen rpc/client rpc/internal/fastjson shard/admission
 rpc/convert: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen ledger/report
 rpc/importer: ledger ledger/coupon ledger/money proto/gen rpc/table

@@ -13,9 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
-	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -44,11 +41,11 @@ func main() {
 		check(err)
 		_, err = call(ctx, c.FundBudget, &cofferv1.FundBudgetRequest{Budget: acct.budget, Currency: currency, AmountMinor: 200 * int64(orders), IdempotencyKey: acct.budget})
 		check(err)
-		_, err = call(ctx, c.CreateCode, &cofferv1.CreateCodeRequest{Budget: acct.budget, Code: acct.budget})
+		_, err = call(ctx, c.CreateCode, &cofferv1.CreateCodeRequest{Budget: acct.budget, Code: acct.budget, Terms: &cofferv1.CodeTerms{Payload: `{"percent":10}`}})
 		check(err)
 	}
 	for n := 1; n <= orders; n++ {
-		sell(ctx, c, n, fmt.Sprintf("%s-%d", runID, n), books[n%2])
+		sell(ctx, c.Orders(), n, fmt.Sprintf("%s-%d", runID, n), books[n%2])
 	}
 	for _, acct := range books {
 		res, err := call(ctx, c.GetBudget, acct.budget)
@@ -64,72 +61,53 @@ func main() {
 
 // sell processes order number n, with a coupon if the budget allows. The number decides what the simulated customer
 // does.
-func sell(ctx context.Context, c *client.Client, n int, order string, acct *account) {
-	socks := &cofferv1.PricedLine{LineId: "socks", PriceMinor: 2000}
-	shoes := &cofferv1.PricedLine{LineId: "shoes", PriceMinor: 3000 + 250*int64(n%10)}
-	discount := discountOn(socks, shoes)
-	code, err := call(ctx, c.CheckCode, &cofferv1.CheckCodeRequest{Code: acct.budget, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, OrderId: order})
-	check(err)
-	var due *int64
-	if code.GetValid() {
-		due = hold(ctx, c, order, 1, acct.budget, socks)
-	}
-	if due != nil {
-		due = hold(ctx, c, order, 2, acct.budget, socks, shoes)
-	}
+func sell(ctx context.Context, orders client.Orders, n int, order string, acct *account) {
+	cart := holdCart(ctx, orders, &cofferv1.HoldCartRequest{
+		OrderId: order, Currency: currency, Customer: fmt.Sprint("c-", n), Address: "203.0.113.7", Codes: []string{acct.budget},
+		Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: 2000}, {LineId: "shoes", PriceMinor: 3000 + 250*int64(n%10)}},
+	})
+
 	switch {
-	case due == nil: // sold without the coupon
-	case n%8 == 0: // the card is declined, and the customer may try again
-		acct.reserved += discount
-	case n%5 == 0: // the customer cancels
-		_, err := call(ctx, c.ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: order, Revision: 2})
+	case n%8 == 0: // the customer closes the payment page, and may come back
+		acct.reserved += cart.GetDiscountMinor()
+	case n%5 == 0: // the customer cancels the order
+		_, err := call(ctx, orders.ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: order})
 		check(err)
 	default:
-		paid, err := call(ctx, c.CommitOrder, &cofferv1.CommitOrderRequest{
-			OrderId: order, Revision: 2, PaymentId: "pay-" + order, AmountMinor: due, Paid: true,
+		paid, err := call(ctx, orders.CommitOrder, &cofferv1.CommitOrderRequest{
+			OrderId: order, Revision: cart.GetRevision(), PaymentId: "pay-" + order, AmountMinor: new(cart.GetDueMinor()), Paid: true,
 		})
 		check(err)
 		if paid.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_SHIP {
 			check(fmt.Errorf("do not ship %s: %s", order, paid.GetVerdict()))
 		}
-		acct.committed += discount
+		acct.committed += cart.GetDiscountMinor()
+
 		if n%7 == 0 {
-			payOut(ctx, c, order, returnSocks(ctx, c, order))
-			acct.refunded += discountOn(socks)
+			payOut(ctx, orders, order, returnSocks(ctx, orders, order))
+			acct.refunded += cart.GetLines()[0].GetDiscountMinor()
 		}
 	}
 }
 
-// discountOn returns 10% of the lines' price.
-func discountOn(lines ...*cofferv1.PricedLine) int64 {
-	var price int64
-	for _, line := range lines {
-		price += line.GetPriceMinor()
+// holdCart returns the priced cart. If no response arrives, it sells at the full price.
+func holdCart(ctx context.Context, orders client.Orders, req *cofferv1.HoldCartRequest) *cofferv1.HoldCartResponse {
+	cart, err := call(ctx, orders.HoldCart, req)
+	if errors.Is(err, client.ErrOutcomeUnknown) {
+		req.Codes = nil
+		cart, err = call(ctx, orders.HoldCart, req)
 	}
-	return price / 10
-}
-
-// hold sends the whole cart, and returns what is due if it is held.
-func hold(ctx context.Context, c *client.Client, order string, revision uint64, code string, lines ...*cofferv1.PricedLine) *int64 {
-	coupon := &cofferv1.CartBenefit{BenefitKey: "coupon", Code: code, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: discountOn(lines...)}
-	cart, err := call(ctx, c.HoldOrder, &cofferv1.HoldOrderRequest{
-		OrderId: order, Revision: revision, Currency: currency, Ttl: durationpb.New(15 * time.Minute),
-		Lines: lines, Benefits: []*cofferv1.CartBenefit{coupon},
-	})
-	if client.ReasonOf(err) != ledger.InsufficientBudget && !errors.Is(err, client.ErrOutcomeUnknown) {
-		check(err)
-		return cart.DueMinor // the getter would turn an absent amount into 0
-	}
-	// This returns the earlier revision's hold, and blocks this one if it is still in flight.
-	_, err = call(ctx, c.ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: order, Revision: revision})
 	check(err)
-	return nil
+
+	// The hold has the codes' text. A shop with a database stores it apart, to resend it after a restore.
+	cart.Hold = nil
+	return cart
 }
 
 // returnSocks returns one line, and says what is owed. If no response arrives, the order shows whether the return took
 // effect.
-func returnSocks(ctx context.Context, c *client.Client, order string) int64 {
-	returned, err := call(ctx, c.RefundWholeOrder, &cofferv1.RefundOrderRequest{
+func returnSocks(ctx context.Context, orders client.Orders, order string) int64 {
+	returned, err := call(ctx, orders.RefundOrder, &cofferv1.RefundOrderRequest{
 		OrderId: order, RefundId: "r-1", Lines: []*cofferv1.RefundLine{{LineId: "socks", Quantity: 1}},
 	})
 	if !errors.Is(err, client.ErrOutcomeUnknown) {
@@ -137,7 +115,7 @@ func returnSocks(ctx context.Context, c *client.Client, order string) int64 {
 		return returned.GetOwedMinor()
 	}
 
-	found, getErr := call(ctx, c.GetOrder, &cofferv1.GetOrderRequest{OrderId: order})
+	found, getErr := call(ctx, orders.GetOrder, &cofferv1.GetOrderRequest{OrderId: order})
 	if len(found.GetRefunds()) == 0 {
 		check(errors.Join(err, getErr))
 	}
@@ -145,8 +123,8 @@ func returnSocks(ctx context.Context, c *client.Client, order string) int64 {
 }
 
 // payOut reports the bank's refund, after which nothing is owed.
-func payOut(ctx context.Context, c *client.Client, order string, amount int64) {
-	after, err := call(ctx, c.RefundWholeOrder, &cofferv1.RefundOrderRequest{
+func payOut(ctx context.Context, orders client.Orders, order string, amount int64) {
+	after, err := call(ctx, orders.RefundOrder, &cofferv1.RefundOrderRequest{
 		OrderId: order, RefundId: "re_1", PaymentId: "pay-" + order, PaymentAmountMinor: &amount,
 	})
 	check(err)
