@@ -6,31 +6,64 @@ import { Coffer } from "@coffer-ledger/client";
 
 import { Purchase } from "../stripe/purchase.fixture.js";
 import { Dev } from "../test/dev.js";
+import { Network } from "./network.js";
 import { Program, ReadmeStore } from "./readme.js";
-import { Shopper, type Store } from "./shopper.js";
+import { incidents, Shopper, type Store } from "./shopper.js";
 import { StripeStore } from "./stripe.js";
 
 const count = Number(process.env.COFFER_TEST_SHOPPERS ?? 1000);
 const atOnce = 32;
 
-/** The shoppers share the server's clock, so it advances only when all have paused or left. */
-async function run(t: TestContext, dev: Dev, storeFor: (id: string, i: number) => Store): Promise<void> {
-  const shoppers = Array.from({ length: count }, (_, i) => new Shopper(dev, `shopper-${i}`, storeFor(`shopper-${i}`, i)));
-  const paused = shoppers.map((shopper) => shopper.shop());
+/** The first backup has no orders, and the second has some whose holds have expired. */
+const roundsWithRestore = 2;
 
-  while (paused.length > 0) {
-    const queue = paused.splice(0).values();
-    const work = async () => {
-      for (const visit of queue) {
-        const { done } = await visit.next();
-        if (!done) {
-          paused.push(visit);
-        }
-      }
-    };
-    await Promise.all(Array.from({ length: atOnce }, work));
+/** A server, the network in front of it, and a client that uses this network. */
+type Site = { dev: Dev; network: Network; url: string; coffer: Coffer };
+
+async function openSite(t: TestContext): Promise<Site> {
+  const dev = await Dev.start({ faults: false, restorable: true });
+  const network = new Network(dev);
+  const url = await network.start();
+  t.after(() => network.stop());
+  t.after(() => dev.stop());
+
+  const coffer = new Coffer({ baseUrl: url, token: dev.token, deadlineMs: 120_000, attemptTimeoutMs: 60_000, maxAttempts: 2, batching: false });
+  return { dev, network, url, coffer };
+}
+
+async function each(shoppers: Shopper[], step: (shopper: Shopper) => Promise<void>): Promise<void> {
+  const queue = shoppers.values();
+  const failures: string[] = [];
+  const work = async (): Promise<void> => {
+    for (const shopper of queue) {
+      await step(shopper).catch((error) => failures.push(`${shopper}: ${error}`));
+    }
+  };
+
+  await Promise.all(Array.from({ length: atOnce }, work));
+  assert.equal(failures.length, 0, failures.join("\n"));
+}
+
+/** The shoppers share the server's clock, so it advances only when all have paused or left. */
+async function run(t: TestContext, { dev, network, coffer }: Site, storeFor: (id: string, i: number) => Store): Promise<void> {
+  const ids = Array.from({ length: count }, (_, i) => `shopper-${i}`);
+  const shoppers = ids.map((id, i) => new Shopper(dev, coffer, network.of(id), id, storeFor(id, i)));
+  await each(shoppers, (shopper) => shopper.setUp());
+
+  for (let round = 0, active = shoppers; active.length > 0; round++) {
+    const backup = round < roundsWithRestore ? await dev.snapshot() : undefined;
+    await each(active, (shopper) => shopper.shopUntilPause());
+
+    if (backup) {
+      await dev.restore(backup);
+      await each(active, (shopper) => shopper.recover());
+      await dev.mustRun("cluster", "live");
+    }
+
     await dev.advance(1n);
+    active = active.filter(({ outcome }) => !outcome);
   }
+  await dev.assertAuditPasses();
 
   const outcomes = { shipped: 0, stopped: 0, unpaid: 0 };
   for (const { outcome } of shoppers) {
@@ -39,53 +72,59 @@ async function run(t: TestContext, dev: Dev, storeFor: (id: string, i: number) =
   t.diagnostic(JSON.stringify(outcomes));
   assert.ok(outcomes.shipped > count / 2, `only ${outcomes.shipped} of ${count} orders ship`);
   assert.ok(outcomes.stopped > count / 50, `only ${outcomes.stopped} of ${count} shoppers pay a wrong amount`);
+
+  for (const incident of incidents) {
+    const affected = shoppers.filter(({ met }) => met.has(incident)).length;
+    t.diagnostic(`${incident}: ${affected}`);
+    assert.ok(affected > count / 50, `only ${affected} of ${count} shoppers meet this: ${incident}`);
+  }
 }
 
-test("the README's program sells without a gift card, and after a mistyped one", async (t) => {
+test("the README's program sells with an empty campaign, a mistyped code or an empty card, and after reloads", async (t) => {
   const dev = await Dev.start({ faults: false });
-  const program = new Program(dev);
+  const program = new Program(dev, dev.baseUrl);
   t.after(() => program.stop());
   t.after(() => dev.stop());
 
-  const lines = [{ line_id: "shoes", price_minor: 10_000 }];
-  for (const [i, code] of [null, "", "GIFT-MIST-YPED", " ", "é", "x".repeat(200)].entries()) {
-    const id = `order-${i}`;
-    const revision = code ? 2 : 1;
-    await dev.budget(id, 1250n, "BRL");
-
-    assert.deepEqual(await program.call("checkout", id, 1, lines, code), { result: [revision, 8750] });
-    assert.deepEqual(await program.call("paid", id, revision, "pay-1", 8750), { result: revision });
-  }
-
-  // A double click repeats the first revision.
-  await dev.budget("twice", 1250n, "BRL");
-  await program.call("checkout", "twice", 1, lines, "GIFT-MIST-YPED");
-  assert.deepEqual(await program.call("checkout", "twice", 1, lines, "GIFT-MIST-YPED"), { result: [4, 8750] });
-
-  // The shopper reloads the page, and then corrects the code.
-  await dev.budget("corrected", 1250n, "BRL");
+  const card = "GIFT-3C5V-8W2Z-K7PA";
+  await dev.budget("SPRING", 7000n, "BRL");
+  await dev.coffer.coupons.createCode({ budget: "SPRING", code: "SPRING10", terms: { payload: '{"percent":10}' } });
   await dev.wallet("card", 5000n, "BRL");
-  await dev.coffer.coupons.createCode({ budget: "card", code: "GIFT-3C5V-8W2Z-K7PA" });
-  assert.deepEqual(await program.call("checkout", "corrected", 1, lines, "GIFT-3C5V-8W2Z-K7PB"), { result: [2, 8750] });
-  assert.deepEqual(await program.call("checkout", "corrected", 2, lines, "GIFT-3C5V-8W2Z-K7PB"), { result: [4, 8750] });
-  assert.deepEqual(await program.call("checkout", "corrected", 5, lines, "GIFT-3C5V-8W2Z-K7PA"), { result: [5, 3750] });
+  await dev.coffer.coupons.createCode({ budget: "card", code: card });
+
+  // The sixth sale empties the card, and the seventh the campaign.
+  const mistyped = ["", "GIFT-MIST-YPED", " ", "é", "x".repeat(200)].map((code) => [code, 9000] as const);
+  for (const [i, [code, due]] of ([...mistyped, [card, 4000], [card, 9000], [card, 10_000]] as const).entries()) {
+    const store = new ReadmeStore(program, `order-${i}`, `192.0.2.${i}`);
+    const form = { total: 10_500, codes: ["SPRING10", code] };
+    const first = store.newTab();
+    await first.show({ ...form, codes: ["SPRING10", `${card}x`] });
+    await first.show(form);
+    for (let reload = 0; reload < 12; reload++) {
+      await store.newTab().show(form);
+    }
+
+    await first.pay();
+    await store.webhooks()[0]!();
+    assert.equal(store.bankTook(), due + 500, `order ${i}, with its shipping`);
+    assert.equal(store.ships(), form.total);
+  }
 });
 
 describe("careless shoppers", { concurrency: true }, () => {
   test("use the README's program", async (t) => {
-    const dev = await Dev.start({ faults: false });
-    const program = new Program(dev);
+    const site = await openSite(t);
+    const program = new Program(site.dev, site.url);
     t.after(() => program.stop());
-    t.after(() => dev.stop());
 
-    await run(t, dev, (id) => new ReadmeStore(program, id));
+    await run(t, site, (id, i) => new ReadmeStore(program, id, `2001:db8:${i.toString(16)}::1`, site.network.of(id)));
   });
 
   test("use the Stripe sample", async (t) => {
-    const dev = await Dev.start({ faults: false });
-    const coffer = new Coffer({ baseUrl: dev.baseUrl, token: dev.token, attemptTimeoutMs: 60_000 });
-    t.after(() => dev.stop());
+    const site = await openSite(t);
+    const { dev, network, coffer } = site;
+    const resender = new Coffer({ baseUrl: dev.baseUrl, token: dev.operatorToken, resent: true });
 
-    await run(t, dev, (id, i) => new StripeStore(new Purchase(dev, coffer, id), i % 2 === 0));
+    await run(t, site, (id, i) => new StripeStore(new Purchase(dev, coffer, id), i % 2 === 0, network.of(id), resender));
   });
 });

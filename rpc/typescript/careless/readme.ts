@@ -5,24 +5,31 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
 import type { Dev } from "../test/dev.js";
-import type { Form, Store, Tab } from "./shopper.js";
+import type { Traffic } from "./network.js";
+import type { Form, Refusal, Store, Tab } from "./shopper.js";
+
+type Answer<T> = { result: T; rejected?: string };
 
 export class Program {
   private readonly python;
-  private readonly answers;
+  private readonly callers: ((answer: Answer<never>) => void)[] = [];
 
-  constructor({ baseUrl, token }: Dev) {
+  constructor({ baseUrl, token, operatorToken }: Dev, url: string) {
     const cwd = fileURLToPath(new URL("../../../../", import.meta.url));
     const env = { ...process.env, PYTHONPATH: "rpc/python" };
-    this.python = spawn("python3", ["rpc/typescript/careless/readme.py", "README.md", baseUrl, token], { cwd, env, stdio: ["pipe", "pipe", "inherit"] });
-    this.answers = createInterface(this.python.stdout)[Symbol.asyncIterator]();
+    const args = ["rpc/typescript/careless/readme.py", "README.md", url, token, baseUrl, operatorToken];
+    this.python = spawn("python3", args, { cwd, env, stdio: ["pipe", "pipe", "inherit"] });
+    this.python.on("exit", (status) => assert.equal(status, 0, "the README's program has crashed"));
+
+    createInterface(this.python.stdout).on("line", (line) => {
+      const [number, answer] = JSON.parse(line);
+      this.callers[number]!(answer);
+    });
   }
 
-  async call<T>(...call: unknown[]): Promise<{ result: T; rejected?: string }> {
-    this.python.stdin.write(`${JSON.stringify(call)}\n`);
-    const { value, done } = await this.answers.next();
-    assert.ok(!done, "the README's program has crashed");
-    return JSON.parse(value);
+  call<T>(name: string, values: object): Promise<Answer<T>> {
+    this.python.stdin.write(`${JSON.stringify([this.callers.length, name, values])}\n`);
+    return new Promise((resolve) => this.callers.push(resolve));
   }
 
   stop(): void {
@@ -30,19 +37,19 @@ export class Program {
   }
 }
 
-type Page = [revision: number, due: number];
+type Page = { revision: number; due_minor: number; refused: Refusal[]; hold: object };
 
 export class ReadmeStore implements Store {
-  private readonly totals = new Map<number, bigint>();
+  private readonly totals = new Map<number, number>();
   private readonly pending = new Set<() => Promise<void>>();
   private readonly payments: number[] = [];
-  private revision = 0;
-  private form?: Form;
-  private shipping?: bigint;
+  private shipping?: number;
 
   constructor(
     private readonly program: Program,
     private readonly id: string,
+    private readonly address: string,
+    private readonly traffic?: Traffic,
   ) {}
 
   newTab(): Tab {
@@ -50,42 +57,47 @@ export class ReadmeStore implements Store {
     return {
       show: async (form) => {
         page = (await this.checkout(form)) ?? page;
+        return page?.refused ?? [];
       },
       pay: async () => page && this.charge(page),
     };
   }
 
-  /** An unchanged cart keeps its revision, so a reload repeats the hold. */
-  private async checkout(form: Form): Promise<Page | undefined> {
-    this.revision += form === this.form ? 0 : 1;
-    this.form = form;
-
+  private async checkout({ total, codes }: Form): Promise<Page | undefined> {
+    const { id, address } = this;
     const lines = [
-      { line_id: "socks", quantity: 3, price_minor: Number(form.total) - 500 },
+      { line_id: "socks", quantity: 3, price_minor: total - 500 },
       { line_id: "post", price_minor: 500, shipping: true },
     ];
-    const { result, rejected } = await this.program.call<Page>("checkout", this.id, this.revision, lines, form.giftCode);
+    const { result, rejected } = await this.program.call<Page>("hold_cart", { order_id: id, customer: id, address, lines, codes });
     if (rejected) {
-      assert.match(rejected, /^(TOTAL_TOO_LOW|ILLEGAL_STATE|STALE_REVISION)$/);
-      this.revision++; // the program may have tried that one too
-      this.form = undefined;
+      assert.match(rejected, /^(ORDER_PAID|unanswered)/);
       return undefined;
     }
 
-    this.revision = result[0];
-    this.totals.set(this.revision, form.total);
+    assert.equal(this.totals.get(result.revision) ?? total, total, `two carts have revision ${result.revision}`);
+    this.totals.set(result.revision, total);
+    this.traffic?.recordHold(result.revision, () => this.resend(result.hold));
     return result;
   }
 
-  private charge([revision, due]: Page): void {
+  private async resend(hold: object): Promise<void> {
+    const { rejected } = await this.program.call("resend", hold);
+    assert.equal(rejected, undefined);
+  }
+
+  private charge({ revision, due_minor: due }: Page): void {
     this.payments.push(due);
     const paymentId = `pay-${this.payments.length}`;
 
     const webhook = async () => {
-      const { result, rejected } = await this.program.call<number | null>("paid", this.id, revision, paymentId, due);
+      const payment = { order_id: this.id, revision, payment_id: paymentId, amount_minor: due };
+      const { result, rejected } = await this.program.call<{ verdict: string; verdict_revision: number }>("commit_order", payment);
       assert.equal(rejected, undefined);
-      assert.ok(result === null || this.totals.has(result), `revision ${result} was never shown`);
-      this.shipping = result === null ? undefined : this.totals.get(result);
+
+      const ships = result.verdict === "ORDER_VERDICT_SHIP";
+      assert.ok(!ships || this.totals.has(result.verdict_revision), `revision ${result.verdict_revision} was never shown`);
+      this.shipping = ships ? this.totals.get(result.verdict_revision) : undefined;
       this.pending.delete(webhook);
     };
     this.pending.add(webhook);
@@ -95,11 +107,11 @@ export class ReadmeStore implements Store {
     return [...this.pending];
   }
 
-  bankTook(): bigint {
-    return BigInt(this.payments.reduce((sum, amount) => sum + amount, 0));
+  bankTook(): number {
+    return this.payments.reduce((sum, amount) => sum + amount, 0);
   }
 
-  ships(): bigint | undefined {
+  ships(): number | undefined {
     return this.shipping;
   }
 }

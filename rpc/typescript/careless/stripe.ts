@@ -1,15 +1,25 @@
 /** A shop that is made of the Stripe sample. Each tab has its own intent or session, so several can be paid. */
 import assert from "node:assert/strict";
 
+import { type Coffer, type HeldCart, toHoldOrderRequest } from "@coffer-ledger/client";
+
 import type { Cart, Offer } from "../stripe/cart.js";
 import type { Purchase, Session } from "../stripe/purchase.fixture.js";
+import type { Traffic } from "./network.js";
 import type { Form, Pick, Store, Tab } from "./shopper.js";
 
 export class StripeStore implements Store {
   constructor(
     private readonly p: Purchase,
     private readonly usesSessions: boolean,
-  ) {}
+    traffic: Traffic,
+    resender: Coffer,
+  ) {
+    p.onHold = (json) => {
+      const hold: HeldCart["hold"] = JSON.parse(json);
+      traffic.recordHold(hold.revision, () => resender.reservations.holdOrder(toHoldOrderRequest(hold)));
+    };
+  }
 
   newTab(): Tab {
     return this.usesSessions ? this.sessionTab() : this.intentTab();
@@ -24,6 +34,7 @@ export class StripeStore implements Store {
     return {
       show: async (form) => {
         offer = (await p.checkout.setCart(intent.id, this.cart(form)).catch(alreadyPaid)) ?? offer;
+        return offer?.refused ?? [];
       },
       pay: async () => {
         if (offer?.next === "place-without-payment") {
@@ -43,8 +54,10 @@ export class StripeStore implements Store {
 
     return {
       show: async (form) => {
-        offer = await p.checkout.openSession(session?.id, this.cart(form), {}).catch(alreadyPaid);
-        session = offer?.next === "pay" ? p.session : session;
+        const opened = await p.checkout.openSession(session?.id, this.cart(form), {}).catch(alreadyPaid);
+        offer = opened;
+        session = opened?.session ? p.sessions.get(opened.session.id) : session;
+        return offer?.refused ?? [];
       },
       pay: async () => {
         if (offer?.next === "place-without-payment") {
@@ -56,16 +69,12 @@ export class StripeStore implements Store {
     };
   }
 
-  private cart({ total, giftCode }: Form): Cart {
+  private cart({ total, codes }: Form): Cart {
     const lines = [
-      { lineId: "socks", quantity: 3n, priceMinor: total - 500n },
-      { lineId: "post", priceMinor: 500n, shipping: true },
+      { lineId: "socks", quantity: 3, priceMinor: total - 500 },
+      { lineId: "post", priceMinor: 500, shipping: true },
     ];
-    const benefits = [
-      { benefitKey: "sale", budget: this.p.id, amountMinor: 1250n },
-      { benefitKey: "gift", code: giftCode, amountMinor: total, upTo: true },
-    ];
-    return { orderId: this.p.id, lines, currency: "BRL", ttl: { seconds: 900n }, benefits };
+    return { orderId: this.p.id, customer: this.p.id, address: this.p.address, currency: "BRL", lines, codes };
   }
 
   webhooks() {
@@ -81,23 +90,23 @@ export class StripeStore implements Store {
     return paid.length > 1;
   }
 
-  bankTook(): bigint {
-    return BigInt(this.p.bank.paid - this.p.bank.refunded);
+  bankTook(): number {
+    return this.p.bank.paid - this.p.bank.refunded;
   }
 
-  ships(): bigint | undefined {
+  ships(): number | undefined {
     const { decision, carts } = this.p;
     if (decision?.action !== "ship") {
       return undefined;
     }
 
-    const { lines } = carts.get(decision.revision) ?? assert.fail("an unknown revision ships");
-    return lines.reduce((sum, line) => sum + line.priceMinor, 0n);
+    const lines = carts.get(decision.revision) ?? assert.fail("an unknown revision ships");
+    return lines.reduce((sum, line) => sum + line.priceMinor, 0);
   }
 }
 
 function alreadyPaid(error: Error & { reason?: string }): undefined {
-  if (error.reason !== "TOTAL_TOO_LOW") {
+  if (error.reason !== "ORDER_PAID") {
     assert.match(error.message, /the cart cannot change/);
   }
 }

@@ -71,7 +71,7 @@ test("once all goods are back and nothing is owed, the customer has all they gav
   const kinds: Record<string, (sale: Sale) => boolean> = {
     "a fee": ({ fees }) => fees > 0,
     "kept shipping": ({ units }) => units.shipping > 0,
-    "refunded shipping": ({ units, purchase }) => units.shipping === 0 && purchase.carts.get(1n)!.lines.some((line) => line.shipping),
+    "refunded shipping": ({ units, purchase }) => units.shipping === 0 && purchase.carts.get(1)!.some((line) => line.shipping),
     "a gift card": ({ perUnit }) => perUnit.gift > 0,
     "a failed payout": ({ purchase }) => purchase.refunds.some(({ status }) => status === "failed"),
     "a refund in the dashboard": ({ purchase }) => purchase.refunds.some(({ metadata }) => !metadata.coffer_payout),

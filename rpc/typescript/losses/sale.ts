@@ -136,7 +136,11 @@ export class Sale {
     this.units.socks = 0;
 
     this.purchase.payment("canceled");
-    await this.notify(authorized ? "cancelled authorization" : "cancellation");
+    const webhook = this.newestWebhook();
+    await this.notify(authorized ? "cancelled authorization" : "cancellation", async () => {
+      await webhook();
+      await this.purchase.cancelOrder();
+    });
   }
 
   someSocks(): Partial<Units> {
@@ -256,26 +260,18 @@ export class Sale {
     const { id, purchase, row, unitPrices } = this;
     this.discount = this.quantity * this.perUnit.coupon;
 
-    const benefits = [
-      { benefitKey: "coupon", budget: id, amountMinor: BigInt(this.discount) },
-      { benefitKey: "gift", wallet: `card-${id}`, upTo: true, amountMinor: BigInt(gift) },
-    ];
-    const lines = linesOf(this.units).map(({ lineId, quantity }) => {
-      return { lineId, quantity, priceMinor: quantity * BigInt(unitPrices[lineId]), shipping: lineId === "shipping" };
+    const amounts = { coupon: this.discount, gift };
+    const lines = linesOf(this.units).map(({ lineId }) => {
+      const quantity = this.units[lineId];
+      return { lineId, quantity, priceMinor: quantity * unitPrices[lineId], shipping: lineId === "shipping" };
     });
 
-    const offer = await purchase.checkout.setCart(purchase.intent.id, {
-      orderId: id,
-      currency: "USD",
-      lines,
-      benefits: benefits.filter(({ amountMinor }) => amountMinor > 0n),
-      ttl: { seconds: 3600n },
-      net: this.returns > 0,
-    });
+    const { dueMinor } = row.paid > 0
+      ? await purchase.edit(lines, amounts)
+      : await purchase.checkout.setCart(purchase.intent.id, { ...(await purchase.cartOf(lines, amounts)), ttl: "3600s" });
 
     const covered = this.discount + gift + row.paid - row.refunded;
-    assert.deepEqual(offer.dropped, {});
-    assert.equal(Number(offer.dueMinor), this.sum(unitPrices) + this.fees - covered, `the amount due for ${id}`);
+    assert.equal(dueMinor, this.sum(unitPrices) + this.fees - covered, `the amount due for ${id}`);
   }
 
   private newestWebhook(): () => Promise<void> {

@@ -20,7 +20,7 @@ export class Shop {
   ) {}
 
   static async run(dev: Dev, orders: PlannedOrder[]): Promise<Shop> {
-    const coffer = new Coffer({ baseUrl: dev.baseUrl, token: dev.token });
+    const coffer = new Coffer({ baseUrl: dev.baseUrl, token: dev.token, deadlineMs: 120_000 });
     const sales = await mapConcurrently(orders, async (order) => {
       const sale = new Sale(await Purchase.start(dev, coffer, order.id), dev.coffer, order);
       await sale.fillCart();

@@ -14,7 +14,7 @@ let coffer: Coffer;
 before(async () => {
   dev = await Dev.start();
   // Enough attempts that the faults never add up to an outage.
-  coffer = new Coffer({ baseUrl: dev.baseUrl, token: dev.token, maxAttempts: 30 });
+  coffer = new Coffer({ baseUrl: dev.baseUrl, token: dev.token, deadlineMs: 120_000, maxAttempts: 30 });
 });
 after(() => dev.stop());
 
@@ -22,7 +22,7 @@ after(() => dev.stop());
 function each(name: string, story: (purchase: Purchase) => Promise<void>): Promise<Purchase[]> {
   const run = async (id: string) => {
     const purchase = await Purchase.start(dev, coffer, id);
-    await purchase.cart(3n);
+    await purchase.cart(3);
     await story(purchase);
     return purchase;
   };
@@ -41,7 +41,7 @@ async function acceptShortfall(p: Purchase, amount: bigint): Promise<void> {
 async function payAndReturnOne(p: Purchase): Promise<void> {
   p.payment("succeeded");
   await p.deliver();
-  await p.takeBack(1n);
+  await p.takeBack(1);
   await p.payOut();
 }
 
@@ -54,21 +54,32 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
   },
   async "the amount changes after a decline"(p) {
     p.payment("payment_failed", "requires_payment_method");
-    await p.cart(5n);
+    await p.cart(5);
     assert.equal(p.intent.amount, 3500);
     p.payment("succeeded");
     await p.expect({ spent: 5 });
   },
   async "the cart shrinks in another tab after the payment"(p) {
     p.meanwhile = () => p.payment("succeeded");
-    await assert.rejects(p.cart(1n), /unexpected_state/);
+    await assert.rejects(p.cart(1), /unexpected_state/);
     await p.expect({ spent: 3 });
   },
-  async "a cancelled intent frees its cart, but not the next one"(p) {
+  async "a cancelled intent keeps the holds for another page with the same revision"(p) {
+    const first = p.intent;
     p.payment("canceled");
+    p.newIntent();
+    await p.cart(3);
+    assert.deepEqual(p.intent.metadata, first.metadata);
+    await p.expect({ held: 3 });
+    p.payment("succeeded");
+    await p.expect({ spent: 3 });
+  },
+  async "a cancelled order frees its cart, but not the next one"(p) {
+    p.payment("canceled");
+    await p.cancelOrder();
     await p.expect({});
     p.newIntent();
-    await p.cart(2n);
+    await p.cart(2);
     await p.expect({ held: 2 });
     p.payment("succeeded");
     await p.expect({ spent: 2 });
@@ -76,7 +87,7 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
   async "a second intent is cancelled because the first has paid"(p) {
     p.payment("succeeded");
     p.newIntent();
-    await p.cart(3n);
+    await p.cart(3);
     p.payment("canceled");
     await p.expect({ spent: 3 });
   },
@@ -113,7 +124,7 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
     await p.expect({ spent: 3 });
     assert.equal(p.decision?.note, "UNDERPAID by 2100");
 
-    await p.takeBack(3n);
+    await p.takeBack(3);
     await p.expect({});
     assert.equal(p.decision?.note, "REFUNDED");
   },
@@ -122,7 +133,7 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
     await p.expect({ spent: 3 });
     assert.equal(p.decision?.action, "capture");
 
-    await p.takeBack(1n);
+    await p.takeBack(1);
     p.capture(1400);
     await p.expect({ spent: 2 });
     assert.equal(await p.owed(), 0);
@@ -131,7 +142,7 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
   async "the return of everything refunds only what was captured"(p) {
     p.capture(1400);
     await p.deliver();
-    await p.takeBack(3n);
+    await p.takeBack(3);
     await p.payOut();
     await p.expect({});
     assert.equal(p.bank.refunded, 1400);
@@ -142,7 +153,7 @@ const stories: Record<string, (p: Purchase) => Promise<void>> = {
     p.payment("canceled");
     await p.expect({});
     p.newIntent();
-    await p.cart(2n);
+    await p.cart(2);
     assert.equal(p.intent.amount, 1400);
     p.payment("succeeded");
     await p.expect({ spent: 2 });

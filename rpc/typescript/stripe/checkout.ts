@@ -5,13 +5,13 @@
  * repeat, overlap and come in any order. It requires Stripe's API version 2025-03-31 or later, because earlier ones
  * report a partial capture as a refund.
  *
- * Carts: setCart throws once the intent is processing, paid or cancelled. A new intent pays what earlier intents leave.
- * If a dropped discount changes your tax, set the cart again. A refused token counts as an outage. If an outage
- * outlasts Stripe's retries, resend the failed events from Stripe.
+ * Carts: setCart throws once the intent is processing, paid or cancelled, and with ORDER_PAID once the order is paid.
+ * A cancelled intent or an expired session releases nothing, because another page may have the same revision. Call
+ * ReleaseOrder when the order is cancelled. A refused token counts as an outage. If an outage outlasts Stripe's retries,
+ * resend the failed events from Stripe.
  *
  * Bank debits: while a debit is processing, the holds are extended to 20 days, or to 6 if their max_lifetime is
- * shorter. A session's failed debit frees the holds. After an intent's failed debit, they stay until you cancel the
- * intent.
+ * shorter. After a failed debit, they stay until the shopper pays or you release the order.
  *
  * Captures: capture before you ship, because an expired authorization returns the gift cards. What a partial capture
  * leaves out is a payout, so return the missing goods, and capture `owedMinor` less.
@@ -23,23 +23,24 @@
  *
  * An order that was paid without priced lines cannot be edited or paid out, and its refunds count as reversals. A
  * refund with the metadata `coffer_lines` or `coffer_uncaptured` goes to `review` until you call RefundOrder with its
- * ID, payment, units and amount.
+ * ID, payment, units and amount. An intent whose metadata `coffer_unsent` is true ships only after you have sent its
+ * revision with HoldOrder.
  *
  * To run the tests, use `npm run test:stripe` in rpc/typescript.
  */
 import { isDeepStrictEqual } from "node:util";
 
-import { type BenefitState, type Coffer, CofferError, type GetOrderResponse, OrderRefundState, OrderVerdict, ReservationState, ReversalWallets } from "@coffer-ledger/client";
+import { type BenefitState, type Coffer, CofferError, type OrderDetails, type Plain } from "@coffer-ledger/client";
 import type Stripe from "stripe";
 
-import { atFullPrice, type Cart, type Carts, holdCart, type Offer } from "./cart.js";
-import { chargeOf, metadataOf, type Payment, type Purchase, purchaseOf, readPayment, type Repayment, unpaid } from "./intent.js";
+import { atFullPrice, type Bill, type Cart, type Carts, holdCart, type Offer, type Purchase } from "./cart.js";
+import { chargeOf, metadataOf, type Payment, purchaseOf, readPayment, type Repayment, unpaid } from "./intent.js";
 
 /** What to do about an order. */
 export interface Decision {
   orderId: string;
   /** The cart that was paid, which may not be the latest. */
-  revision: bigint;
+  revision: number;
   /** After you capture an authorized payment, another decision follows. */
   action: "capture" | "ship" | "do-not-ship";
   /** The intent to capture. */
@@ -53,7 +54,7 @@ export interface Shop extends Carts {
   webhookSecret: string;
   /** Stores a decision in place of the order's earlier one. Decisions repeat, so ship an order only once. */
   decide(decision: Decision): Promise<void>;
-  /** Tells your staff about a refused token, or a refund or extension that has not had its full effect. It may repeat. */
+  /** Tells your staff about a refused token, a failed debit, or a refund or extension that has not had its full effect. It may repeat. */
   review(orderId: string, note: string): Promise<void>;
 }
 
@@ -70,17 +71,21 @@ export class StripeCheckout {
     private readonly shop: Shop,
   ) {}
 
-  /** Call this whenever the cart changes, one call at a time for each order, and show the shopper the offer. */
+  /** Call this whenever the cart changes, one call at a time for each intent, and show the shopper the offer. */
   async setCart(intentId: string, cart: Cart): Promise<Offer> {
-    const intent = await this.requireStatus(intentId, unpaid);
-    const offer = await this.offer(cart, purchaseOf(intent));
+    await this.requireStatus(intentId, unpaid);
 
-    // In one update, so that no payment has one cart's amount and another's revision.
+    const offer = await this.offer(cart);
     if (offer.next === "pay") {
-      const price = { amount: Number(offer.dueMinor), currency: cart.currency.toLowerCase() };
-      await this.stripe.paymentIntents.update(intentId, { ...price, metadata: metadataOf(offer) });
+      await this.setBill(intentId, offer);
     }
     return offer;
+  }
+
+  /** Says what an intent pays. Call it yourself only for an edit of a paid order, which you have held with HoldOrder. */
+  async setBill(intentId: string, bill: Bill): Promise<void> {
+    // In one update, so that no payment has one cart's amount and another's revision.
+    await this.stripe.paymentIntents.update(intentId, { amount: bill.dueMinor, currency: bill.currency.toLowerCase(), metadata: metadataOf(bill) });
   }
 
   /** Like setCart, but replaces the order's previous Checkout Session. `page` must add no tax, shipping or discount. */
@@ -94,15 +99,15 @@ export class StripeCheckout {
     }
 
     const { least, most, margin } = sessionSeconds;
-    const seconds = Math.min(Math.max(Number(cart.ttl.seconds), least), most);
-    const offer = await this.offer({ ...cart, ttl: { seconds: BigInt(seconds + margin) } });
+    const seconds = Math.min(Math.max(Number.parseInt(cart.ttl ?? "0s", 10), least), most);
+    const offer = await this.offer({ ...cart, ttl: `${seconds + margin}s` });
     if (offer.next !== "pay") {
       return offer;
     }
 
     // The intent exists only once the shopper confirms, and does not inherit the session's own metadata.
     const metadata = metadataOf(offer);
-    const price = { unit_amount: Number(offer.dueMinor), currency: cart.currency.toLowerCase() };
+    const price = { unit_amount: offer.dueMinor, currency: cart.currency.toLowerCase() };
     const session = await sessions.create({
       ...page,
       mode: "payment",
@@ -118,9 +123,9 @@ export class StripeCheckout {
    * Places an order for which nothing is due. Take the offer from your database, never from the browser.
    * No webhook repeats this call, so run it from a job that retries it until it returns.
    */
-  async placeWithoutPayment(intentId: string | undefined, offer: Offer): Promise<void> {
-    const { orderId, revision, dueMinor } = offer;
-    if (dueMinor !== 0n) {
+  async placeWithoutPayment(intentId: string | undefined, offer: Bill): Promise<void> {
+    const { orderId, dueMinor } = offer;
+    if (dueMinor !== 0) {
       throw new RangeError(`order ${orderId} has ${dueMinor} left to pay`);
     }
 
@@ -132,8 +137,8 @@ export class StripeCheckout {
     }
 
     // Without `paid`, Coffer spends everything or rejects the commit.
-    await this.sendRevision(offer);
-    const commit = this.coffer.reservations.commitOrder({ orderId, revision, paymentId: `without-payment-${revision}`, amountMinor: 0n });
+    const revision = offer.revision ?? (await this.holdDraft(offer));
+    const commit = this.coffer.orders.commitOrder({ orderId, revision, paymentId: `without-payment-${revision}`, amountMinor: 0 });
     const rejected = await commit.then(() => "", rejectionNote);
 
     // An open page could still pay for an earlier cart. After a rejection, the shopper needs the intent for the next.
@@ -152,8 +157,8 @@ export class StripeCheckout {
     for (;;) {
       const payments = await this.paymentsOf(orderId);
       const obstacle = await this.book(payments);
-      const known = await this.coffer.reservations.getOrder({ orderId });
-      const { owedMinor, verdict } = known.order!;
+      const known = await this.coffer.orders.getOrder({ orderId });
+      const { owedMinor, verdict } = known.order;
       if (known.changing) {
         throw new Error(`order ${orderId} is being changed; try again`);
       }
@@ -161,12 +166,12 @@ export class StripeCheckout {
       // After a refund that fails at once, the next one would fail too.
       const payouts = payments.flatMap(({ repayments }) => repayments.filter(({ kind }) => kind === "payout"));
       const hasFailed = payouts.some(({ id, state }) => id === lastId && state === "undone");
-      const isPaidOut = owedMinor === 0n && hasPricedLines(known);
+      const isPaidOut = owedMinor === 0 && hasPricedLines(known);
       if (isPaidOut || hasFailed) {
         return this.settleOrder(orderId);
       }
 
-      const balanced = verdict === OrderVerdict.SHIP || verdict === OrderVerdict.REFUNDED;
+      const balanced = verdict === "ORDER_VERDICT_SHIP" || verdict === "ORDER_VERDICT_REFUNDED";
       const captured = payments.filter(({ intent }) => intent.status === "succeeded").map(({ intent }) => intent.id);
       const source = known.payments.find(({ paymentId, standingMinor }) => standingMinor && captured.includes(paymentId));
       const problem = obstacle || uncountedRepayment(payments, known);
@@ -177,7 +182,7 @@ export class StripeCheckout {
 
       // Two calls that have seen the same payouts send the same key, so Stripe makes only one refund.
       const idempotencyKey = `${orderId}:payout-${payouts.length}`;
-      const amount = Math.min(Number(owedMinor), Number(source.standingMinor));
+      const amount = Math.min(owedMinor, source.standingMinor!);
       const refund = { payment_intent: source.paymentId, amount, metadata: { coffer_payout: idempotencyKey } };
       lastId = (await this.stripe.refunds.create(refund, { idempotencyKey })).id;
     }
@@ -187,8 +192,8 @@ export class StripeCheckout {
   async webhook(body: string | Buffer, signature: string): Promise<void> {
     const event = this.stripe.webhooks.constructEvent(body, signature, this.shop.webhookSecret);
     const { object } = event.data;
-    if (event.type === "checkout.session.expired" || event.type === "checkout.session.async_payment_failed") {
-      await this.release(purchaseOf(event.data.object));
+    if (event.type === "checkout.session.async_payment_failed") {
+      await this.reviewFailedDebit(purchaseOf(event.data.object));
     } else if (object.object === "payment_intent") {
       await this.settle(object.id);
     } else if ((object.object === "refund" || object.object === "dispute") && typeof object.payment_intent === "string") {
@@ -229,9 +234,9 @@ export class StripeCheckout {
 
   private async decide(orderId: string, payments: Payment[], obstacle: string): Promise<void> {
     const known = await this.getOrder(orderId);
-    const { verdict = OrderVerdict.UNPAID, verdictRevision: revision = 0n, differenceMinor } = known?.order ?? {};
-    if (obstacle || verdict !== OrderVerdict.SHIP) {
-      const note = obstacle || OrderVerdict[verdict] + (differenceMinor ? ` by ${differenceMinor}` : "");
+    const { verdict = "ORDER_VERDICT_UNPAID", verdictRevision: revision = 0, differenceMinor } = known?.order ?? {};
+    if (obstacle || verdict !== "ORDER_VERDICT_SHIP") {
+      const note = obstacle || verdict.replace("ORDER_VERDICT_", "") + (differenceMinor ? ` by ${differenceMinor}` : "");
       return this.shop.decide({ orderId, revision, action: "do-not-ship", note });
     }
 
@@ -239,11 +244,9 @@ export class StripeCheckout {
     await this.shop.decide({ orderId, revision, action: paymentId ? "capture" : "ship", paymentId, note: "" });
   }
 
-  private async offer(cart: Cart, payable?: Purchase): Promise<Offer> {
+  private async offer(cart: Cart): Promise<Offer> {
     try {
-      await this.sendRevision(payable); // Coffer would not accept it after a higher one
-
-      // What is due depends on earlier payments, whose cancellation or refund may not have been delivered yet.
+      // The order takes carts again once its payment is cancelled, whose webhook may not have been delivered yet.
       await this.book(await this.paymentsOf(cart.orderId));
       return await holdCart(this.coffer, this.shop, cart);
     } catch (error) {
@@ -257,12 +260,22 @@ export class StripeCheckout {
     }
   }
 
-  /** Sends a revision that was offered during an outage. It has no benefits, so it frees the order's holds. */
-  private async sendRevision(purchase: Purchase | undefined): Promise<void> {
-    if (purchase?.unsent) {
-      const { orderId, revision } = purchase;
-      const cart = await this.shop.cartOf(orderId, revision);
-      await this.coffer.reservations.holdOrder({ ...cart, revision, benefits: [] }).catch(rejectionNote);
+  /** Returns the revision to commit for a draft. The draft has no codes, so it frees what an unanswered call has held. */
+  private async holdDraft({ orderId, draftId }: Purchase, paymentId?: string): Promise<number> {
+    // After a chargeback the order takes carts again, and a repeated webhook must not replace the shopper's new cart.
+    const counted = (await this.getOrder(orderId))?.payments.find((payment) => payment.paymentId === paymentId);
+    if (counted?.revision) {
+      return counted.revision;
+    }
+
+    try {
+      const offer = await holdCart(this.coffer, this.shop, await this.shop.draftOf(draftId!));
+      return offer.revision;
+    } catch (error) {
+      if (error instanceof CofferError && error.reason === "ORDER_PAID") {
+        return error.paidRevision;
+      }
+      throw error;
     }
   }
 
@@ -281,32 +294,30 @@ export class StripeCheckout {
   }
 
   private async bookIntent(purchase: Purchase, intent: Stripe.PaymentIntent): Promise<void> {
-    const { reservations } = this.coffer;
-    const { orderId, revision, currency } = purchase;
+    const { orders } = this.coffer;
+    const { orderId, currency } = purchase;
     const { id: paymentId, status } = intent;
 
     // An authorization counts as paid, because the holds would expire long before its capture.
     if (status === "requires_capture" || status === "succeeded") {
-      const amountMinor = BigInt(Math.max(intent.amount, intent.amount_received));
-      await this.sendRevision(purchase);
-      await reservations.commitOrder({ orderId, revision, paymentId, amountMinor, currency, paid: true, channel: "stripe" });
+      const amountMinor = Math.max(intent.amount, intent.amount_received);
+      const revision = purchase.revision ?? (await this.holdDraft(purchase, paymentId));
+      await orders.commitOrder({ orderId, revision, paymentId, amountMinor, currency, paid: true, channel: "stripe" });
       return;
     }
 
     const known = await this.getOrder(orderId);
     const counted = known?.payments.some((payment) => payment.paymentId === paymentId);
     if (status === "canceled" && counted) {
-      await reservations.reversePayment({ orderId, paymentId, reversalId: `${paymentId}:canceled`, wallets: ReversalWallets.RETURN });
-    } else if (status === "canceled") {
-      await this.release(purchase);
-    } else if (status === "processing" && !purchase.unsent) {
-      for (const benefit of known?.order?.benefits.filter((b) => b.state === ReservationState.RESERVED) ?? []) {
+      await orders.reversePayment({ orderId, paymentId, reversalId: `${paymentId}:canceled`, wallets: "REVERSAL_WALLETS_RETURN" });
+    } else if (status === "processing" && !purchase.draftId) {
+      for (const benefit of known?.order.benefits.filter((b) => b.state === "RESERVATION_STATE_RESERVED") ?? []) {
         await this.extend(orderId, benefit, chargeOf(intent)?.id ?? paymentId);
       }
     }
   }
 
-  private async extend(orderId: string, { benefitKey, attempt }: BenefitState, debitId: string): Promise<void> {
+  private async extend(orderId: string, { benefitKey, attempt }: Plain<BenefitState>, debitId: string): Promise<void> {
     let rejected = "";
     for (const days of debitDays) {
       const extension = { orderId, benefitKey, attempt, ttl: { seconds: days * 86_400n }, operationId: `${debitId}:${days}` };
@@ -335,7 +346,7 @@ export class StripeCheckout {
 
   /** Returns the reason why it cannot be booked, or "". */
   private async bookRepayment(orderId: string, paymentId: string, { id, state, amountMinor, kind }: Repayment): Promise<string> {
-    const { reservations } = this.coffer;
+    const { orders } = this.coffer;
     const known = await this.getOrder(orderId);
     const booked = known?.refunds.find(({ refundId }) => refundId === id);
     const priced = known && hasPricedLines(known);
@@ -344,27 +355,25 @@ export class StripeCheckout {
     if (kind === "itemized" && !priced && !undo) {
       return booked ? "" : "the order has no priced lines, so call RefundOrder with this ID, the units and the amount";
     }
-    if (kind !== "dispute" && undo && booked?.state !== OrderRefundState.UNDONE) {
+    if (kind !== "dispute" && undo && booked?.state !== "ORDER_REFUND_STATE_UNDONE") {
       await this.shop.review(orderId, `${id} has not reached the customer`);
     }
 
     // Without priced lines, a payout would pass for goodwill. The shopper may have the goods, so gift cards stay spent.
     const isReversal = kind === "dispute" || (booked ? booked.reversal : kind === "refund" && !priced);
-    const { order } = isReversal
-      ? await reservations.reversePayment({ orderId, paymentId, undo, reversalId: id, amountMinor, wallets: ReversalWallets.KEEP })
-      : await reservations.refundOrder({ orderId, paymentId, undo, refundId: id, paymentAmountMinor: amountMinor });
+    const order = isReversal
+      ? await orders.reversePayment({ orderId, paymentId, undo, reversalId: id, amountMinor, wallets: "REVERSAL_WALLETS_KEEP" })
+      : await orders.refundOrder({ orderId, paymentId, undo, refundId: id, paymentAmountMinor: amountMinor });
 
-    if (order!.refund!.note) {
-      await this.shop.review(orderId, `${id}: ${order!.refund!.note}`);
+    if (order.refund!.note) {
+      await this.shop.review(orderId, `${id}: ${order.refund!.note}`);
     }
     return "";
   }
 
-  /** The order may have a newer cart, be paid by another intent, or be archived. */
-  private async release(purchase: Purchase | undefined): Promise<void> {
+  private async reviewFailedDebit(purchase: Purchase | undefined): Promise<void> {
     if (purchase) {
-      const { orderId, revision } = purchase;
-      await this.coffer.reservations.releaseOrder({ orderId, revision }).catch(ignore("STALE_REVISION", "ILLEGAL_STATE", "GONE"));
+      await this.shop.review(purchase.orderId, "a debit has failed; unless the shopper pays again, release the order to free its holds");
     }
   }
 
@@ -376,16 +385,15 @@ export class StripeCheckout {
   }
 
   /** Keeps a new revision from freeing what a payment needs. */
-  private async requireStatus(intentId: string, allowed: string[]): Promise<Stripe.PaymentIntent> {
+  private async requireStatus(intentId: string, allowed: string[]): Promise<void> {
     const intent = await this.stripe.paymentIntents.retrieve(intentId);
     if (!allowed.includes(intent.status)) {
       throw new Error(`the cart cannot change, because payment ${intentId} has the status ${intent.status}`);
     }
-    return intent;
   }
 
   private getOrder(orderId: string) {
-    return this.coffer.reservations.getOrder({ orderId }).catch(ignore("RESERVATION_NOT_FOUND", "GONE"));
+    return this.coffer.orders.getOrder({ orderId }).catch(ignore("RESERVATION_NOT_FOUND", "GONE"));
   }
 }
 
@@ -393,20 +401,20 @@ export class StripeCheckout {
  * Describes money that Stripe has given back and Coffer does not count, or returns "". If somebody undoes a payout of 7
  * whose refund has succeeded, the order owes 7 again, and another refund would give the customer 14.
  */
-function uncountedRepayment(payments: Payment[], known: GetOrderResponse): string {
+function uncountedRepayment(payments: Payment[], known: OrderDetails): string {
   for (const { intent, repayments } of payments) {
-    const { amountMinor = 0n, standingMinor = 0n } = known.payments.find(({ paymentId }) => paymentId === intent.id) ?? {};
+    const { amountMinor = 0, standingMinor = 0 } = known.payments.find(({ paymentId }) => paymentId === intent.id) ?? {};
     const done = repayments.filter(({ state }) => state === "done");
     const left = done.reduce((rest, back) => rest - (back.amountMinor ?? rest), amountMinor);
 
-    if (standingMinor > 0n && standingMinor > left) {
+    if (standingMinor > 0 && standingMinor > left) {
       return `Stripe has given back ${standingMinor - left} more of ${intent.id} than Coffer counts; if a payout was undone by mistake, report it under a new ID`;
     }
   }
   return "";
 }
 
-function hasPricedLines({ lines, refunds }: GetOrderResponse): boolean {
+function hasPricedLines({ lines, refunds }: OrderDetails): boolean {
   return lines.length > 0 || refunds.some(({ returned }) => returned); // all lines may have come back
 }
 

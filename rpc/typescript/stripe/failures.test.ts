@@ -13,7 +13,7 @@ let dev: Dev;
 let coffer: Coffer;
 before(async () => {
   dev = await Dev.start({ faults: false });
-  coffer = new Coffer({ baseUrl: await link.start(dev.baseUrl), token: dev.token, maxAttempts: 1, attemptTimeoutMs: 60_000 });
+  coffer = new Coffer({ baseUrl: await link.start(dev.baseUrl), token: dev.token, deadlineMs: 120_000, maxAttempts: 1, attemptTimeoutMs: 60_000 });
 });
 afterEach(() => link.restore());
 after(async () => {
@@ -47,10 +47,10 @@ async function assertPaid(p: Purchase, price: number): Promise<void> {
 /** Each story starts with two socks in the cart, and returns the price of what the shopper keeps. */
 const stories: Record<string, (p: Purchase) => Promise<number>> = {
   async refund(p) {
-    await p.cart(3n);
+    await p.cart(3);
     p.payment("succeeded");
     await retried(() => p.deliver());
-    await retried(() => p.takeBack(1n));
+    await retried(() => p.takeBack(1));
     p.failRefund(p.refund(100));
     await retried(() => p.payOut());
     return 2000;
@@ -58,7 +58,7 @@ const stories: Record<string, (p: Purchase) => Promise<number>> = {
   async capture(p) {
     p.authorize();
     await retried(() => p.deliver());
-    await retried(() => p.takeBack(1n));
+    await retried(() => p.takeBack(1));
     p.capture(p.intent.amount / 2);
     return 1000;
   },
@@ -66,19 +66,23 @@ const stories: Record<string, (p: Purchase) => Promise<number>> = {
     p.authorize();
     await mayFail(p.deliver());
     p.payment("canceled");
+    await retried(() => p.deliver());
+    await retried(() => p.cancelOrder());
     return 0;
   },
   async cancel(p) {
     p.payment("canceled");
+    await retried(() => p.deliver());
+    await retried(() => p.cancelOrder());
     return 0;
   },
   async minimum(p) {
-    await p.cart(1n, { gift: 880n });
+    await p.cart(1, { gift: 880 });
     p.payment("succeeded");
     return 1000;
   },
   async covered(p) {
-    const offer = await p.cart(1n, { gift: 900n });
+    const offer = await p.cart(1, { gift: 900 });
     if (offer.next === "pay") {
       p.payment("succeeded");
       return 1000;
@@ -93,7 +97,7 @@ for (const [name, story] of Object.entries(stories)) {
   test(`Coffer is cut off at each call: ${name}`, async (t) => {
     const calls = await link.sweep(async (cut) => {
       const p = await start(`${name}-${cut}`);
-      await p.cart(2n);
+      await p.cart(2);
       assert.equal(p.intent.amount, link.down ? 2000 : 1400);
       const price = await story(p);
       await mayFail(p.deliver());
@@ -110,10 +114,10 @@ for (const [name, story] of Object.entries(stories)) {
 }
 
 test("a second outage interrupts the webhook of a sale at full price", async () => {
-  for (const [i, method] of [/HoldOrder/, /CommitOrder/].entries()) {
+  for (const [i, method] of [/HoldCart/, /CommitOrder/].entries()) {
     const p = await start(`again-${i}`);
-    const offer = await link.losing(/HoldOrder/, () => p.cart(3n));
-    assert.deepEqual(offer.dropped, { coupon: "UNAVAILABLE", gift: "UNAVAILABLE" });
+    const offer = await link.losing(/HoldCart/, () => p.cart(3));
+    assert.equal(offer.revision, undefined);
     p.payment("succeeded");
     await assert.rejects(link.losing(method, () => p.deliver()));
     assert.equal(p.decisions.length, 0);
@@ -126,11 +130,11 @@ test("a second outage interrupts the webhook of a sale at full price", async () 
 test("the full price is paid while another tab holds the cart again", async () => {
   const p = await start("overtaken");
   link.cut();
-  await p.cart(3n);
+  await p.cart(3);
   link.restore();
 
   p.meanwhile = () => p.payment("succeeded");
-  await assert.rejects(p.cart(3n), /unexpected_state/);
+  await assert.rejects(p.cart(3), /unexpected_state/);
   await p.deliver();
   assert.equal(p.decision?.action, "ship");
 
@@ -138,36 +142,86 @@ test("the full price is paid while another tab holds the cart again", async () =
   await assertPaid(p, 3000);
 });
 
+test("the full price has the tax that Coffer adds later", async () => {
+  const p = await start("taxed");
+  const lines = [{ lineId: "hat", priceMinor: 3000, taxPercent: 4.35 }, { lineId: "socks", priceMinor: 1000, taxPercent: 8.875 }];
+  link.cut();
+  await p.checkout.setCart(p.intent.id, await p.cartOf(lines, { coupon: 100 }));
+  assert.equal(p.intent.amount, 4220);
+
+  link.restore();
+  p.payment("succeeded");
+  await p.deliver();
+  assert.equal(p.decision?.action, "ship");
+  assert.deepEqual(p.carts.get(p.decision.revision), lines);
+});
+
+test("the full price is paid for an order that another page has paid", async () => {
+  const p = await start("paid-meanwhile");
+  await p.cart(3);
+  p.payment("succeeded");
+  await p.deliver();
+
+  p.newIntent();
+  await link.losing(/HoldCart/, () => p.cart(3));
+  p.payment("succeeded");
+  await p.expect({ spent: 3 });
+  assert.equal(p.decision?.note, "OVERPAID by 3000");
+});
+
+test("the webhooks of a full price that was charged back leave the next cart alone", async () => {
+  const p = await start("charged-back");
+  await link.losing(/HoldCart/, () => p.cart(3));
+  p.payment("succeeded");
+  p.dispute("lost");
+  await p.deliver();
+
+  p.newIntent();
+  await p.cart(2);
+  await p.expect({ held: 2 });
+});
+
+test("only the stored hold has a gift card's code", async () => {
+  const p = await start("secret");
+  const { code } = await p.card(600);
+  const holds: string[] = [];
+  p.onHold = (json) => holds.push(json);
+
+  const shown = JSON.stringify([await p.cart(3), p.intent, [...p.carts]]);
+  assert.equal(shown.includes(code), false);
+  assert.deepEqual(holds.map((json) => json.includes(code)), [true]);
+});
+
 test("what a gift card has lost since its check is due", async () => {
   const p = await start("drained");
-  await p.spendCardElsewhere(9900n);
-  await p.cart(3n);
+  await p.spendCardElsewhere(600, 500);
+  await p.cart(3);
   assert.equal(p.intent.amount, 2600);
 });
 
 test("rejected benefits are left out, with their reasons", async () => {
   const p = await start("rejected");
-  await p.spendCardElsewhere(10_000n);
-  const offer = await p.cart(3n);
-  assert.deepEqual(Object.keys(offer.dropped), ["gift"]);
+  await p.spendCardElsewhere(600);
+  const offer = await p.cart(3);
+  assert.deepEqual(offer.refused.map(({ codeIndex }) => codeIndex), [0]);
   assert.equal(p.intent.amount, 2700);
 
-  const large = await p.cart(101n);
-  assert.equal(large.dropped.coupon, "INSUFFICIENT_BUDGET");
+  const large = await p.cart(101, { gift: 0 });
+  assert.equal(large.refused[0]?.reason, "REFUSAL_REASON_UNAVAILABLE");
   assert.equal(p.intent.amount, 101_000);
 });
 
 for (const { coupon, gift, due, held, next } of [
-  { coupon: 100n, gift: 850n, due: 50n, held: 850, next: "pay" },
-  { coupon: 100n, gift: 899n, due: 50n, held: 850, next: "pay" },
-  { coupon: 950n, gift: 20n, due: 50n, held: 0, next: "pay" },
-  { coupon: 970n, gift: 10n, due: 20n, held: 10, next: "below-minimum" },
-  { coupon: 100n, gift: 5000n, due: 0n, held: 900, next: "place-without-payment" },
-  { coupon: 1000n, gift: 200n, due: 0n, held: 0, next: "place-without-payment" },
+  { coupon: 100, gift: 850, due: 50, held: 850, next: "pay" },
+  { coupon: 100, gift: 899, due: 50, held: 850, next: "pay" },
+  { coupon: 950, gift: 20, due: 50, held: 0, next: "pay" },
+  { coupon: 970, gift: 10, due: 30, held: 0, next: "below-minimum" },
+  { coupon: 100, gift: 5000, due: 0, held: 900, next: "place-without-payment" },
+  { coupon: 1000, gift: 200, due: 0, held: 0, next: "place-without-payment" },
 ]) {
   test(`a coupon of ${coupon} and a card of ${gift} leave ${due} of 1000`, async () => {
     const p = await start(`small-${coupon}-${gift}`);
-    const offer = await p.cart(1n, { coupon, gift });
+    const offer = await p.cart(1, { coupon, gift });
     assert.equal(offer.dueMinor, due);
     assert.equal(offer.next, next);
     assert.equal((await p.balances())[1].held, held);
@@ -176,12 +230,12 @@ for (const { coupon, gift, due, held, next } of [
 
 test("an order is not placed without a payment if anything is due, or its card is spent", async () => {
   const p = await start("uncovered");
-  await assert.rejects(p.cart(1n, { coupon: 1001n }), { reason: "TOTAL_TOO_LOW" });
-  await assert.rejects(p.checkout.placeWithoutPayment(p.intent.id, await p.cart(1n)), /700 left to pay/);
+  assert.equal((await p.cart(1, { coupon: 1001 })).refused[0]?.reason, "REFUSAL_REASON_NOT_APPLICABLE");
+  await assert.rejects(p.checkout.placeWithoutPayment(p.intent.id, await p.cart(1)), /700 left to pay/);
 
-  const offer = await p.cart(1n, { gift: 900n });
+  const offer = await p.cart(1, { gift: 900 });
   await dev.advance(1n);
-  await p.spendCardElsewhere(10_000n);
+  await p.spendCardElsewhere(900);
   await p.checkout.placeWithoutPayment(p.intent.id, offer);
   assert.deepEqual(p.decisions.map(({ action }) => action), ["do-not-ship"]);
   assert.deepEqual((await p.balances())[0], { held: 0, spent: 0 });
@@ -189,19 +243,20 @@ test("an order is not placed without a payment if anything is due, or its card i
 
 test("a payment in progress keeps its cart", async () => {
   const p = await start("processing");
-  await p.cart(3n);
+  await p.cart(3);
   p.payment("processing");
-  await assert.rejects(p.cart(1n), /the cart cannot change/);
+  await assert.rejects(p.cart(1), /the cart cannot change/);
   await p.expect({ held: 3 });
 });
 
 test("a cancellation overtakes the webhook of its authorization", async () => {
   const p = await start("overlap");
-  await p.cart(3n);
+  await p.cart(3);
   p.authorize();
-  p.meanwhile = () => {
+  p.meanwhile = async () => {
     p.payment("canceled");
-    return p.deliver();
+    await p.cancelOrder();
+    await p.deliver();
   };
   await p.deliver();
   await assertPaid(p, 0);
@@ -210,10 +265,10 @@ test("a cancellation overtakes the webhook of its authorization", async () => {
 
 test("an order that is paid twice ships after one refund", async () => {
   const p = await start("twice");
-  await p.cart(3n);
+  await p.cart(3);
   p.payment("succeeded");
   p.newIntent();
-  await p.cart(3n);
+  await p.cart(3);
   await p.deliver();
 
   p.payment("succeeded");
@@ -229,7 +284,7 @@ const stops: [string, RegExp, (p: Purchase) => Promise<void>][] = [
   ["short", /UNDERPAID by 600/, async (p) => {
     p.payment("succeeded");
     await dev.advance(1n);
-    await p.spendCardElsewhere(10_000n);
+    await p.spendCardElsewhere(600);
   }],
   ["unexplained", /UNDERPAID by 700/, async (p) => p.capture(1400)],
   ["lowered", /UNDERPAID by 2000/, async (p) => {
@@ -253,7 +308,7 @@ const stops: [string, RegExp, (p: Purchase) => Promise<void>][] = [
 for (const [name, note, story] of stops) {
   test(`a payment does not ship: ${name}`, async () => {
     const p = await start(name);
-    await p.cart(3n);
+    await p.cart(3);
     await story(p);
     await p.deliver();
     assert.equal(p.decision?.action, "do-not-ship");
@@ -263,7 +318,7 @@ for (const [name, note, story] of stops) {
 
 test("a refund that Coffer cannot book is acknowledged and reviewed", async () => {
   const p = await start("review");
-  await p.cart(3n);
+  await p.cart(3);
   p.payment("succeeded");
   await p.deliver();
 
@@ -283,7 +338,7 @@ test("a wrong token fails the webhook, so that Stripe repeats it", async () => {
 test("a revoked token sells at the full price, and tells the staff", async () => {
   const p = await start("revoked");
   link.revoked = /./;
-  await p.cart(3n);
+  await p.cart(3);
   assert.equal(p.intent.amount, 3000);
   assert.equal(p.reviews.size, 1);
 
@@ -295,12 +350,12 @@ test("a revoked token sells at the full price, and tells the staff", async () =>
 
 test("the intent still pays after a rejected order without a payment", async () => {
   const p = await start("reopened");
-  const offer = await p.cart(1n, { gift: 900n });
+  const offer = await p.cart(1, { gift: 900 });
   await dev.coffer.reservations.releaseOrder({ orderId: p.id });
-  await p.spendCardElsewhere(10_000n);
+  await p.spendCardElsewhere(900);
   await p.checkout.placeWithoutPayment(p.intent.id, offer);
 
-  await p.cart(1n);
+  await p.cart(1, { gift: 900 });
   p.payment("succeeded");
   await p.deliver();
   assert.equal(p.intent.amount, 900);
@@ -309,8 +364,8 @@ test("the intent still pays after a rejected order without a payment", async () 
 
 test("an open page pays while the order is placed without a payment", async () => {
   const p = await start("raced");
-  await p.cart(1n);
-  const offer = await p.cart(1n, { gift: 900n });
+  await p.cart(1);
+  const offer = await p.cart(1, { gift: 900 });
   p.meanwhile = () => p.payment("succeeded");
   await assert.rejects(p.checkout.placeWithoutPayment(p.intent.id, offer), /unexpected_state/);
 
@@ -321,12 +376,12 @@ test("an open page pays while the order is placed without a payment", async () =
 
 test("refunds that add up to the payment leave the order short of the goods that are kept", async () => {
   const p = await start("parts");
-  await p.cart(3n);
+  await p.cart(3);
   p.payment("succeeded");
   p.refund(1400);
   await p.deliver();
 
-  await p.takeBack(1n);
+  await p.takeBack(1);
   p.refund(700);
   await p.expect({ spent: 2 });
   assert.equal(p.decision?.note, "UNDERPAID by 1400");
@@ -349,7 +404,7 @@ const disputes: [status: string, fields: object, note: string][] = [
 for (const [i, [status, fields, note]] of disputes.entries()) {
   test(`a dispute with the status ${status} and ${JSON.stringify(fields)}`, async () => {
     const p = await start(`dispute-${i}`);
-    await p.cart(3n);
+    await p.cart(3);
     p.payment("succeeded");
     p.disputeWith(fields, status);
     await p.deliver();
@@ -358,21 +413,20 @@ for (const [i, [status, fields, note]] of disputes.entries()) {
   });
 }
 
-test("a coupon that is typed as a gift card pays nothing", async () => {
-  const p = await start("mixed-up");
-  await dev.coffer.coupons.createCode({ budget: p.id, code: "SAVE10" });
-  const benefits = [{ benefitKey: "gift", code: "SAVE10", amountMinor: 10_000n, upTo: true }];
-  const offer = await p.checkout.setCart(p.intent.id, { orderId: p.id, lines: [{ lineId: "hat", priceMinor: 10_000n }], currency: "USD", ttl: { seconds: 900n }, benefits });
-  assert.deepEqual(offer.dropped, { gift: "CODE_REFUSED" });
-  assert.equal(offer.dueMinor, 10_000n);
+const hat = [{ lineId: "hat", priceMinor: 1000 }];
+
+test("a coupon pays only its discount", async () => {
+  const p = await start("coupon");
+  await dev.coffer.coupons.createCode({ budget: p.id, code: "SAVE10", terms: { payload: '{"percent":10}' } });
+  const offer = await p.checkout.setCart(p.intent.id, { ...(await p.cartOf(hat)), codes: ["SAVE10"] });
+  assert.equal(offer.dueMinor, 900);
 });
 
 for (const [i, code] of ["x".repeat(200), "é".repeat(100), "x".repeat(128), "", " ", "a\0b"].entries()) {
-  test(`text that cannot be a code is dropped: ${i}`, async () => {
+  test(`text that cannot be a code is refused: ${i}`, async () => {
     const p = await start(`typed-${i}`);
-    const benefits = [{ benefitKey: "typed", code, amountMinor: 100n }, { benefitKey: "sale", budget: p.id, amountMinor: 200n }];
-    const offer = await p.checkout.setCart(p.intent.id, { orderId: p.id, lines: [{ lineId: "hat", priceMinor: 1000n }], currency: "USD", ttl: { seconds: 900n }, benefits });
-    assert.deepEqual(Object.keys(offer.dropped), ["typed"]);
-    assert.equal(offer.dueMinor, 800n);
+    const offer = await p.checkout.setCart(p.intent.id, { ...(await p.cartOf(hat, { coupon: 200 })), codes: [code] });
+    assert.deepEqual(offer.refused.map(({ reason }) => reason), ["REFUSAL_REASON_INVALID"]);
+    assert.equal(offer.dueMinor, 800);
   });
 }

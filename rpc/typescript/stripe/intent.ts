@@ -1,9 +1,8 @@
 /** Reads what a PaymentIntent buys, and how much of its money has gone back. */
 import type Stripe from "stripe";
 
-import type { Offer } from "./cart.js";
+import type { Purchase } from "./cart.js";
 
-export type Purchase = Pick<Offer, "orderId" | "revision" | "currency" | "unsent">;
 export type Payment = { intent: Stripe.PaymentIntent; repayments: Repayment[] };
 
 /** Money that goes back to the shopper: a refund, a dispute, or what a capture has left out. */
@@ -11,7 +10,7 @@ export interface Repayment {
   id: string;
   state: "open" | "done" | "undone";
   /** Absent if it is all that remains of the payment. */
-  amountMinor?: bigint;
+  amountMinor?: number;
   /** A "payout" is a refund that payOut has made. An "itemized" one names its goods, for an order without priced lines. */
   kind: "payout" | "refund" | "itemized" | "dispute";
 }
@@ -25,17 +24,20 @@ const outcomes: Record<string, Repayment["state"]> = { succeeded: "done", lost: 
 /** Exchange rates move a dispute's amount, so one for this share of a payment is for all of it. */
 const nearlyAll = 0.95;
 
-export function metadataOf({ orderId, revision, unsent }: Offer): Stripe.Metadata {
-  return { coffer_order: orderId, coffer_revision: String(revision), coffer_unsent: String(unsent) };
+/** An empty value makes Stripe delete the key that an earlier offer has set. */
+export function metadataOf({ orderId, revision, draftId }: Purchase): Stripe.Metadata {
+  return { coffer_order: orderId, coffer_revision: String(revision ?? ""), coffer_draft: draftId ?? "" };
 }
 
 /** Returns what an intent or session buys, or undefined if it is not for one of Coffer's orders. */
 export function purchaseOf({ metadata, currency }: Stripe.PaymentIntent | Stripe.Checkout.Session): Purchase | undefined {
-  const { coffer_order, coffer_revision, coffer_unsent } = metadata ?? {};
-  if (!coffer_order || !coffer_revision || !currency) {
+  const { coffer_order, coffer_revision, coffer_draft } = metadata ?? {};
+  if (!coffer_order || !(coffer_revision || coffer_draft) || !currency) {
     return undefined;
   }
-  return { orderId: coffer_order, revision: BigInt(coffer_revision), currency: currency.toUpperCase(), unsent: coffer_unsent === "true" };
+
+  const cart = coffer_revision ? { revision: Number(coffer_revision) } : { draftId: coffer_draft };
+  return { orderId: coffer_order, currency: currency.toUpperCase(), ...cart };
 }
 
 export async function readPayment(stripe: Stripe, id: string): Promise<Payment> {
@@ -45,8 +47,8 @@ export async function readPayment(stripe: Stripe, id: string): Promise<Payment> 
   }
 
   const repayments: Repayment[] = [];
-  const uncaptured = BigInt(intent.amount - intent.amount_received);
-  if (uncaptured > 0n) {
+  const uncaptured = intent.amount - intent.amount_received;
+  if (uncaptured > 0) {
     repayments.push({ id: `${id}:uncaptured`, state: "done", amountMinor: uncaptured, kind: intent.metadata.coffer_uncaptured ? "itemized" : "refund" });
   }
 
@@ -54,13 +56,13 @@ export async function readPayment(stripe: Stripe, id: string): Promise<Payment> 
   const newestFirst = await stripe.refunds.list({ payment_intent: id }).autoPagingToArray({ limit: 1000 });
   for (const { id, status, amount, metadata } of newestFirst.reverse()) {
     const kind = metadata?.coffer_lines ? "itemized" : "refund";
-    repayments.push({ id, state: outcomes[status ?? ""] ?? "done", amountMinor: BigInt(amount), kind: metadata?.coffer_payout ? "payout" : kind });
+    repayments.push({ id, state: outcomes[status ?? ""] ?? "done", amountMinor: amount, kind: metadata?.coffer_payout ? "payout" : kind });
   }
 
   const remaining = intent.amount_received - chargeOf(intent).amount_refunded;
   const disputes = await stripe.disputes.list({ payment_intent: id, limit: 100 });
   for (const { id, status, amount } of disputes.data.filter(claimsMoney)) {
-    const amountMinor = amount < nearlyAll * remaining ? BigInt(amount) : undefined;
+    const amountMinor = amount < nearlyAll * remaining ? amount : undefined;
     repayments.push({ id, state: outcomes[status] ?? "open", amountMinor, kind: "dispute" });
   }
   return { intent, repayments };

@@ -15,8 +15,8 @@ after(() => dev.stop());
 
 /** Authorizes the payment of three socks, and delivers no webhook yet. */
 async function authorized(id: string): Promise<Purchase> {
-  const p = await Purchase.start(dev, new Coffer({ baseUrl: dev.baseUrl, token: dev.token }), id);
-  await p.cart(3n);
+  const p = await Purchase.start(dev, new Coffer({ baseUrl: dev.baseUrl, token: dev.token, deadlineMs: 120_000 }), id);
+  await p.cart(3);
   p.authorize();
   return p;
 }
@@ -28,14 +28,14 @@ for (const end of ["cancellation", "refund"]) {
       await p.deliver();
       if (end === "refund") {
         p.capture(2100);
-        await p.takeBack(3n);
+        await p.takeBack(3);
         p.refund(2100);
       } else {
         p.payment("canceled");
       }
 
       p.newIntent();
-      await p.cart(3n);
+      await (end === "refund" ? p.editSocks(3) : p.cart(3));
       if (when === "before") {
         await p.deliver();
       }
@@ -44,7 +44,7 @@ for (const end of ["cancellation", "refund"]) {
       await p.expect({ spent: 3 });
       assert.equal(p.decision?.action, "ship");
 
-      await p.takeBack(1n, "return-2");
+      await p.takeBack(1, "return-2");
       await p.payOut();
       await p.expect({ spent: 2 });
       assert.equal(p.decision?.action, "ship");
@@ -52,12 +52,13 @@ for (const end of ["cancellation", "refund"]) {
   }
 }
 
-test("only the rest is due while another payment stands", async () => {
+test("a paid order takes no cart, and only the rest is due for its edit", async () => {
   const p = await authorized("stands");
   await p.deliver();
   p.newIntent();
-  assert.equal((await p.cart(4n)).dueMinor, 700n);
-  await assert.rejects(p.cart(2n), { reason: "TOTAL_TOO_LOW" });
+  await assert.rejects(p.cart(4), { reason: "ORDER_PAID", paidRevision: 1 });
+  assert.equal((await p.editSocks(4)).dueMinor, 700);
+  await assert.rejects(p.edit([{ lineId: "socks", quantity: 2, priceMinor: 2000 }]), { reason: "TOTAL_TOO_LOW" });
 });
 
 for (const socks of [2, 3, 5]) {
@@ -67,7 +68,7 @@ for (const socks of [2, 3, 5]) {
       const first = p.intent;
       p.newIntent();
       const second = p.intent;
-      await p.cart(BigInt(socks));
+      await p.cart(socks);
       await p.deliver();
 
       const statuses: Record<string, string> = { cancel: "canceled", pay: "succeeded", authorize: "requires_capture", withdraw: "canceled" };

@@ -5,6 +5,7 @@ import { after, before, test } from "node:test";
 import { Coffer } from "@coffer-ledger/client";
 
 import { Dev } from "../test/dev.js";
+import { returnGiftCard, type SoldCard } from "./giftcard.js";
 import { Purchase } from "./purchase.fixture.js";
 
 let dev: Dev;
@@ -15,11 +16,11 @@ after(() => dev.stop());
 
 /** Pays for three socks and returns one, so that 7.00 are owed. */
 async function owing(id: string, status = "succeeded"): Promise<Purchase> {
-  const p = await Purchase.start(dev, new Coffer({ baseUrl: dev.baseUrl, token: dev.token }), id);
-  await p.cart(3n);
+  const p = await Purchase.start(dev, new Coffer({ baseUrl: dev.baseUrl, token: dev.token, deadlineMs: 120_000 }), id);
+  await p.cart(3);
   p.payment(status);
   await p.deliver();
-  await p.takeBack(1n);
+  await p.takeBack(1);
   return p;
 }
 
@@ -64,7 +65,7 @@ test("the process dies once Stripe has made the refund", async () => {
 
 const rivals: [string, number[], (p: Purchase) => unknown][] = [
   ["nothing", [700], () => {}],
-  ["return", [1400], (p) => p.takeBack(1n, "return-2")],
+  ["return", [1400], (p) => p.takeBack(1, "return-2")],
   ["dashboard", [100, 600], (p) => p.refund(100)],
 ];
 
@@ -84,12 +85,12 @@ test("concurrent returns are refunded over two payments", async () => {
   for (let i = 0; i < 10; i++) {
     const p = await owing(`concurrent-${i}`);
     p.newIntent();
-    await p.cart(6n);
+    await p.editSocks(6);
     p.payment("succeeded");
     await p.deliver();
 
     const returnOne = async (id: string) => {
-      await p.takeBack(1n, id);
+      await p.takeBack(1, id);
       await retried(() => p.payOut());
     };
     await Promise.all(["a", "b", "c", "d", "a", "b"].map(returnOne));
@@ -169,15 +170,50 @@ test("an overpaid order waits for the refund of its duplicate", async () => {
 
 test("an exchange for cheaper goods refunds the difference", async () => {
   const p = await owing("cheaper");
-  const lines = [{ lineId: "socks", quantity: 2n, priceMinor: 2000n }, { lineId: "hat", priceMinor: 400n }];
+  const lines = [{ lineId: "socks", quantity: 2, priceMinor: 2000 }, { lineId: "hat", priceMinor: 400 }];
   p.newIntent();
-  const offer = await p.checkout.setCart(p.intent.id, { ...p.carts.get(1n)!, lines, benefits: [] });
+  const offer = await p.edit(lines);
   await p.checkout.placeWithoutPayment(p.intent.id, offer);
 
   await p.payOut();
   await assertRefunds(p, [300]);
   assert.equal(p.decision?.action, "ship");
 });
+
+/** Pays for a gift card of 50.00. */
+async function boughtCard(orderId: string): Promise<[Purchase, SoldCard]> {
+  const p = await Purchase.start(dev, new Coffer({ baseUrl: dev.baseUrl, token: dev.token, deadlineMs: 120_000 }), orderId);
+  await p.checkout.setCart(p.intent.id, await p.cartOf([{ lineId: "card", priceMinor: 5000, giftCard: true }]));
+  p.payment("succeeded");
+  await p.deliver();
+
+  const { wallet } = await p.card(5000);
+  return [p, { orderId, lineId: "card", wallet, saleKey: wallet, amountMinor: 5000 }];
+}
+
+test("a returned gift card is refunded once, and pays for nothing", async () => {
+  const [p, card] = await boughtCard("unused");
+  await returnGiftCard(dev.coffer, card);
+  await returnGiftCard(dev.coffer, card);
+  await p.payOut();
+  await assertRefunds(p, [5000]);
+  await assert.rejects(p.spendCardElsewhere(5000, 1), { reason: "PAYMENT_TOO_LOW" });
+});
+
+for (const use of ["spent", "held"]) {
+  test(`a gift card that is partly ${use} is not taken back`, async () => {
+    const [p, card] = await boughtCard(use);
+    if (use === "spent") {
+      await p.spendCardElsewhere(5000, 3000);
+    } else {
+      const cart = await p.cartOf([{ lineId: "hat", priceMinor: 3000 }], { gift: 5000 });
+      await dev.coffer.orders.holdCart({ ...cart, orderId: "holder" });
+    }
+
+    await assert.rejects(returnGiftCard(dev.coffer, card), { reason: "INSUFFICIENT_BUDGET" });
+    await assertRefunds(p, []);
+  });
+}
 
 for (const status of ["succeeded", "pending"]) {
   test(`a refund that is undone only in Coffer is not made again: ${status}`, async () => {
@@ -192,7 +228,7 @@ for (const status of ["succeeded", "pending"]) {
     assert.match([...p.reviews].join(), /cannot pay out: Stripe has given back 700 more/);
 
     await reservations.refundOrder({ orderId: p.id, refundId: "again", paymentId: p.intent.id, paymentAmountMinor: 700n });
-    await p.takeBack(1n, "return-2");
+    await p.takeBack(1, "return-2");
     await p.payOut();
     await assertRefunds(p, [700, 700]);
   });

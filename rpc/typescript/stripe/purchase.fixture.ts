@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 
-import { type Coffer, LateCommit } from "@coffer-ledger/client";
+import { type CartLineInput, type Coffer, type HeldCart, LateCommit } from "@coffer-ledger/client";
 import Stripe from "stripe";
 
 import { type Dev, seed } from "../test/dev.js";
-import type { Cart, Offer } from "./cart.js";
+import type { Bill, Cart, Offer } from "./cart.js";
 import { type Decision, StripeCheckout } from "./checkout.js";
 
 interface Intent {
@@ -32,18 +32,28 @@ export interface Session {
 }
 
 type Refund = { object: "refund"; id: string; amount: number; status: string; payment_intent: string; metadata: Record<string, string> };
-type PerUnit = { coupon?: bigint; gift?: bigint };
+type Balance = { held: number; spent: number };
+type Amounts = { coupon?: number; gift?: number };
 
 const secret = "whsec_test";
+let shoppers = 0;
 const open = "requires_payment_method";
 
-/** An order of socks at 10.00 each, of which a budget pays 1.00 and a gift card up to 2.00. */
+/** An order of socks at 10.00 each, of which a budget pays 1.00 and a gift card 2.00. Each cart has a card of just that value. */
 export class Purchase {
   intent!: Intent;
   readonly checkout: StripeCheckout;
   session?: Session;
   readonly decisions: Decision[] = [];
-  readonly carts = new Map<bigint, Cart>();
+  /** The lines of each revision. */
+  readonly carts = new Map<number, CartLineInput[]>();
+  readonly address = `2001:db8:${(++shoppers).toString(16)}::1`;
+  /** Gets each hold that the shop stores, as JSON. */
+  onHold?: (json: string) => void;
+  private lastHold?: HeldCart["hold"];
+  private readonly drafts: Cart[] = [];
+  /** The codes of the shopper's gift cards, by wallet. */
+  private readonly cards = new Map<string, string>();
   readonly reviews = new Set<string>();
   /** Runs once, after Stripe has answered the next request. */
   meanwhile?: () => void | Promise<void>;
@@ -55,7 +65,7 @@ export class Purchase {
   readonly refunds: Refund[] = [];
   readonly idempotencyKeys = new Map<string, { request: string; response: Response }>();
   readonly intents = new Map<string, Intent>();
-  private readonly sessions = new Map<string, Session>();
+  readonly sessions = new Map<string, Session>();
   /** Every object as its latest event has it. */
   private readonly objects = new Map<string, Record<string, unknown>>();
   readonly events: string[] = [];
@@ -80,22 +90,23 @@ export class Purchase {
 
     this.checkout = new StripeCheckout(coffer, new Stripe("sk_test_offline", { host: "127.0.0.1", httpClient, telemetry: false }), {
       webhookSecret: secret,
-      minimumMinor: { USD: 50n, BRL: 50n },
-      newRevision: async (cart) => {
-        const revision = BigInt(this.carts.size + 1);
-        this.carts.set(revision, cart);
-        return revision;
+      minimumMinor: { USD: 50, BRL: 50 },
+      saveLines: async (_, revision, lines) => void this.carts.set(revision, lines),
+      saveHold: async (hold) => {
+        this.lastHold = hold;
+        this.onHold?.(JSON.stringify(hold));
       },
-      cartOf: async (_, revision) => this.carts.get(revision)!,
+      saveDraft: async (cart) => String(this.drafts.push(cart) - 1),
+      draftOf: async (id) => this.drafts[Number(id)]!,
       decide: async (decision) => void this.decisions.push(decision),
       review: async (_, note) => void this.reviews.add(note),
     });
     this.newIntent();
   }
 
-  /** Creates the budget and the gift card, with 100.00 each. */
+  /** Creates the budget with 100.00. */
   static async start(dev: Dev, coffer: Coffer, id: string): Promise<Purchase> {
-    await Promise.all([dev.budget(id, 10_000n, "USD", LateCommit.RECLAIM), dev.wallet(`card-${id}`, 10_000n)]);
+    await dev.budget(id, 10_000n, "USD", LateCommit.RECLAIM);
     return new Purchase(dev, coffer, id);
   }
 
@@ -199,28 +210,76 @@ export class Purchase {
     this.intents.set(id, this.intent);
   }
 
-  cart(quantity: bigint, perUnit: PerUnit = {}): Promise<Offer> {
-    return this.checkout.setCart(this.intent.id, this.socks(quantity, perUnit));
+  async cart(quantity: number, perUnit: Amounts = {}): Promise<Offer> {
+    return this.checkout.setCart(this.intent.id, await this.socks(quantity, perUnit));
   }
 
-  openSession(quantity: bigint, perUnit: PerUnit = {}): Promise<Offer> {
-    return this.checkout.openSession(this.session?.id, this.socks(quantity, perUnit), {});
+  async openSession(quantity: number, perUnit: Amounts = {}): Promise<Offer> {
+    return this.checkout.openSession(this.session?.id, await this.socks(quantity, perUnit), {});
   }
 
-  private socks(quantity: bigint, { coupon = 100n, gift = 200n }: PerUnit): Cart {
-    const lines = [{ lineId: "socks", quantity, priceMinor: 1000n * quantity }];
-    const benefits = [
-      { benefitKey: "coupon", budget: this.id, amountMinor: coupon * quantity },
-      { benefitKey: "gift", wallet: `card-${this.id}`, upTo: true, amountMinor: gift * quantity },
-    ];
-    return { orderId: this.id, lines, benefits, currency: "USD", ttl: { seconds: 900n } };
+  private socks(quantity: number, { coupon = 100, gift = 200 }: Amounts): Promise<Cart> {
+    return this.cartOf(socks(quantity), { coupon: coupon * quantity, gift: gift * quantity });
   }
 
-  async spendCardElsewhere(amountMinor: bigint): Promise<void> {
-    const order = { orderId: `rival-${this.id}`, revision: 1n };
-    const benefits = [{ benefitKey: "gift", wallet: `card-${this.id}`, amountMinor }];
-    await this.dev.coffer.reservations.holdOrder({ ...order, benefits, currency: "USD", ttl: { seconds: 900n } });
-    await this.dev.coffer.reservations.commitOrder(order);
+  async cartOf(lines: CartLineInput[], { coupon, gift }: Amounts = {}): Promise<Cart> {
+    const discounts = coupon ? [{ campaign: this.id, amountMinor: coupon }] : [];
+    const codes = gift ? [(await this.card(gift)).code] : [];
+    return { orderId: this.id, customer: this.id, address: this.address, currency: "USD", lines, discounts, codes };
+  }
+
+  /** Returns the shopper's gift card of this value. The key of its sale is the name of its wallet. */
+  async card(value: number): Promise<{ wallet: string; code: string }> {
+    const wallet = `card-${this.id}-${value}`;
+    if (!this.cards.has(wallet)) {
+      const { code } = await this.dev.coffer.credits.sellGiftCard({ wallet, idempotencyKey: wallet, amountMinor: BigInt(value), currency: "USD" });
+      this.cards.set(wallet, code);
+    }
+    return { wallet, code: this.cards.get(wallet)! };
+  }
+
+  /** Edits the paid order with HoldOrder, for the current intent to pay. It tops up the gift cards for that. */
+  async edit(lines: CartLineInput[], { coupon = 0, gift = 0 }: Amounts = {}): Promise<Bill> {
+    const { id: orderId, coffer } = this;
+    const currency = "USD";
+    for (const wallet of this.cards.keys()) {
+      await this.dev.coffer.credits.grant({ wallet, currency, amountMinor: 10_000n, idempotencyKey: `${wallet}:top-up` });
+    }
+
+    const { paymentIds, lastRevision } = await coffer.orders.getOrder({ orderId });
+    await this.checkout.settle(paymentIds[0]!);
+
+    const revision = lastRevision + 1;
+    const benefits = this.lastHold!.benefits.map(({ benefitKey, budget, code }) => ({ benefitKey, budget, code, amountMinor: BigInt(code ? gift : coupon) }));
+    const { order } = await coffer.reservations.holdOrder({
+      orderId, currency, revision: BigInt(revision), ttl: { seconds: 3600n }, net: true,
+      lines: lines.map(({ lineId, shipping, quantity = 1, priceMinor }) => ({ lineId, shipping, quantity: BigInt(quantity), priceMinor: BigInt(priceMinor) })),
+      benefits: benefits.filter(({ amountMinor }) => amountMinor > 0n),
+    });
+
+    const bill = { orderId, currency, revision, dueMinor: Number(order!.dueMinor) };
+    if (bill.dueMinor > 0) {
+      await this.checkout.setBill(this.intent.id, bill);
+    }
+    return bill;
+  }
+
+  editSocks(quantity: number): Promise<Bill> {
+    return this.edit(socks(quantity), { coupon: 100 * quantity, gift: 200 * quantity });
+  }
+
+  async cancelOrder(): Promise<void> {
+    await this.coffer.orders.releaseOrder({ orderId: this.id });
+  }
+
+  /** Spends from the gift card of this value, by default all of it. */
+  async spendCardElsewhere(value: number, priceMinor = value): Promise<void> {
+    const { orders } = this.dev.coffer;
+    const orderId = `rival-${this.id}`;
+    const { code } = await this.card(value);
+
+    const { revision } = await orders.holdCart({ orderId, currency: "USD", lines: [{ lineId: "hat", priceMinor }], codes: [code] });
+    await orders.commitOrder({ orderId, revision, amountMinor: 0 });
   }
 
   payment(type: string, status = type, received = this.intent.amount): void {
@@ -238,8 +297,8 @@ export class Purchase {
   }
 
   /** Enters a return in Coffer, which must know of the payment by then. */
-  async takeBack(quantity: bigint, refundId = "return-1"): Promise<void> {
-    await this.coffer.reservations.refundOrder({ orderId: this.id, refundId, lines: [{ lineId: "socks", quantity }] });
+  async takeBack(quantity: number, refundId = "return-1"): Promise<void> {
+    await this.coffer.orders.refundOrder({ orderId: this.id, refundId, lines: [{ lineId: "socks", quantity }] });
   }
 
   payOut(): Promise<void> {
@@ -312,9 +371,11 @@ export class Purchase {
     }
   }
 
-  /** Returns the balances of the budget and the gift card. */
-  balances() {
-    return Promise.all([this.dev.balance(this.id), this.dev.balance(`card-${this.id}`)]);
+  /** Returns the balances of the budget, and of the gift cards together. */
+  async balances(): Promise<[Balance, Balance]> {
+    const [budget, ...cards] = await Promise.all([this.id, ...this.cards.keys()].map((name) => this.dev.balance(name)));
+    const add = (a: Balance, b: Balance): Balance => ({ held: a.held + b.held, spent: a.spent + b.spent });
+    return [budget!, cards.reduce(add, { held: 0, spent: 0 })];
   }
 
   /** Delivers every event so far twice, in a seeded order, and checks the units that both benefits then pay for. */
@@ -333,6 +394,10 @@ export class Purchase {
     ];
     assert.deepEqual(got, want, `${this.id} has ${JSON.stringify(got)} after\n${payloads.join("\n")}`);
   }
+}
+
+function socks(quantity: number): CartLineInput[] {
+  return [{ lineId: "socks", quantity, priceMinor: 1000 * quantity }];
 }
 
 function refuse(message: string): Response {

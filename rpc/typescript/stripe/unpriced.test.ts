@@ -5,7 +5,6 @@ import { after, before, test } from "node:test";
 import { Coffer, ReversalWallets } from "@coffer-ledger/client";
 
 import { Dev } from "../test/dev.js";
-import type { Cart } from "./cart.js";
 import { Purchase } from "./purchase.fixture.js";
 
 let dev: Dev;
@@ -18,15 +17,14 @@ const oneSock = { metadata: { coffer_lines: '{"socks":1}' } };
 
 /** Offers three socks as that version did. */
 async function offered(orderId: string, { unsent = false } = {}): Promise<Purchase> {
-  const p = await Purchase.start(dev, new Coffer({ baseUrl: dev.baseUrl, token: dev.token }), orderId);
+  const p = await Purchase.start(dev, new Coffer({ baseUrl: dev.baseUrl, token: dev.token, deadlineMs: 120_000 }), orderId);
   const quoted = (amountMinor: bigint) => ({ amountMinor, quote: { lines: [{ lineId: "socks", quantity: 3n, amountMinor }] } });
   const benefits = [
     { benefitKey: "coupon", budget: orderId, ...quoted(300n) },
-    { benefitKey: "gift", wallet: `card-${orderId}`, ...quoted(600n) },
+    { benefitKey: "gift", wallet: (await p.card(600)).wallet, ...quoted(600n) },
   ];
 
   const cart = { orderId, currency: "USD", totalMinor: 3000n, benefits, ttl: { seconds: 900n } };
-  p.carts.set(1n, cart as unknown as Cart);
   if (!unsent) {
     await dev.coffer.reservations.holdOrder({ ...cart, revision: 1n });
   }
@@ -46,12 +44,18 @@ async function pay(p: Purchase): Promise<Purchase> {
 /** Pays for an old cart that this version has set again, with priced lines. */
 async function repriced(orderId: string): Promise<Purchase> {
   const p = await offered(orderId);
-  await p.cart(3n);
+  await p.cart(3);
   return pay(p);
 }
 
-test("a cart that was offered during an outage keeps its total", async () => {
-  const p = await pay(await offered("unsent", { unsent: true }));
+test("a cart that was offered during an outage waits for its hold, and keeps its total", async () => {
+  const p = await offered("unsent", { unsent: true });
+  p.payment("succeeded");
+  await p.deliver();
+  assert.equal(p.decision?.action, "do-not-ship");
+
+  await dev.coffer.reservations.holdOrder({ orderId: p.id, revision: 1n, currency: "USD", totalMinor: 3000n });
+  await pay(p);
   p.refund(100);
   await p.deliver();
   assert.equal(p.decision?.note, "UNDERPAID by 100");
@@ -115,9 +119,9 @@ test("a partial capture with units stops the order", async () => {
 test("an edit is rejected, and a payout is left to the staff", async () => {
   const p = await pay(await offered("returned"));
   p.newIntent();
-  await assert.rejects(p.cart(4n), { reason: "INVALID_ARGUMENT" });
+  await assert.rejects(p.cart(4), { reason: "ORDER_PAID" });
 
-  await p.takeBack(1n);
+  await p.takeBack(1);
   await p.payOut();
   assert.deepEqual(p.refunds, []);
   assert.match([...p.reviews].join(), /cannot pay out/);
@@ -129,7 +133,7 @@ test("with priced lines, a refund with units is a payout that awaits its return"
   await p.deliver();
   assert.equal(p.decision?.note, "UNDERPAID by 700");
 
-  await p.takeBack(1n);
+  await p.takeBack(1);
   await p.payOut();
   assert.equal(p.bank.refunded, 700);
   assert.equal(p.decision?.action, "ship");
@@ -137,7 +141,7 @@ test("with priced lines, a refund with units is a payout that awaits its return"
 
 test("a refund that a server with the earlier version has booked counts once", async () => {
   const p = await repriced("rollout");
-  await p.takeBack(1n);
+  await p.takeBack(1);
   const { id } = p.refund(700);
   await dev.coffer.reservations.reversePayment({ orderId: p.id, reversalId: id, paymentId: p.intent.id, amountMinor: 700n, wallets: ReversalWallets.KEEP });
 

@@ -23,6 +23,32 @@ function binary(folder: string): string {
   return path;
 }
 
+type Server = { baseUrl: string; stop(): Promise<unknown> };
+
+async function serve(program: string, flags: string[], address: string): Promise<Server> {
+  const server = spawn(program, ["dev", ...flags, "--listen", address], { stdio: ["ignore", "ignore", "pipe"] });
+  const exit = once(server, "close");
+  const kill = (): void => void server.kill();
+  process.once("exit", kill);
+
+  let log = "";
+  const listening = new Promise<string>((resolve) => {
+    createInterface(server.stderr).on("line", (line) => {
+      log += `${line}\n`;
+      const url = /listening at (http:\/\/[\d.:]+\d)/.exec(line)?.[1];
+      if (url) resolve(url);
+    });
+  });
+
+  const baseUrl = await Promise.race([listening, exit.then(() => assert.fail(`coffer dev has exited:\n${log}`))]);
+  const stop = (): Promise<unknown> => {
+    process.off("exit", kill);
+    kill();
+    return exit;
+  };
+  return { baseUrl, stop };
+}
+
 export class Dev {
   /** An operator's client, for setting up and checking. */
   readonly coffer: Coffer;
@@ -31,15 +57,16 @@ export class Dev {
   private constructor(
     readonly baseUrl: string,
     private readonly program: string,
-    private readonly operatorToken: string,
+    readonly operatorToken: string,
     /** The token for the code under test, with only the role `checkout`. */
     readonly token: string,
-    readonly stop: () => Promise<unknown>,
+    private readonly flags: string[],
+    private server: Server,
   ) {
-    this.coffer = new Coffer({ baseUrl, token: operatorToken });
+    this.coffer = new Coffer({ baseUrl, token: operatorToken, deadlineMs: 120_000 });
   }
 
-  static async start({ faults = true } = {}): Promise<Dev> {
+  static async start({ faults = true, restorable = false } = {}): Promise<Dev> {
     console.log(`COFFER_TEST_SEED=${seed}`);
     const folder = mkdtempSync(join(tmpdir(), "coffer-test-"));
     process.once("exit", () => rmSync(folder, { recursive: true }));
@@ -51,23 +78,35 @@ export class Dev {
     };
     const [operator, checkout] = [token("operator", "*"), token("checkout", "default")];
     token("approver", "default"); // an approval rule needs a second person
-    const args = ["dev", "--temp", "--listen", "127.0.0.1:0", "--tokens", tokens, ...(faults ? ["--faults", String(seed)] : [])];
-    const server = spawn(coffer, args, { stdio: ["ignore", "ignore", "pipe"] });
-    const exit = once(server, "close");
-    process.once("exit", () => server.kill());
-    let log = "";
-    const listening = new Promise<string>((resolve) => {
-      createInterface(server.stderr).on("line", (line) => {
-        log += `${line}\n`;
-        const url = /listening at (http:\/\/[\d.:]+\d)/.exec(line)?.[1];
-        if (url) resolve(url);
-      });
-    });
-    const baseUrl = await Promise.race([listening, exit.then(() => assert.fail(`coffer dev has exited:\n${log}`))]);
-    return new Dev(baseUrl, coffer, operator, checkout, () => {
-      server.kill();
-      return exit;
-    });
+
+    const store = restorable ? ["--dir", join(folder, "store")] : ["--temp"];
+    const flags = [...store, "--tokens", tokens, ...(faults ? ["--faults", String(seed)] : [])];
+    const server = await serve(coffer, flags, "127.0.0.1:0");
+    return new Dev(server.baseUrl, coffer, operator, checkout, flags, server);
+  }
+
+  stop(): Promise<unknown> {
+    return this.server.stop();
+  }
+
+  /** Backs up a restorable store, and returns the snapshot's path. */
+  async snapshot(): Promise<string> {
+    return JSON.parse(await this.mustRun("store", "snapshot", "--json")).path;
+  }
+
+  /** Replaces the store with a snapshot, and serves it in standby at the same address. */
+  async restore(snapshot: string): Promise<void> {
+    const directory = this.flags[this.flags.indexOf("--dir") + 1]!;
+    await this.stop();
+    await this.mustRun("store", "restore", snapshot, directory, "--replace");
+    this.server = await serve(this.program, this.flags, new URL(this.baseUrl).host);
+  }
+
+  /** Returns the output of a command that must succeed. */
+  async mustRun(...args: string[]): Promise<string> {
+    const { status, stdout, stderr } = await this.run(args);
+    assert.equal(status, 0, stderr);
+    return stdout;
   }
 
   /** Runs the command line as the operator. The file "-" has the input. */
