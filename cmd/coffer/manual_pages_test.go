@@ -201,8 +201,7 @@ func TestManualClientExamples(t *testing.T) {
 			s := serve(t, t.TempDir())
 			example := sampleFor(s.url, examples[0])
 			if c.language == "Go" {
-				s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-				s.cli(t, "budget", "fund", "SPRING", "--amount", "100")
+				s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--funds", "100", "--code", "SPRING10", "--percent", "10")
 				file := filepath.Join(t.TempDir(), "main.go")
 				if err := os.WriteFile(file, []byte(goPrelude+example+"}\n"), 0o600); err != nil {
 					t.Fatal(err)
@@ -224,9 +223,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
-
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"

@@ -1,5 +1,5 @@
 // Package client is the Go client for Coffer. It is public API, intended for applications. [Client] calls all of
-// Coffer's services, and [Worker] processes the tasks of a queue.
+// Coffer's services, [Orders] has the six calls of a checkout, and [Worker] processes the tasks of a queue.
 //
 // # Retries
 //
