@@ -96,7 +96,7 @@ export class Shopper {
   /** Returns at the end of the visit, or at a pause, in which the caller lets all holds expire. */
   async shopUntilPause(): Promise<void> {
     await this.visit.next();
-    this.atPause = await this.standing();
+    this.atPause = { given: await this.given(), paidState: await this.paidState() };
   }
 
   /** Resends what a restore has lost, after which the order must stand as it did. */
@@ -110,11 +110,18 @@ export class Shopper {
     for (const { resend } of this.traffic.journal.splice(0)) {
       await resend();
     }
-    assert.deepEqual(await this.standing(), this.atPause);
-  }
 
-  private async standing(): Promise<Standing> {
-    return { given: await this.given(), paidState: await this.paidState() };
+    const { paidState, given } = this.atPause!;
+    assert.equal(await this.paidState(), paidState);
+
+    // Nobody can resend a hold without its response. If it has held the last 20.00 of a card that was to pay 50.00, the
+    // order was underpaid by 30.00, and is now underpaid by 50.00.
+    const lacksHold = this.met.has("a cart is held and never answered") || this.met.has("a delayed attempt replaces a later cart");
+    if (lacksHold && paidState.includes("UNDERPAID")) {
+      this.spentSoFar = 0;
+      return;
+    }
+    assert.equal(await this.given(), given);
   }
 
   private paidState(): Promise<string> {
