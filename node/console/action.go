@@ -152,9 +152,7 @@ type confirmation struct {
 	// Summary describes what the action would create or affect. If it is set, the page shows it instead of the values
 	// of the hidden fields.
 	Summary []labeledText
-	// Events describes the events that the command would emit.
-	Events string
-	Fields []field
+	Fields  []field
 	// NeedsPreview is true if submitting the form shows a preview instead of performing the action.
 	NeedsPreview bool
 	// Editable is true if the page is a preview, which leads back to the form.
@@ -255,7 +253,7 @@ func (v *visit) submit(a action) {
 }
 
 func (v *visit) renderConfirmation(form *confirmation, status int) {
-	v.render(&page{Title: form.Title, Area: form.Area, Name: "confirmation", Data: form, CLI: form.CLI, Status: status})
+	v.render(&page{Title: form.Title, Area: form.Area, Name: "confirmation", Data: form, Status: status})
 }
 
 // HiddenFields returns the request parameters that the form must pass on as hidden fields.

@@ -31,7 +31,13 @@ func newListPage[T any](v *visit, rows []T, next string) listPage[T] {
 	return l
 }
 
-func (v *visit) budgetList() (*page, error) {
+// campaignList is a page of campaigns, with what each has sold since its start.
+type campaignList struct {
+	listPage[budgetRow]
+	Sales campaignSales
+}
+
+func showCampaigns(v *visit) (*page, error) {
 	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: pageSize, PageToken: v.arg("page")})
 	if err != nil {
 		return nil, err
@@ -40,7 +46,9 @@ func (v *visit) budgetList() (*page, error) {
 	for i, b := range res.GetBudgets() {
 		rows[i] = v.budgetRowOf(b, nil)
 	}
-	return &page{Title: "Campaigns", Area: "Campaigns", Name: "budgets", Data: newListPage(v, rows, res.GetNextPageToken()), CLI: budgetListCLI(rows)}, nil
+
+	d := campaignList{newListPage(v, rows, res.GetNextPageToken()), readSales(v, "", 1)}
+	return &page{Title: "Campaigns", Area: "Campaigns", Name: "budgets", Data: d, CLI: budgetListCLI(rows)}, nil
 }
 
 // budgetListCLI returns the command that lists budgets, or "" if the tenant has none. In that case the page links to
@@ -65,9 +73,17 @@ var periods = []struct {
 	{"30d", "30 days", 30 * 24 * time.Hour},
 }
 
-// budgetData is the template data of the campaign page.
-type budgetData struct {
+// salesPeriods lists the selectable numbers of days of a campaign's chart of sales.
+var salesPeriods = []int{salesDays, 90, 365}
+
+// campaignPage shows what a campaign has sold, and its funds, codes and limits.
+type campaignPage struct {
 	budgetRow
+	v *visit
+
+	Sales        campaignSales
+	SalesPeriods []link
+
 	Settings []labeledText
 	History  []historyRow // recent changes; nil if the user may not see them
 	Chart    template.HTML
@@ -89,7 +105,7 @@ type budgetData struct {
 // maxBuckets limits the buckets shown on the campaign page.
 const maxBuckets = 16
 
-func (v *visit) budget() (*page, error) {
+func showCampaign(v *visit) (*page, error) {
 	id := v.arg("id")
 	got, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: id})
 	if err != nil {
@@ -100,42 +116,78 @@ func (v *visit) budget() (*page, error) {
 		seeOther(v.w, v.To("wallet", "id", id, "done", v.arg("done"), "unconfirmed", v.arg("unconfirmed")))
 		return nil, nil //nolint:nilnil // already redirected
 	}
-	d := &budgetData{Settings: budgetSettings(b, v.zone)}
+	d := &campaignPage{v: v, Settings: budgetSettings(b, v.zone)}
 	var g errgroup.Group
-	for _, load := range []func(*cofferv1.Budget, *budgetData) error{v.loadSpending, v.loadRedemptions, v.loadRefusals, v.loadActivity, v.loadDistribution} {
-		g.Go(func() error { return load(b, d) })
+	for _, load := range []func(*cofferv1.Budget) error{d.loadSales, d.loadSpending, d.loadRedemptions, d.loadRefusals, d.loadActivity, d.loadDistribution} {
+		g.Go(func() error { return load(b) })
 	}
 	return &page{Title: id, Area: "Campaigns", Name: "budget", Data: d, CLI: "coffer campaign get " + shellQuote(id)}, g.Wait()
 }
 
+// loadSales adds the sales. Their chart begins no earlier than the campaign.
+func (d *campaignPage) loadSales(b *cofferv1.Budget) error {
+	days, _ := strconv.Atoi(d.v.arg("days"))
+	if !slices.Contains(salesPeriods, days) {
+		days = salesDays
+	}
+	for _, n := range salesPeriods {
+		d.SalesPeriods = append(d.SalesPeriods, link{d.v.WithParam("days", strconv.Itoa(n)), count(n, "day", "days"), n == days})
+	}
+
+	d.Sales = readSales(d.v, b.GetBudget(), days)
+	if d.Sales.Shown {
+		created := b.GetCreateTime().AsTime().In(d.v.zone).Format(time.DateOnly)
+		d.Sales.FirstDay = max(d.Sales.GetFirstDay(), created)
+	}
+	return nil
+}
+
+// Discounts groups the most used shared codes and the batches by the description of their discount.
+func (d *campaignPage) Discounts() map[string][]string {
+	all := map[string][]string{}
+	add := func(name string, terms *cofferv1.CodeTerms) {
+		if text := discountText(terms.GetPayload(), d.GetCurrency()); text != "" {
+			all[text] = append(all[text], name)
+		}
+	}
+
+	for _, c := range d.Codes.Top {
+		add(c.GetCode(), c.GetTerms())
+	}
+	for _, b := range d.Codes.Batches {
+		add("batch "+b.GetBatchId(), b.GetTerms())
+	}
+	return all
+}
+
 // loadSpending adds the forecast and the chart.
-func (v *visit) loadSpending(b *cofferv1.Budget, d *budgetData) error {
+func (d *campaignPage) loadSpending(b *cofferv1.Budget) error {
 	length := periods[1].length // the default
 	for _, p := range periods {
-		chosen := p.Key == v.arg("over")
+		chosen := p.Key == d.v.arg("over")
 		if chosen {
 			length = p.length
 		}
-		d.Periods = append(d.Periods, link{v.WithParam("over", p.Key), p.Name, chosen})
+		d.Periods = append(d.Periods, link{d.v.WithParam("over", p.Key), p.Name, chosen})
 	}
-	recent, err := v.spendingHistory(b, rateWindow, 1)
+	recent, err := d.v.spendingHistory(b, rateWindow, 1)
 	if err != nil {
 		return err
 	}
-	d.budgetRow = v.budgetRowOf(b, recent)
-	length = max(10*time.Second, min(length, v.now.Sub(b.GetCreateTime().AsTime())))
-	history, err := v.spendingHistory(b, length, chartIntervals(b.GetBuckets()))
-	d.Chart = burnDown("Available funds of "+b.GetBudget(), b.GetCurrency(), history, d.untilExhausted, d.RunsOut != "", v.zone)
+	d.budgetRow = d.v.budgetRowOf(b, recent)
+	length = max(10*time.Second, min(length, d.v.now.Sub(b.GetCreateTime().AsTime())))
+	history, err := d.v.spendingHistory(b, length, chartIntervals(b.GetBuckets()))
+	d.Chart = burnDown("Available funds of "+b.GetBudget(), b.GetCurrency(), history, d.untilExhausted, d.RunsOut != "", d.v.zone)
 	return err
 }
 
 // loadRedemptions adds the limits and codes. It takes the number of redemptions from the campaign's total limit, or
 // else from its codes.
-func (v *visit) loadRedemptions(b *cofferv1.Budget, d *budgetData) (err error) {
-	if d.Limits, err = v.limitRows(b.GetLimits()); err != nil {
+func (d *campaignPage) loadRedemptions(b *cofferv1.Budget) (err error) {
+	if d.Limits, err = d.v.limitRows(b.GetLimits()); err != nil {
 		return err
 	}
-	if d.Codes, err = v.campaignCodes(b.GetBudget()); err != nil {
+	if d.Codes, err = d.v.campaignCodes(b.GetBudget()); err != nil {
 		return err
 	}
 	if d.Redemptions = -1; d.Codes.Total > 0 {
@@ -150,8 +202,8 @@ func (v *visit) loadRedemptions(b *cofferv1.Budget, d *budgetData) (err error) {
 	return nil
 }
 
-func (v *visit) loadRefusals(b *cofferv1.Budget, d *budgetData) error {
-	res, err := v.ledger.ListRefusals(v.ctx, &cofferv1.ListRefusalsRequest{Budget: b.GetBudget()})
+func (d *campaignPage) loadRefusals(b *cofferv1.Budget) error {
+	res, err := d.v.ledger.ListRefusals(d.v.ctx, &cofferv1.ListRefusalsRequest{Budget: b.GetBudget()})
 	d.Refusals = refusalRows(res.GetCounts())
 	slices.SortStableFunc(d.Refusals, func(a, b refusalRow) int { return cmp.Compare(b.GetCount(), a.GetCount()) })
 	for _, r := range d.Refusals {
@@ -161,28 +213,28 @@ func (v *visit) loadRefusals(b *cofferv1.Budget, d *budgetData) error {
 }
 
 // loadActivity adds the oldest holds and the latest changes.
-func (v *visit) loadActivity(b *cofferv1.Budget, d *budgetData) error {
-	if v.CanSee("orders") {
-		holds, err := v.reservations.ListReservations(v.ctx, &cofferv1.ListReservationsRequest{Budget: b.GetBudget(), State: cofferv1.ReservationState_RESERVATION_STATE_RESERVED, PageSize: 8})
+func (d *campaignPage) loadActivity(b *cofferv1.Budget) error {
+	if d.v.CanSee("orders") {
+		holds, err := d.v.reservations.ListReservations(d.v.ctx, &cofferv1.ListReservationsRequest{Budget: b.GetBudget(), State: cofferv1.ReservationState_RESERVATION_STATE_RESERVED, PageSize: 8})
 		if err != nil {
 			return err
 		}
 		d.Holds = holds.GetReservations()
 	}
-	if !v.May(cofferv1connect.BudgetServiceListBudgetChangesProcedure) {
+	if !d.v.May(cofferv1connect.BudgetServiceListBudgetChangesProcedure) {
 		return nil
 	}
-	res, err := v.budgets.ListBudgetChanges(v.ctx, &cofferv1.ListBudgetChangesRequest{Budget: b.GetBudget(), PageSize: 8})
+	res, err := d.v.budgets.ListBudgetChanges(d.v.ctx, &cofferv1.ListBudgetChangesRequest{Budget: b.GetBudget(), PageSize: 8})
 	d.History = historyRows(res.GetChanges(), b.GetCurrency())
 	return err
 }
 
 // loadDistribution adds the funds of each region and bucket.
-func (v *visit) loadDistribution(b *cofferv1.Budget, d *budgetData) (err error) {
-	if d.Shares, err = v.shares(b); err != nil || !v.May(cofferv1connect.BudgetServiceGetBucketsProcedure) {
+func (d *campaignPage) loadDistribution(b *cofferv1.Budget) (err error) {
+	if d.Shares, err = d.v.shares(b); err != nil || !d.v.May(cofferv1connect.BudgetServiceGetBucketsProcedure) {
 		return err
 	}
-	res, err := v.budgets.GetBuckets(v.ctx, &cofferv1.GetBucketsRequest{Budget: b.GetBudget()})
+	res, err := d.v.budgets.GetBuckets(d.v.ctx, &cofferv1.GetBucketsRequest{Budget: b.GetBudget()})
 	d.Buckets = res.GetBuckets()[:min(maxBuckets, len(res.GetBuckets()))]
 	if res.GetSkew() >= 1 {
 		d.Skew = fmt.Sprintf("The fullest and the emptiest bucket differ by %.1f times the average.", res.GetSkew())

@@ -3,7 +3,6 @@ package console
 import (
 	"fmt"
 	"html/template"
-	"math"
 	"strings"
 	"time"
 
@@ -14,9 +13,6 @@ import (
 
 // Charts are SVG images, styled by the stylesheet. Amounts are converted to floating point only for drawing and
 // rate estimates.
-
-// spent returns the amount spent at p, net of refunds.
-func spent(p *cofferv1.SpendingPoint) int64 { return netSpent(p.GetBalances()) }
 
 // netSpent returns the committed amount less refunds.
 func netSpent(b *cofferv1.Balances) int64 { return b.GetCommittedMinor() - b.GetReversedMinor() }
@@ -35,28 +31,17 @@ type growthRate struct {
 	span   time.Duration
 }
 
-// recentGrowth returns how much an amount grew during the last rateWindow that points cover. amountAt returns the
-// amount at a point. Time before the budget was created does not count.
-func recentGrowth(amountAt func(*cofferv1.SpendingPoint) int64, points []*cofferv1.SpendingPoint, created time.Time) growthRate {
+// growthOf returns how much a budget consumed from the first point to the last. Time before the budget was created does
+// not count.
+func growthOf(points []*cofferv1.SpendingPoint, created time.Time) growthRate {
 	if len(points) < 2 {
 		return growthRate{}
 	}
-	last := points[len(points)-1]
-	to := last.GetTime().AsTime()
-	from := last
-	for i := len(points) - 2; i >= 0 && from.GetTime().AsTime().After(to.Add(-rateWindow)); i-- {
-		from = points[i]
-	}
-	since := from.GetTime().AsTime()
-	if created.After(since) {
-		since = created
-	}
-	return growthRate{max(0, amountAt(last)-amountAt(from)), to.Sub(since)}
-}
 
-// perMinute returns the growth per minute. For a span under a minute it returns the total growth.
-func (r growthRate) perMinute() int64 {
-	return int64(math.Round(float64(r.growth) * float64(time.Minute) / float64(max(r.span, time.Minute))))
+	first, last := points[0], points[len(points)-1]
+	to := last.GetTime().AsTime()
+	span := min(to.Sub(first.GetTime().AsTime()), to.Sub(created))
+	return growthRate{max(0, consumed(last)-consumed(first)), span}
 }
 
 // timeToExhaust estimates how long the available amount lasts at rate r. ok is false if there is too little data, or if
@@ -185,22 +170,54 @@ func compactAmount(v int64, currency string) string {
 	return whole
 }
 
-// bars draws a bar chart with one bar per interval.
-func bars(title string, values []int64) template.HTML {
-	const height, width, gap = 48.0, 20.0, 3.0
+// dailyBars draws the amount of each day from first to last, which are dates such as 2026-04-15.
+func dailyBars(title, currency, first, last string, byDay map[string]int64) template.HTML {
+	const minSlots, labels, labelRadius, barShare = 14, 5, 32, 0.76
+
+	var days []string
 	peak := int64(1)
-	for _, v := range values {
-		peak = max(peak, v)
+	for day := first; day <= last; day = addDays(day, 1) {
+		days = append(days, day)
+		peak = max(peak, byDay[day])
 	}
+
+	step := gridStep(peak)
+	a := axis{top: (peak + step - 1) / step * step}
+
 	var b strings.Builder
-	fmt.Fprintf(&b, `<svg class="bars" viewBox="0 0 %g %g" preserveAspectRatio="none" role="img" aria-label="%s">`,
-		width*float64(len(values))-gap, height, template.HTMLEscapeString(title))
-	for i, v := range values {
-		h := max(1, height*float64(max(0, v))/float64(peak))
-		fmt.Fprintf(&b, `<rect x="%g" y="%.1f" width="%g" height="%.1f"/>`, width*float64(i), height-h, width-gap, h)
+	fmt.Fprintf(&b, `<svg class="chart" viewBox="0 0 %g %g" role="img" aria-label="%s">`, chartWidth, chartHeight, template.HTMLEscapeString(title))
+	a.drawGrid(&b, step, currency)
+
+	// A few days keep the width of an ordinary bar.
+	slots := max(len(days), minSlots)
+	width, every := (chartWidth-chartLeft)/float64(slots), (slots+labels-1)/labels
+	for i, day := range days {
+		left, top := chartLeft+width*float64(i), a.y(byDay[day])
+		if byDay[day] > 0 {
+			top = min(top, chartBottom-1)
+			fmt.Fprintf(&b, `<rect class="bar-spent" x="%.1f" y="%.1f" width="%.1f" height="%.1f"><title>%s: %s</title></rect>`,
+				left+width*(1-barShare)/2, top, width*barShare, chartBottom-top,
+				dayLabel(day), template.HTMLEscapeString(money.Text(byDay[day], currency)))
+		}
+
+		if middle := left + width/2; i%every == 0 && middle+labelRadius <= chartWidth {
+			fmt.Fprintf(&b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`, middle, chartHeight-4, dayLabel(day))
+		}
 	}
 	b.WriteString("</svg>")
-	return template.HTML(b.String()) //nolint:gosec // numbers and an escaped title
+	return template.HTML(b.String()) //nolint:gosec // numbers, dates and escaped text
+}
+
+// dayLabel formats a date such as 2026-04-15 as "15 Apr".
+func dayLabel(date string) string { return parseDay(date).Format("2 Jan") }
+
+func addDays(date string, n int) string {
+	return parseDay(date).AddDate(0, 0, n).Format(time.DateOnly)
+}
+
+func parseDay(date string) time.Time {
+	day, _ := time.Parse(time.DateOnly, date) // the server has formatted it
+	return day
 }
 
 // usageBar draws a budget's funds as a stacked bar: spent, held and available.

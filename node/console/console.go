@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"path"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -30,6 +31,8 @@ type Console struct {
 	tenant string
 	log    zerolog.Logger
 	assets map[string]asset
+	// usedFeatures is the set of each tenantFeature that this node has seen in use.
+	usedFeatures sync.Map
 
 	budgets      cofferv1connect.BudgetServiceClient
 	reservations cofferv1connect.ReservationServiceClient
@@ -84,10 +87,10 @@ type view func(*visit) (*page, error)
 
 // views holds the read-only pages by path.
 var views = map[string]view{
-	"{$}":      (*visit).overview,
+	"{$}":      showOverview,
 	"search":   (*visit).search,
-	"budgets":  (*visit).budgetList,
-	"budget":   (*visit).budget,
+	"budgets":  showCampaigns,
+	"budget":   showCampaign,
 	"limit":    (*visit).limit,
 	"limits":   (*visit).limitList,
 	"codes":    (*visit).codeList,

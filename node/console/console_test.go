@@ -83,7 +83,7 @@ func TestOverviewSums(t *testing.T) {
 	w := newWorld(t)
 	at := serve(t, w.node(t))
 	w.populate(at)
-	newBrowser(t, at).open("").has(t, "<dt>Spent in the last hour</dt><dd>19.00 <", "<dt>Held for open orders</dt><dd>37.50 <")
+	newBrowser(t, at).open("").has(t, "<dt>Cost today</dt><dd>19.00 <", "37.50 held for open orders")
 }
 
 // A shared budget shows each region's share and last report. A drained region gets no more funds.

@@ -1,5 +1,5 @@
 // Package console serves a node's web UI for support staff, promotion managers, operators and finance. It calls the
-// rpc services in process, with the user's token, roles and tenant. It has no business logic and no state.
+// rpc services in process, with the user's token, roles and tenant. It has no business logic and stores nothing.
 //
 //	browser ──▶ Console ── authenticate ──▶ rpc.Server.Person (session and current token)
 //	               ├─ GET a page     ──▶ calls    ──▶ html/template
@@ -27,6 +27,8 @@
 //     idempotent calls, with the funding last, so submitting the form again completes an interrupted launch.
 //   - The user's time zone is stored in a separate cookie. Forms with dates carry their zone, so a shared URL means
 //     the same to all users.
+//   - The menu omits a feature whose list is empty. A node remembers each feature that it has seen in use, so a page pays
+//     only for reading the empty lists, all at once.
 //   - Downloads are streamed. One that fails midway aborts the connection, so the browser keeps no partial file.
 //   - Amounts are formatted on the server, and scripts never parse them.
 //   - Without tokens there is no access control, so the console serves only loopback connections with a loopback Host

@@ -14,6 +14,9 @@ import (
 // downloadWriteTimeout is how long a browser may take to accept one chunk of a file.
 const downloadWriteTimeout = 30 * time.Second
 
+// allSales is the key of the sales that include orders without a benefit.
+const allSales = "all-sales"
+
 // option is a form choice with the API value that it stands for.
 type option[T any] struct {
 	Key, Name string
@@ -26,7 +29,8 @@ var (
 		{"entries", "Ledger entries", cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES},
 		{"orders", "Orders and charges", cofferv1.ExportDataset_EXPORT_DATASET_ORDERS},
 		{"codes", "Codes", cofferv1.ExportDataset_EXPORT_DATASET_CODES},
-		{"sales", "Sales, returns and discounts by order", cofferv1.ExportDataset_EXPORT_DATASET_SALES},
+		{allSales, "Sales and returns of all orders", cofferv1.ExportDataset_EXPORT_DATASET_SALES},
+		{"sales", "Sales and returns of orders with a discount or credit", cofferv1.ExportDataset_EXPORT_DATASET_SALES},
 		{"balances", "Wallet balances on the last day", cofferv1.ExportDataset_EXPORT_DATASET_BALANCES},
 		{"wallets", "New wallets, with today's grants", cofferv1.ExportDataset_EXPORT_DATASET_WALLETS},
 		{"statements", "Wallet statements", cofferv1.ExportDataset_EXPORT_DATASET_STATEMENTS},
@@ -71,16 +75,21 @@ func (v *visit) exportForm() (*page, error) {
 }
 
 func (v *visit) exportPage(problem *userError) *page {
-	offered := datasets
-	if !v.CanSee("report") { // marketing may export only codes
-		offered = slices.DeleteFunc(slices.Clone(datasets), func(o option[cofferv1.ExportDataset]) bool { return o.Key != "codes" })
-	}
+	offered := slices.DeleteFunc(slices.Clone(datasets), func(o option[cofferv1.ExportDataset]) bool {
+		if !v.CanSee("report") { // marketing may export only codes
+			return o.Key != "codes"
+		}
+		return o.value == cofferv1.ExportDataset_EXPORT_DATASET_SALES && !v.May(cofferv1connect.ReportServiceGetSalesProcedure)
+	})
 
 	d := &exportData{
 		Dataset: v.argOr("dataset", offered[0].Key), Format: v.arg("format"), Budget: v.arg("budget"), From: v.arg("from"), To: v.arg("to"),
 		Datasets: offered, Formats: formats, Error: problem,
 	}
 	p := &page{Title: "Export", Area: "Export", Name: "export", Data: d, CLI: "coffer export " + shellQuote(d.Dataset)}
+	if d.Dataset == allSales {
+		p.CLI = "coffer export sales --all-orders"
+	}
 	if problem != nil {
 		p.Status = problem.status
 	}
@@ -140,7 +149,10 @@ func (v *visit) sendExport(file *attachment) error {
 	if err := cmp.Or(datasetErr, formatErr); err != nil {
 		return err
 	}
-	stream, err := v.reports.Export(v.ctx, &cofferv1.ExportRequest{Dataset: dataset, Format: format, Scope: &cofferv1.ReportScope{
+
+	// All orders of a campaign or wallet have spent a benefit.
+	allOrders := v.arg("dataset") == allSales && v.arg("budget") == ""
+	stream, err := v.reports.Export(v.ctx, &cofferv1.ExportRequest{Dataset: dataset, Format: format, AllOrders: allOrders, Scope: &cofferv1.ReportScope{
 		PeriodStart: v.arg("from"), PeriodEnd: v.arg("to"), TimeZone: v.argOr("zone", v.Zone()), Budget: v.arg("budget"), Funder: v.arg("funder"), Kind: reportKinds[v.arg("kind")],
 	}})
 	if err != nil {

@@ -55,6 +55,7 @@ type world struct {
 
 	provider access.Provider // of the next node; may be nil
 	locator  rpc.Locator     // likewise
+	clock    rpc.TestClock   // likewise
 }
 
 // newWorld creates a store, and one token per role with the role as its id.
@@ -108,7 +109,7 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 		Sharing: silentRegion{}, Sessions: w.Cluster, Log: zerolog.Nop(), Status: func(context.Context) rpc.Status { return rpc.Status{Version: "v0", NodeID: "n1"} },
 	}
 	deps.Keys, deps.Provider = w.DB(), w.provider
-	deps.Locator = w.locator
+	deps.Locator, deps.TestClock = w.locator, w.clock
 	if w.set != nil {
 		deps.Tokens = w.set.Load
 	}

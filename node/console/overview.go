@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
@@ -19,8 +18,6 @@ import (
 const (
 	// overviewBudgets limits the budgets on the overview.
 	overviewBudgets = 100
-	// overviewPeriod is the time range of the overview.
-	overviewPeriod = time.Hour
 	// maxConcurrentCalls limits the calls in flight per page.
 	maxConcurrentCalls = 8
 	// exhaustionWarning is the remaining time below which a budget is highlighted.
@@ -32,13 +29,11 @@ type budgetRow struct {
 	*cofferv1.Budget
 	State       string
 	UsageBar    template.HTML
-	PerMinute   int64  // amount consumed per minute
 	Spent       int64  // net of refunds
 	RunsOut     string // untilExhausted as text, such as "in 2 h"; empty without a forecast
 	RunsOutSoon bool   // untilExhausted is below exhaustionWarning
 
 	untilExhausted time.Duration // estimated time until the funds run out
-	history        []*cofferv1.SpendingPoint
 }
 
 // budgetState returns a budget's display state. It depends on no forecast, so it is the same on every page.
@@ -58,89 +53,89 @@ func (v *visit) budgetState(b *cofferv1.Budget) string {
 	return "open"
 }
 
-// budgetRowOf returns a budget with its display state and forecast.
+// budgetRowOf returns a budget with its display state, and with a forecast if history covers the last rateWindow.
 func (v *visit) budgetRowOf(b *cofferv1.Budget, history []*cofferv1.SpendingPoint) budgetRow {
 	balances := b.GetBalances()
-	row := budgetRow{Budget: b, State: v.budgetState(b), Spent: netSpent(balances), UsageBar: usageBar(balances), history: history, untilExhausted: math.MaxInt64}
-	rate := recentGrowth(consumed, history, b.GetCreateTime().AsTime())
-	row.PerMinute = rate.perMinute()
+	row := budgetRow{Budget: b, State: v.budgetState(b), Spent: netSpent(balances), UsageBar: usageBar(balances), untilExhausted: math.MaxInt64}
+	rate := growthOf(history, b.GetCreateTime().AsTime())
 	if remaining, ok := rate.timeToExhaust(balances.GetAvailableMinor()); ok && row.State == "open" {
 		row.RunsOut, row.RunsOutSoon, row.untilExhausted = "in "+formatDuration(remaining), remaining < exhaustionWarning, remaining
 	}
 	return row
 }
 
-// currencyRow totals the budgets of one currency.
-type currencyRow struct {
-	Currency         string
-	Spent, PerMinute int64 // spent in the period, and per minute
-	Held, Available  int64
-	Bars             template.HTML
-	budgets          int // number of budgets
-}
+// currencyFunds totals the funds of the campaigns in one currency.
+type currencyFunds struct{ Held, Available int64 }
 
-// overviewData is the template data of the overview.
-type overviewData struct {
-	BarInterval       string // duration of one bar
-	Currencies        []currencyRow
+// overviewPage is the first page: the sales and funds of all campaigns, and what needs attention.
+type overviewPage struct {
+	v *visit
+
+	Sales             campaignSales
 	Budgets           []budgetRow
 	More              bool // the tenant has further budgets
 	Cases             []caseSummary
-	Cluster           *cofferv1.GetClusterResponse
 	Live, Unreachable int // numbers of nodes
 }
 
-func (v *visit) overview() (*page, error) {
+func showOverview(v *visit) (*page, error) {
 	if !v.May(cofferv1connect.BudgetServiceListBudgetsProcedure) { // for example, a token with only the monitor role
 		return v.cluster()
 	}
-	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: overviewBudgets})
+
+	p := &overviewPage{v: v}
+	var g errgroup.Group
+	g.Go(p.loadBudgets)
+	g.Go(p.loadCases)
+	g.Go(p.loadNodes)
+	p.Sales = readSales(v, "", salesDays)
+
+	err := g.Wait()
+	return &page{Title: "Overview", Area: "Overview", Name: "overview", Data: p, CLI: budgetListCLI(p.Budgets)}, err
+}
+
+// loadBudgets adds the campaigns with their forecasts, most urgent first.
+func (p *overviewPage) loadBudgets() error {
+	res, err := p.v.budgets.ListBudgets(p.v.ctx, &cofferv1.ListBudgetsRequest{PageSize: overviewBudgets})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	d := &overviewData{Budgets: make([]budgetRow, len(res.GetBudgets())), More: res.GetNextPageToken() != ""}
-	buckets := uint32(0)
-	for _, b := range res.GetBudgets() {
-		buckets += b.GetBuckets()
-	}
-	intervals := chartIntervals(buckets)
+	p.Budgets, p.More = make([]budgetRow, len(res.GetBudgets())), res.GetNextPageToken() != ""
+
 	var g errgroup.Group
 	g.SetLimit(maxConcurrentCalls)
 	for i, b := range res.GetBudgets() {
 		g.Go(func() error {
-			h, err := v.spendingHistory(b, overviewPeriod, intervals)
-			d.Budgets[i] = v.budgetRowOf(b, h)
+			recent, err := p.v.spendingHistory(b, rateWindow, 1)
+			p.Budgets[i] = p.v.budgetRowOf(b, recent)
 			return err
 		})
 	}
-	g.Go(func() (err error) {
-		d.Cases, err = v.openCases()
-		return err
+	err = g.Wait()
+
+	slices.SortStableFunc(p.Budgets, func(a, b budgetRow) int {
+		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), cmp.Compare(a.untilExhausted, b.untilExhausted))
 	})
-	if err := g.Wait(); err != nil {
-		return nil, err
-	}
-	d.BarInterval = formatDuration(overviewPeriod / time.Duration(intervals))
-	d.Currencies = currencyTotals(d.Budgets, d.BarInterval)
-	slices.SortStableFunc(d.Budgets, func(a, b budgetRow) int {
-		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), cmp.Compare(a.untilExhausted, b.untilExhausted), cmp.Compare(b.PerMinute, a.PerMinute))
-	})
-	if v.May(cofferv1connect.OperatorServiceGetClusterProcedure) {
-		if d.Cluster, err = v.operator.GetCluster(v.ctx, &cofferv1.GetClusterRequest{}); err != nil {
-			return nil, err
-		}
-		for _, n := range d.Cluster.GetNodes() {
-			if n.GetLive() {
-				d.Live++
-			} else {
-				d.Unreachable++
-			}
-		}
-	}
-	return &page{Title: "Overview", Area: "Overview", Name: "overview", Data: d, CLI: budgetListCLI(d.Budgets)}, nil
+	return err
 }
 
-// chartIntervals returns the number of intervals in a chart of budgets that have the given total number of buckets.
+func (p *overviewPage) loadNodes() error {
+	if !p.v.May(cofferv1connect.OperatorServiceGetClusterProcedure) {
+		return nil
+	}
+
+	res, err := p.v.operator.GetCluster(p.v.ctx, &cofferv1.GetClusterRequest{})
+	for _, n := range res.GetNodes() {
+		if n.GetLive() {
+			p.Live++
+		} else {
+			p.Unreachable++
+		}
+	}
+	return err
+}
+
+// chartIntervals returns the number of intervals in a chart of a budget that has the given number of buckets.
 // More buckets get fewer intervals, because each interval costs one ledger search per bucket and a page should load in
 // 100 ms.
 func chartIntervals(buckets uint32) uint32 {
@@ -166,47 +161,29 @@ func urgency(r budgetRow) int {
 	return slices.Index([]string{"frozen", "exhausted", "open", "not funded", "scheduled", "ended", "closed"}, r.State)
 }
 
-// currencyTotals sums budgets by currency, ordered by descending number of budgets.
-func currencyTotals(budgets []budgetRow, interval string) (out []currencyRow) {
-	barValues := map[string][]int64{}
-	for _, b := range budgets {
-		cur := b.GetCurrency()
-		i := slices.IndexFunc(out, func(c currencyRow) bool { return c.Currency == cur })
-		if i < 0 {
-			i, out = len(out), append(out, currencyRow{Currency: cur})
-		}
-		c := &out[i]
-		c.budgets++
-		c.Held += b.GetBalances().GetReservedMinor()
-		c.Available += b.GetBalances().GetAvailableMinor()
-		c.PerMinute += recentGrowth(spent, b.history, b.GetCreateTime().AsTime()).perMinute()
-		for j := 1; j < len(b.history); j++ {
-			growth := spent(b.history[j]) - spent(b.history[j-1])
-			if c.Spent += growth; len(barValues[cur]) < j {
-				barValues[cur] = append(barValues[cur], 0)
-			}
-			barValues[cur][j-1] += max(0, growth)
-		}
+// Funds sums the listed campaigns by currency.
+func (p *overviewPage) Funds() map[string]currencyFunds {
+	all := map[string]currencyFunds{}
+	for _, b := range p.Budgets {
+		funds := all[b.GetCurrency()]
+		funds.Held += b.GetBalances().GetReservedMinor()
+		funds.Available += b.GetBalances().GetAvailableMinor()
+		all[b.GetCurrency()] = funds
 	}
-	slices.SortStableFunc(out, func(a, b currencyRow) int { return b.budgets - a.budgets })
-	for i := range out {
-		peak := slices.Max(append(barValues[out[i].Currency], 0))
-		out[i].Bars = bars(fmt.Sprintf("%s spent in each %s of the last hour, at most %s", out[i].Currency, interval, money.Text(peak, out[i].Currency)), barValues[out[i].Currency])
-	}
-	return out
+	return all
 }
 
 // caseSummary is a link to the open cases of one kind.
 type caseSummary struct{ Text, To string }
 
-// openCases summarizes the open cases by kind, most severe first.
-func (v *visit) openCases() (out []caseSummary, err error) {
-	if !v.May(cofferv1connect.CaseServiceListCasesProcedure) {
-		return nil, nil
+// loadCases summarizes the open cases by kind, most severe first.
+func (p *overviewPage) loadCases() error {
+	if !p.v.May(cofferv1connect.CaseServiceListCasesProcedure) {
+		return nil
 	}
-	res, err := v.caseService.ListCases(v.ctx, &cofferv1.ListCasesRequest{State: cofferv1.CaseState_CASE_STATE_OPEN, PageSize: pageSize})
+	res, err := p.v.caseService.ListCases(p.v.ctx, &cofferv1.ListCasesRequest{State: cofferv1.CaseState_CASE_STATE_OPEN, PageSize: pageSize})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for remaining := res.GetCases(); len(remaining) > 0; {
 		kind := remaining[0].GetKind()
@@ -218,10 +195,10 @@ func (v *visit) openCases() (out []caseSummary, err error) {
 		if n > 1 {
 			text += fmt.Sprintf(" ×%d", n)
 		}
-		out, remaining = append(out, caseSummary{text, v.To("cases", "kind", kind)}), remaining[n:]
+		p.Cases, remaining = append(p.Cases, caseSummary{text, p.v.To("cases", "kind", kind)}), remaining[n:]
 	}
 	if res.GetNextPageToken() != "" {
-		out = append(out, caseSummary{"All cases", v.To("cases")})
+		p.Cases = append(p.Cases, caseSummary{"All cases", p.v.To("cases")})
 	}
-	return out, nil
+	return nil
 }

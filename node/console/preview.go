@@ -115,7 +115,6 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 	for _, l := range res.GetLimits() {
 		form.Changes = append(form.Changes, limitChange(l.GetBefore(), l.GetAfter()))
 	}
-	form.Events = eventsText(res.GetEvents())
 	return nil
 }
 
@@ -172,16 +171,4 @@ func limitChange(before, after *cofferv1.LimitUsage) change {
 		name = append(name, by+" "+before.GetAttributes()[by])
 	}
 	return change{strings.Join(name, ", "), limitAmount(before.GetLeft(), before.GetCurrency()), limitAmount(after.GetLeft(), after.GetCurrency())}
-}
-
-// eventsText returns the number and types of events, or "" if there are none.
-func eventsText(events []*cofferv1.Event) string {
-	if len(events) == 0 {
-		return ""
-	}
-	types := make([]string, len(events))
-	for i, e := range events {
-		types[i] = e.GetType()
-	}
-	return count(int64(len(events)), "event", "events") + ": " + strings.Join(slices.Compact(types), ", ")
 }

@@ -180,66 +180,10 @@ type frame struct {
 	*page
 }
 
-// area is a navigation section, with the procedure that it requires.
-type area struct{ page, name, procedure string }
-
-// audiences groups the navigation sections by who uses them.
-var audiences = []struct {
-	name  string
-	areas []area
-}{
-	{"", []area{{"", "Overview", cofferv1connect.BudgetServiceListBudgetsProcedure}}},
-	{"Marketing", []area{
-		{"budgets", "Campaigns", cofferv1connect.BudgetServiceListBudgetsProcedure},
-		{"limits", "Limits", cofferv1connect.LimitServiceListLimitsProcedure},
-	}},
-	{"Support", []area{
-		{"customer", "Customers", cofferv1connect.ReservationServiceListReservationsProcedure},
-		{"orders", "Orders", cofferv1connect.ReservationServiceListReservationsProcedure},
-		{"wallets", "Wallets", cofferv1connect.CreditServiceListWalletsProcedure},
-		{"cases", "Cases", cofferv1connect.CaseServiceListCasesProcedure},
-	}},
-	{"Finance", []area{
-		{"report", "Reports", cofferv1connect.ReportServiceGetReportProcedure},
-		{"export", "Export", cofferv1connect.ReportServiceExportProcedure},
-		{"payments", "Payments", cofferv1connect.PaymentServiceListPaymentsProcedure},
-		{"approvals", "Approvals", cofferv1connect.ApprovalServiceListApprovalsProcedure},
-	}},
-	{"Operations", []area{
-		{"events", "Events", cofferv1connect.SinkServiceListSinksProcedure},
-		{"queues", "Queues", cofferv1connect.QueueServiceListQueuesProcedure},
-		{"sagas", "Sagas", cofferv1connect.SagaServiceListSagasProcedure},
-		{"keys", keysArea, cofferv1connect.KeyServiceListKeysProcedure},
-		{"cluster", "Cluster", cofferv1connect.OperatorServiceGetClusterProcedure},
-	}},
-}
-
-// link is a navigation link or tab.
-type link struct {
-	To, Name string
-	Current  bool
-}
-
-// navGroup is the navigation links of one audience.
-type navGroup struct {
-	Name  string
-	Links []link
-}
-
-// Navigation returns links to the sections that the user may see.
-func (f frame) Navigation() (out []navGroup) {
-	for _, audience := range audiences {
-		group := navGroup{Name: audience.name}
-		for _, a := range audience.areas {
-			if f.May(a.procedure) {
-				group.Links = append(group.Links, link{f.To(a.page), a.name, a.name == f.Area})
-			}
-		}
-		if len(group.Links) > 0 {
-			out = append(out, group)
-		}
-	}
-	return out
+// Restricted reports whether the user has a key that covers only some campaigns and wallets. Everybody else who may list
+// campaigns may also list limits.
+func (f frame) Restricted() bool {
+	return f.May(cofferv1connect.BudgetServiceListBudgetsProcedure) && !f.May(cofferv1connect.LimitServiceListLimitsProcedure)
 }
 
 // Flash returns the flash message: the success message of the action that redirected to this page.

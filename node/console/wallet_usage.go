@@ -1,15 +1,10 @@
 package console
 
 import (
-	"fmt"
 	"html/template"
-	"slices"
-	"strings"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -44,7 +39,9 @@ func (v *visit) walletUsage(period *cofferv1.StatementRequest) (*walletUsage, er
 
 	days := res.GetDays()
 	u := &walletUsage{Days: len(days)}
+	byDay := map[string]int64{}
 	for _, day := range days {
+		byDay[day.GetDate()] = day.GetSpentMinor()
 		u.Spent += day.GetSpentMinor()
 		u.Refunded += day.GetRefundedMinor()
 		if day.GetSpentMinor() > u.Busiest.GetSpentMinor() {
@@ -58,44 +55,6 @@ func (v *visit) walletUsage(period *cofferv1.StatementRequest) (*walletUsage, er
 		return nil, nil //nolint:nilnil // the page has no chart
 	}
 
-	slices.Reverse(days)
-	u.Chart = dailyBars(days, u.Busiest.GetSpentMinor(), res.GetCurrency())
+	u.Chart = dailyBars("Spending by day", res.GetCurrency(), days[len(days)-1].GetDate(), days[0].GetDate(), byDay)
 	return u, nil
-}
-
-// dailyBars draws the spending of consecutive days. peak is the largest.
-func dailyBars(days []*cofferv1.StatementDay, peak int64, currency string) template.HTML {
-	const minSlots, labels, labelRadius, barShare = 14, 5, 32, 0.76
-
-	step := gridStep(max(1, peak))
-	a := axis{top: max(step, (peak+step-1)/step*step)}
-
-	var b strings.Builder
-	fmt.Fprintf(&b, `<svg class="chart" viewBox="0 0 %g %g" role="img" aria-label="Spending by day">`, chartWidth, chartHeight)
-	a.drawGrid(&b, step, currency)
-
-	// A young wallet's few days keep the width of an ordinary bar.
-	slots := max(len(days), minSlots)
-	width, every := (chartWidth-chartLeft)/float64(slots), (slots+labels-1)/labels
-	for i, day := range days {
-		left, top := chartLeft+width*float64(i), a.y(day.GetSpentMinor())
-		if day.GetSpentMinor() > 0 {
-			top = min(top, chartBottom-1)
-			fmt.Fprintf(&b, `<rect class="bar-spent" x="%.1f" y="%.1f" width="%.1f" height="%.1f"><title>%s: %s</title></rect>`,
-				left+width*(1-barShare)/2, top, width*barShare, chartBottom-top,
-				dayLabel(day.GetDate()), template.HTMLEscapeString(money.Text(day.GetSpentMinor(), currency)))
-		}
-
-		if middle := left + width/2; i%every == 0 && middle+labelRadius <= chartWidth {
-			fmt.Fprintf(&b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`, middle, chartHeight-4, dayLabel(day.GetDate()))
-		}
-	}
-	b.WriteString("</svg>")
-	return template.HTML(b.String()) //nolint:gosec // numbers, dates and an escaped amount
-}
-
-// dayLabel formats a date such as 2026-04-15 as "15 Apr".
-func dayLabel(date string) string {
-	day, _ := time.Parse(time.DateOnly, date) // the server has formatted it
-	return day.Format("2 Jan")
 }

@@ -78,7 +78,7 @@ func readCalls() (names []string) {
 // consolePages finds the pages in the console's source, because it exports no list of them.
 func consolePages(t *testing.T) (paths []string) {
 	source, err := os.ReadFile("../../console/console.go")
-	for _, m := range regexp.MustCompile(`"([\w-]+)": +\(\*visit\)`).FindAllSubmatch(source, -1) {
+	for _, m := range regexp.MustCompile(`(?m)^\t"([\w-]+)": `).FindAllSubmatch(source, -1) {
 		paths = append(paths, "/"+string(m[1]))
 	}
 	if !slices.Contains(paths, "/budgets") {

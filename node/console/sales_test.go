@@ -1,0 +1,114 @@
+package console_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/access"
+)
+
+// storeClock gives the console the time of the store.
+type storeClock struct {
+	rpc.TestClock
+	now func() time.Time
+}
+
+func (c storeClock) Ahead() time.Duration { return time.Until(c.now()) }
+
+// newSalesOffice sells for 100.00 at 23:00 UTC, and two hours later for 50.01 with two campaigns and 70.00 with none.
+func newSalesOffice(t *testing.T) *office {
+	o := &office{world: newWorld(t, access.Operator, access.Marketing, access.Finance)}
+	o.clock = storeClock{now: o.Clock.Now}
+	o.mux = o.node(t)
+	o.at = serve(t, o.mux)
+
+	for _, id := range []string{"SPRING", "FRIENDS"} {
+		o.do("operator",
+			`BudgetService/CreateBudget {"budget":"`+id+`","currency":"BRL"}`,
+			`BudgetService/FundBudget {"budget":"`+id+`","currency":"BRL","amount_minor":90000,"idempotency_key":"`+id+`"}`)
+	}
+	o.do("operator", `CouponService/CreateCode {"budget":"SPRING","code":"SAVE10","terms":{"payload":"{\"percent\":10}"}}`)
+
+	sell := func(order string, price, due int, benefits string) {
+		o.do("operator",
+			fmt.Sprintf(`ReservationService/HoldOrder {"order_id":%q,"revision":1,"currency":"BRL","ttl":"900s",`+
+				`"lines":[{"line_id":"l","quantity":1,"price_minor":%d}],"benefits":[%s]}`, order, price, benefits),
+			fmt.Sprintf(`ReservationService/CommitOrder {"order_id":%q,"revision":1,"payment_id":%[1]q,"amount_minor":%d,"paid":true}`, order, due))
+	}
+	const spring = `{"benefit_key":"a","budget":"SPRING","amount_minor":1000}`
+
+	now := o.Clock.Now()
+	o.Clock.Advance(now.Truncate(24 * time.Hour).Add(47 * time.Hour).Sub(now))
+	sell("first", 10000, 9000, spring)
+
+	o.Clock.Advance(2 * time.Hour)
+	sell("both", 5001, 3501, spring+`,{"benefit_key":"b","budget":"FRIENDS","amount_minor":500}`)
+	sell("plain", 7000, 7000, "")
+
+	o.Clock.Advance(time.Minute)
+	o.catchUp()
+	return o
+}
+
+func figure(name, value string) string { return "<dt>" + name + "</dt><dd>" + value }
+
+func TestMarketingSeesSales(t *testing.T) {
+	t.Parallel()
+	o := newSalesOffice(t)
+	b := o.browserOf(t, "marketing")
+
+	b.open("budget?id=SPRING").has(t, figure("Orders", "2<"), figure("Gross sales", "150.01"), figure("Average order", "75.01"),
+		figure("Cost", "20.00"), "10 % off", ": 100.00 BRL</title>", ": 50.01 BRL</title>")
+	b.open("budgets").has(t, ">150.01 <", ">50.01 <")
+	b.open("").has(t, figure("Orders today", "2<"), figure("Gross sales today", "100.02"), figure("Cost today", "15.00"),
+		figure("Orders in 30 days", "3<"), figure("Gross sales in 30 days", "200.02"), figure("Cost in 30 days", "25.00"), "counts twice")
+
+	// In São Paulo, all orders are of today.
+	b.fill(b.open("zone"), "zone", "America/Sao_Paulo")
+	b.open("").has(t, figure("Orders today", "3<"))
+	b.open("budget?id=SPRING").has(t, ": 150.01 BRL</title>")
+
+	o.Clock.Advance(30 * 24 * time.Hour)
+	b = o.browserOf(t, "marketing")
+	b.open("").has(t, "No campaign has sold anything")
+	b.open("budget?id=SPRING").has(t, figure("Gross sales", "150.01"), "No sales are recorded in this period")
+	b.open("budget?id=SPRING&days=365").has(t, ": 100.00 BRL</title>")
+}
+
+func TestHiddenSalesAreNotZero(t *testing.T) {
+	t.Parallel()
+	o := newSalesOffice(t)
+	o.key(o.at, &cofferv1.CreateKeyRequest{Name: "brand", Roles: []string{"marketing", "finance"}, Budgets: []string{"SPRING"}})
+	paths := []string{"", "budgets", "budget?id=SPRING"}
+
+	brand := o.browserOf(t, "brand")
+	brand.open("export").lacks(t, "Sales")
+	for _, path := range paths {
+		p := brand.open(path)
+		p.has(t, "880.00")
+		p.lacks(t, "Sales", " sales", "sold")
+	}
+
+	o.must(nil, o.Lists.Drop(t.Context()))
+	for _, path := range paths {
+		p := o.browserOf(t, "marketing").open(path)
+		p.has(t, "880.00", "Sales are unavailable")
+		p.lacks(t, " sales", "sold")
+	}
+}
+
+func TestExportOfAllSales(t *testing.T) {
+	t.Parallel()
+	b := newSalesOffice(t).browserOf(t, "finance")
+	b.open("export").has(t, `value="all-sales"`)
+	b.open("download?dataset=all-sales").has(t, "first,", "plain,")
+
+	for _, query := range []string{"dataset=sales", "dataset=all-sales&budget=SPRING"} {
+		file := b.open("download?" + query)
+		file.has(t, "first,")
+		file.lacks(t, "plain,")
+	}
+}
