@@ -13,8 +13,8 @@ import (
 )
 
 // budgetForm returns the base confirmation page for a budget action, and the budget. verb names the action in the title
-// and on the button. cli is the equivalent subcommand of "coffer campaign".
-func (v *visit) budgetForm(verb, cli string) (*confirmation, *cofferv1.Budget, error) {
+// and on the button.
+func (v *visit) budgetForm(verb string) (*confirmation, *cofferv1.Budget, error) {
 	id := v.arg("id")
 	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: id})
 	if err != nil {
@@ -22,7 +22,6 @@ func (v *visit) budgetForm(verb, cli string) (*confirmation, *cofferv1.Budget, e
 	}
 	return &confirmation{
 		Title: verb + " " + id, Area: areaOf(res.GetBudget()), Button: verb, Back: v.To("budget", "id", id), Fields: []field{reasonField(v, "Recorded in the ledger")},
-		CLI: "coffer campaign " + cli + " " + shellQuote(id),
 	}, res.GetBudget(), nil
 }
 
@@ -35,7 +34,7 @@ func areaOf(b *cofferv1.Budget) string {
 }
 
 func (v *visit) confirmFreeze() (*confirmation, error) {
-	form, _, err := v.budgetForm("Freeze", "freeze")
+	form, _, err := v.budgetForm("Freeze")
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +54,7 @@ func (v *visit) freeze() (string, error) {
 }
 
 func (v *visit) confirmUnfreeze() (*confirmation, error) {
-	form, _, err := v.budgetForm("Unfreeze", "unfreeze")
+	form, _, err := v.budgetForm("Unfreeze")
 	if err != nil {
 		return nil, err
 	}
@@ -75,14 +74,13 @@ func (v *visit) unfreeze() (string, error) {
 }
 
 func (v *visit) confirmReshard() (*confirmation, error) {
-	form, b, err := v.budgetForm("Reshard", "reshard")
+	form, b, err := v.budgetForm("Reshard")
 	if err != nil {
 		return nil, err
 	}
 	form.Text = "More buckets handle more concurrent orders; fewer buckets need less rebalancing. Orders continue during the change."
 	hint := fmt.Sprintf("1 to 256; currently %d", b.GetBuckets())
 	form.Fields = append([]field{{Name: "buckets", Label: "Buckets", Hint: hint, Value: v.arg("buckets"), Kind: "number", Max: 3}}, form.Fields...)
-	form.CLI += " BUCKETS"
 	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.reshardRequest()
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Reshard{Reshard: m}}, err
@@ -125,7 +123,7 @@ func (v *visit) budgetFields(b *cofferv1.Budget) []field {
 }
 
 func (v *visit) confirmUpdate() (*confirmation, error) {
-	form, b, err := v.budgetForm("Edit", "update")
+	form, b, err := v.budgetForm("Edit")
 	if err != nil {
 		return nil, err
 	}

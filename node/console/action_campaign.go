@@ -147,7 +147,7 @@ func (v *visit) launchCampaign() (string, error) {
 }
 
 func (v *visit) confirmClose() (*confirmation, error) {
-	form, _, err := v.budgetForm("Close", "close")
+	form, _, err := v.budgetForm("Close")
 	if err != nil {
 		return nil, err
 	}
@@ -174,14 +174,14 @@ func (v *visit) defundRequest() (*cofferv1.DefundBudgetRequest, error) {
 }
 
 func (v *visit) confirmDefund() (*confirmation, error) {
-	form, b, err := v.budgetForm("Withdraw", "defund")
+	form, b, err := v.budgetForm("Withdraw")
 	if err != nil {
 		return nil, err
 	}
 	amount := v.amountField(b.GetCurrency())
 	amount.Hint = "Up to " + inputAmount(b.GetBalances().GetAvailableMinor(), b.GetCurrency())
 	form.Title, form.Text = "Withdraw funds from "+b.GetBudget(), "Only available funds can be withdrawn. Amounts held for orders stay."
-	form.Fields, form.CLI = append([]field{amount}, form.Fields...), form.CLI+" --amount AMOUNT"
+	form.Fields = append([]field{amount}, form.Fields...)
 	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.defundRequest()
 		form.Button += " " + money.Text(m.GetAmountMinor(), b.GetCurrency())
@@ -200,7 +200,7 @@ func (v *visit) defund() (string, error) {
 
 func (v *visit) confirmCreateWallet() (*confirmation, error) {
 	return &confirmation{
-		Title: "New wallet", Area: "Wallets", Button: "Create wallet", Back: v.To("wallets"), CLI: "coffer wallet create WALLET --currency CURRENCY",
+		Title: "New wallet", Area: "Wallets", Button: "Create wallet", Back: v.To("wallets"),
 		Text: "A wallet holds one customer's credits. It starts empty.",
 		Fields: []field{
 			{Name: "id", Label: "ID", Hint: "Use the customer's ID to show the wallet on their page", Value: v.arg("id"), Max: maxIDBytes},

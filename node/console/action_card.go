@@ -92,7 +92,6 @@ func (v *visit) confirmSellCard() (*confirmation, error) {
 		Title: "Sell a gift card", Area: "Wallets", Button: "Create card", Back: v.To("wallets"),
 		Text:   "Anyone who knows the card's code can spend its balance.",
 		Fields: append(creditFields(v), originField(v), priceField(v), reasonField(v, "Such as the order in which it was bought")),
-		CLI:    "coffer card sell --amount AMOUNT --currency CURRENCY",
 	}
 	v.withTwoSteps(form, func() error {
 		_, err := v.newCredits()
@@ -124,7 +123,7 @@ func (v *visit) takeCode() string {
 }
 
 func (v *visit) confirmReplaceCard() (*confirmation, error) {
-	w, form, err := v.walletForm("Replace the gift card", "Replace card", "coffer card replace %s")
+	w, form, err := v.walletForm("Replace the gift card", "Replace card")
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +145,7 @@ func (v *visit) replaceCard() (string, error) {
 }
 
 func (v *visit) confirmExtendCard() (*confirmation, error) {
-	_, form, err := v.walletForm("Extend the gift card", "Extend", "coffer card extend %s --expires TIME")
+	_, form, err := v.walletForm("Extend the gift card", "Extend")
 	if err != nil {
 		return nil, err
 	}

@@ -10,12 +10,11 @@ import (
 )
 
 // codeForm returns the base confirmation page for an action on a code.
-func (v *visit) codeForm(verb, command string) (*confirmation, *cofferv1.Coupon, error) {
+func (v *visit) codeForm(verb string) (*confirmation, *cofferv1.Coupon, error) {
 	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: v.arg("id")})
 	c := res.GetCoupon()
 	return &confirmation{
 		Title: verb + " code " + maskedCode(c), Area: "Campaigns", Button: verb, Back: v.To("code", "id", c.GetCodeId()),
-		CLI: "coffer code " + command + " " + shellQuote(c.GetCodeId()),
 	}, c, err
 }
 
@@ -44,7 +43,7 @@ func (v *visit) edited(name string) bool {
 }
 
 func (v *visit) confirmChangeCode() (*confirmation, error) {
-	form, c, err := v.codeForm("Change", "update")
+	form, c, err := v.codeForm("Change")
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +59,6 @@ func (v *visit) confirmChangeCode() (*confirmation, error) {
 	if res.GetBudget().GetPolicy().GetRegion() != "" {
 		form.Text += " The form shows this region's part of the uses; a new number is the total of all regions."
 	}
-	form.CLI += " --uses USES --ends TIME"
 	currency := res.GetBudget().GetCurrency()
 	form.Fields = append(v.withShownValues(v.termFields(c, currency)), v.zoneField("For the end"))
 	return v.withTwoSteps(form, func() (err error) {
@@ -151,7 +149,7 @@ func (v *visit) changeCode() (string, error) {
 // confirmPauseCode and pauseCode serve both pause-code and resume-code.
 func (v *visit) confirmPauseCode() (*confirmation, error) {
 	verb := strings.TrimSuffix(v.Path(), "-code")
-	form, _, err := v.codeForm(capitalize(verb), verb)
+	form, _, err := v.codeForm(capitalize(verb))
 	form.Text = "A paused code is refused, and keeps its uses. Orders that already hold it can still be paid."
 	return form, err
 }
@@ -179,7 +177,6 @@ func (v *visit) confirmChangeBatch() (*confirmation, error) {
 			choice("state", "State", pauseLabels, b.GetPaused()),
 			choice("claims", "Unused codes", claimLabels, b.GetTerms().GetNoClaims()),
 		}),
-		CLI: "coffer code batch pause " + shellQuote(b.GetBatchId()),
 	}, err
 }
 

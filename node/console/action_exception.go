@@ -69,16 +69,14 @@ func (v *visit) describeException(form *confirmation, l *cofferv1.Limit, subject
 }
 
 func (v *visit) confirmSetException() (*confirmation, error) {
-	form, l, err := v.limitForm("Set", "update")
+	form, l, err := v.limitForm("Set")
 	if err != nil {
 		return nil, err
 	}
 
-	maximum, flag := v.maxField(l)
 	form.Title, form.Button = "Set an exception to limit "+l.GetLimit(), "Set exception"
 	form.Text += " An exception replaces that maximum in every period, until it ends."
-	form.CLI += flag + " --for NAME=VALUE"
-	form.Fields = append(subjectFields(l, nil), maximum,
+	form.Fields = append(subjectFields(l, nil), v.maxField(l),
 		field{Name: "until", Label: "Ends", Hint: "Time in " + v.Zone() + ". Empty: never", Kind: "datetime-local", Optional: true},
 		field{Name: "zone", Value: v.Zone(), Hidden: true},
 	)
@@ -103,7 +101,7 @@ func (v *visit) confirmSetException() (*confirmation, error) {
 }
 
 func (v *visit) setException() (string, error) {
-	_, l, err := v.limitForm("", "update")
+	_, l, err := v.limitForm("")
 	if err != nil {
 		return "", err
 	}
@@ -116,14 +114,13 @@ func (v *visit) setException() (string, error) {
 }
 
 func (v *visit) confirmRemoveException() (*confirmation, error) {
-	form, l, err := v.limitForm("Remove", "update")
+	form, l, err := v.limitForm("Remove")
 	if err != nil {
 		return nil, err
 	}
 
 	form.Title, form.Button = "Remove an exception from limit "+l.GetLimit(), "Remove exception"
 	form.Text += " That maximum applies again at once."
-	form.CLI += " --for NAME=VALUE --remove"
 	form.Fields = subjectFields(l, nil)
 	v.restoreValues(form.Fields)
 
@@ -137,7 +134,7 @@ func (v *visit) confirmRemoveException() (*confirmation, error) {
 }
 
 func (v *visit) removeException() (string, error) {
-	_, l, err := v.limitForm("", "update")
+	_, l, err := v.limitForm("")
 	if err != nil {
 		return "", err
 	}

@@ -28,7 +28,6 @@ func (v *visit) confirmGrant() (*confirmation, error) {
 			{Name: "priority", Label: "Priority", Hint: "0 to 1000; grants with lower numbers are spent first", Value: v.arg("priority"), Kind: "number", Optional: true},
 			reasonField(v, "Shown in the wallet's statement"),
 		},
-		CLI: "coffer wallet grant " + shellQuote(id) + " --amount AMOUNT",
 	}, res.GetWallet().GetCurrency(), func(fund *cofferv1.FundBudgetRequest) (*cofferv1.PreviewRequest, error) {
 		m, err := v.grantRequest(fund)
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Grant{Grant: m}}, err

@@ -21,7 +21,7 @@ var resetLabels = []string{"never", "every hour", "every day", "every week", "ev
 
 func (v *visit) confirmCreateLimit() (*confirmation, error) {
 	form := &confirmation{
-		Title: "New limit", Area: "Limits", Button: "Create limit", Back: v.To("limits"), CLI: "coffer limit create LIMIT --by customer --uses 1",
+		Title: "New limit", Area: "Limits", Button: "Create limit", Back: v.To("limits"),
 		Text: "A limit caps uses or spending. It applies to the campaigns that you attach it to, and counts them together.",
 		Fields: []field{
 			{Name: "id", Label: "ID", Hint: "Such as once-a-day", Max: maxIDBytes},
@@ -122,15 +122,13 @@ func splitList(s string) (out []string) {
 	return out
 }
 
-// maxField returns the field for a maximum of l, and the command line's flag for it.
-func (v *visit) maxField(l *cofferv1.Limit) (f field, flag string) {
-	f = field{Name: "max", Label: "Maximum number of uses", Value: v.arg("max"), Max: 30}
-	if l.GetCurrency() == "" {
-		return f, " --uses USES"
+// maxField returns the field for a maximum of l.
+func (v *visit) maxField(l *cofferv1.Limit) field {
+	f := field{Name: "max", Label: "Maximum number of uses", Value: v.arg("max"), Max: 30}
+	if l.GetCurrency() != "" {
+		f.Label = "Maximum in " + l.GetCurrency()
 	}
-
-	f.Label = "Maximum in " + l.GetCurrency()
-	return f, " --amount AMOUNT"
+	return f
 }
 
 // maxArg parses a limit's maximum: an amount, or a number of uses if currency is empty.
@@ -155,7 +153,7 @@ func (v *visit) createLimit() (string, error) {
 }
 
 // limitForm returns the base confirmation page for a limit action.
-func (v *visit) limitForm(verb, cli string) (*confirmation, *cofferv1.Limit, error) {
+func (v *visit) limitForm(verb string) (*confirmation, *cofferv1.Limit, error) {
 	id := v.arg("id")
 	res, err := v.limits.GetLimit(v.ctx, &cofferv1.GetLimitRequest{Limit: id})
 	if err != nil {
@@ -163,7 +161,6 @@ func (v *visit) limitForm(verb, cli string) (*confirmation, *cofferv1.Limit, err
 	}
 	return &confirmation{
 		Title: verb + " limit " + id, Area: "Limits", Button: verb, Back: v.To("limit", "id", id), Text: "Limit " + id + " allows " + limitText(res.GetLimit()) + ".",
-		CLI: "coffer limit " + cli + " " + shellQuote(id),
 	}, res.GetLimit(), nil
 }
 
@@ -176,14 +173,12 @@ func (v *visit) updateLimit(m *cofferv1.UpdateLimitRequest, page, id string) (st
 }
 
 func (v *visit) confirmChangeLimit() (*confirmation, error) {
-	form, l, err := v.limitForm("Change", "update")
+	form, l, err := v.limitForm("Change")
 	if err != nil {
 		return nil, err
 	}
 	form.Text += " The new maximum applies to new orders at once."
-	maximum, flag := v.maxField(l)
-	form.Fields = []field{maximum}
-	form.CLI += flag
+	form.Fields = []field{v.maxField(l)}
 	return v.withTwoSteps(form, func() error {
 		n, err := v.maxArg(l.GetCurrency())
 		if err == nil {
@@ -194,7 +189,7 @@ func (v *visit) confirmChangeLimit() (*confirmation, error) {
 }
 
 func (v *visit) changeLimit() (string, error) {
-	_, l, err := v.limitForm("", "update")
+	_, l, err := v.limitForm("")
 	if err != nil {
 		return "", err
 	}
@@ -206,7 +201,7 @@ func (v *visit) changeLimit() (string, error) {
 }
 
 func (v *visit) confirmPauseLimit() (*confirmation, error) {
-	form, _, err := v.limitForm("Pause", "pause")
+	form, _, err := v.limitForm("Pause")
 	if err == nil {
 		form.Danger = true
 		form.Text += " While it is paused, it refuses no orders and does not count them. To stop orders, freeze the campaign instead."
@@ -219,7 +214,7 @@ func (v *visit) pauseLimit() (string, error) {
 }
 
 func (v *visit) confirmResumeLimit() (*confirmation, error) {
-	form, _, err := v.limitForm("Resume", "resume")
+	form, _, err := v.limitForm("Resume")
 	if err == nil {
 		form.Text += " Orders placed during the pause are not counted."
 	}
@@ -258,11 +253,6 @@ func (v *visit) confirmExtraUse() (*confirmation, error) {
 	form.Text += " A refused order stays refused, so ask the customer to check out again."
 	form.Changes = []change{{"Maximum", limitAmount(u.GetMax(), ""), limitAmount(raised, "")}, {"Left", limitAmount(max(0, u.GetLeft()), ""), limitAmount(max(0, raised-used), "")}}
 	form.Fields = []field{{Name: "max", Value: strconv.FormatInt(raised, 10), Hidden: true}}
-	id := shellQuote(a.GetLimit())
-	form.CLI = fmt.Sprintf("coffer limit update %s --uses %d --for %s", id, raised, shellQuote(customerAttribute+"="+customer))
-	if a.Code != "" {
-		form.CLI = fmt.Sprintf("coffer code update %s --per-customer %d --customer %s", id, raised, shellQuote(customer))
-	}
 	return form, nil
 }
 
@@ -318,7 +308,7 @@ func (v *visit) extraUse() (string, error) {
 }
 
 func (v *visit) confirmAttachLimit() (*confirmation, error) {
-	form, b, err := v.budgetForm("Attach", "update")
+	form, b, err := v.budgetForm("Attach")
 	if err != nil {
 		return nil, err
 	}
@@ -333,16 +323,16 @@ func (v *visit) confirmAttachLimit() (*confirmation, error) {
 		}
 	}
 	form.Title, form.Text = "Attach a limit to "+b.GetBudget(), "The limit counts new orders only."
-	form.Fields, form.CLI = append([]field{choice}, form.Fields...), ""
+	form.Fields = append([]field{choice}, form.Fields...)
 	return v.withLimitsPreview(form, b, true), nil
 }
 
 func (v *visit) confirmDetachLimit() (*confirmation, error) {
-	form, b, err := v.budgetForm("Detach", "update")
+	form, b, err := v.budgetForm("Detach")
 	if err != nil {
 		return nil, err
 	}
-	form.Title, form.Danger, form.CLI = "Detach limit "+v.arg("limit")+" from "+b.GetBudget(), true, ""
+	form.Title, form.Danger = "Detach limit "+v.arg("limit")+" from "+b.GetBudget(), true
 	form.Text = "The limit will no longer refuse or count this campaign's orders."
 	return v.withLimitsPreview(form, b, false), nil
 }

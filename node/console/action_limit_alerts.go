@@ -39,14 +39,13 @@ func percentsText(percents []uint32) string {
 }
 
 func (v *visit) confirmLimitAlerts() (*confirmation, error) {
-	form, l, err := v.limitForm("Change", "update")
+	form, l, err := v.limitForm("Change")
 	if err != nil {
 		return nil, err
 	}
 
 	form.Title = "Change the alerts of limit " + l.GetLimit()
 	form.Text += " Each alert sends one event per subject and period, to the sinks that ask for coffer.limit.*."
-	form.CLI += " --alert-at PERCENT"
 	form.Fields = []field{alertsField(percentsText(l.GetAlertPercents()))}
 	v.restoreValues(form.Fields)
 

@@ -70,12 +70,11 @@ func (v *visit) withFundPreview(
 }
 
 func (v *visit) confirmFund() (*confirmation, error) {
-	form, b, err := v.budgetForm("Add", "fund")
+	form, b, err := v.budgetForm("Add")
 	if err != nil {
 		return nil, err
 	}
 	form.Title, form.Text = "Add funds to "+b.GetBudget(), "The funds can be spent immediately."
-	form.CLI += " --amount AMOUNT"
 	return v.withFundPreview(form, b.GetCurrency(), func(m *cofferv1.FundBudgetRequest) (*cofferv1.PreviewRequest, error) {
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: m}}, nil
 	}), nil

@@ -8,7 +8,7 @@ import (
 )
 
 func (v *visit) confirmTransferCredits() (*confirmation, error) {
-	w, form, err := v.walletForm("Transfer credits from "+v.arg("id"), "Transfer", "coffer wallet transfer %s INTO --amount AMOUNT")
+	w, form, err := v.walletForm("Transfer credits from "+v.arg("id"), "Transfer")
 	if err != nil {
 		return nil, err
 	}
@@ -39,8 +39,7 @@ func (v *visit) transferCredits() (string, error) {
 }
 
 func (v *visit) confirmRedeemCode() (*confirmation, error) {
-	const command = "coffer code redeem CODE --wallet %s --customer ID --amount AMOUNT"
-	w, form, err := v.walletForm("Redeem a code into "+v.arg("id"), "Redeem", command)
+	w, form, err := v.walletForm("Redeem a code into "+v.arg("id"), "Redeem")
 	if err != nil {
 		return nil, err
 	}

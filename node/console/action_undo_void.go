@@ -8,7 +8,7 @@ import (
 
 // confirmUndoVoid asks for the grant's name, because a wallet does not list a void grant.
 func (v *visit) confirmUndoVoid() (*confirmation, error) {
-	w, form, err := v.walletForm("Undo a void", "Give back", "coffer wallet undo-void %s GRANT")
+	w, form, err := v.walletForm("Undo a void", "Give back")
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"fmt"
 	"strconv"
 
 	"github.com/coffer-ledger/coffer/ledger/money"
@@ -15,12 +14,11 @@ func (v *visit) namedWallet() (*cofferv1.Wallet, error) {
 	return res.GetWallet(), err
 }
 
-// walletForm starts the form of an action on namedWallet, whose name replaces the %s in command.
-func (v *visit) walletForm(title, button, command string) (*cofferv1.Wallet, *confirmation, error) {
+// walletForm starts the form of an action on namedWallet.
+func (v *visit) walletForm(title, button string) (*cofferv1.Wallet, *confirmation, error) {
 	w, err := v.namedWallet()
 	return w, &confirmation{
 		Title: title, Area: "Wallets", Button: button, Back: v.To("wallet", "id", w.GetWallet()),
-		CLI: fmt.Sprintf(command, shellQuote(w.GetWallet())),
 	}, err
 }
 
@@ -57,7 +55,7 @@ const (
 )
 
 func (v *visit) confirmTakeBack() (*confirmation, error) {
-	w, form, err := v.walletForm("Take back credits", "Take back", "coffer wallet void %s GRANT --amount AMOUNT")
+	w, form, err := v.walletForm("Take back credits", "Take back")
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +106,7 @@ func (v *visit) takeBack() (string, error) {
 }
 
 func (v *visit) confirmMerge() (*confirmation, error) {
-	_, form, err := v.walletForm("Merge "+v.arg("id")+" into another wallet", "Merge", "coffer wallet merge %s INTO")
+	_, form, err := v.walletForm("Merge "+v.arg("id")+" into another wallet", "Merge")
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +133,7 @@ func (v *visit) merge() (string, error) {
 }
 
 func (v *visit) confirmAlert() (*confirmation, error) {
-	w, form, err := v.walletForm("Alert on a low balance", "Save", "coffer wallet update %s --alert-below AMOUNT")
+	w, form, err := v.walletForm("Alert on a low balance", "Save")
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +160,7 @@ const (
 )
 
 func (v *visit) confirmDebt() (*confirmation, error) {
-	w, form, err := v.walletForm("Debt for delivered work", "Save", "coffer wallet update %s --debt-cap AMOUNT --settle-into-debt")
+	w, form, err := v.walletForm("Debt for delivered work", "Save")
 	if err != nil {
 		return nil, err
 	}

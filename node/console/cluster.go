@@ -52,19 +52,19 @@ func formatSeconds(s float64) string { return formatDuration(time.Duration(s * f
 
 // nodeForm returns the confirmation page for draining or undraining a node. flags is appended to the equivalent command
 // line.
-func (v *visit) nodeForm(verb, flags, text string) (*confirmation, error) {
+func (v *visit) nodeForm(verb, text string) (*confirmation, error) {
 	id := v.arg("id")
-	return &confirmation{Title: verb + " " + id, Area: "Cluster", Button: verb, Text: text, Back: v.To("cluster"), CLI: "coffer cluster drain " + shellQuote(id) + flags}, nil
+	return &confirmation{Title: verb + " " + id, Area: "Cluster", Button: verb, Text: text, Back: v.To("cluster")}, nil
 }
 
 func (v *visit) confirmDrain() (*confirmation, error) {
-	return v.nodeForm("Drain", "", "The other nodes take over its buckets. It forwards requests to them until it is stopped.")
+	return v.nodeForm("Drain", "The other nodes take over its buckets. It forwards requests to them until it is stopped.")
 }
 
 func (v *visit) drain() (string, error) { return v.setDrain(false) }
 
 func (v *visit) confirmUndrain() (*confirmation, error) {
-	return v.nodeForm("Undrain", " --undo", "The node takes over its share of the buckets again.")
+	return v.nodeForm("Undrain", "The node takes over its share of the buckets again.")
 }
 
 func (v *visit) undrain() (string, error) { return v.setDrain(true) }
@@ -76,7 +76,7 @@ func (v *visit) setDrain(undo bool) (string, error) {
 
 func (v *visit) confirmGoLive() (*confirmation, error) {
 	return &confirmation{
-		Title: "Take this store live", Area: "Cluster", Button: "Go live", Danger: true, Back: v.To("cluster"), CLI: "coffer cluster live",
+		Title: "Take this store live", Area: "Cluster", Button: "Go live", Danger: true, Back: v.To("cluster"),
 		Text: "All pending messages are sent: events to sinks, queries to payment channels and saga steps. If the original store is still live, receivers get them twice.",
 	}, nil
 }

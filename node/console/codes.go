@@ -156,12 +156,11 @@ func (v *visit) parseCodes(currency string) (campaign.Codes, error) {
 }
 
 func (v *visit) confirmAddCodes() (*confirmation, error) {
-	form, budget, err := v.budgetForm("Add codes to", "")
+	form, budget, err := v.budgetForm("Add codes to")
 	if err != nil {
 		return nil, err
 	}
 	form.Button, form.Text, form.Fields = "Add codes", "The codes draw on the campaign's budget, and its limits and dates apply to them.", codeFields()
-	form.CLI = "coffer code create " + shellQuote(v.arg("id")) + " CODE"
 
 	suggested, err := v.suggestedDiscount(budget)
 	form.Fields = append(form.Fields, suggested...)
@@ -207,14 +206,13 @@ func (v *visit) addCodes() (string, error) {
 }
 
 func (v *visit) confirmIssueCode() (*confirmation, error) {
-	form, budget, err := v.budgetForm("Issue a code of", "")
+	form, budget, err := v.budgetForm("Issue a code of")
 	if err != nil {
 		return nil, err
 	}
 	customer := v.arg("customer")
 	form.Area, form.Button, form.Back = "Customers", "Issue code", v.To("customer", "id", customer)
 	form.Text = "Customer " + customer + " gets a new single-use code that only they can redeem. The campaign's limits and dates still apply."
-	form.CLI = "coffer code create " + shellQuote(v.arg("id")) + " --customer " + shellQuote(customer) + " --key KEY"
 	form.Fields, err = v.suggestedDiscount(budget)
 	v.restoreValues(form.Fields)
 	return form, err

@@ -152,16 +152,16 @@ func (v *visit) parked() (*page, error) {
 }
 
 // sinkForm returns the base confirmation page for a sink.
-func (v *visit) sinkForm(verb, cli string) (*confirmation, error) {
+func (v *visit) sinkForm(verb string) (*confirmation, error) {
 	id := v.arg("id")
 	if _, err := v.sinks.GetSink(v.ctx, &cofferv1.GetSinkRequest{Name: id}); err != nil {
 		return nil, err
 	}
-	return &confirmation{Title: verb + " sink " + id, Area: "Events", Button: verb, Back: v.To("sink", "id", id), CLI: "coffer events sinks " + cli + " " + shellQuote(id)}, nil
+	return &confirmation{Title: verb + " sink " + id, Area: "Events", Button: verb, Back: v.To("sink", "id", id)}, nil
 }
 
 func (v *visit) confirmPause() (*confirmation, error) {
-	form, err := v.sinkForm("Pause", "pause")
+	form, err := v.sinkForm("Pause")
 	if err == nil {
 		form.Text, form.Fields = "Deliveries stop. Undelivered events are kept indefinitely.", []field{reasonField(v, "Shown on the sink's page")}
 	}
@@ -174,7 +174,7 @@ func (v *visit) pause() (string, error) {
 }
 
 func (v *visit) confirmResume() (*confirmation, error) {
-	form, err := v.sinkForm("Resume", "resume")
+	form, err := v.sinkForm("Resume")
 	if err == nil {
 		form.Text = "Deliveries continue where they stopped."
 	}
@@ -187,11 +187,10 @@ func (v *visit) resume() (string, error) {
 }
 
 func (v *visit) confirmRewind() (*confirmation, error) {
-	form, err := v.sinkForm("Rewind", "rewind")
+	form, err := v.sinkForm("Rewind")
 	if err == nil {
 		form.Danger, form.Text = true, "All events since this time are redelivered with their original IDs. A time after the last delivery skips events."
 		form.Fields = []field{{Name: "since", Label: "Since", Hint: "Time in " + v.Zone(), Value: v.arg("since"), Kind: "datetime-local"}, {Name: "zone", Value: v.Zone(), Hidden: true}}
-		form.CLI += " --since 2h"
 	}
 	return form, err
 }
@@ -207,7 +206,7 @@ func (v *visit) rewind() (string, error) {
 }
 
 // parkedForm returns the base confirmation page for a parked key.
-func (v *visit) parkedForm(verb, cli string) (*confirmation, error) {
+func (v *visit) parkedForm(verb string) (*confirmation, error) {
 	sink, key := v.arg("sink"), v.arg("id")
 	res, err := v.sinks.GetParked(v.ctx, &cofferv1.GetParkedRequest{Sink: sink, Key: key})
 	if err != nil {
@@ -218,12 +217,11 @@ func (v *visit) parkedForm(verb, cli string) (*confirmation, error) {
 	}
 	return &confirmation{
 		Title: verb + " " + key, Area: "Events", Button: verb, Back: v.To("parked", "sink", sink, "id", key),
-		CLI: "coffer events parked " + cli + " " + shellQuote(sink) + " " + shellQuote(key),
 	}, nil
 }
 
 func (v *visit) confirmRetry() (*confirmation, error) {
-	form, err := v.parkedForm("Retry", "retry")
+	form, err := v.parkedForm("Retry")
 	if err == nil {
 		form.Text = "Sink " + v.arg("sink") + " receives the events of this key again, in order."
 	}
@@ -236,7 +234,7 @@ func (v *visit) retry() (string, error) {
 }
 
 func (v *visit) confirmSkip() (*confirmation, error) {
-	form, err := v.parkedForm("Skip", "skip")
+	form, err := v.parkedForm("Skip")
 	if err == nil {
 		form.Danger, form.Text = true, "Sink "+v.arg("sink")+" will never receive event "+v.arg("event")+". The events queued behind it are delivered."
 		form.Fields = []field{reasonField(v, "Saved with the event")}

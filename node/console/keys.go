@@ -93,7 +93,7 @@ func (v *visit) rotateKey() (string, error) {
 func (v *visit) confirmRevokeKey() (*confirmation, error) {
 	form := v.keyForm("Revoke", "Its calls fail within seconds. This cannot be undone.",
 		reasonField(v, "Recorded in the activity log"))
-	form.Danger, form.CLI = true, "coffer key revoke "+shellQuote(v.arg("id"))
+	form.Danger = true
 	return form, nil
 }
 

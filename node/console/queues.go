@@ -57,7 +57,7 @@ func (v *visit) queue() (*page, error) {
 }
 
 // deadLetterForm returns the base confirmation page for a dead letter. The page says so if the task is no longer dead.
-func (v *visit) deadLetterForm(verb, cli string) (*confirmation, error) {
+func (v *visit) deadLetterForm(verb string) (*confirmation, error) {
 	queue, id := v.arg("queue"), v.arg("id")
 	res, err := v.queues.GetQueueJob(v.ctx, &cofferv1.GetQueueJobRequest{Queue: queue, JobId: id})
 	if err != nil {
@@ -67,7 +67,6 @@ func (v *visit) deadLetterForm(verb, cli string) (*confirmation, error) {
 	form := &confirmation{
 		Title: verb + " task " + id, Area: "Queues", Button: verb, Back: v.To("queue", "id", queue),
 		Text: "The task failed permanently after " + count(j.GetLeases(), "attempt", "attempts") + ": " + strings.TrimSuffix(j.GetLastError(), ".") + ".",
-		CLI:  "coffer queue dead " + cli + " " + shellQuote(queue) + " " + shellQuote(id),
 	}
 	if j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_DEAD {
 		form.Text = "It is no longer a dead letter: it is " + enumLabel(j.GetState()) + "."
@@ -76,7 +75,7 @@ func (v *visit) deadLetterForm(verb, cli string) (*confirmation, error) {
 }
 
 func (v *visit) confirmReplay() (*confirmation, error) {
-	form, err := v.deadLetterForm("Replay", "replay")
+	form, err := v.deadLetterForm("Replay")
 	if err == nil {
 		form.Text += " Replaying it resets its attempt count."
 	}
@@ -90,7 +89,7 @@ func (v *visit) replay() (string, error) {
 }
 
 func (v *visit) confirmDiscard() (*confirmation, error) {
-	form, err := v.deadLetterForm("Discard", "discard")
+	form, err := v.deadLetterForm("Discard")
 	if err == nil {
 		form.Danger, form.Fields = true, []field{reasonField(v, "Saved with the task")}
 		form.Text += " A discarded task is never run."

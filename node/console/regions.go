@@ -49,7 +49,7 @@ func (v *visit) shares(b *cofferv1.Budget) (*cofferv1.GetSharesResponse, error) 
 func (v *visit) confirmDrainRegion() (*confirmation, error) {
 	id := v.arg("id")
 	return &confirmation{
-		Title: "Drain region " + id, Area: "Cluster", Button: "Drain", Back: v.To("cluster"), CLI: "coffer region drain " + shellQuote(id),
+		Title: "Drain region " + id, Area: "Cluster", Button: "Drain", Back: v.To("cluster"),
 		Text: "The region receives no more funds of shared budgets, and transfers its available funds to the other regions.",
 	}, nil
 }
@@ -59,7 +59,7 @@ func (v *visit) drainRegion() (string, error) { return v.setDrainRegion(false) }
 func (v *visit) confirmUndrainRegion() (*confirmation, error) {
 	id := v.arg("id")
 	return &confirmation{
-		Title: "Undrain region " + id, Area: "Cluster", Button: "Undrain", Back: v.To("cluster"), CLI: "coffer region drain " + shellQuote(id) + " --undo",
+		Title: "Undrain region " + id, Area: "Cluster", Button: "Undrain", Back: v.To("cluster"),
 		Text: "The region gets its share of shared budgets again.",
 	}, nil
 }

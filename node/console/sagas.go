@@ -59,7 +59,7 @@ func (v *visit) saga() (*page, error) {
 }
 
 // sagaForm returns the base confirmation page for a saga.
-func (v *visit) sagaForm(verb, cli, text string, needsReason bool) (*confirmation, error) {
+func (v *visit) sagaForm(verb, text string, needsReason bool) (*confirmation, error) {
 	id := v.arg("id")
 	res, err := v.sagas.GetSaga(v.ctx, &cofferv1.GetSagaRequest{SagaId: id})
 	if err != nil {
@@ -67,7 +67,6 @@ func (v *visit) sagaForm(verb, cli, text string, needsReason bool) (*confirmatio
 	}
 	form := &confirmation{
 		Title: verb + " saga " + id, Area: "Sagas", Button: verb, Back: v.To("saga", "id", id), Text: "The saga is " + enumLabel(res.GetSaga().GetState()) + ". " + text,
-		CLI: "coffer saga " + cli + " " + shellQuote(id),
 	}
 	if needsReason {
 		form.Fields = []field{reasonField(v, "Recorded in the saga's history")}
@@ -76,7 +75,7 @@ func (v *visit) sagaForm(verb, cli, text string, needsReason bool) (*confirmatio
 }
 
 func (v *visit) confirmRetrySaga() (*confirmation, error) {
-	return v.sagaForm("Retry", "retry", "Failed and waiting steps are retried now.", false)
+	return v.sagaForm("Retry", "Failed and waiting steps are retried now.", false)
 }
 
 func (v *visit) retrySaga() (string, error) {
@@ -85,7 +84,7 @@ func (v *visit) retrySaga() (string, error) {
 }
 
 func (v *visit) confirmCompensateSaga() (*confirmation, error) {
-	form, err := v.sagaForm("Undo", "compensate", "Running steps finish, and then all completed steps are undone.", true)
+	form, err := v.sagaForm("Undo", "Running steps finish, and then all completed steps are undone.", true)
 	if err == nil {
 		form.Danger = true
 	}
@@ -98,7 +97,7 @@ func (v *visit) compensateSaga() (string, error) {
 }
 
 func (v *visit) confirmStopSaga() (*confirmation, error) {
-	return v.sagaForm("Stop", "stop", "Nothing more is sent until it is resumed.", true)
+	return v.sagaForm("Stop", "Nothing more is sent until it is resumed.", true)
 }
 
 func (v *visit) stopSaga() (string, error) {
@@ -107,7 +106,7 @@ func (v *visit) stopSaga() (string, error) {
 }
 
 func (v *visit) confirmResumeSaga() (*confirmation, error) {
-	return v.sagaForm("Resume", "resume", "It continues with its next step.", false)
+	return v.sagaForm("Resume", "It continues with its next step.", false)
 }
 
 func (v *visit) resumeSaga() (string, error) {
@@ -116,9 +115,8 @@ func (v *visit) resumeSaga() (string, error) {
 }
 
 func (v *visit) confirmSettleSaga() (*confirmation, error) {
-	form, err := v.sagaForm("Settle", "settle", "Complete step "+v.arg("step")+" manually, and describe what you did. The step then counts as done.", true)
+	form, err := v.sagaForm("Settle", "Complete step "+v.arg("step")+" manually, and describe what you did. The step then counts as done.", true)
 	if err == nil {
-		form.CLI += " " + shellQuote(v.arg("step"))
 		form.Fields[0].Label = "What you did"
 		form.Fields = append(form.Fields, field{Name: "step", Value: v.arg("step"), Hidden: true})
 	}
