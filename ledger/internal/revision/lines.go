@@ -53,6 +53,15 @@ func (l Lines) complete() {
 
 // changes returns the goods that have come back since the revision was held, and those whose earlier return is undone.
 func (l Lines) changes() (returned, restored []*Return) {
+	returned, restored = l.allChanges()
+	for i, goods := range returned {
+		returned[i] = l.ownPart(goods, restored)
+	}
+	return returned, restored
+}
+
+// allChanges is like changes, but includes lines that the revision never had.
+func (l Lines) allChanges() (returned, restored []*Return) {
 	for i := range l.standing.history.Refunds {
 		r := &l.standing.history.Refunds[i]
 
@@ -196,6 +205,7 @@ func (l Lines) figures() account.Returns {
 	}
 	f.PricedIn = l.pricedIn(f.PricedIn)
 
+	f.Value = -l.foreignPrice()
 	for r := range each(h.Refunds) {
 		if r.Return != nil {
 			f.Unrelated += r.Return.Unrelated

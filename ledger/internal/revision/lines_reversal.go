@@ -61,3 +61,30 @@ func (l Lines) hasLaterReturns() bool {
 
 // neededOf returns what a benefit is to pay for the remaining lines and the fees.
 func (l Lines) neededOf(benefit string) int64 { return l.shareOf(benefit) + l.FeesOf(benefit) }
+
+// ownPart leaves out of an earlier revision's return the lines that this one lacks. An edit swaps laces of 20 for boots of
+// 100, its payment is reversed, and the laces come back. If the edit is paid again, the boots still cost 100.
+func (l Lines) ownPart(goods *Return, restored []*Return) *Return {
+	if goods.Revision >= l.revision.Number {
+		return goods
+	}
+
+	lacks := func(line basket.Line) bool {
+		restores := func(undone *Return) bool { return undone.Line(line.ID) != nil }
+		return l.revision.Basket.Line(line.ID) == nil && !slices.ContainsFunc(restored, restores)
+	}
+
+	own := *goods
+	own.Table = goods.Clone()
+	own.Lines = slices.DeleteFunc(own.Lines, lacks)
+	return &own
+}
+
+// foreignPrice returns the price of the lines that ownPart leaves out, which do not lower this revision's total.
+func (l Lines) foreignPrice() (sum int64) {
+	returned, restored := l.allChanges()
+	for _, goods := range returned {
+		sum += goods.Price() - l.ownPart(goods, restored).Price()
+	}
+	return sum
+}

@@ -21,8 +21,6 @@ type checkout struct {
 	charged  [maxPayment + 1]int
 	payments int
 	drained  amounts
-	// paidFor is the revision of each payment.
-	paidFor [maxPayment + 1]int
 	// returnedAt is the latest page's revision when the laces came back, or 0.
 	returnedAt int
 }
@@ -50,13 +48,6 @@ func (c *checkout) money() (sum int) {
 	return sum
 }
 
-// repaysSwap reports whether a payment would meet a known fault, which the search leaves out. Laces of 20 were swapped for
-// boots of 100, that payment was reversed, and the laces came back. If the boots' page is paid again, its total is 80.
-func (c *checkout) repaysSwap(p page) bool {
-	missedReturn := p.revision <= c.returnedAt && p.wares&laces == 0
-	return missedReturn && slices.Contains(c.paidFor[:], p.revision)
-}
-
 // complete fills in what the shop knows, and reports whether the event is possible.
 func (c *checkout) complete(e event, at *position) (_ event, possible bool) {
 	v := at.seen
@@ -64,9 +55,6 @@ func (c *checkout) complete(e event, at *position) (_ event, possible bool) {
 	case pays, commits:
 		p := c.pages[e.visit.back]
 		e.payment, e.revision, e.amount = c.payments+1, p.revision, p.due
-		if c.repaysSwap(p) {
-			return e, false
-		}
 
 		isCareless := p.due > 0 && !p.isEdit() && !c.pageOf(v.revision).isEdit()
 		return e, p.revision != 0 && e.payment <= maxPayment && (e.kind == pays || isCareless)
@@ -108,7 +96,6 @@ func (c *checkout) record(e event, shown page) {
 		}
 	case pays:
 		c.payments, c.charged[e.payment] = e.payment, e.amount
-		c.paidFor[e.payment] = e.revision
 	case reverses:
 		c.charged[e.payment] = 0
 	case returns:
