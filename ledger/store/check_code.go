@@ -85,12 +85,18 @@ func (s *Store) CheckCodes(ctx context.Context, queries []CodeQuery) ([]CodeChec
 		case rejectionOf(&c.reply) != nil:
 			r, code := rejectionOf(&c.reply), c.result.Code
 			isShared := code != nil && code.Kind == coupon.Shared
-			results[c.index] = CodeCheck{Refusal: r, NeedsLogin: isShared && r.CodeReason == ledger.CodeNeedsCustomer}
+			results[c.index] = CodeCheck{Refusal: r, NeedsLogin: isShared && lacksCustomer(r)}
 		default:
 			results[c.index] = c.result
 		}
 	}
 	return results, errs
+}
+
+// lacksCustomer reports whether a code, or a limit of its campaign, has rejected a guest.
+func lacksCustomer(r *ledger.Rejection) bool {
+	ofLimit := r.Code == ledger.InvalidArgument && r.Field == "attributes."+ledger.CustomerAttribute
+	return ofLimit || r.CodeReason == ledger.CodeNeedsCustomer
 }
 
 // trialOf returns the trial reserve of a query.
