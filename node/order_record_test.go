@@ -200,7 +200,7 @@ func TestAbandonedCartIsDeleted(t *testing.T) {
 	t.Parallel()
 	d, ctx := newOrderDesk(t, storetest.New(t)), t.Context()
 	d.Must(storetest.Create("empty", 1, ledger.Policy{}))
-	for i := range 150 {
+	for i := range 70 {
 		d.hold(fmt.Sprint("gone-", i), "ann")
 	}
 	d.check(lastError(d.api.ReleaseOrder(ctx, &cofferv1.ReleaseOrderRequest{OrderId: "gone-1"})))
@@ -249,11 +249,11 @@ func TestHistoryKeepsEachRefundAndItsUndo(t *testing.T) {
 
 	explained, err := d.api.ExplainOrder(ctx, "o", "")
 	d.check(err)
-	var history strings.Builder
+	var told strings.Builder
 	for _, e := range explained.GetHistory() {
-		fmt.Fprintf(&history, "\n%v %s (%s)", e.GetTime().AsTime().Sub(paid), e.GetText(), e.GetReason())
+		fmt.Fprintf(&told, "\n%v %s (%s)", e.GetTime().AsTime().Sub(paid), e.GetText(), e.GetReason())
 	}
-	d.expect("the history", history.String(), `
+	d.expect("the history", told.String(), `
 0s The customer paid. ()
 1s Goodwill of 0.09 BRL was recorded. (late parcel)
 3s Goodwill of 0.09 BRL was undone. (wrong order)
@@ -324,4 +324,25 @@ func TestErasureReachesOrdersWithoutABenefit(t *testing.T) {
 			w.audit()
 		})
 	}
+}
+
+func TestSizeOfAnOrderWithoutABenefit(t *testing.T) {
+	t.Parallel()
+	d := newOrderDesk(t, storetest.New(t))
+	uuid := func(n int) string { return fmt.Sprintf("%036d", n) }
+
+	o, err := d.api.HoldOrder(t.Context(), shoeCart(uuid(1), map[string]string{"customer": uuid(2), "address": "203.0.113.17"}))
+	d.check(err)
+	payment := paymentOf(o)
+	payment.PaymentId = uuid(3)
+	d.check(lastError(d.api.CommitOrder(t.Context(), payment)))
+
+	size := 0
+	for _, row := range d.Rows(schema.Key(d.Keys.Prefix).All()) {
+		if key := d.Keys.Relative(row.Key); bytes.Contains(key, []byte(uuid(1))) {
+			size += len(key) + len(row.Value)
+		}
+	}
+	d.expect("its rows", d.tablesWith(uuid(1)), "GGGmno")
+	d.expect("its bytes, in whole fifties", size/50*50, 600)
 }

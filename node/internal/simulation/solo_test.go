@@ -80,6 +80,7 @@ var solos = map[string]func(*solo){
 	"replaced cards":         failRefundOfReplacedCard,
 	"undone saga payments":   compensateCommit,
 	"returns and payouts":    payOutReturn,
+	"whole orders":           keepPlainOrder,
 	"webhooks lost":          loseWebhooks,
 	"won disputes":           winDisputes,
 	"yearly usage":           totalUsage,
