@@ -1,6 +1,7 @@
 package console
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -224,6 +225,9 @@ func (v *visit) submit(a action) {
 		v.submitting = false
 		if d := detailOf(err); d.GetReason() == approvalRequired { // show the new approval request, so that the form is not resubmitted
 			to, err = v.To("approval", "id", d.GetApprovalId()), nil
+		}
+		if other, ok := errors.AsType[redirectError](err); ok {
+			to, err = string(other), nil
 		}
 		if err == nil {
 			if to != "" {

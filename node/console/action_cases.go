@@ -98,7 +98,7 @@ func (b caseBatch) confirm(v *visit) (*confirmation, error) {
 	var reviewed []reviewedCase
 	for i, c := range res.GetCases() {
 		if effects[i] != "" {
-			reviewed, form.Summary = append(reviewed, reviewedCase{c.GetCaseId(), c.GetDigest()}), append(form.Summary, labeledText{c.GetSubject(), capitalize(effects[i])})
+			reviewed, form.Summary = append(reviewed, reviewedCase{c.GetCaseId(), c.GetDigest()}), append(form.Summary, labeledText{caseName(c), capitalize(effects[i])})
 		}
 	}
 	form.Button = b.verb + " " + count(len(reviewed), "case", "cases")

@@ -110,6 +110,10 @@ func isFreeUse(r *cofferv1.Reservation) bool {
 func unitsFieldName(line int) string { return "units" + strconv.Itoa(line) }
 
 func (v *visit) confirmRefund() (*confirmation, error) {
+	if err := leadToReturn(v); err != nil {
+		return nil, err
+	}
+
 	r, err := v.reservation()
 	if err != nil {
 		return nil, err
@@ -175,6 +179,10 @@ func (v *visit) refundRequest(r *cofferv1.Reservation) (m *cofferv1.ReverseReque
 }
 
 func (v *visit) refund() (string, error) {
+	if err := leadToReturn(v); err != nil {
+		return "", err
+	}
+
 	r, err := v.reservation()
 	if err != nil {
 		return "", err

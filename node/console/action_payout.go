@@ -1,8 +1,6 @@
 package console
 
 import (
-	"cmp"
-
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -79,7 +77,7 @@ func (v *visit) confirmStoreCredit() (*confirmation, error) {
 		return nil, err
 	}
 
-	customer, err := v.customerOf(order)
+	explained, err := v.ledger.ExplainOrder(v.ctx, &cofferv1.ExplainOrderRequest{OrderId: order})
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +86,7 @@ func (v *visit) confirmStoreCredit() (*confirmation, error) {
 		Title: "Give store credit for order " + order, Area: "Orders", Button: "Give credit", Back: v.To("order", "id", order),
 		Text: "The credit pays what the order owes, so do not refund this amount at the payment provider too.",
 		Fields: []field{
-			{Name: "id", Label: "Customer or wallet", Value: customer, Max: maxBudgetBytes},
+			{Name: "id", Label: "Customer or wallet", Value: explained.GetAttributes()[ledger.CustomerAttribute], Max: maxBudgetBytes},
 			owedField(s),
 			reasonField(v, "Shown in the wallet's statement"),
 		},
@@ -96,15 +94,6 @@ func (v *visit) confirmStoreCredit() (*confirmation, error) {
 	}
 	v.restoreValues(form.Fields)
 	return v.withTwoSteps(form, func() error { return v.previewStoreCredit(form, s) }), nil
-}
-
-// customerOf returns the customer that an order's benefits name, or "".
-func (v *visit) customerOf(order string) (customer string, _ error) {
-	res, err := v.explainOrder(order)
-	for _, r := range res.GetReservations() {
-		customer = cmp.Or(r.GetAttributes()[ledger.CustomerAttribute], customer)
-	}
-	return customer, err
 }
 
 func (v *visit) previewStoreCredit(form *confirmation, s orderSummary) error {

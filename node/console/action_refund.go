@@ -34,7 +34,11 @@ type returnableLine struct {
 func keyedField(prefix, id string) string { return prefix + "_" + hex.EncodeToString([]byte(id)) }
 
 func (v *visit) refundable() (*refundable, error) {
-	res, err := v.explainOrder(v.arg("id"))
+	if err := leadToReturn(v); err != nil {
+		return nil, err
+	}
+
+	res, err := v.ledger.ExplainOrder(v.ctx, &cofferv1.ExplainOrderRequest{OrderId: v.arg("id")})
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ func (s orderSummary) Shares(l *cofferv1.PricedLineShares) string {
 	var parts []string
 	for _, b := range s.GetOrder().GetBenefits() {
 		if share := l.GetSharesMinor()[b.GetBenefitKey()]; share > 0 {
-			parts = append(parts, money.Text(share, b.GetCurrency())+" of "+b.GetBenefitKey())
+			parts = append(parts, money.Text(share, b.GetCurrency())+" of "+s.payerName(b.GetBenefitKey()))
 		}
 	}
 	return strings.Join(parts, ", ")
@@ -51,6 +51,16 @@ func (v *visit) orderWithLines(id string) (orderSummary, error) {
 		return s, notFoundError("This order has no priced lines.")
 	}
 	return s, err
+}
+
+// leadToReturn returns a redirectError if the request's order has priced lines. On such an order, a refund of a coupon of
+// 10.00 would lower the campaign's cost by 10.00, and give the customer nothing.
+func leadToReturn(v *visit) error {
+	s, err := v.orderSummary(v.arg("id"))
+	if s.HasLines() {
+		return redirectError(v.To(returnPath, "id", v.arg("id")))
+	}
+	return err
 }
 
 func (v *visit) confirmReturn() (*confirmation, error) {

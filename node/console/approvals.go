@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -22,12 +24,6 @@ type approvalsData struct {
 	listPage[approvalRow]
 }
 
-// approvalRow is an approval request with a one-line summary.
-type approvalRow struct {
-	*cofferv1.Approval
-	Summary string
-}
-
 func (v *visit) approvalList() (*page, error) {
 	chosen, states := tabs(v, approvalStates, "approvals")
 	d := &approvalsData{State: enumLabel(chosen), States: states}
@@ -36,11 +32,13 @@ func (v *visit) approvalList() (*page, error) {
 		return nil, err
 	}
 	rows := make([]approvalRow, len(res.GetApprovals()))
+	var g errgroup.Group
+	g.SetLimit(maxConcurrentCalls)
 	for i, r := range res.GetApprovals() {
-		rows[i] = approvalRow{r, approvalSummary(r)}
+		g.Go(func() error { return rows[i].load(v, r) })
 	}
 	d.listPage = newListPage(v, rows, res.GetNextPageToken())
-	return &page{Title: "Approvals", Area: "Approvals", Name: "approvals", Data: d, CLI: "coffer approval list --state " + enumLabel(chosen)}, nil
+	return &page{Title: "Approvals", Area: "Approvals", Name: "approvals", Data: d, CLI: "coffer approval list --state " + enumLabel(chosen)}, g.Wait()
 }
 
 // approvalSummary describes what a request is for.
@@ -53,6 +51,8 @@ func approvalSummary(r *cofferv1.Approval) string {
 		return capitalize(operation) + " " + cmp.Or(r.GetBudget(), r.GetId())
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND:
 		return "Refund charge " + r.GetOrderId()
+	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_RECLAIM && r.GetBenefitKey() == "":
+		return "Record a payment for order " + r.GetOrderId()
 	}
 	if r.GetBenefitKey() == "" {
 		return capitalize(operation) + " order " + r.GetOrderId()
@@ -63,8 +63,6 @@ func approvalSummary(r *cofferv1.Approval) string {
 // approvalData is the template data of the approval page.
 type approvalData struct {
 	approvalRow
-	// Open is true if the request is open, or is approved but not yet carried out.
-	Open bool
 	// MayApprove and MayReject consider both the user's roles and the request's rule.
 	MayApprove, MayReject bool
 	// Terms lists the request's details.
@@ -82,8 +80,11 @@ func (v *visit) approval() (*page, error) {
 		return nil, err
 	}
 	r := res.GetApproval()
-	s := r.GetState()
-	d := &approvalData{approvalRow: approvalRow{r, approvalSummary(r)}, Open: s == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || s == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED}
+	d := &approvalData{}
+	if err := d.load(v, r); err != nil {
+		return nil, err
+	}
+
 	d.MayApprove = v.Can("approve") && !res.GetApproveDenied()
 	d.MayReject = v.Can("reject") && !res.GetRejectDenied()
 	if r.GetTotalMinor() != r.GetAmountMinor() {
@@ -129,12 +130,20 @@ func (v *visit) approvalForm(verb, cli string) (*confirmation, *cofferv1.Approva
 	if err != nil {
 		return nil, nil, err
 	}
+
+	var row approvalRow
+	if err := row.load(v, r); err != nil {
+		return nil, nil, err
+	}
+
 	form := &confirmation{
 		Title: verb + " request", Area: "Approvals", Button: verb, Back: v.To("approval", "id", r.GetApprovalId()),
-		Text: approvalSummary(r) + ", requested by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "an unknown user") + ".",
+		Text: row.Summary + ", requested by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "an unknown user") + ".",
 		CLI:  "coffer approval " + cli + " " + shellQuote(r.GetApprovalId()) + " --seen " + strconv.FormatUint(r.GetVersion(), 10),
 	}
-	if r.GetAmountMinor() > 0 {
+	if row.Case != nil {
+		form.Text += " " + row.Repair
+	} else if r.GetAmountMinor() > 0 {
 		form.Button += " " + money.Text(r.GetAmountMinor(), r.GetCurrency())
 	}
 	return form, r, nil

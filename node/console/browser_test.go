@@ -128,7 +128,7 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 		"change-code?id=" + w.codeID, "search?q=HELLO",
 		"order?id=short", "order?id=basket", "refund-order?id=basket", "refund-order?id=basket&reason=r&" + sockUnits + "=1", "search?q=ana@example.com",
 		pricedPage, "refund-order?id=priced",
-		linedPage, "owing", "return?id=lined", "return?id=lined&reason=r&" + sockUnits + "=1", "payout?id=lined", "store-credit?order=lined",
+		linedPage, "orders", "customer?id=c-55", "owing", "return?id=lined", "return?id=lined&reason=r&" + sockUnits + "=1", "payout?id=lined", "store-credit?order=lined",
 	} {
 		do(t, ctx, chromedp.Navigate(at+"/"+path))
 		for _, m := range modes {

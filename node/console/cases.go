@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -127,7 +128,7 @@ func (v *visit) casePage() (*page, error) {
 	case strings.HasPrefix(c.GetSettleCommand(), "coffer payment"):
 		d.SubjectLink = link{To: v.To("payments", "order", c.GetOrderId()), Name: "Open the order's payments"}
 	}
-	return &page{Title: "Case " + id, Area: "Cases", Name: "case", Data: d, CLI: "coffer case get " + shellQuote(id)}, nil
+	return &page{Title: caseTitle(c), Area: "Cases", Name: "case", Data: d, CLI: "coffer case get " + shellQuote(id)}, nil
 }
 
 // factOf finds the fact of a FACT_EXCEPTION case. The case's subject has the form SOURCE/EVENT. Both parts may contain
@@ -146,8 +147,20 @@ func (v *visit) factOf(c *cofferv1.Case) (source, event string) {
 	return "", ""
 }
 
-// caseTitle returns the kind and the subject of a case.
-func caseTitle(c *cofferv1.Case) string { return caseLabel(c.GetKind()) + " (" + c.GetSubject() + ")" }
+// caseSubject returns the subject of a case, or "" if that is the case's order or an ID that Coffer has made up for it.
+func caseSubject(c *cofferv1.Case) string {
+	madeUp := c.GetOrderId() != "" && strings.HasPrefix(c.GetSubject(), "$")
+	if madeUp || c.GetSubject() == c.GetOrderId() {
+		return ""
+	}
+	return c.GetSubject()
+}
+
+// caseName returns the subject of a case, or else its order.
+func caseName(c *cofferv1.Case) string { return cmp.Or(caseSubject(c), "order "+c.GetOrderId()) }
+
+// caseTitle returns the kind and the name of a case.
+func caseTitle(c *cofferv1.Case) string { return caseLabel(c.GetKind()) + " (" + caseName(c) + ")" }
 
 func (v *visit) confirmCloseCase() (*confirmation, error) {
 	id := v.arg("id")

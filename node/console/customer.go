@@ -22,9 +22,12 @@ const (
 type customerData struct {
 	ID       string
 	Refusals []refusalRow
-	Orders   []orderRow
-	Coupons  []*cofferv1.Coupon
-	Wallets  []*cofferv1.Wallet
+	Paid     *cofferv1.ListOrdersResponse
+	// Orders lists benefits and charges, and Carts the orders that have neither and are not in Paid.
+	Orders  []orderRow
+	Carts   []string
+	Coupons []*cofferv1.Coupon
+	Wallets []*cofferv1.Wallet
 	// Limits lists the limits that the customer has used, has an exception to, or was refused by. Unused lists the
 	// other per-customer limits.
 	Limits, Unused []allowance
@@ -133,7 +136,13 @@ func isPerCustomer(l *cofferv1.Limit) bool {
 }
 
 // Known reports whether any order or coupon names the customer.
-func (d *customerData) Known() bool { return len(d.Refusals)+len(d.Orders)+len(d.Coupons) > 0 }
+func (d *customerData) Known() bool {
+	return len(d.Refusals)+len(d.Paid.GetOrders())+len(d.Orders)+len(d.Carts)+len(d.Coupons) > 0
+}
+
+func (d *customerData) listsAsPaid(order string) bool {
+	return slices.ContainsFunc(d.Paid.GetOrders(), func(o *cofferv1.PaidOrder) bool { return o.GetOrderId() == order })
+}
 
 func (v *visit) customer() (*page, error) {
 	id := v.arg("id")
@@ -144,6 +153,8 @@ func (v *visit) customer() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.Carts = slices.DeleteFunc(d.Carts, d.listsAsPaid)
+
 	var g errgroup.Group
 	g.Go(func() error { return cmp.Or(v.loadAllowances(d), v.loadCodeAllowances(d)) })
 	g.Go(func() error { return v.loadWallets(d) })
@@ -156,6 +167,14 @@ func (v *visit) customer() (*page, error) {
 func (v *visit) customerHistory(id string) (*customerData, error) {
 	d := &customerData{ID: id}
 	var g errgroup.Group
+	g.Go(func() (err error) {
+		d.Paid, err = v.reservations.ListOrders(v.ctx, &cofferv1.ListOrdersRequest{Customer: id, PageSize: customerRows})
+		return ignoreFailedLookup(err)
+	})
+	g.Go(func() (err error) {
+		d.Carts, err = findCarts(v, customerAttribute, id)
+		return err
+	})
 	g.Go(func() error {
 		res, err := v.reservations.ListReservations(v.ctx, &cofferv1.ListReservationsRequest{
 			Attributes: map[string]string{customerAttribute: id}, NewestFirst: true, PageSize: customerRows,

@@ -177,6 +177,12 @@ func (p *planter) plantOrders() {
 	p.call("ReservationService/ReleaseOrder", `"order_id":"a-cart"`)
 	p.call("ReservationService/Release", `"order_id":"a-3","benefit_key":"b"`)
 
+	p.call("ReservationService/HoldOrder", `"order_id":"a-plain","revision":1,"lines":[{"line_id":"a","price_minor":9}],`+held)
+	p.call("ReservationService/CommitOrder", `"order_id":"a-plain","paid":true,"payment_id":"a-pay"`)
+	p.call("ReservationService/RefundOrder", `"order_id":"a-plain","refund_id":"sorry","goodwill_minor":1`)
+	p.call("ReservationService/ReversePayment", `"order_id":"a-plain","reversal_id":"dispute","payment_id":"a-pay",
+		"wallets":"REVERSAL_WALLETS_KEEP"`)
+
 	const credit = `"wallet":"acme","amount_minor":1,"currency":"CREDIT"`
 	p.call("CreditService/Charge", `"job_id":"a-4",`+credit)
 	p.call("CreditService/Hold", `"job_id":"a-5","ttl":"60s",`+credit)

@@ -24,6 +24,7 @@ var templateFuncs = template.FuncMap{
 	"amount":        money.Major,
 	"money":         money.Text,
 	"case":          caseLabel,
+	"subject":       caseSubject,
 	"uses":          codeUses,
 	"allows":        limitText,
 	"count":         count,
@@ -117,6 +118,7 @@ func enumLabel(v fmt.Stringer) string {
 		"RESERVATION_STATE_", "JOB_STATE_", "BUDGET_STATE_", "SINK_STATE_", "QUEUE_JOB_STATE_", "ENTRY_TYPE_", "FACT_KIND_", "FACT_STATE_", "OPERATION_", "API_KEY_STATE_",
 		"ERASURE_STATE_", "PAYMENT_STATE_", "PAYMENT_RESULT_", "PAYMENT_STANDING_", "PAYMENT_SOURCE_", "SHOWN_STATE_", "SAGA_STATE_", "SAGA_STEP_STATE_", "CASE_STATE_", "CASE_SEVERITY_",
 		"APPROVAL_STATE_", "APPROVAL_OPERATION_", "APPROVAL_ACT_", "PLAN_PERIOD_", "CODE_STATE_", "CODE_KIND_", "ORDER_STATUS_", "ORDER_REFUND_STATE_",
+		"ORDER_VERDICT_",
 	} {
 		if rest, ok := strings.CutPrefix(s, prefix); ok {
 			s = rest
@@ -138,6 +140,7 @@ var displayNames = map[string]string{
 	"ENTRY_TYPE_RESERVE": "hold", "ENTRY_TYPE_ADJUST": "hold changed", "ENTRY_TYPE_EXTEND": "hold extended", "ENTRY_TYPE_EXPIRE": "hold expired", "ENTRY_TYPE_COMMIT": "spend",
 	"ENTRY_TYPE_REVERSE": "refund", "ENTRY_TYPE_REINSTATE": "refund undone", "ENTRY_TYPE_VOID": "grant voided", "ENTRY_TYPE_UNDO_VOID": "void undone", "APPROVAL_ACT_ASKED": "requested",
 	"RESERVATION_STATE_REJECTED": "refused", "CODE_KIND_UNIQUE": "private", "CODE_STATE_USED": "used up",
+	"ORDER_VERDICT_SHIP": "paid", "ORDER_VERDICT_UNPAID": "not paid", "ORDER_VERDICT_REVIEW": needsReview,
 }
 
 // caseLabels describes the kinds of cases.

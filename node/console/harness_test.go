@@ -284,7 +284,11 @@ func (b *browser) fill(p *page, values ...string) *page {
 		form.Set(values[i], values[i+1])
 	}
 	if strings.HasPrefix(m[2], "show?") {
-		return b.fill(b.answer(b.PostForm(b.at+"/"+html.UnescapeString(m[2]), form)))
+		next := b.answer(b.PostForm(b.at+"/"+html.UnescapeString(m[2]), form))
+		if strings.Contains(next.body, ">Preview<") {
+			b.Fatalf("%s has no preview: %s", p.url, regexp.MustCompile(`role="alert".*`).FindString(next.body))
+		}
+		return b.fill(next)
 	}
 	if m[1] == "get" {
 		next := b.open(m[2] + "?" + form.Encode())

@@ -13,7 +13,9 @@ type orderPayment struct {
 	ID, State string
 	// Amount and Kept are empty if they are unknown.
 	Amount, Kept string
-	Registered   bool
+	// Back is what has gone back to the customer, if anything.
+	Back       string
+	Registered bool
 }
 
 // paymentRows lists the payments that have succeeded, and then the other registered ones.
@@ -47,6 +49,9 @@ func succeededRow(p *cofferv1.OrderPayment) orderPayment {
 	}
 	if p.StandingMinor != nil {
 		row.Kept = money.Text(p.GetStandingMinor(), p.GetCurrency())
+	}
+	if p.StandingMinor != nil && hasGivenBack(p) {
+		row.Back = money.Text(p.GetAmountMinor()-p.GetStandingMinor(), p.GetCurrency())
 	}
 
 	switch {
@@ -88,7 +93,7 @@ func (s orderSummary) Returned(r *cofferv1.OrderRefund) (parts []string) {
 	}
 
 	for _, share := range r.GetShares() {
-		parts = append(parts, money.Text(share.GetAmountMinor(), share.GetCurrency())+" of "+share.GetBenefitKey())
+		parts = append(parts, money.Text(share.GetAmountMinor(), share.GetCurrency())+" of "+s.payerName(share.GetBenefitKey()))
 	}
 	return parts
 }

@@ -15,8 +15,9 @@ type orderSummary struct {
 	// Overfull is set if the order has too many benefits to be read or paid as a whole. The response is then nil.
 	Overfull bool
 
-	// Only the order's page sets OpenCases.
+	// Only the order's page sets these.
 	OpenCases []caseLink
+	Payers    []*payer
 }
 
 func (v *visit) orderSummary(id string) (s orderSummary, err error) {

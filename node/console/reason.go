@@ -46,6 +46,9 @@ func (v *visit) reason() *schema.Reason {
 		// An erasure also looks for a wallet with the customer's ID as its name. No form has both fields.
 		other := cmp.Or(v.arg("into"), v.arg("customer"))
 		r.Budgets = []string{id, ledger.Truncate(other, maxBudgetBytes)}
+
+		// Store credit is about its order, whoever owns the wallet.
+		r.Order = ledger.Truncate(v.arg("order"), maxIDBytes)
 	}
 
 	// Another text is another reason. The session's secret keeps the ID from confirming a guess of an erased text.

@@ -28,10 +28,6 @@ type searchData struct {
 // search finds what [search.Services.Find] does, and orders and charges by any related ID or
 // by an attribute such as email=a@example.com. If there is exactly one result, search redirects to it. The query may be
 // a secret code, so the form posts it.
-//
-// An unregistered payment that spent nothing is found only among the first 1,000 that await review. A refund or reversal
-// that returned no benefit may not be found. The payment of an archived order, or of one without benefits, is found only if
-// it is registered.
 func (v *visit) search() (*page, error) {
 	q := v.arg("q")
 	d := &searchData{Query: q}
@@ -61,13 +57,9 @@ func (v *visit) search() (*page, error) {
 		to := v.To(strings.Replace(m.Kind, "charge", "order", 1), "id", m.ID)
 		d.Rows = append(d.Rows, searchResult{kind, m.Name, to, capitalize(m.Description)})
 	}
-	d.Query, d.Rows = v.masked(q), append(d.Rows, v.orderResults(res)...)
+	d.Query, d.Rows = v.masked(q), v.appendOrders(d.Rows, res)
 	if token := res.GetNextPageToken(); token != "" && d.Query == q {
 		d.Next = v.To("search", "q", q, "page", token)
-	}
-
-	if len(d.Rows) == 0 && err == nil {
-		d.Rows, err = v.orderWithoutBenefits(q)
 	}
 
 	d.Archived = res.GetArchiveOmitted()
@@ -88,24 +80,24 @@ func (v *visit) search() (*page, error) {
 	return nil, nil //nolint:nilnil // already redirected
 }
 
-// orderWithoutBenefits finds an order that no index of reservations lists.
-func (v *visit) orderWithoutBenefits(id string) ([]searchResult, error) {
-	if _, err := v.reservations.GetOrder(v.ctx, &cofferv1.GetOrderRequest{OrderId: id}); err != nil {
-		return nil, ignoreFailedLookup(err)
-	}
-	return []searchResult{{"Order", id, v.To("order", "id", id), "No funds were held"}}, nil
-}
-
-// orderResults returns one row for each order and charge in res.
-func (v *visit) orderResults(res *cofferv1.FindReservationsResponse) (rows []searchResult) {
+// appendOrders adds a row for each order and charge in res that has none yet.
+func (v *visit) appendOrders(rows []searchResult, res *cofferv1.FindReservationsResponse) []searchResult {
 	add := func(kind, id, description string) {
-		if !slices.ContainsFunc(rows, func(r searchResult) bool { return r.ID == id }) {
+		if !slices.ContainsFunc(rows, func(r searchResult) bool { return r.Kind == kind && r.ID == id }) {
 			rows = append(rows, searchResult{kind, id, v.To("order", "id", id), description})
 		}
 	}
 	for _, r := range res.GetReservations() {
 		add("Order", r.GetOrderId(), r.GetBenefitKey()+" of "+r.GetBudget())
 	}
+
+	// The page of a registered payment links to its order.
+	if !slices.ContainsFunc(rows, func(r searchResult) bool { return r.Kind == "Payment" }) {
+		for _, id := range res.GetOrderIds() {
+			add("Order", id, "")
+		}
+	}
+
 	for _, id := range res.GetRefusedOrderIds() {
 		add("Order", id, "A request was refused or had no effect")
 	}

@@ -16,6 +16,31 @@ type timelineRow struct {
 	Text   string
 	Marker string        // CSS class: "held", "back" (a refund), "refused", "quiet" (a minor event), or empty
 	Effect template.HTML // the amount that the event moved, or the reason why it moved nothing
+	// Actor and Why are set for an event of the order as a whole.
+	Actor, Why string
+}
+
+// isDetail reports whether a receipt folds the event away.
+func (r timelineRow) isDetail() bool {
+	return r.Marker != "refused" && !slices.Contains([]string{"approval", "case", "payment"}, r.GetAbout())
+}
+
+// withHistory merges the events of the order as a whole into rows.
+func withHistory(rows []timelineRow, history []*cofferv1.OrderHistoryEvent) []timelineRow {
+	for _, e := range history {
+		row := timelineRow{TimelineEvent: &cofferv1.TimelineEvent{Time: e.GetTime()}, Text: e.GetText(), Actor: e.GetActor(), Why: e.GetReason()}
+		if e.GetRefundId() != "" {
+			row.Marker = "back"
+		}
+
+		// An event without a time stays at the end, and so after the payment.
+		i := slices.IndexFunc(rows, func(r timelineRow) bool { return r.GetTime().AsTime().After(e.GetTime().AsTime()) })
+		if i < 0 || e.GetTime() == nil {
+			i = len(rows)
+		}
+		rows = slices.Insert(rows, i, row)
+	}
+	return rows
 }
 
 // timelineRows formats an order's events. Each amount has the currency of its own reservation.
@@ -35,7 +60,7 @@ func timelineRows(events []*cofferv1.TimelineEvent, reservations []*cofferv1.Res
 		if e.GetAbout() == "case" { // omit the case ID, since the row links to the case
 			text = strings.Replace(text, "case "+e.GetAboutId(), "a case", 1)
 		}
-		rows = append(rows, timelineRow{e, text, marker, effect})
+		rows = append(rows, timelineRow{TimelineEvent: e, Text: text, Marker: marker, Effect: effect})
 	}
 	return rows
 }

@@ -68,6 +68,7 @@ func (v *visit) CanSee(page string) bool {
 		"case": cofferv1connect.CaseServiceGetCaseProcedure, "payment": cofferv1connect.PaymentServiceGetPaymentProcedure, "saga": cofferv1connect.SagaServiceGetSagaProcedure,
 		"customer": cofferv1connect.CouponServiceListCustomerCodesProcedure, "approval": cofferv1connect.ApprovalServiceGetApprovalProcedure,
 		"queue": cofferv1connect.QueueServiceListJobsProcedure, "sink": cofferv1connect.SinkServiceGetSinkProcedure,
+		"paid-orders": cofferv1connect.ReservationServiceListOrdersProcedure,
 	}[page])
 }
 

@@ -137,6 +137,8 @@ var operations = []operation{
 	{call, "/entries", `id=summer`},
 	{fullScan, "/proof", `id=summer`},
 	{call, "/orders", `budget=summer`},
+	{call, "/orders", `tab=all`},
+	{call, "/orders", `customer=c-7`},
 	{call, "/order", `id=cart-7`},
 	{call, "/wallets", ``},
 	{search, "/wallet", `id=acct-7`},

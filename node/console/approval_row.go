@@ -1,0 +1,69 @@
+package console
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/convert"
+)
+
+// maxRepairCandidates bounds the cases that are read for one request.
+const maxRepairCandidates = 8
+
+// approvalRow is an approval request with a one-line summary.
+type approvalRow struct {
+	*cofferv1.Approval
+	Summary string
+	// Open is true if the request is open, or is approved but not yet carried out.
+	Open bool
+	// Case is the case that an open request would repair, if the user may see it. Repair is the case's description of that.
+	Case   *cofferv1.Case
+	Repair string
+}
+
+func (row *approvalRow) load(v *visit, r *cofferv1.Approval) error {
+	row.Approval, row.Summary = r, approvalSummary(r)
+	row.Open = r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED
+	if !row.Open || r.GetOrderId() == "" || !v.CanSee("case") {
+		return nil
+	}
+
+	open, err := v.caseService.ListCases(v.ctx, &cofferv1.ListCasesRequest{
+		OrderId: r.GetOrderId(), State: cofferv1.CaseState_CASE_STATE_OPEN, PageSize: maxRepairCandidates,
+	})
+	for _, c := range open.GetCases() {
+		if row.Case != nil || c.GetKind() == "APPROVAL_ASKED" {
+			continue
+		}
+
+		res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: c.GetCaseId()})
+		if err != nil {
+			return err
+		}
+		row.matchCase(v.Tenant, res)
+	}
+	return err
+}
+
+// matchCase takes the case's description if its repair leads to this request.
+func (row *approvalRow) matchCase(tenant string, res *cofferv1.GetCaseResponse) {
+	if lacksAnswer(res.GetRepair()) { // the description assumes this answer
+		res.GetRepair().GetReversePayment().Wallets = cofferv1.ReversalWallets_REVERSAL_WALLETS_KEEP
+	}
+
+	suggested, invalid := convert.CommandOf(tenant, res.GetRepair())
+	if invalid != nil || approval.IDOf(&suggested) != row.GetApprovalId() {
+		return
+	}
+	row.Case, row.Repair = res.GetCase(), capitalize(res.GetRepairText())+"."
+
+	// The requester can name another revision or amount under the same ID.
+	same := func(a ledger.Value, b *cofferv1.ApprovalValue) bool {
+		return a.Field == b.GetField() && a.Value == b.GetValue()
+	}
+	if !slices.EqualFunc(suggested.Values(), row.GetValues(), same) {
+		row.Repair += " The request differs from this suggestion, so check its terms."
+	}
+}

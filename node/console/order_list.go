@@ -1,0 +1,48 @@
+package console
+
+import (
+	"slices"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// benefitFilters lists the parameters that select the list of benefits.
+var benefitFilters = []string{"budget", "with", "state", "age"}
+
+// orderList lists the paid orders.
+type orderList struct {
+	Customer, From, To string
+	Paid               *cofferv1.ListOrdersResponse
+	Next               string
+}
+
+func showOrderList(v *visit) (*page, error) {
+	byBenefit := v.arg("tab") == "benefits" || slices.ContainsFunc(benefitFilters, v.r.Form.Has)
+	if byBenefit || !v.CanSee("paid-orders") {
+		return showBenefitList(v)
+	}
+
+	d := &orderList{Customer: v.arg("customer"), From: v.arg("from"), To: v.arg("to")}
+	res, err := v.reservations.ListOrders(v.ctx, &cofferv1.ListOrdersRequest{
+		Customer: d.Customer, PeriodStart: d.From, PeriodEnd: d.To, TimeZone: v.Zone(), PageSize: pageSize, PageToken: v.arg("page"),
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	// A tenant that only charges wallets, or commits single benefits, would always arrive at an empty list.
+	fromMenu := !slices.ContainsFunc([]string{"tab", "customer", "from", "to", "page"}, v.r.Form.Has)
+	if fromMenu && len(res.GetOrders()) == 0 {
+		return showBenefitList(v)
+	}
+
+	d.Paid = res
+	d.Next = newListPage(v, res.GetOrders(), res.GetNextPageToken()).Next
+	return &page{Title: "Orders", Area: "Orders", Name: "paid-orders", Data: d, CLI: "coffer order list"}, nil
+}
+
+// findCarts returns the latest orders without a benefit that have an attribute, in upper or lower case.
+func findCarts(v *visit, name, value string) ([]string, error) {
+	res, err := v.reservations.FindReservations(v.ctx, &cofferv1.FindReservationsRequest{Attribute: name, Id: value, PageSize: customerRows})
+	return res.GetOrderIds(), ignoreFailedLookup(err)
+}

@@ -1,0 +1,243 @@
+package console_test
+
+import (
+	"context"
+	"html"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+const sofaPage = "order?id=sofa"
+
+// holdSofa holds Ana's cart of 1,000.00.
+func (s *till) holdSofa(order string) {
+	s.must(s.api.HoldOrder(context.Background(), &cofferv1.HoldOrderRequest{
+		OrderId: order, Revision: 1, Currency: "BRL", Attributes: anasAttributes(), Ttl: durationpb.New(time.Hour),
+		Lines: []*cofferv1.PricedLine{{LineId: "sofa", PriceMinor: 100_000}},
+	}))
+}
+
+func (s *till) sellSofa() {
+	s.holdSofa("sofa")
+	s.pay("sofa", "pi_sofa")
+	s.catchUp()
+}
+
+// sellWithCodes sells the order "coded" of 100.00 for the code TEN, a gift card of 50.00 and a payment of 40.00.
+func (s *till) sellWithCodes() (card string) {
+	ctx := context.Background()
+	s.must(s.api.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: "AUTUMN", Code: "TEN", Terms: &cofferv1.CodeTerms{Payload: `{"percent":10}`}}))
+	sold, err := s.api.SellGiftCard(ctx, &cofferv1.SellGiftCardRequest{Wallet: "gift-1", AmountMinor: 5000, Currency: "BRL", IdempotencyKey: "card"})
+	s.must(nil, err)
+
+	card = sold.GetCode()
+	s.must(s.api.HoldCart(ctx, &cofferv1.HoldCartRequest{
+		OrderId: "coded", Customer: "c-55", Currency: "BRL", Codes: []string{"TEN", card},
+		Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 6000}, {LineId: "socks", Quantity: 2, PriceMinor: 4000}},
+	}))
+	s.must(s.api.CommitOrder(ctx, &cofferv1.CommitOrderRequest{
+		OrderId: "coded", Revision: 1, PaymentId: "pi_coded", Paid: true, AmountMinor: new(int64(4000)),
+	}))
+	return card
+}
+
+// part returns what the page has between two texts.
+func (p *page) part(from, to string) *page {
+	part := *p
+	_, part.body, _ = strings.Cut(html.UnescapeString(p.body), from)
+	part.body, _, _ = strings.Cut(part.body, to)
+	return &part
+}
+
+func (p *page) unfolded() *page { return p.part("<main", "<details") }
+
+func (p *page) isAt(t *testing.T, want string) {
+	t.Helper()
+	if got := p.url.RequestURI(); got != "/"+want {
+		t.Errorf("the page is %s, want /%s", got, want)
+	}
+}
+
+func TestOrderWithoutABenefitIsFound(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellSofa()
+	s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "sofa", RefundId: "re_sofa", GoodwillMinor: 100}))
+
+	for _, query := range []string{"sofa", "pi_sofa", "re_sofa", anasMail} {
+		b.send("search", "q", query).isAt(t, sofaPage)
+	}
+	b.open(sofaPage).has(t, "customer?id="+ana)
+	b.open("store-credit?order=sofa").has(t, `value="`+ana+`"`)
+
+	s.holdSofa("unpaid")
+	s.catchUp()
+	b.send("search", "q", ana).has(t, sofaPage, "999.00", "order?id=unpaid")
+	b.open("orders?with=email%3D"+anasMail).has(t, sofaPage, "order?id=unpaid")
+}
+
+func TestErasureReachesTheReasonsOfAnOrder(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellSofa()
+
+	b.fill(b.open("return?id=sofa"), "goodwill", "30", "reason", anasStreet).has(t, "The return was recorded.")
+	b.fill(b.open("payout?id=sofa"), "payment", "pi_sofa", "amount", "10", "refund", "re_1", "reason", anasStreet).has(t, "The payout was recorded.")
+	b.fill(b.open("store-credit?order=sofa"), "id", "card-1", "reason", anasStreet).has(t, "The store credit was given.")
+
+	s.eraseAna()
+	s.expectNoMarker()
+	s.Audit()
+}
+
+func TestHistorySaysWhoGaveGoodwill(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellSofa()
+	s.Clock.Advance(time.Hour)
+	given := s.Now().UTC().Format(time.TimeOnly)
+
+	p := b.fill(b.open("return?id=sofa"), "goodwill", "900", "reason", "torn cover")
+	p.unfolded().part(given, "<li>").has(t, "Goodwill of 900.00 BRL was recorded.", "by support", "torn cover")
+
+	explained, err := s.api.ExplainOrder(t.Context(), "sofa", "")
+	s.must(nil, err)
+	s.Clock.Advance(time.Hour)
+	s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{
+		OrderId: "sofa", RefundId: explained.GetHistory()[1].GetRefundId(), Undo: true, Reason: "wrong order",
+	}))
+
+	p = b.open(sofaPage).unfolded()
+	p.part(given, "<li>").has(t, "Goodwill of 900.00 BRL was recorded.", "by support", "torn cover")
+	p.part("was undone.", "</ol>").has(t, "by operator", "wrong order")
+}
+
+func TestHistorySaysWhoAskedForApprovedGoodwill(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellSofa()
+	s.key(s.at, &cofferv1.CreateKeyRequest{Name: "trainee", Roles: []string{"proposer"}})
+
+	trainee := s.as(t, "trainee")
+	trainee.fill(trainee.open("return?id=sofa"), "goodwill", "900", "reason", "torn cover")
+	b.open(sofaPage).unfolded().has(t, "requested approval", "approval?id=")
+
+	request := b.open("approvals").part(`href="approval?id=`, `"`).body
+	approver := s.as(t, "approver")
+	approver.fill(approver.open("approve?seen=1&id="+request)).has(t, "You approved the request.")
+
+	p := b.open(sofaPage).unfolded()
+	p.part("Goodwill of 900.00 BRL was recorded.", "<li>").has(t, "trainee", "torn cover")
+	p.has(t, "Approver approved")
+}
+
+func TestPricedOrderOffersOnlyReturn(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellLined()
+	b.open(linedPage).omits(t, "Refund…")
+	b.open("order?id=basket").unfolded().has(t, "Refund…")
+
+	token := b.open("zone").field("form")
+	for _, path := range []string{"refund?id=lined&benefit=coupon&attempt=1", "refund-order?id=lined"} {
+		b.open(path).isAt(t, "return?id=lined")
+		b.send(path, "form", token, "amount", "1", "extent", "Everything", "reason", "torn").isAt(t, "return?id=lined")
+	}
+	s.wantRefunded("AUTUMN", 0)
+}
+
+func TestReceiptSaysWhereTheRefundIs(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	card := s.sellWithCodes()
+
+	p := b.open("order?id=coded")
+	p.omits(t, card, `id="refund"`)
+	p.unfolded().has(t, "6.00 BRL of code TEN", card[len(card)-4:], "The customer paid.")
+	p.unfolded().omits(t, "Reserved", "ledger")
+
+	p = b.perform("order?id=coded", "return", sockUnits, "2").part(`id="refund"`, "</section>")
+	p.has(t, "16.00 BRL</b> is still owed", "20.00 BRL</b> went back to gift card")
+	p.omits(t, "TEN")
+
+	p = b.perform("order?id=coded", "payout", "payment", "pi_coded", "refund", "re_1").part(`id="refund"`, "</section>")
+	p.has(t, "16.00 BRL</b> went back on payment pi_coded", "Nothing more is owed.")
+}
+
+func TestOrdersListsThePaidOrders(t *testing.T) {
+	t.Parallel()
+	s, _ := openTill(t)
+	s.sellLined()
+	s.returnSock()
+	first := s.Now().Format(time.DateOnly)
+	s.Clock.Advance(48 * time.Hour)
+	s.sellSofa()
+	b := s.as(t, "support")
+
+	b.open("orders").part(linedPage, "<tr>").has(t, "c-55", "80.00", `"Discounts">8.00`, `"Owed">8.00`, ">paid<")
+	for query, want := range map[string][2]string{
+		"customer=" + ana: {sofaPage, linedPage}, "to=" + first: {linedPage, sofaPage}, "budget=AUTUMN": {linedPage, sofaPage},
+	} {
+		p := b.open("orders?" + query)
+		p.has(t, want[0])
+		p.omits(t, want[1])
+	}
+
+	s.as(t, "operator").open("orders?to="+first).has(t, "export?dataset=all-sales&to="+first)
+	b.open("payments?state=succeeded").unfolded().has(t, "only the payments that your shop has registered", `href="orders`)
+}
+
+func TestWaitingRepairShowsItsCase(t *testing.T) {
+	t.Parallel()
+	s, _ := openTill(t)
+	s.key(s.at, &cofferv1.CreateKeyRequest{Name: "finance", Roles: []string{"finance"}})
+	finance, approver := s.as(t, "finance"), s.as(t, "approver")
+	id := s.loseCommit()
+	request := finance.fill(finance.open("repair-case?id=" + id)).url.Query().Get("id")
+
+	for _, path := range []string{"approvals", "approval?id=" + request, "approve?seen=1&id=" + request} {
+		p := approver.open(path)
+		p.has(t, "Record that 95.00 BRL was paid", "a bank debit can still fail")
+		p.omits(t, "Reclaim", "differs from")
+	}
+	approver.open("approvals").has(t, "case?id="+id)
+	approver.open("approval?id="+request).has(t, "case?id="+id)
+	s.as(t, "support").open("approval?id="+request).has(t, "Record a payment for order priced")
+
+	finance.fill(finance.open("repair-case?id="+id), "revision", "1")
+	approver.open("approval?id="+request).has(t, "differs from")
+}
+
+// loseCommit books a payment of 95.00 for revision 2 of "priced", and returns the escaped ID of the case.
+func (s *till) loseCommit() string {
+	ctx := context.Background()
+	s.holdPriced(1, 14000)
+	s.holdPriced(2, 14500)
+
+	row := &cofferv1.StatementBooking{PaymentId: "pi_1", OrderId: "priced", AmountMinor: 9500, Currency: "BRL", Date: s.Now().Format(time.DateOnly)}
+	s.must(s.api.BookStatement(ctx, &cofferv1.BookStatementRequest{Channel: "bank", Bookings: []*cofferv1.StatementBooking{row}}))
+
+	open, err := s.api.ListCases(ctx, &cofferv1.ListCasesRequest{OrderId: "priced"})
+	s.must(nil, err)
+	return url.QueryEscape(open.GetCases()[0].GetCaseId())
+}
+
+func TestCaseNamesItsOrder(t *testing.T) {
+	t.Parallel()
+	s, _ := openTill(t)
+	s.holdPriced(1, 8000)
+	s.payPriced("pi_1", 2000)
+	b := s.as(t, "operator")
+
+	list := b.open("cases?order=priced")
+	for _, p := range []*page{list, b.open("case?id=" + list.part(`href="case?id=`, `"`).body)} {
+		p.unfolded().has(t, `href="order?id=priced">Order priced`)
+		p.unfolded().omits(t, "$")
+	}
+}
