@@ -37,6 +37,13 @@ func TestRestrictedKeyIsNotToldThatThereIsNothing(t *testing.T) {
 	}
 }
 
+func TestEmptyListsSayWhatMarketingMaySee(t *testing.T) {
+	t.Parallel()
+	b := newOffice(t).browserOf(t, "marketing")
+	b.open("search?q=o-1").has(t, "excludes orders and customers")
+	b.open("approvals").has(t, "no open requests about campaigns")
+}
+
 func TestMenuOmitsUnusedFeatures(t *testing.T) {
 	t.Parallel()
 	o := newOffice(t)
