@@ -23,6 +23,12 @@ type approvalRow struct {
 	Repair string
 }
 
+// ShowsAmount is false for the repair of a whole order. One that records a payment of 95.00 has the amount of its
+// discounts, such as 18.00.
+func (row *approvalRow) ShowsAmount() bool {
+	return row.GetAmountMinor() > 0 && (row.Case == nil || row.GetBenefitKey() != "")
+}
+
 func (row *approvalRow) load(v *visit, r *cofferv1.Approval) error {
 	row.Approval, row.Summary = r, approvalSummary(r)
 	row.Open = r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED

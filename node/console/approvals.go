@@ -143,7 +143,8 @@ func (v *visit) approvalForm(verb, cli string) (*confirmation, *cofferv1.Approva
 	}
 	if row.Case != nil {
 		form.Text += " " + row.Repair
-	} else if r.GetAmountMinor() > 0 {
+	}
+	if row.ShowsAmount() {
 		form.Button += " " + money.Text(r.GetAmountMinor(), r.GetCurrency())
 	}
 	return form, r, nil

@@ -159,7 +159,7 @@ func (v *visit) customer() (*page, error) {
 	g.Go(func() error { return cmp.Or(v.loadAllowances(d), v.loadCodeAllowances(d)) })
 	g.Go(func() error { return v.loadWallets(d) })
 	return &page{
-		Title: "Customer " + id, Area: "Customers", Name: "customer", Data: d, CLI: "coffer order list --attribute " + shellQuote(customerAttribute+"="+id),
+		Title: "Customer " + id, Area: "Customers", Name: "customer", Data: d, CLI: "coffer order list --customer " + shellQuote(id),
 	}, g.Wait()
 }
 
@@ -273,14 +273,18 @@ func (v *visit) loadWallets(d *customerData) error {
 				wallets[i] = res.GetWallet()
 			}
 
-			isElsewhere := detailOf(err).GetReason() == string(ledger.WrongRegion)
-			if isElsewhere {
-				return nil
-			}
-			return ignoreFailedLookup(err)
+			return ignoreElsewhere(err)
 		})
 	}
 	err = g.Wait()
 	d.Wallets = slices.DeleteFunc(wallets, func(w *cofferv1.Wallet) bool { return w == nil })
 	return err
+}
+
+// ignoreElsewhere is like ignoreFailedLookup, and also ignores that the item is in another region.
+func ignoreElsewhere(err error) error {
+	if detailOf(err).GetReason() == string(ledger.WrongRegion) {
+		return nil
+	}
+	return ignoreFailedLookup(err)
 }

@@ -19,8 +19,9 @@ type orderPage struct {
 	Attributes map[string]string
 	// Timeline has every event. Story, which only an order with a total has, leaves out those of single benefits.
 	Timeline, Story []timelineRow
-	Budgets         []string // budgets with entries for the order
-	Entries         int      // number of ledger entries
+	Waiting         []*cofferv1.Approval // open requests
+	Budgets         []string             // budgets with entries for the order
+	Entries         int                  // number of ledger entries
 }
 
 func showOrder(v *visit) (*page, error) {
@@ -43,14 +44,41 @@ func showOrder(v *visit) (*page, error) {
 	}
 	d.Summary.OpenCases = v.caseLinks(res.GetOpenCaseIds())
 
+	if err := d.loadWaiting(v); err != nil {
+		return nil, err
+	}
+
 	if !d.Summary.HasTotal() {
 		d.Timeline = withHistory(d.Timeline, res.GetHistory())
 		return p, nil
 	}
 
-	d.Story = withHistory(slices.DeleteFunc(slices.Clone(d.Timeline), timelineRow.isDetail), res.GetHistory())
+	d.Story = withHistory(plainRows(d.Timeline), res.GetHistory())
 	d.Summary.Payers, err = readPayers(v, res.GetReservations())
 	return p, err
+}
+
+// maxWaiting bounds the approval requests that the page of one order reads.
+const maxWaiting = 4
+
+// loadWaiting finds the open ones among the order's latest approval requests.
+func (d *orderPage) loadWaiting(v *visit) error {
+	var read []string
+	for _, e := range slices.Backward(d.Timeline) {
+		if e.GetAbout() != "approval" || slices.Contains(read, e.GetAboutId()) || len(read) == maxWaiting {
+			continue
+		}
+		read = append(read, e.GetAboutId())
+
+		res, err := v.approvals.GetApproval(v.ctx, &cofferv1.GetApprovalRequest{ApprovalId: e.GetAboutId()})
+		if ignoreFailedLookup(err) != nil {
+			return err
+		}
+		if res.GetApproval().GetState() == cofferv1.ApprovalState_APPROVAL_STATE_OPEN {
+			d.Waiting = append(d.Waiting, res.GetApproval())
+		}
+	}
+	return nil
 }
 
 func newOrderPage(res *cofferv1.ExplainOrderResponse) *orderPage {

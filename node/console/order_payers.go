@@ -24,7 +24,7 @@ func readPayers(v *visit, attempts []*cofferv1.Reservation) (payers []*payer, _ 
 		if r.GetHeldMinor()+r.GetCommittedMinor() > 0 {
 			p := &payer{Reservation: r, Name: r.GetBenefitKey()}
 			payers = append(payers, p)
-			g.Go(func() error { return ignoreFailedLookup(p.identify(v)) })
+			g.Go(func() error { return ignoreElsewhere(p.identify(v)) })
 		}
 	}
 	return payers, g.Wait()

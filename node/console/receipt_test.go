@@ -126,7 +126,7 @@ func TestHistorySaysWhoAskedForApprovedGoodwill(t *testing.T) {
 
 	trainee := s.as(t, "trainee")
 	trainee.fill(trainee.open("return?id=sofa"), "goodwill", "900", "reason", "torn cover")
-	b.open(sofaPage).unfolded().has(t, "requested approval", "approval?id=")
+	b.open(sofaPage).unfolded().has(t, "A refund of 900.00 BRL is waiting", "requested approval of a refund", "approval?id=")
 
 	request := b.open("approvals").part(`href="approval?id=`, `"`).body
 	approver := s.as(t, "approver")
@@ -135,6 +135,7 @@ func TestHistorySaysWhoAskedForApprovedGoodwill(t *testing.T) {
 	p := b.open(sofaPage).unfolded()
 	p.part("Goodwill of 900.00 BRL was recorded.", "<li>").has(t, "trainee", "torn cover")
 	p.has(t, "Approver approved")
+	p.omits(t, "is waiting")
 }
 
 func TestPricedOrderOffersOnlyReturn(t *testing.T) {
@@ -206,6 +207,7 @@ func TestWaitingRepairShowsItsCase(t *testing.T) {
 		p.has(t, "Record that 95.00 BRL was paid", "a bank debit can still fail")
 		p.omits(t, "Reclaim", "differs from")
 	}
+	finance.open(pricedPage).unfolded().has(t, "approval of a repair that records a payment<")
 	approver.open("approvals").has(t, "case?id="+id)
 	approver.open("approval?id="+request).has(t, "case?id="+id)
 	s.as(t, "support").open("approval?id="+request).has(t, "Record a payment for order priced")

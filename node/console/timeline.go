@@ -20,9 +20,26 @@ type timelineRow struct {
 	Actor, Why string
 }
 
-// isDetail reports whether a receipt folds the event away.
-func (r timelineRow) isDetail() bool {
-	return r.Marker != "refused" && !slices.Contains([]string{"approval", "case", "payment"}, r.GetAbout())
+// These match the commands in the description of an approval whose IDs and names mean nothing to the reader.
+var (
+	consoleRefund = regexp.MustCompile(`refund (console|repair)-\w+`)
+	repairCommit  = regexp.MustCompile(`commit_order( \(.*?\))? of [\d.]+( \w+)?`)
+)
+
+// plainRows returns the events that a receipt does not fold away.
+func plainRows(rows []timelineRow) (plain []timelineRow) {
+	for _, r := range rows {
+		if r.GetAbout() == "approval" {
+			r.Text = strings.Replace(r.Text, " (request "+r.GetAboutId()+")", "", 1)
+			r.Text = consoleRefund.ReplaceAllString(r.Text, "a refund")
+			r.Text = repairCommit.ReplaceAllString(r.Text, "a repair that records a payment")
+		}
+
+		if r.Marker == "refused" || slices.Contains([]string{"approval", "case", "payment"}, r.GetAbout()) {
+			plain = append(plain, r)
+		}
+	}
+	return plain
 }
 
 // withHistory merges the events of the order as a whole into rows.
