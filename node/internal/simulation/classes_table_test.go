@@ -137,7 +137,7 @@ var operations = []operation{
 	{call, "/entries", `id=summer`},
 	{fullScan, "/proof", `id=summer`},
 	{call, "/orders", `budget=summer`},
-	{call, "/orders", `tab=all`},
+	{search, "/orders", `tab=all`}, // reads a fixed number of keys from each slot, which few customers do not fill
 	{call, "/orders", `customer=c-7`},
 	{call, "/order", `id=cart-7`},
 	{call, "/wallets", ``},
