@@ -24,7 +24,7 @@ func liveWithCodes(u *user) {
 	u.click("Change…")
 	u.fill("Total uses", "800", "Ends", "2099-03-31T00:00", "Percent off", "200")
 	u.click("Preview")
-	u.sees("a whole number from 1 to 100")
+	u.sees("The percentage must be from 0 to 100")
 	u.fill("Percent off", "")
 	u.click("Preview")
 	u.sees("Total uses no limit 800")

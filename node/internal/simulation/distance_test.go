@@ -118,7 +118,7 @@ func TestLargestPagesAtADistance(t *testing.T) {
 		{"ListFacts", `"state":"FACT_STATE_PENDING"`, n},
 		{"ListOwingOrders", ``, 0},
 		{"ListOrders", ``, 0},
-		{"GetSales", ``, 0},
+		{"GetSales", ``, 1},
 		{"ListSagas", ``, min(n, 128)},
 		{"ListQueues", ``, few + 2},
 		{"ListJobs", `"queue":"steps"`, n},
