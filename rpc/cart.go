@@ -171,11 +171,11 @@ func (s *cartService) addWallet(ctx context.Context, m *cofferv1.HoldCartRequest
 		return nil
 	}
 
-	wallet, err := s.wallets.findWallet(ctx, m.GetCustomer())
-	if isFailure(err) && !errors.Is(err, &ledger.Rejection{Code: ledger.BudgetKindMismatch}) {
+	wallet, err := s.wallets.findWallet(ctx, m.GetCustomer(), s.wallets.reads.Budget)
+	if isFailure(err) {
 		return err
 	}
-	if wallet == nil {
+	if wallet == nil || wallet.Kind != ledger.KindWallet {
 		return s.codes.regions.checkHome(ctx, m.GetOrderId(), cart.Attributes[ledger.HomeAttribute])
 	}
 

@@ -59,7 +59,7 @@ func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWall
 }
 
 func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequest) (*cofferv1.GetWalletResponse, error) {
-	v, err := s.findWallet(ctx, m.GetWallet())
+	v, err := s.findWallet(ctx, m.GetWallet(), s.reads.Wallet)
 	if err != nil {
 		return nil, err
 	}
@@ -74,16 +74,19 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 	return res, nil
 }
 
+// budgetRead is [Reader.Wallet] or [Reader.Budget], which does not read all of a wallet's grants.
+type budgetRead func(context.Context, ledger.BudgetID) (*views.Budget, error)
+
 // findWallet reads a wallet by its name, or by the ID of its customer.
-func (s *creditService) findWallet(ctx context.Context, name string) (*views.Budget, error) {
+func (s *creditService) findWallet(ctx context.Context, name string, read budgetRead) (*views.Budget, error) {
 	id := ledger.ParseBudget(tenantOf(ctx), name)
 	if r := checkBudget(id); r != nil {
 		return nil, r
 	}
 
-	v, err := s.reads.Wallet(ctx, id)
+	v, err := read(ctx, id)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
-		return s.goodwillWallet(ctx, name, err)
+		return s.goodwillWallet(ctx, name, read, err)
 	}
 	return v, err
 }

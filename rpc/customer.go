@@ -100,7 +100,7 @@ func erasureMessage(task *schema.Erasure) *cofferv1.Erasure {
 }
 
 // goodwillWallet reads the wallet that the console has created for a customer, or returns notFound.
-func (s *creditService) goodwillWallet(ctx context.Context, customer string, notFound error) (*views.Budget, error) {
+func (s *creditService) goodwillWallet(ctx context.Context, customer string, read budgetRead, notFound error) (*views.Budget, error) {
 	// A key's restriction was checked against the name in the request.
 	if s.privacy == nil || callerFrom(ctx).key.Restricted() {
 		return nil, notFound
@@ -110,7 +110,7 @@ func (s *creditService) goodwillWallet(ctx context.Context, customer string, not
 	if err != nil || name == "" {
 		return nil, cmp.Or(err, notFound)
 	}
-	return s.reads.Wallet(ctx, ledger.ParseBudget(tenantOf(ctx), name))
+	return read(ctx, ledger.ParseBudget(tenantOf(ctx), name))
 }
 
 // Privacy returns [Deps.Privacy], in which the console keeps what must stay out of the ledger. It checks no permissions.
