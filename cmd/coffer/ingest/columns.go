@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -140,7 +141,7 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 		return fmt.Errorf("it has rows of unknown statuses: %v; list them under statuses in a layout file", r.unknown["status"])
 	}
 	maps.Copy(sum.Skipped, t.Skipped)
-	sum.Warnings = append(t.Warnings(), r.judgeStatusColumns()...)
+	sum.Warnings = slices.Concat(t.Warnings(), r.judgeStatusColumns(), unread.warnings())
 	if sum.Bookings == 0 {
 		sum.extendPeriod(r.skippedDays.from, r.skippedDays.to)
 	}

@@ -35,6 +35,7 @@ const maxTypeBytes, maxTypes = 40, 1000
 type unreadColumn struct {
 	position int
 	heading  string
+	isStatus bool
 	// hasDebit says for each value whether any of its rows is negative.
 	hasDebit map[string]bool
 }
@@ -48,8 +49,10 @@ func (r *bookingRows) findUnreadColumns() (columns unreadColumns) {
 	}
 
 	for i, h := range r.sum.Columns {
-		if h.Key == "" && !stateHeading.MatchString(table.Fold(h.Name)) {
-			columns = append(columns, unreadColumn{position: i, heading: h.Name, hasDebit: map[string]bool{}})
+		isStatus := h.Key == "status"
+		mayBeType := h.Key == "" && !stateHeading.MatchString(table.Fold(h.Name))
+		if isStatus || mayBeType {
+			columns = append(columns, unreadColumn{position: i, heading: h.Name, isStatus: isStatus, hasDebit: map[string]bool{}})
 		}
 	}
 	return columns
@@ -64,8 +67,9 @@ func (columns unreadColumns) add(row *table.Row, isDebit bool) {
 		value := row.Cells[c.position]
 		hasDebit, known := c.hasDebit[value]
 
-		fits := len(value) <= maxTypeBytes && len(c.hasDebit) < maxTypes
-		if !known && fits || known && isDebit && !hasDebit {
+		isNew := !known && len(value) <= maxTypeBytes && len(c.hasDebit) < maxTypes
+		isFirstDebit := known && isDebit && !hasDebit
+		if isNew || isFirstDebit {
 			c.hasDebit[strings.Clone(value)] = isDebit
 		}
 	}
@@ -78,13 +82,26 @@ func (columns unreadColumns) check() error {
 		hasSales := table.Among("sale", values)
 
 		for _, value := range values {
-			if !c.hasDebit[value] && namesReturn(table.Fold(c.heading), table.Fold(value), hasSales) {
+			if !c.isStatus && !c.hasDebit[value] && namesReturn(table.Fold(c.heading), table.Fold(value), hasSales) {
 				return fmt.Errorf("its rows with %q have no minus sign, and would count as payments; "+
 					"pass --column type=%q, and classify that column's values with --paid and --returned", value, c.heading)
 			}
 		}
 	}
 	return nil
+}
+
+// warnings is like check for the status "refunded", which many reports put on the row of the payment.
+func (columns unreadColumns) warnings() (all []string) {
+	for _, c := range columns {
+		for _, value := range slices.Sorted(maps.Keys(c.hasDebit)) {
+			if c.isStatus && !c.hasDebit[value] && table.Fold(value) == "refunded" {
+				all = append(all, fmt.Sprintf("the rows with %q count as payments; if they are the refunds themselves, "+
+					"their orders will look overpaid, so refund nothing, and pass --column type=%q in future", value, c.heading))
+			}
+		}
+	}
+	return all
 }
 
 func namesReturn(heading, value string, hasSales bool) bool {

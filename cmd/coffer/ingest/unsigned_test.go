@@ -57,3 +57,20 @@ func TestUnsignedRefundCountsWithItsColumn(t *testing.T) {
 		t.Errorf("%d went back, want 4500", got)
 	}
 }
+
+func TestStatusRefundedWithoutASignWarns(t *testing.T) {
+	t.Parallel()
+	for rows, want := range map[string]int{
+		"45.00,paid;45.00,Refunded":      1,
+		"45.00,Refunded;-45.00,Refunded": 0,
+		"45.00,paid":                     0,
+	} {
+		sum, _, err := read(t, statementWith("Status", rows), plain)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(sum.Warnings) != want {
+			t.Errorf("%s: the warnings are %q, want %d", rows, sum.Warnings, want)
+		}
+	}
+}
