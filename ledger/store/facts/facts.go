@@ -58,11 +58,17 @@ func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, schedule fac
 		for i := range facts {
 			cur := cmp.Or(seen[facts[i].ID], stored[i])
 			o := &out[i]
-			if o.Err = histories.check(&facts[i]); o.Err != nil && !errors.Is(o.Err, &ledger.Rejection{Code: ledger.UpgradeRequired}) {
-				return o.Err
-			} else if o.Err != nil {
+			o.Err = histories.check(&facts[i])
+			if o.Err == nil && cur == nil {
+				o.Err = histories.checkCart(&facts[i])
+			}
+			if rejectsOnlyItsFact(o.Err) {
 				continue
 			}
+			if o.Err != nil {
+				return o.Err
+			}
+
 			if err := s.submit(tx, now, cur, facts[i], schedule, counts, o); err != nil {
 				return err
 			}
@@ -81,6 +87,10 @@ func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, schedule fac
 		return nil
 	})
 	return out, err
+}
+
+func rejectsOnlyItsFact(err error) bool {
+	return errors.Is(err, &ledger.Rejection{Code: ledger.UpgradeRequired}) || errors.Is(err, &ledger.Rejection{Code: ledger.InvalidArgument})
 }
 
 // readSubmitted returns the stored row of each fact, or nil, and the number of facts that each order has.

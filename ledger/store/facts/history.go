@@ -53,6 +53,39 @@ func (l *listener) check(f *fact.Fact) error {
 	return l.store.db.Require(l.tx, schema.Format4, "a fact with a revision, or of a declined payment,")
 }
 
+// checkCart rejects a success that says neither which cart of a HoldCart was paid, nor how much. The customer may have paid
+// 100 in one tab, and would get the 200 of another. With an amount, such an order is underpaid.
+func (l *listener) checkCart(f *fact.Fact) error {
+	m, ofOrder := f.Message()
+	isVague := f.Kind == fact.PaymentSucceeded && f.Revision == 0 && f.Amount == nil
+	if !ofOrder || !isVague || l.store.db.KnownFormat() < schema.Format8 {
+		return nil
+	}
+
+	o, err := l.load(f.Order)
+	if schema.IsCorrupt(err) { // the fact must be kept
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	current := o.History.Current()
+	if current == nil || !current.FromCart || o.History.Payment(m.ID) != nil {
+		return nil
+	}
+	return ledger.Invalid("revision", "unset", "the revision that the customer has paid for", "is required, because HoldCart has made the order's revision")
+}
+
+// load waits for an order on first use.
+func (l *listener) load(id string) (*history.Order, error) {
+	o := l.orders[id]
+	if o.History != nil {
+		return o, nil
+	}
+	return o, o.Adopt()
+}
+
 // hear passes a new fact to its order's history, unless the rules for single benefits apply to it.
 func (l *listener) hear(now time.Time, f *fact.Fact) error {
 	m, ok := f.Message()
@@ -62,11 +95,9 @@ func (l *listener) hear(now time.Time, f *fact.Fact) error {
 	if format4, err := l.format4.Wait(); err != nil || !format4 {
 		return err
 	}
-	o := l.orders[f.Order]
-	if o.History == nil {
-		if err := o.Adopt(); err != nil {
-			return err
-		}
+	o, err := l.load(f.Order)
+	if err != nil {
+		return err
 	}
 	if o.History.Payment(m.ID) == nil {
 		if binds, err := l.binds(o, f); err != nil || !binds {
