@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/ledger/coupon"
@@ -49,6 +50,9 @@ func (c *Codes) Check(ctx context.Context, api API, budget string, now time.Time
 	}
 
 	res, err := api.GetCode(ctx, &cofferv1.GetCodeRequest{Code: c.Shared})
+	if connect.CodeOf(err) == connect.CodePermissionDenied { // a restricted key sees only its own codes, so Create decides
+		return nil
+	}
 	if err != nil {
 		return ignoreNotFound(err)
 	}
