@@ -125,6 +125,7 @@ func TestPaidOrdersAreListed(t *testing.T) {
 	d.hold("dropped", "bob", "spring")
 	d.pay(d.hold("dropped", "ann"))
 	d.returnSocks("coupon")
+	d.check(lastError(d.api.HoldOrder(t.Context(), shoeCart("plain", map[string]string{"store": "rio"})))) // an edit keeps the customer
 	d.follow()
 
 	const earlier, later = "coupon ann 60 6 36, plain ann 100 0 0", "dropped ann 100 0 0, passed-on bob 100 10 0"
@@ -146,8 +147,8 @@ func TestBackfillListsEarlierOrders(t *testing.T) {
 	d := newOrderDesk(t, storetest.NewAtFormat(t, schema.Format7))
 	d.pay(d.hold("coupon", "ann", "spring"))
 	d.pay(d.hold("plain", "ann"))
-	d.returnSocks("plain")
 	d.pay(d.hold("busy", "ann", "spring"))
+	d.returnSocks("plain")
 	d.hold("abandoned", "ann")
 	d.expect("the keys in format 7", len(d.Rows(d.Keys.Table("n").All())), 0)
 
@@ -242,7 +243,10 @@ func TestHistoryKeepsEachRefundAndItsUndo(t *testing.T) {
 	d.refund(&cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "sorry", GoodwillMinor: 9, Reason: "a repeat"})
 	d.refund(&cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "sorry", Undo: true, Reason: "wrong order"})
 	d.returnSocks("o")
-	d.refund(&cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "re_1", PaymentId: "pay-o-1", PaymentAmountMinor: new(int64(40))})
+	d.refund(&cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "re_1", PaymentId: "pay-o-1", PaymentAmountMinor: new(int64(30))})
+	d.openWallets(0, 1)
+	d.check(lastError(d.api.Grant(ctx, &cofferv1.GrantRequest{Wallet: walletNumber(0), IdempotencyKey: "g", AmountMinor: 10, Currency: "BRL", OrderId: "o"})))
+	d.Clock.Advance(time.Second)
 	d.check(lastError(d.api.Execute(ctx, []*cofferv1.Command{{Command: &cofferv1.Command_ReversePayment{ReversePayment: &cofferv1.ReversePaymentRequest{
 		OrderId: "o", ReversalId: "dp_1", PaymentId: "pay-o-1", Wallets: cofferv1.ReversalWallets_REVERSAL_WALLETS_KEEP, Reason: "fraud",
 	}}}})))
@@ -258,8 +262,9 @@ func TestHistoryKeepsEachRefundAndItsUndo(t *testing.T) {
 1s Goodwill of 0.09 BRL was recorded. (late parcel)
 3s Goodwill of 0.09 BRL was undone. (wrong order)
 4s A return of 1 × socks for 0.40 BRL was recorded. ()
-5s A payout of 0.40 BRL on payment pay-o-1 was recorded. ()
-6s A reversal on payment pay-o-1 was recorded. (fraud)`)
+5s A payout of 0.30 BRL on payment pay-o-1 was recorded. ()
+8s Store credit of 0.10 BRL was given. ()
+9s A reversal on payment pay-o-1 was recorded. (fraud)`)
 
 	for _, id := range []string{"o", "pay-o-1", "sorry", "return-o", "re_1", "dp_1"} {
 		d.expect("the orders of "+id, d.found(id), "[o]")

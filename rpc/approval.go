@@ -11,6 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/privacy"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/convert"
@@ -38,6 +40,7 @@ type approvalService struct {
 	nonLedgerOps map[ledger.Op]func(ctx context.Context, r *approval.Request) error
 	sharing      sharing
 	codes        *coupons.Store
+	privacy      *privacy.Store // may be nil
 }
 
 func (s *approvalService) GetApprovalPolicy(ctx context.Context, _ *cofferv1.GetApprovalPolicyRequest) (*cofferv1.GetApprovalPolicyResponse, error) {
@@ -157,7 +160,23 @@ func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprov
 		_, refusal := r.Vote(now, &approval.Vote{Version: r.Version, Person: by.Person, Roles: by.roles.Names(), Rejects: rejects})
 		return refusal != nil && refusal.Code == ledger.PermissionDenied
 	}
-	return &cofferv1.GetApprovalResponse{Approval: convert.ApprovalOf(now, r), ApproveDenied: denies(false), RejectDenied: denies(true)}, nil
+	res := &cofferv1.GetApprovalResponse{Approval: convert.ApprovalOf(now, r), ApproveDenied: denies(false), RejectDenied: denies(true)}
+	return res, s.addReason(ctx, &r.Command, res.GetApproval())
+}
+
+// addReason shows the approver why a refund was requested, which the command itself does not say.
+func (s *approvalService) addReason(ctx context.Context, c *ledger.Command, m *cofferv1.Approval) error {
+	if s.privacy == nil || !c.Op.RefundsOrder() {
+		return nil
+	}
+
+	reference := schema.ReasonPrefix + schema.RefundReasonID(c.Key.Order, c.ID, c.Op == ledger.OpUndoRefund, c.Correlation)
+	text := reference
+	err := s.privacy.RevealReasons(ctx, tenantOf(ctx), &text)
+	if text != reference {
+		m.Values = append(m.Values, &cofferv1.ApprovalValue{Field: "reason", Value: text})
+	}
+	return err
 }
 
 // vote records the caller's vote on a request.

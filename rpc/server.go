@@ -206,7 +206,9 @@ func (s *Server) registerApprovals(deps *Deps) {
 	if deps.Payments != nil && deps.PaymentStore != nil {
 		nonLedgerOps[ledger.OpChannel], nonLedgerOps[ledger.OpSettlePayment] = deps.PaymentStore.RedoChannel, deps.Payments.Redo
 	}
-	cofferv1connect.RegisterApprovalServiceHandler(s.rpc, &approvalService{deps.Approvals, deps.Executor, deps.Reader, &s.gate.authenticator, nonLedgerOps, sharing{deps.Sharing}, deps.Coupons})
+	cofferv1connect.RegisterApprovalServiceHandler(s.rpc, &approvalService{
+		deps.Approvals, deps.Executor, deps.Reader, &s.gate.authenticator, nonLedgerOps, sharing{deps.Sharing}, deps.Coupons, deps.Privacy,
+	})
 }
 
 // ServeHTTP serves the API.

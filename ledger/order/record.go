@@ -17,7 +17,10 @@ func keepAttributes(o *Order, r *revision.Revision) {
 	inRow := len(r.Costs) == 0 || len(o.Attributes) > 0
 	changed := len(stated) > 0 && !slices.Equal(stated, o.Attributes)
 
-	if o.History.Format8 && inRow && changed {
+	// An exchange that states only its store must not hide a paid order from its customer's erasure.
+	dropsCustomer := o.paid() && ledger.AttributeValue(stated, ledger.CustomerAttribute) == ""
+
+	if o.History.Format8 && inRow && changed && !dropsCustomer {
 		o.Attributes, o.Named = stated, o.Now
 	}
 }

@@ -105,5 +105,5 @@ func (s *Store) listOrder(tx kv.Tx, r kv.Reader, k ledger.OrderKey) error {
 
 	unindexed := history.Of(s.keys, k.Tenant, k.Order)
 	unindexed.IndexRefunds(tx, o.History)
-	return o.List(tx, s.db.Now())
+	return o.List(tx, r, s.db.Now())
 }

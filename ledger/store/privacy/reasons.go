@@ -33,7 +33,7 @@ func (s *Store) KeepReason(ctx context.Context, reason *schema.Reason) error {
 func (s *Store) KeepRefundReason(ctx context.Context, c *ledger.Command, text, author string) error {
 	undo := c.Op == ledger.OpUndoRefund
 	reason := &schema.Reason{Tenant: c.Key.Tenant, Order: c.Key.Order, Text: text, Author: author}
-	reason.ID = schema.RefundReasonID(c.Key.Order, c.ID, undo)
+	reason.ID = schema.RefundReasonID(c.Key.Order, c.ID, undo, "")
 
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		if err := s.db.Require(tx, schema.Format5, "an erasable reason"); err != nil {

@@ -135,12 +135,17 @@ func (r *run) anonymizeBacklog(row kv.KeyValue) (*change, error) {
 
 // anonymizeActivity changes only the reason, so that no erasure can hide who changed what.
 func (r *run) anonymizeActivity(a *report.Activity) finding {
+	return editReason(a, func(reason *string) string { return r.scrub(reason) })
+}
+
+// editReason changes the reason of a logged call. edit returns what it has found.
+func editReason(a *report.Activity, edit func(*string) string) finding {
 	var fields map[string]json.RawMessage
 	var reason string
 	if json.Unmarshal([]byte(a.Subject), &fields) != nil || json.Unmarshal(fields["reason"], &reason) != nil {
 		return finding{}
 	}
-	found := r.scrub(&reason)
+	found := edit(&reason)
 	fields["reason"], _ = json.Marshal(reason) // neither call can fail
 	subject, _ := json.Marshal(fields)
 	a.Subject = string(subject)

@@ -103,6 +103,9 @@ func (r *run) followOrders(ctx context.Context) error {
 	if err := r.apply(ctx, ordersStage, guestKeys); err != nil {
 		return err
 	}
+	if err := r.eraseDecisions(ctx, ids); err != nil {
+		return err
+	}
 	return r.apply(ctx, reasonsStage(), reasonKeys)
 }
 

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/base32"
 	"fmt"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
@@ -31,9 +32,13 @@ func (r *Reason) Reference() string { return ReasonPrefix + r.ID }
 // String returns what readers see in place of the reference. The ID keeps it unique, as the name of a grant must be.
 func (r *Reason) String() string { return r.Text + " (" + r.Author + ", " + r.ID + ")" }
 
-// RefundReasonID returns the ID of the reason that the API was given for a refund or its undo. Nothing refers to such a
-// reason, so entries and events do not show it.
-func RefundReasonID(order, refund string, undo bool) string {
+// RefundReasonID returns the ID of the reason for a refund or its undo. The console refers to its reasons by the correlation
+// ID. Nothing refers to a reason that the API was given, so entries and events do not show it.
+func RefundReasonID(order, refund string, undo bool, correlation string) string {
+	if id, ofConsole := strings.CutPrefix(correlation, ReasonPrefix); ofConsole {
+		return id
+	}
+
 	hash := sha256.Sum256(fmt.Appendf(nil, "%q %q %t", order, refund, undo))
 	return base32.StdEncoding.EncodeToString(hash[:])[:13]
 }

@@ -36,7 +36,17 @@ func (s *Views) addHistory(ctx context.Context, ex *Explanation, tenant string) 
 		}
 
 		exists = o.Revision > 0
-		ex.Attributes, ex.History = o.CurrentAttributes(), historyOf(o)
+		credits, err := db.Gather(r, o.History.Owing.Credits, func(r kv.Reader, c revision.Credit) (HistoryEvent, error) {
+			return s.creditEvent(r, o, c)
+		})
+		if err != nil {
+			return err
+		}
+
+		ex.Attributes, ex.History = o.CurrentAttributes(), append(historyOf(o), credits...)
+
+		// A refund without a time came after the payment, and before the refunds that have one.
+		slices.SortStableFunc(ex.History, func(a, b HistoryEvent) int { return cmp.Or(a.Time, o.Paid).Compare(cmp.Or(b.Time, o.Paid)) })
 		return db.Interleave(r, len(ex.History), func(r kv.Reader, i int) error { return s.addReason(r, o, &ex.History[i]) })
 	})
 	if isUnreadable(err) { // the timeline of its benefits is needed all the more
@@ -66,18 +76,38 @@ func historyOf(o *order.Order) (events []HistoryEvent) {
 		}
 		add(r.LastAct(), true, "undone")
 	}
-
-	// A refund without a time came after the payment, and before the refunds that have one.
-	slices.SortStableFunc(events, func(a, b HistoryEvent) int { return cmp.Or(a.Time, o.Paid).Compare(cmp.Or(b.Time, o.Paid)) })
 	return events
+}
+
+// creditEvent describes a payout as store credit. The key of its grant may refer to a reason.
+func (s *Views) creditEvent(r kv.Reader, o *order.Order, c revision.Credit) (HistoryEvent, error) {
+	value, err := db.RequireRow(r.Get(s.keys.Receipt(o.Tenant, c.Grant)), "receipt of a grant")
+	if err != nil {
+		return HistoryEvent{}, err
+	}
+	receipt, err := schema.DecodeBudgetReceipt(o.Tenant, value)
+	if err != nil {
+		return HistoryEvent{}, schema.Corrupt("receipt of a grant", err)
+	}
+
+	text := "Store credit of " + formatMoney(c.Amount, totalCurrency(o.History)) + " was given."
+	if c.Amount == 0 {
+		text = "Store credit was given, and later taken back."
+	}
+	return HistoryEvent{Time: receipt.At, Text: text, Actor: receipt.Actor, correlation: c.Grant}, nil
+}
+
+// totalCurrency returns the currency of an order's total, or "".
+func totalCurrency(h *revision.History) string {
+	if current := h.Current(); current != nil && current.Price != nil {
+		return current.Price.Currency
+	}
+	return ""
 }
 
 // describeRefund returns the subject of a sentence about r.
 func describeRefund(h *revision.History, r *revision.Refund) string {
-	request, currency := &r.Request, ""
-	if current := h.Current(); current != nil && current.Price != nil {
-		currency = current.Price.Currency
-	}
+	request, currency := &r.Request, totalCurrency(h)
 
 	// Without a total, the order does not know the currency.
 	money := ""
@@ -114,17 +144,9 @@ func describeUnits(lines []ledger.RefundLine) string {
 	return strings.Join(units, ", ")
 }
 
-// addReason reads the reason of an event. The console refers to its reasons by the correlation ID.
+// addReason reads the reason of an event.
 func (s *Views) addReason(r kv.Reader, o *order.Order, e *HistoryEvent) error {
-	if e.Refund == "" {
-		return nil
-	}
-
-	id, ofConsole := strings.CutPrefix(e.correlation, schema.ReasonPrefix)
-	if !ofConsole {
-		id = schema.RefundReasonID(o.ID, e.Refund, e.Undo)
-	}
-
+	id := schema.RefundReasonID(o.ID, e.Refund, e.Undo, e.correlation)
 	reason, err := schema.Reasons.Get(s.keys, r, schema.Reasons.Prefix(s.keys, o.Tenant, id))
 	if reason != nil {
 		e.Reason, e.Actor = reason.Text, cmp.Or(reason.Author, e.Actor)

@@ -1760,7 +1760,7 @@ components:
           description: |-
             Opaque data for the pricing engine, such as {"percent": 20}.
 
-            The console writes a JSON object with either percent (1 to 100) or amount_minor, and optionally minimum_minor and cap_minor. The API accepts any payload, and Coffer applies none.
+            HoldCart applies a JSON object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor. It refuses a coupon with any other payload, which your shop can still price itself.
           maxLength: 1024
           type: string
         start_time:
@@ -6264,7 +6264,7 @@ components:
         reason:
           type: string
         refund_id:
-          description: The refund, payout or reversal, and whether this is its undo. Empty for the payment.
+          description: The refund, payout or reversal, and whether this is its undo. Empty for the payment, and for store credit.
           type: string
         text:
           description: What was done, as a sentence.
@@ -12693,7 +12693,7 @@ paths:
 
         A reason typed into the console stays out of the hash chain. The entry holds a reference such as reason:K7PA3C5VW2ZQM, and the API, exports and events show the text in its place. Archive files that you read directly, and the entries of a case's evidence, show the reference.
 
-        An erasure replaces the whole text with "erased" if it mentions the customer, or was given for one of their orders or wallets, including a shared wallet that paid for them and one into which they redeemed a code. The author's name stays. The digest of an entry or event covers the text as shown, so it changes then. The hash chain does not.
+        An erasure replaces the whole text with "erased" if it mentions the customer, or was given for one of their orders or wallets, including a shared wallet that paid for them and one into which they redeemed a code. The author's name stays. The digest of an entry or event covers the text as shown, so it changes then. The hash chain does not. The reasons of refunds, of votes, and of closed cases and facts about the customer's orders are erased likewise.
       operationId: CustomerEraseCustomer
       parameters:
         - $ref: '#/components/parameters/tenant'

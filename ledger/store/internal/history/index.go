@@ -47,14 +47,18 @@ func (s *Rows) IndexRefunds(tx kv.Tx, h *revision.History) {
 
 // List adds an order that was paid before store format 8 to [schema.OrdersPaid]. An inline row stays inline. The order
 // may come from a snapshot, so that only the rows that change can conflict with commands.
-func (o *Order) List(tx kv.Tx, now time.Time) error {
+func (o *Order) List(tx kv.Tx, r kv.Reader, now time.Time) error {
 	benefits, err := o.Benefits()
 	if err != nil || o.row == nil || !o.row.Paid.IsZero() {
 		return err
 	}
 
-	// If no benefit tells when it was paid, the last change of its money is the best guess.
-	next := order.Order{Row: *o.row, History: o.History, Benefits: benefits, Now: cmp.Or(o.History.Changed, now)}
+	paid, err := o.paidBy(r, cmp.Or(o.History.Changed, now))
+	if err != nil {
+		return err
+	}
+
+	next := order.Order{Row: *o.row, History: o.History, Benefits: benefits, Now: paid}
 	next.Stamp()
 	if next.Paid.IsZero() {
 		return nil
@@ -72,6 +76,24 @@ func (o *Order) List(tx kv.Tx, now time.Time) error {
 	tx.AddReadConflict(kv.KeyRange(key))
 	tx.Set(key, schema.AppendReservation(nil, o.carrier))
 	return nil
+}
+
+// paidBy returns when the order's first payment got its key in [schema.Commits], unless that is unknown or after latest.
+// Without a benefit, nothing else tells when an order of format 7 was paid.
+func (o *Order) paidBy(r kv.Reader, latest time.Time) (time.Time, error) {
+	payments := o.History.Payments.Successes()
+	if len(payments) == 0 {
+		return latest, nil
+	}
+
+	p := payments[0]
+	commit := &schema.Commit{Tenant: o.rows.tenant, Channel: p.AwaitedChannel(o.History.Rows), Payment: p.ID, Order: o.rows.id}
+	value, _, err := r.Get(schema.Commits.Key(o.rows.keys, commit)).Wait()
+
+	if written, missing := schema.DecodeOpened(value); missing == nil && written.Before(latest) {
+		return written, err
+	}
+	return latest, err
 }
 
 // Keep takes the order out of [schema.OrdersIdle].

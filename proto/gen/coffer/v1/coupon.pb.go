@@ -282,8 +282,8 @@ type CodeTerms struct {
 	Events bool `protobuf:"varint,8,opt,name=events,proto3" json:"events,omitempty"`
 	// Opaque data for the pricing engine, such as {"percent": 20}.
 	//
-	// The console writes a JSON object with either percent (1 to 100) or amount_minor, and optionally minimum_minor and
-	// cap_minor. The API accepts any payload, and Coffer applies none.
+	// HoldCart applies a JSON object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and
+	// cap_minor. It refuses a coupon with any other payload, which your shop can still price itself.
 	Payload string `protobuf:"bytes,9,opt,name=payload,proto3" json:"payload,omitempty"`
 	// Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a limit.
 	Fold bool `protobuf:"varint,10,opt,name=fold,proto3" json:"fold,omitempty"`

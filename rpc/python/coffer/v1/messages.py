@@ -3971,8 +3971,9 @@ class CodeTerms(TypedDict, total=False):
     events: bool
     #: Opaque data for the pricing engine, such as {"percent": 20}.
     #:
-    #: The console writes a JSON object with either percent (1 to 100) or amount_minor, and optionally minimum_minor
-    #: and cap_minor. The API accepts any payload, and Coffer applies none.
+    #: HoldCart applies a JSON object with one of percent, amount_minor and free_shipping, and optionally
+    #: minimum_minor and cap_minor. It refuses a coupon with any other payload, which your shop can still price
+    #: itself.
     payload: str
     #: Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a
     #: limit.
@@ -4326,7 +4327,7 @@ class OrderHistoryEvent(TypedDict):
     time: NotRequired[str]
     #: What was done, as a sentence.
     text: str
-    #: The refund, payout or reversal, and whether this is its undo. Empty for the payment.
+    #: The refund, payout or reversal, and whether this is its undo. Empty for the payment, and for store credit.
     refund_id: str
     undo: bool
     #: Who did it and why, if that is known.

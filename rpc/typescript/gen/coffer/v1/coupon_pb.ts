@@ -84,8 +84,8 @@ export type CodeTerms = Message<"coffer.v1.CodeTerms"> & {
   /**
    * Opaque data for the pricing engine, such as {"percent": 20}.
    *
-   * The console writes a JSON object with either percent (1 to 100) or amount_minor, and optionally minimum_minor and
-   * cap_minor. The API accepts any payload, and Coffer applies none.
+   * HoldCart applies a JSON object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and
+   * cap_minor. It refuses a coupon with any other payload, which your shop can still price itself.
    *
    * @generated from field: string payload = 9;
    */

@@ -318,7 +318,7 @@ export const CustomerService: GenService<{
    * An erasure replaces the whole text with "erased" if it mentions the customer, or was given for one of their orders
    * or wallets, including a shared wallet that paid for them and one into which they redeemed a code. The author's
    * name stays. The digest of an entry or event covers the text as shown, so it changes then. The hash chain does
-   * not.
+   * not. The reasons of refunds, of votes, and of closed cases and facts about the customer's orders are erased likewise.
    *
    * @generated from rpc coffer.v1.CustomerService.EraseCustomer
    */
