@@ -164,8 +164,6 @@ type confirmation struct {
 	Danger bool
 	// Back is the URL of the cancel link.
 	Back string
-	// CLI is the equivalent command line.
-	CLI string
 
 	// Error is the error from the last submission or from the preview.
 	Error *userError

@@ -78,7 +78,6 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 		form.Text += "the wallet " + id + ". That wallet will be created."
 	}
 	form.Fields = append(form.Fields, reasonField(v, "Shown in the wallet's statement"))
-	form.CLI = "coffer wallet grant " + shellQuote(wallet) + " --amount AMOUNT --free"
 
 	return v.withTwoSteps(form, func() error {
 		g, err := v.newCredits()

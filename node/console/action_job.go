@@ -7,8 +7,8 @@ import (
 )
 
 // chargeForm returns the confirmation page, with preview, for an action on a charge attempt. verb names the action,
-// cli is the equivalent subcommand of "coffer job", and command builds the command to preview.
-func (v *visit) chargeForm(verb, cli, text string, command func(*cofferv1.Reservation) *cofferv1.Command) (*confirmation, error) {
+// and command builds the command to preview.
+func (v *visit) chargeForm(verb, text string, command func(*cofferv1.Reservation) *cofferv1.Command) (*confirmation, error) {
 	r, err := v.reservation()
 	if err != nil {
 		return nil, err
@@ -16,7 +16,7 @@ func (v *visit) chargeForm(verb, cli, text string, command func(*cofferv1.Reserv
 	form := &confirmation{
 		Title: verb + " charge " + r.GetOrderId(), Area: "Orders", Button: verb, Back: v.To("order", "id", r.GetOrderId()),
 		Text:   "Wallet " + r.GetBudget() + ", attempt " + strconv.FormatUint(uint64(r.GetAttempt()), 10) + ". " + text,
-		Fields: []field{reasonField(v, "Recorded in the ledger")}, CLI: "coffer job " + cli + " " + shellQuote(r.GetOrderId()),
+		Fields: []field{reasonField(v, "Recorded in the ledger")},
 	}
 	return form, v.preview(form, r, orderPreview(command(r)))
 }
@@ -41,7 +41,7 @@ func chargeRefundRequest(r *cofferv1.Reservation, reason string) *cofferv1.Refun
 
 func (v *visit) confirmRefundJob() (*confirmation, error) {
 	const text = "Use this if the work failed. The charged amount returns to the wallet."
-	return v.chargeForm("Refund", "refund", text, func(r *cofferv1.Reservation) *cofferv1.Command {
+	return v.chargeForm("Refund", text, func(r *cofferv1.Reservation) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_Refund{Refund: chargeRefundRequest(r, "")}}
 	})
 }
@@ -59,7 +59,7 @@ func chargeReclaimRequest(r *cofferv1.Reservation, reason string) *cofferv1.Cred
 
 func (v *visit) confirmReclaimJob() (*confirmation, error) {
 	const text = "Use this if the work succeeded after all. The refunded amount is charged again."
-	return v.chargeForm("Reclaim", "reclaim", text, func(r *cofferv1.Reservation) *cofferv1.Command {
+	return v.chargeForm("Reclaim", text, func(r *cofferv1.Reservation) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_ReclaimCharge{ReclaimCharge: chargeReclaimRequest(r, "")}}
 	})
 }
@@ -77,7 +77,7 @@ func chargeReleaseRequest(r *cofferv1.Reservation, reason string) *cofferv1.Rele
 
 func (v *visit) confirmReleaseJob() (*confirmation, error) {
 	const text = "The held amount returns to the wallet."
-	return v.chargeForm("Release", "release", text, func(r *cofferv1.Reservation) *cofferv1.Command {
+	return v.chargeForm("Release", text, func(r *cofferv1.Reservation) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_ReleaseHold{ReleaseHold: chargeReleaseRequest(r, "")}}
 	})
 }

@@ -122,7 +122,7 @@ func (v *visit) confirmRefund() (*confirmation, error) {
 	amount := v.amountField(cur)
 	amount.Hint = "Up to " + inputAmount(refundable, cur)
 	form := v.orderForm("Refund", r)
-	form.Button, form.CLI = "Refund", "coffer order refund "+shellQuote(r.GetOrderId())+" --refund ID --benefit "+shellQuote(r.GetBenefitKey())+"=AMOUNT"
+	form.Button = "Refund"
 	if r.GetAllocation() == nil {
 		if !v.r.Form.Has("amount") {
 			amount.Value = inputAmount(refundable, cur)
@@ -132,7 +132,6 @@ func (v *visit) confirmRefund() (*confirmation, error) {
 	}
 	if form.Fields = []field{amount}; isFreeUse(r) {
 		form.Fields, form.Text = nil, form.Text+" It cost nothing, so the refund only returns its use to the limits."
-		form.CLI = strings.Replace(form.CLI, "=AMOUNT", "=0", 1)
 	}
 	for i, l := range r.GetAllocation().GetLines() {
 		if refundableUnits := l.GetQuantity() - l.GetRefundedQuantity(); refundableUnits > 0 {
@@ -209,7 +208,6 @@ func (v *visit) confirmRelease() (*confirmation, error) {
 	form := v.orderForm("Release the hold", r)
 	form.Text += " If the order is paid after all, the funds must be reclaimed."
 	form.Button, form.Danger, form.Fields = "Release "+money.Text(r.GetHeldMinor(), r.GetCurrency()), true, []field{reasonField(v, "Recorded in the ledger")}
-	form.CLI = "coffer order release " + shellQuote(r.GetOrderId()) + " " + shellQuote(r.GetBenefitKey())
 	return form, v.preview(form, r, orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Release{Release: v.releaseRequest(r)}}))
 }
 
@@ -249,7 +247,7 @@ func (v *visit) confirmReclaim() (*confirmation, error) {
 	amount.Optional, amount.Hint = true, "Empty: the whole amount that was returned"
 	form := v.orderForm("Reclaim the funds", r)
 	form.Text += " Use this if the order was paid after its hold ended. The returned amount is then spent."
-	form.Button, form.CLI = "Reclaim", "coffer order reclaim "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())
+	form.Button = "Reclaim"
 	form.Fields = []field{amount, {
 		Name: "payment", Label: "Payment ID", Hint: "Prevents double counting if the payment is also reported elsewhere", Value: v.arg("payment"), Optional: true, Max: maxIDBytes,
 	}, reasonField(v, "Recorded in the ledger")}
@@ -296,7 +294,6 @@ func (v *visit) confirmResolve() (*confirmation, error) {
 		{Name: "command", Label: "Request", Options: resolvableOps, Value: v.arg("command")},
 		{Name: "command_id", Label: "Payment, refund or operation ID", Hint: "Empty if the request had none", Value: v.arg("command_id"), Optional: true, Max: maxIDBytes},
 	}
-	form.CLI = "coffer order resolve " + shellQuote(r.GetOrderId()) + " " + shellQuote(r.GetBenefitKey()) + " --op COMMAND"
 	return v.withPreview(form, r, func() (*cofferv1.PreviewRequest, error) {
 		return orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Resolve{Resolve: v.resolveRequest(r)}}), nil
 	}), nil

@@ -49,7 +49,6 @@ func (v *visit) confirmPayout() (*confirmation, error) {
 			{Name: "refund", Label: "Refund ID", Max: maxIDBytes, Hint: "Exactly as the provider shows it, so that the refund counts once"},
 			reasonField(v, "Recorded with the payout"),
 		},
-		CLI: "coffer order refund " + shellQuote(id) + " --refund ID --payment PAYMENT --payment-amount AMOUNT",
 	}
 	v.restoreValues(form.Fields)
 	return v.withRefundPreview(form, s, v.payoutRequest), nil
@@ -90,7 +89,6 @@ func (v *visit) confirmStoreCredit() (*confirmation, error) {
 			owedField(s),
 			reasonField(v, "Shown in the wallet's statement"),
 		},
-		CLI: "coffer wallet grant WALLET --amount AMOUNT --order " + shellQuote(order),
 	}
 	v.restoreValues(form.Fields)
 	return v.withTwoSteps(form, func() error { return v.previewStoreCredit(form, s) }), nil

@@ -135,7 +135,6 @@ func (v *visit) confirmRefundOrder() (*confirmation, error) {
 		Title: "Refund order " + id, Area: "Orders", Button: "Refund", Back: v.To("order", "id", id),
 		Text:   refundAdvice(o.summary),
 		Fields: slices.Concat([]field{extent}, parts, []field{reasonField(v, "Recorded in the ledger")}),
-		CLI:    "coffer order refund " + shellQuote(id) + " --refund ID --item LINE=UNITS",
 	}
 	v.restoreValues(form.Fields)
 

@@ -44,7 +44,6 @@ func (v *visit) confirmRepairCase() (*confirmation, error) {
 	form := &confirmation{
 		Title: "Repair case: " + caseTitle(res.GetCase()), Area: "Cases", Button: capitalize(res.GetRepairText()), Danger: true, Back: v.To("case", "id", id),
 		Text: capitalize(res.GetCase().GetEvidence()) + ". The repair adds a ledger entry that names the case.",
-		CLI:  "coffer case repair " + shellQuote(id),
 	}
 	if res.GetRepair().GetRepairVersion() != 0 {
 		return v.confirmOrderRepair(form, res)

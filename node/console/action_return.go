@@ -75,7 +75,6 @@ func (v *visit) confirmReturn() (*confirmation, error) {
 		Text: "Each discount, gift card and wallet gets its share back at once. The order then owes the rest, " +
 			"until you refund that at the payment provider or give store credit.",
 		Fields: append(returnFields(s), reasonField(v, "Recorded with the return")),
-		CLI:    "coffer order refund " + shellQuote(id) + " --refund ID --item LINE=UNITS",
 	}
 	v.restoreValues(form.Fields)
 	return v.withRefundPreview(form, s, v.returnRequest), nil

@@ -125,7 +125,7 @@ func ruleText(r *cofferv1.ApprovalRule) string {
 }
 
 // approvalForm returns the base confirmation page for an approval request.
-func (v *visit) approvalForm(verb, cli string) (*confirmation, *cofferv1.Approval, error) {
+func (v *visit) approvalForm(verb string) (*confirmation, *cofferv1.Approval, error) {
 	r, err := v.loadApproval()
 	if err != nil {
 		return nil, nil, err
@@ -139,7 +139,6 @@ func (v *visit) approvalForm(verb, cli string) (*confirmation, *cofferv1.Approva
 	form := &confirmation{
 		Title: verb + " request", Area: "Approvals", Button: verb, Back: v.To("approval", "id", r.GetApprovalId()),
 		Text: row.Summary + ", requested by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "an unknown user") + ".",
-		CLI:  "coffer approval " + cli + " " + shellQuote(r.GetApprovalId()) + " --seen " + strconv.FormatUint(r.GetVersion(), 10),
 	}
 	if row.Case != nil {
 		form.Text += " " + row.Repair
@@ -157,7 +156,7 @@ func (v *visit) reviewedVersion() uint64 {
 }
 
 func (v *visit) confirmApprove() (*confirmation, error) {
-	form, r, err := v.approvalForm("Approve", "approve")
+	form, r, err := v.approvalForm("Approve")
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +187,7 @@ func (v *visit) approve() (string, error) {
 }
 
 func (v *visit) confirmReject() (*confirmation, error) {
-	form, _, err := v.approvalForm("Reject", "reject")
+	form, _, err := v.approvalForm("Reject")
 	if err == nil {
 		form.Danger, form.Fields = true, []field{reasonField(v, "Shown to the requester")}
 	}

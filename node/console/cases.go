@@ -172,7 +172,6 @@ func (v *visit) confirmCloseCase() (*confirmation, error) {
 		Title: "Close case: " + caseTitle(res.GetCase()), Area: "Cases", Button: "Close case", Back: v.To("case", "id", id),
 		Text:   capitalize(res.GetCase().GetEvidence()) + ". Closing the case moves no money, so explain why no repair is needed. The same discrepancy does not reopen it.",
 		Fields: []field{reasonField(v, "Saved with the case"), {Name: "seen", Value: res.GetCase().GetDigest(), Hidden: true}},
-		CLI:    "coffer case close " + shellQuote(id) + " --seen " + res.GetCase().GetDigest(),
 	}, nil
 }
 
@@ -191,7 +190,6 @@ func (v *visit) confirmRestoreEvents() (*confirmation, error) {
 	return &confirmation{
 		Title: "Restore missing events", Area: "Cases", Button: "Restore", Back: v.To("case", "id", id),
 		Text: capitalize(res.GetCase().GetEvidence()) + ". The events are recreated in their original positions, and sinks that have passed those positions receive them now.",
-		CLI:  "coffer events restore " + shellQuote(id),
 	}, nil
 }
 
@@ -201,7 +199,7 @@ func (v *visit) restoreEvents() (string, error) {
 }
 
 // factForm returns the base confirmation page for a fact.
-func (v *visit) factForm(verb, cli string) (*confirmation, error) {
+func (v *visit) factForm(verb string) (*confirmation, error) {
 	res, err := v.facts.GetFact(v.ctx, &cofferv1.GetFactRequest{Source: v.arg("source"), EventId: v.arg("id")})
 	if err != nil {
 		return nil, err
@@ -210,11 +208,10 @@ func (v *visit) factForm(verb, cli string) (*confirmation, error) {
 	return &confirmation{
 		Title: verb + " message " + v.arg("id") + " of " + v.arg("source"), Area: "Cases", Button: verb, Back: v.To("cases"),
 		Text: "The message reports “" + enumLabel(f.GetFact().GetKind()) + "” for order " + f.GetFact().GetOrderId() + ". " + capitalize(strings.TrimSuffix(withoutErrorCode(f.GetReason()), ".")) + ".",
-		CLI:  "coffer fact " + cli + " " + shellQuote(v.arg("source")) + " " + shellQuote(v.arg("id")),
 	}, nil
 }
 
-func (v *visit) confirmRetryFact() (*confirmation, error) { return v.factForm("Retry", "retry") }
+func (v *visit) confirmRetryFact() (*confirmation, error) { return v.factForm("Retry") }
 
 func (v *visit) retryFact() (string, error) {
 	_, err := v.facts.RetryFact(v.ctx, &cofferv1.RetryFactRequest{Source: v.arg("source"), EventId: v.arg("id")})
@@ -222,7 +219,7 @@ func (v *visit) retryFact() (string, error) {
 }
 
 func (v *visit) confirmResolveFact() (*confirmation, error) {
-	form, err := v.factForm("Resolve", "resolve")
+	form, err := v.factForm("Resolve")
 	if err == nil {
 		form.Text += " Resolving it moves no money: describe how it was handled."
 		form.Fields = []field{reasonField(v, "Saved with the message")}

@@ -14,7 +14,7 @@ func (v *visit) confirmErase() (*confirmation, error) {
 	}
 	return &confirmation{
 		Title: "Erase customer " + id, Area: "Customers", Button: "Erase for good", Danger: true,
-		Back: v.To("customer", "id", id), CLI: "coffer customer erase " + shellQuote(id) + " --id REFERENCE",
+		Back: v.To("customer", "id", id),
 		Text: "This cannot be undone. Orders lose their personal details, the customer's coupons stop working, and " +
 			"limits start from zero. Balances stay the same, and orders can still be refunded.",
 		Fields: []field{

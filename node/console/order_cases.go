@@ -98,7 +98,6 @@ func (v *visit) confirmAcceptDifference() (*confirmation, error) {
 			reasonField(v, "Saved with the case"), {Name: "source", Value: source, Hidden: true}, {Name: "event", Value: event, Hidden: true},
 		},
 		Back: v.To("order", "id", c.GetOrderId()),
-		CLI:  "coffer fact resolve " + shellQuote(source) + " " + shellQuote(event),
 	}, nil
 }
 

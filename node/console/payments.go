@@ -70,7 +70,6 @@ func (v *visit) confirmSettlePayment() (*confirmation, error) {
 		Text: "This payment of " + money.Text(p.GetAmountMinor(), p.GetCurrency()) + " for order " + p.GetOrderId() + " has the state “" + enumLabel(p.GetState()) + "”. " +
 			"Your decision finalizes the payment, closes its cases and updates the benefits of its order.",
 		Fields: []field{{Name: "result", Label: "Outcome", Value: v.arg("result"), Options: []string{"", "succeeded", "failed", "closed"}}, reason},
-		CLI:    "coffer payment settle " + shellQuote(id),
 	}, nil
 }
 
