@@ -26,7 +26,9 @@ type approvalRow struct {
 // ShowsAmount is false for the repair of a whole order. One that records a payment of 95.00 has the amount of its
 // discounts, such as 18.00.
 func (row *approvalRow) ShowsAmount() bool {
-	return row.GetAmountMinor() > 0 && (row.Case == nil || row.GetBenefitKey() != "")
+	isRepair := row.Case != nil || row.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_RECLAIM
+	ofWholeOrder := row.GetOrderId() != "" && row.GetBenefitKey() == ""
+	return row.GetAmountMinor() > 0 && (!isRepair || !ofWholeOrder)
 }
 
 func (row *approvalRow) load(v *visit, r *cofferv1.Approval) error {

@@ -93,7 +93,7 @@ func (v *visit) approval() (*page, error) {
 	d.Terms = append(d.Terms, labeledText{"Campaign or wallet", r.GetBudget()}, labeledText{"Reference", displayReason(r.GetId())})
 	for _, f := range r.GetValues() {
 		if f.GetField() != "amount_minor" && f.GetField() != "currency" {
-			label, text := money.Field(f.GetField(), f.GetValue(), r.GetCurrency())
+			label, text := money.Field(f.GetField(), displayReason(f.GetValue()), cmp.Or(r.GetCurrency(), d.Case.GetCurrency()))
 			d.Terms = append(d.Terms, labeledText{capitalize(strings.ReplaceAll(label, "_", " ")), text})
 		}
 	}

@@ -98,6 +98,7 @@ func (s orderSummary) adviseShipping() advice {
 		a.Text = "The order was edited afterwards, and the edit is not paid."
 	case s.HasTotal():
 		a.Heading = fmt.Sprintf("Ship revision %d.", paid)
+		a.Text = "If you have shipped it already, nothing is left to do."
 		a.Routine = true
 	}
 	return a

@@ -210,7 +210,11 @@ func TestWaitingRepairShowsItsCase(t *testing.T) {
 	finance.open(pricedPage).unfolded().has(t, "approval of a repair that records a payment<")
 	approver.open("approvals").has(t, "case?id="+id)
 	approver.open("approval?id="+request).has(t, "case?id="+id)
-	s.as(t, "support").open("approval?id="+request).has(t, "Record a payment for order priced")
+	finance.open("approval?id="+request).has(t, "requires the role <b>approver")
+
+	withoutCase := s.as(t, "support").open("approval?id=" + request)
+	withoutCase.has(t, "Record a payment for order priced")
+	withoutCase.omits(t, "<dt>Amount")
 
 	finance.fill(finance.open("repair-case?id="+id), "revision", "1")
 	approver.open("approval?id="+request).has(t, "differs from")

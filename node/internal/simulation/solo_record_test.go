@@ -56,7 +56,7 @@ func keepPlainOrder(s *solo) {
 
 // expectReason checks the reason of an order's first refund.
 func (s *solo) expectReason(id, want string) {
-	explain := func(c *api, ctx context.Context, id string) (*cofferv1.ExplainOrderResponse, error) { //nolint:revive // the form of a method
+	explain := func(c *api, ctx context.Context, id string) (*cofferv1.ExplainOrderResponse, error) {
 		return c.ExplainOrder(ctx, id, "")
 	}
 	if got := read(s.operator, explain, id).GetHistory()[1].GetReason(); got != want {
