@@ -8,17 +8,22 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import logging
 import sqlite3
 import time
 import uuid
-from typing import AsyncIterator
+from typing import TYPE_CHECKING, AsyncIterator
 
 from coffer import AsyncClient, CofferError
+
+if TYPE_CHECKING:
+    from coffer.v1.messages import Reservation
 
 CURRENCY = "CREDIT"  # the unit of your wallets
 HOLD_TTL = "15m"  # longer than your longest call
 RETRY_SECONDS = 30
+MAX_RETRY_SECONDS = 24 * 3600
 BATCH = 50  # concurrent settlements
 
 # The rejections of a settlement that may concern only what it takes beyond its hold.
@@ -32,6 +37,7 @@ class Meter:
 
     def __init__(self, coffer: AsyncClient, path: str) -> None:
         self._credits = coffer.credits
+        self._reservations = coffer.reservations
         self._db = sqlite3.connect(path, isolation_level=None, timeout=0)
 
         # A second process would settle the calls that this one is still running, so it must fail to open the file.
@@ -45,6 +51,12 @@ class Meter:
         self._db.execute("CREATE INDEX IF NOT EXISTS by_due ON charges (due)")
         self._db.execute("CREATE TABLE IF NOT EXISTS overruns (id TEXT PRIMARY KEY, wallet TEXT NOT NULL, cost INTEGER NOT NULL)")
         self._db.execute("UPDATE charges SET due = 0")  # the calls of the previous process have ended
+
+        # owed is the final cost, less what the call is known to have paid. pause is the wait after the next rejection.
+        self._db.execute("CREATE TABLE IF NOT EXISTS finals (id TEXT PRIMARY KEY, cost INTEGER NOT NULL, owed INTEGER NOT NULL, due REAL, pause REAL)")
+        self._db.execute("CREATE INDEX IF NOT EXISTS finals_by_due ON finals (due)")
+        self._db.execute("CREATE TEMP VIEW counts AS SELECT * FROM charges WHERE id NOT IN (SELECT id FROM finals)")
+        self._db.execute("CREATE TEMP VIEW open_overruns AS SELECT rowid AS position, * FROM overruns WHERE id NOT IN (SELECT id FROM finals)")
 
     @contextlib.asynccontextmanager
     async def charge(self, wallet: str, at_most: int, attributes: dict[str, str] | None = None) -> AsyncIterator[str]:
@@ -72,8 +84,17 @@ class Meter:
         if not updated.rowcount:
             raise ValueError(f"charge {charge_id} is not running")
 
+    def set_final_cost(self, charge_id: str, cost: int) -> None:
+        """States what a call cost in all, which replaces its count. Any process may do so, at any time and repeatedly.
+
+        If the call is settled, the meter charges or refunds the difference. Of two different final costs, the last to
+        reach Coffer stands. So to write off a rejected difference, state what the call has paid.
+        """
+        _check_cost(cost)
+        self._db.execute("INSERT OR REPLACE INTO finals VALUES (?, ?, ?, 0, ?)", [charge_id, cost, cost, RETRY_SECONDS])
+
     def succeeded_late(self, charge_id: str, cost: int) -> None:
-        """Bills a call that you gave up on before it had cost anything. It is safe to repeat."""
+        """Bills a call that you gave up on before it had cost anything. It is safe to repeat. Prefer set_final_cost."""
         _check_cost(cost)
         self._db.execute("INSERT INTO charges VALUES (?, ?, 0) ON CONFLICT (id) DO UPDATE SET cost = excluded.cost WHERE cost = 0", [charge_id, cost])
 
@@ -88,25 +109,39 @@ class Meter:
 
     async def flush(self) -> None:
         """Tries once to settle each charge that is due."""
-        now = time.time()
-        while True:
-            due = self._db.execute("SELECT id, cost FROM charges WHERE due <= ? ORDER BY due LIMIT ?", [now, BATCH]).fetchall()
-            if not due:
-                return
-            await asyncio.gather(*(self._finish(charge_id, cost) for charge_id, cost in due))
+        due_counts = "SELECT id, cost FROM counts WHERE due <= ? ORDER BY due LIMIT ?"
+        due_finals = "SELECT id, cost FROM finals WHERE due <= ? AND id NOT IN (SELECT id FROM charges WHERE due IS NULL) ORDER BY due LIMIT ?"
+
+        # One flush at a time, so that an earlier cost cannot overtake the one that has replaced it.
+        async with self._flushing:
+            now = time.time()
+            while True:
+                counts = self._db.execute(due_counts, [now, BATCH]).fetchall()
+                await asyncio.gather(*(self._finish(charge_id, cost) for charge_id, cost in counts))
+
+                finals = self._db.execute(due_finals, [now, BATCH]).fetchall()
+                await asyncio.gather(*(self._finish_final(charge_id, cost) for charge_id, cost in finals))
+
+                if not counts and not finals:
+                    return
 
     def unsettled(self) -> dict[str, int]:
-        """Returns what the calls that have ended still owe, including overruns, by charge ID."""
-        owed = "SELECT id, cost FROM charges WHERE due IS NOT NULL AND cost > 0 UNION ALL SELECT id, cost FROM overruns"
+        """Returns what the calls that have ended still owe, including overruns, by charge ID.
+
+        A final cost is listed in full until the meter has read its call, and then as the difference. A refund is negative.
+        """
+        owed = """SELECT id, cost FROM counts WHERE due IS NOT NULL AND cost > 0
+                  UNION ALL SELECT id, cost FROM open_overruns
+                  UNION ALL SELECT id, owed FROM finals"""
         return dict(self._db.execute(f"SELECT id, SUM(cost) FROM ({owed}) GROUP BY id"))
 
     def overruns(self) -> list[tuple[str, str, int]]:
         """Returns the charge ID, wallet and amount of each cost beyond a hold that Coffer has rejected.
 
-        The meter does not retry an overrun. Bill it with credits.charge under a new ID once the wallet has room, or
-        write it off. Then call close_overrun.
+        The meter does not retry an overrun. Bill it by stating the call's final cost here, or write it off with
+        close_overrun. The meter cannot see a charge under an ID of your own, so a final cost would bill that again.
         """
-        return self._db.execute("SELECT id, wallet, cost FROM overruns ORDER BY rowid").fetchall()
+        return self._db.execute("SELECT id, wallet, cost FROM open_overruns ORDER BY position").fetchall()
 
     def close_overrun(self, charge_id: str) -> None:
         """Forgets an overrun that you have billed or written off."""
@@ -115,6 +150,10 @@ class Meter:
     def close(self) -> None:
         """Closes the file. The next process settles what is left in it."""
         self._db.close()
+
+    @functools.cached_property
+    def _flushing(self) -> asyncio.Lock:
+        return asyncio.Lock()  # before Python 3.10, a lock must be created in its event loop
 
     async def _finish(self, charge_id: str, cost: int) -> None:
         try:
@@ -157,6 +196,113 @@ class Meter:
                 self._db.execute("BEGIN")
                 self._db.execute("INSERT OR REPLACE INTO overruns VALUES (?, ?, ?)", [charge_id, hold["wallet"], overrun])
                 self._db.execute("UPDATE charges SET cost = ? WHERE id = ?", [hold["amount_minor"], charge_id])
+
+    async def _finish_final(self, charge_id: str, cost: int) -> None:
+        try:
+            done = await self._settle_final(charge_id, cost)
+            while not done:
+                done = await self._correct(charge_id, cost)
+        except CofferError as error:
+            log.warning("the final cost %d of charge %s failed: %s", cost, charge_id, error)
+
+            # Coffer stores each rejected charge, so an empty wallet is tried less and less often.
+            growth = 1 if error.unanswered else 2
+            postpone = "UPDATE finals SET due = ? + pause, pause = MIN(pause * ?, ?) WHERE id = ? AND cost = ?"
+            self._db.execute(postpone, [time.time(), growth, MAX_RETRY_SECONDS, charge_id, cost])
+            return
+
+        # The final cost goes last, so that a crash cannot revive what it has replaced.
+        self._db.execute("DELETE FROM charges WHERE id = ?", [charge_id])
+        self.close_overrun(charge_id)
+        self._db.execute("DELETE FROM finals WHERE id = ? AND cost = ?", [charge_id, cost])
+
+    async def _settle_final(self, charge_id: str, cost: int) -> bool:
+        """Settles the call, even at 0, so that no count can be billed later. Returns False if a difference may be left."""
+        try:
+            settled = await self._credits.settle(job_id=charge_id, amount_minor=cost)
+            return not settled["outcome"]["replayed"]
+        except CofferError as error:
+            if error.reason == "IDEMPOTENCY_CONFLICT":
+                return False
+            if error.reason == "RESERVATION_NOT_FOUND" and cost == 0:
+                return True
+            if error.unanswered:
+                raise
+
+            call = (await self._credits.get_job(job_id=charge_id))["attempts"][0]
+            if call["charged_minor"] > 0:  # as by the repair of a case
+                return False
+            if error.reason not in TOO_MUCH or cost <= call["amount_minor"]:
+                raise
+
+        # A cost of 130 does not fit, so the 100 that were held pay now, and 30 are the difference.
+        await self._settle_final(charge_id, call["amount_minor"])
+        return False
+
+    async def _correct(self, charge_id: str, cost: int) -> bool:
+        """Makes one charge or refund towards the final cost of a settled call. Returns True if none is needed.
+
+        Each ID is numbered by what was read. So two processes that both find 80 missing send one command, which applies once.
+        """
+        charges = await self._read_charges(charge_id)
+        paid = sum(charge["committed_minor"] - sum(_own_refunds(charge)) for charge in charges)
+        owed = cost - paid
+        self._db.execute("UPDATE finals SET owed = ? WHERE id = ? AND cost = ?", [owed, charge_id, cost])
+
+        if owed > 0:
+            # With the call's attributes, the difference counts against the same limits, and the same grants may pay.
+            call = charges[0]
+            next_id = _difference_id(charge_id, len(charges))
+            await self._credits.charge(job_id=next_id, wallet=call["budget"], amount_minor=owed, currency=call["currency"], attributes=call["attributes"])
+            return False
+
+        refundable = [charge for charge in charges if charge["committed_minor"] > charge["reversed_minor"]]
+        if owed == 0 or not refundable:
+            return True
+
+        last = refundable[-1]
+        amount = min(-owed, last["committed_minor"] - last["reversed_minor"])
+        next_id = _difference_id(last["order_id"], len(_own_refunds(last)) + 1)
+        await self._credits.refund(job_id=last["order_id"], amount_minor=amount, refund_id=next_id)
+        return False
+
+    async def _read_charges(self, charge_id: str) -> list[Reservation]:
+        """Returns the call's charge, and then those of its differences, including the rejected ones."""
+        charges: list[Reservation] = []
+        next_id = charge_id
+
+        while True:
+            try:
+                # Unlike get_job, this returns the attributes.
+                found = await self._reservations.get_reservation(order_id=next_id, benefit_key="$job")
+            except CofferError as error:
+                if charges and error.reason == "RESERVATION_NOT_FOUND":
+                    return charges
+                raise
+
+            charges.append(found["attempts"][-1])
+            next_id = _difference_id(charge_id, len(charges))
+
+
+def _difference_id(charge_id: str, number: int) -> str:
+    return f"{charge_id}-final-{number}"
+
+
+def _own_refunds(charge: Reservation) -> list[int]:
+    """Returns the meter's refunds of a charge. If support gives back 20 of 90, repeating the 90 must not bill them again."""
+    refunds: list[int] = []
+    before = 0
+
+    for receipt in charge["receipts"]:
+        if receipt["rejection"] or receipt["void"]:
+            continue
+
+        after = receipt["outcome"]["reversed_minor"]
+        if receipt["id"] == _difference_id(charge["order_id"], len(refunds) + 1):
+            refunds.append(after - before)
+        before = after
+
+    return refunds
 
 
 def _check_cost(cost: int) -> None:

@@ -1,7 +1,9 @@
 """Tests meter.py against the development server at COFFER_TEST_SERVER. `go test ./cmd/coffer -run TestPythonMeter` starts one."""
 
 import asyncio
+import contextlib
 import os
+import random
 import sqlite3
 import subprocess
 import sys
@@ -9,10 +11,11 @@ import tempfile
 import time
 import unittest
 import uuid
+from typing import Any
 from unittest import mock
 
 from coffer import AsyncClient, CofferError
-from meter import RETRY_SECONDS, Meter
+from meter import MAX_RETRY_SECONDS, RETRY_SECONDS, Meter
 
 SERVER = os.environ.get("COFFER_TEST_SERVER")
 NO_RESPONSE = CofferError({"code": "unavailable"}, 8, True)
@@ -33,7 +36,7 @@ asyncio.run(main(*sys.argv[1:]))
 
 
 @unittest.skipUnless(SERVER, "COFFER_TEST_SERVER is not set")
-class Metering(unittest.IsolatedAsyncioTestCase):
+class MeterCase(unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self):
         asyncio.get_running_loop().set_debug(False)
         self.coffer = AsyncClient(SERVER)
@@ -65,8 +68,9 @@ class Metering(unittest.IsolatedAsyncioTestCase):
         send = getattr(self.coffer.credits, method)
 
         async def patched(**fields):
-            await send(**fields)
+            response = await send(**fields)
             effect(fields["job_id"])
+            return response
 
         return mock.patch.object(self.coffer.credits, method, patched)
 
@@ -79,6 +83,8 @@ class Metering(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(wallet["held_minor"], 0)
         self.assertEqual(self.meter.unsettled(), {})
 
+
+class Metering(MeterCase):
     async def test_a_running_call_is_not_settled(self):
         async with self.meter.charge(self.wallet, 50) as charge:
             self.meter.add(charge, 3)
@@ -187,3 +193,237 @@ class Metering(unittest.IsolatedAsyncioTestCase):
             await self.use(0.5)
         with self.assertRaisesRegex(ValueError, "is not running"):
             self.meter.add(await self.use(7), 1)
+
+
+class FinalCosts(MeterCase):
+    async def asyncSetUp(self) -> None:
+        await super().asyncSetUp()
+        self.other = Meter(self.coffer, self.path + "-other")
+        self.addCleanup(self.other.close)
+
+    async def state(self, charge: str, cost: int) -> None:
+        self.meter.set_final_cost(charge, cost)
+        await self.meter.flush()
+
+    async def test_a_higher_cost_is_charged(self) -> None:
+        await self.state(await self.use(10), 90)
+        await self.assert_spent(90)
+
+    async def test_a_lower_cost_is_refunded(self) -> None:
+        await self.grant(100)
+        await self.state(await self.use(120, at_most=200), 30)
+        await self.assert_spent(30)
+
+    async def test_a_running_call_is_settled_once(self) -> None:
+        sent = mock.Mock()
+        with self.after("settle", sent):
+            async with self.meter.charge(self.wallet, 50) as charge:
+                await self.state(charge, 30)
+                self.meter.add(charge, 40)
+            await self.assert_spent(30)
+        self.assertEqual(sent.call_count, 1)
+
+    async def test_a_cost_of_0_replaces_the_count_of_another_process(self) -> None:
+        async with self.other.charge(self.wallet, 50) as charge:
+            await self.state(charge, 0)
+            self.other.add(charge, 40)
+        with self.assertLogs("meter"):
+            await self.other.flush()
+
+        await self.assert_spent(0)
+        self.assertEqual(self.other.unsettled(), {})
+
+    async def test_two_processes_bill_each_new_cost_once(self) -> None:
+        charge = await self.use(10)
+        for cost in 90, 10, 40, 5, 0, 20:
+            self.other.set_final_cost(charge, cost)
+            await asyncio.gather(self.state(charge, cost), self.other.flush())
+            await self.assert_spent(cost)
+            self.assertEqual(self.other.unsettled(), {})
+
+    async def test_a_cost_that_changes_while_it_is_sent_is_billed(self) -> None:
+        with self.after("settle", lambda charge: self.meter.set_final_cost(charge, 9)):
+            await self.state(await self.use(0), 7)
+        await self.assert_spent(9)
+
+    async def test_a_released_hold_is_billed(self) -> None:
+        await self.state(await self.use(0, at_most=10), 90)
+        await self.assert_spent(90)
+
+    async def test_an_expired_hold_is_billed(self) -> None:
+        for cost in 0, 30:
+            async with self.other.charge(self.wallet, 50) as charge:
+                await self.coffer.operator.advance_clock(duration="1h", idempotency_key=charge)
+            await self.state(charge, cost)
+            await self.assert_spent(cost)
+
+    async def test_a_refund_by_support_stands(self) -> None:
+        charge = await self.use(90)
+        await self.coffer.credits.refund(job_id=charge, amount_minor=20, refund_id="ticket")
+        for cost, spent in (90, 70), (50, 30), (50, 30), (10, 0):
+            await self.state(charge, cost)
+            await self.assert_spent(spent)
+
+    async def test_an_overrun_is_collected_after_a_grant(self) -> None:
+        with self.assertLogs("meter"):
+            charge = await self.use(130, at_most=100)
+            await self.state(charge, 140)
+        self.assertEqual(self.meter.unsettled(), {charge: 40})
+        self.assertEqual(self.meter.overruns(), [])
+
+        await self.grant(100)
+        await self.assert_spent(140)
+
+    async def test_a_difference_beyond_a_limit_is_listed_until_it_is_written_off(self) -> None:
+        await self.coffer.limits.create_limit(limit={"limit": self.wallet, "currency": "CREDIT", "max": 60})
+        await self.coffer.credits.update_wallet(wallet=self.wallet, idempotency_key=self.wallet, limits={"names": [self.wallet]})
+        charge = await self.use(10)
+        with self.assertLogs("meter"):
+            await self.state(charge, 90)
+        self.assertEqual(self.meter.unsettled(), {charge: 80})
+
+        await self.state(charge, 10)
+        await self.assert_spent(10)
+
+    async def test_a_refund_that_awaits_approval_is_listed(self) -> None:
+        charge = await self.use(50)
+        waiting = CofferError({"code": "failed_precondition", "reason": "APPROVAL_REQUIRED"}, 1, False)
+        with mock.patch.object(self.coffer.credits, "refund", side_effect=waiting), self.assertLogs("meter"):
+            await self.state(charge, 20)
+        self.assertEqual(self.meter.unsettled(), {charge: -30})
+        await self.assert_spent(20)
+
+    async def test_mistakes_are_reported(self) -> None:
+        with self.assertRaisesRegex(ValueError, "cost is -1"):
+            await self.state("unknown", -1)
+        with self.assertLogs("meter"):
+            await self.state("unknown", 5)
+        self.assertEqual(self.meter.unsettled(), {"unknown": 5})
+
+        await self.state("unknown", 0)
+        await self.assert_spent(0)
+
+
+class Crash(Exception):
+    """Ends a process just before or after a request."""
+
+
+class Process:
+    """A meter whose requests meet outages and crashes."""
+
+    def __init__(self, coffer: AsyncClient, path: str, seed: float) -> None:
+        self.random = random.Random(seed)
+        self.failure_rate = self.random.choice([0, 0.1, 0.4])
+        self.path = path
+
+        self.client = mock.Mock()
+        self.client.credits.hold = coffer.credits.hold
+        self.client.reservations.get_reservation = self.unreliable(coffer.reservations.get_reservation)
+        for method in "settle", "release_hold", "get_job", "charge", "refund":
+            setattr(self.client.credits, method, self.unreliable(getattr(coffer.credits, method)))
+
+        self.meter = Meter(self.client, path)
+
+    def unreliable(self, send: Any) -> Any:
+        async def request(**fields: Any) -> Any:
+            self.maybe_fail()
+            response = await send(**fields)
+            self.maybe_fail()
+            return response
+
+        return request
+
+    def maybe_fail(self) -> None:
+        if self.random.random() < self.failure_rate:
+            raise self.random.choice([NO_RESPONSE, Crash()])
+
+    def restart(self) -> None:
+        self.meter.close()
+        self.meter = Meter(self.client, self.path)
+
+    async def flush(self) -> None:
+        try:
+            await self.meter.flush()
+        except Crash:
+            self.restart()
+
+
+class AnyOrder(MeterCase):
+    async def test_a_call_pays_its_final_cost_or_is_listed(self) -> None:
+        seeds = range(40)
+        settled = 0
+        for seed in seeds:
+            with self.subTest(seed=seed), mock.patch("meter.log"), mock.patch("meter.time") as self.clock:
+                self.clock.time.return_value = 0
+                settled += await self.check_call(seed)
+        self.assertGreater(settled, 0.8 * len(seeds))
+
+    async def check_call(self, seed: int) -> bool:
+        """Plays one call with a wallet of its own, and returns whether it is settled."""
+        rng = random.Random(seed)
+        funds = rng.choice([100, 1000, 1000])
+        cost = rng.choice([0, 10, 30, 90, 100, 150])
+
+        self.wallet = f"w-{uuid.uuid4().hex}"
+        await self.coffer.credits.create_wallet(wallet=self.wallet, currency="CREDIT")
+        await self.grant(funds)
+
+        processes = [Process(self.coffer, f"{self.path}-{seed}-{number}", rng.random()) for number in range(2)]
+        charge = await self.play(rng, processes, cost)
+
+        listed = set()
+        for process in processes:
+            process.failure_rate = 0
+            await self.flush([process])
+            listed.update(process.meter.unsettled().items())
+            process.meter.close()
+
+        rows = (await self.coffer.credits.statement(wallet=self.wallet, by_job=True))["rows"]
+        for row in rows[1:]:
+            self.assertEqual(row["attributes"], {"model": "large"})
+
+        wallet = (await self.coffer.credits.get_wallet(wallet=self.wallet))["wallet"]
+        self.assertEqual(wallet["held_minor"], 0)
+        if cost <= funds:
+            self.assertEqual(wallet["spent_minor"], cost)
+        else:
+            self.assertIn((charge, cost - wallet["spent_minor"]), listed)
+        return not listed
+
+    async def play(self, rng: random.Random, processes: list[Process], cost: int) -> str:
+        streaming = processes[0].meter
+        call = contextlib.AsyncExitStack()
+        charge = await call.enter_async_context(streaming.charge(self.wallet, 100, {"model": "large"}))
+
+        events = ["count", "flush"] * 4 + ["end", "crash", "late"]
+        rng.shuffle(events)
+
+        # The final cost mostly comes last, and may also have come at any earlier time.
+        events.insert(rng.choice([rng.randrange(len(events)), len(events), len(events)]), "final")
+        if rng.random() < 0.3:
+            events.insert(rng.randrange(len(events)), "final")
+
+        for event in events:
+            process = rng.choice(processes)
+            if event == "count":
+                with contextlib.suppress(ValueError, sqlite3.ProgrammingError):  # the call or its process has ended
+                    streaming.add(charge, rng.choice([10, 40, 60]))
+            elif event == "end":
+                with contextlib.suppress(sqlite3.ProgrammingError):  # its process has ended
+                    await call.aclose()
+            elif event == "final":
+                for receiver in rng.choice([[process], [process], processes]):
+                    receiver.meter.set_final_cost(charge, cost)
+            elif event == "late":
+                process.meter.succeeded_late(charge, 50)
+            elif event == "crash":
+                process.restart()
+            else:
+                await self.flush(processes)
+
+        await self.flush(processes)
+        return charge
+
+    async def flush(self, processes: list[Process]) -> None:
+        self.clock.time.return_value += MAX_RETRY_SECONDS
+        await asyncio.gather(*(process.flush() for process in processes))
