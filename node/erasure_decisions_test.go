@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -40,6 +41,7 @@ func TestErasureReachesTheDecisionsOnAnOrder(t *testing.T) {
 	}
 
 	o.must(o.client.EraseCustomer(ctx, &cofferv1.EraseCustomerRequest{ErasureId: "e-1", Customer: "ann"}))
+	o.store.Clock.Advance(2 * time.Minute)
 	for found := true; found; {
 		var err error
 		found, err = o.store.Privacy.Advance(ctx)

@@ -78,12 +78,12 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"job settle held --amount 7":                      "7",
 		"job extend held --ttl 1h":                        "after",
 		"job release held":                                "after",
-		"budget fund SPRING --amount 11":                  "111.00",
-		"budget defund SPRING --amount 11":                "89.00",
-		"budget freeze SPRING":                            "FROZEN",
-		"budget close SPRING":                             "CLOSED",
-		"budget reshard SPRING 4":                         "after",
-		"budget update SPRING --late-commit case":         "late commit CASE",
+		"campaign fund SPRING --amount 11":                "111.00",
+		"campaign defund SPRING --amount 11":              "89.00",
+		"campaign freeze SPRING":                          "FROZEN",
+		"campaign close SPRING":                           "CLOSED",
+		"campaign reshard SPRING 4":                       "after",
+		"campaign update SPRING --late-commit case":       "late commit CASE",
 
 		"order hold cart --benefit b,budget=SPRING,amount=20": "20.00",
 		"wallet grant acme --amount 7":                        "97",
@@ -104,7 +104,7 @@ func TestDryRunDoesNothing(t *testing.T) {
 	}
 	fails(t, exitFailed, "BUDGET_ILLEGAL_STATE", "budget", "unfreeze", "SPRING", "--dry-run", "--server", s.url)
 	fails(t, exitFailed, "INSUFFICIENT_BUDGET", "order", "reserve", "big", "b", "--budget", "SPRING", "--amount", "1000", "--dry-run", "--json", "--server", s.url)
-	tried["budget unfreeze"] = true
+	tried["campaign unfreeze"] = true
 	for _, elsewhere := range []string{"statement import", "approval approve", "case repair"} { // covered by TestStatementImport and the guide tests
 		tried[elsewhere] = true
 	}

@@ -73,7 +73,7 @@ func TestUnknownCommands(t *testing.T) {
 		"foo":                          "foo is not a command of coffer",
 		"nothing list":                 "(allowed: dev, demo, clock, campaign, code, limit, wallet, card, order, job, queue, events, import, usage, payment, fact, saga, report, export, case, approval, customer, reconcile, statement, ledger, audit, serve, health, token, key, cluster, region, store, archive, expiry, login, logout, bench, version, completion)",
 		"budget get":                   "coffer: missing arguments: <budget>\ntry: coffer campaign get --help",
-		"order list":                   "specify a budget or wallet, or pass --attribute",
+		"order list --state reserved":  "specify a budget or wallet, or pass --attribute",
 		"order reclaim":                "missing arguments: <order> <benefit>",
 		"budget get A B":               "unexpected argument B",
 		"budget reshard A many":        `<buckets> is "many" (allowed: 1 to 256)`,

@@ -115,11 +115,11 @@ ledger/store/reports: ledger ledger/region ledger/archive ledger/coupon ledger/k
 ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
 ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work ledger/internal/account ledger/internal/basket
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/... ledger/report
-ledger/store/views: ledger ledger/store/internal/charges ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema ledger/store/internal/catalog ledger/difference
+ledger/store/views: ledger ledger/internal/revision ledger/store/internal/hints ledger/store/internal/charges ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema ledger/store/internal/catalog ledger/difference
 ledger/work: ledger
 node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/health node/internal/locate node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/executors shard/intake shard/orders shard/payments shard/record node/internal/backup node/internal/certs
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
-node/console: internal/campaign ledger ledger/store/schema rpc/access rpc/convert rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
+node/console: internal/campaign ledger ledger/approval ledger/store/schema rpc/access rpc/convert rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/convert
 node/files: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views node/internal/backup
 node/internal/assign: ledger/kv ledger/store ledger/store/db ledger/store/schema
