@@ -18,7 +18,8 @@ func TestErasureReachesTheDecisionsOnAnOrder(t *testing.T) {
 	staff.sets(&cofferv1.ApprovalRule{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_REFUND, AboveMinor: 1, Currency: "BRL"})
 	o, ctx := release{world: staff.world}, t.Context()
 
-	// Each customer pays too little, which a person accepts, and gets goodwill, which another approves.
+	// Each customer pays too little, which a person accepts, and gets goodwill, which another approves. A person
+	// also settles a further payment.
 	for _, customer := range []string{"ann", "bob"} {
 		id, text := "o-"+customer[:1], "lives in Road"+customer
 		held, err := o.client.HoldOrder(ctx, shoeCart(id, map[string]string{"customer": customer}))
@@ -38,6 +39,9 @@ func TestErasureReachesTheDecisionsOnAnOrder(t *testing.T) {
 			t.Errorf("the approver sees %s, without the reason", values)
 		}
 		o.must(staff.as("carla").Approve(ctx, request.GetApprovalId(), request.GetVersion(), text))
+
+		o.must(o.client.StartPayment(ctx, &cofferv1.StartPaymentRequest{PaymentId: id, OrderId: id, AmountMinor: 10, Currency: "BRL", Channel: "bank"}))
+		o.must(o.client.SettlePayment(ctx, &cofferv1.SettlePaymentRequest{PaymentId: id, Result: cofferv1.PaymentResult_PAYMENT_RESULT_FAILED, Reason: text}))
 	}
 
 	o.must(o.client.EraseCustomer(ctx, &cofferv1.EraseCustomerRequest{ErasureId: "e-1", Customer: "ann"}))
@@ -48,7 +52,7 @@ func TestErasureReachesTheDecisionsOnAnOrder(t *testing.T) {
 		o.must(nil, err)
 	}
 
-	for text, want := range map[string]string{"Roadann": "", "Roadbob": "CFvxxz"} {
+	for text, want := range map[string]string{"Roadann": "", "Roadbob": "CFmvxxxz"} {
 		tables := ""
 		for _, row := range o.store.Rows(schema.Key(o.store.Keys.Prefix).All()) {
 			if bytes.Contains(row.Value, []byte(text)) {

@@ -11,18 +11,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// A vote, or the closing of a case or a fact, keeps its reason in its own row and in the activity log. If it is about one
-// of the subject's orders, the whole text goes, like that of any other reason.
+// A vote, or the settling of a case, fact or payment, keeps its reason in its own row and in the activity log. If it is
+// about one of the subject's orders, the whole text goes, like that of any other reason.
 
 // decisions holds the keys of the rows with such reasons, and the IDs by which the activity log names them.
 type decisions struct {
-	approvals, cases, facts [][]byte
-	ids                     []string
+	approvals, cases, facts, payments [][]byte
+	ids                               []string
 }
 
 // eraseDecisions erases the copies first, because only the originals lead to them after a crash.
@@ -46,6 +47,9 @@ func (r *run) eraseDecisions(ctx context.Context, orders []string) error {
 		if err := r.apply(ctx, tableStage("", schema.Facts, eraseResolution, nil), d.facts); err != nil {
 			return err
 		}
+		if err := r.apply(ctx, tableStage("", schema.Payments, eraseSettlements, nil), d.payments); err != nil {
+			return err
+		}
 		if err := r.apply(ctx, tableStage("", schema.Approvals, eraseVotes, nil), d.approvals); err != nil {
 			return err
 		}
@@ -57,12 +61,22 @@ func (r *run) eraseDecisions(ctx context.Context, orders []string) error {
 func (r *run) readDecisions(rd kv.Reader, order string) (d decisions, _ error) {
 	tenant, all := r.task.Tenant, kv.RangeOptions{}
 	requestIndex, caseIndex := rd.Range(r.keys.ApprovalsOf(tenant, order).All(), all), rd.Range(r.keys.CasesOfOrder(tenant, order), all)
+	paymentRows := rd.Range(r.keys.PaymentsOf(tenant, order).All(), all)
 
 	facts, factErr := schema.Facts.DecodeAll(r.keys, rd.Range(r.keys.FactsOf(tenant, order).All(), all))
+	payments, paymentErr := schema.Payments.DecodeAll(r.keys, paymentRows)
 	requests, requestErr := resolve(r.keys, rd, schema.Approvals, requestIndex)
 	cases, caseErr := resolve(r.keys, rd, schema.Cases, caseIndex)
 
+	// The case of a fact or payment closes with the same reason.
 	var resolutions []string
+	for i := range payments {
+		p := &payments[i]
+		for _, text := range settlementReasons(p) {
+			d.payments, d.ids = append(d.payments, schema.Payments.Key(r.keys, p)), append(d.ids, p.ID)
+			resolutions = append(resolutions, *text)
+		}
+	}
 	for i := range facts {
 		if f := &facts[i]; f.Resolution != "" {
 			d.facts, d.ids = append(d.facts, schema.Facts.Key(r.keys, f)), append(d.ids, f.Event)
@@ -80,7 +94,7 @@ func (r *run) readDecisions(rd kv.Reader, order string) (d decisions, _ error) {
 		}
 	}
 
-	return d, cmp.Or(slices.DeleteFunc([]error{factErr, requestErr, caseErr}, schema.IsCorrupt)...)
+	return d, cmp.Or(slices.DeleteFunc([]error{factErr, paymentErr, requestErr, caseErr}, schema.IsCorrupt)...)
 }
 
 func resolve[R any](keys *schema.Keys, rd kv.Reader, t *schema.Table[R], index kv.Rows) ([]R, error) {
@@ -91,12 +105,12 @@ func resolve[R any](keys *schema.Keys, rd kv.Reader, t *schema.Table[R], index k
 	return t.ResolveAll(keys, rd, entries)
 }
 
-// eraseLogged erases the reasons of the logged calls about some approvals, cases and facts.
+// eraseLogged erases the reasons of the logged calls about some approvals, cases, facts and payments.
 func (r *run) eraseLogged(ctx context.Context, ids []string) error {
 	s := tableStage("", schema.Activities, func(_ *run, a *report.Activity) finding {
 		var fields map[string]string
 		_ = json.Unmarshal([]byte(a.Subject), &fields) // a call without a subject has no fields
-		if !slices.Contains(ids, cmp.Or(fields["approval_id"], fields["case_id"], fields["event_id"])) {
+		if !slices.Contains(ids, cmp.Or(fields["approval_id"], fields["case_id"], fields["event_id"], fields["payment_id"])) {
 			return finding{}
 		}
 		return editReason(a, erase)
@@ -116,6 +130,22 @@ func (r *run) eraseLogged(ctx context.Context, ids []string) error {
 func eraseClosing(_ *run, c *casefile.Case) finding { return finding{text: erase(&c.Resolution)} }
 
 func eraseResolution(_ *run, f *fact.Row) finding { return finding{text: erase(&f.Resolution)} }
+
+func eraseSettlements(_ *run, p *payment.Payment) (f finding) {
+	for _, text := range settlementReasons(p) {
+		f.text += erase(text)
+	}
+	return f
+}
+
+func settlementReasons(p *payment.Payment) (texts []*string) {
+	for i := range p.Reports {
+		if r := &p.Reports[i]; r.Source == payment.ByPerson && r.Text != "" {
+			texts = append(texts, &r.Text)
+		}
+	}
+	return texts
+}
 
 func eraseVotes(_ *run, request *approval.Request) (f finding) {
 	for i, line := range request.Story {
