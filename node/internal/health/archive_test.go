@@ -47,6 +47,9 @@ func onArchivePair(t *testing.T, test func(*archivePair)) {
 			return nil
 		})
 		go func() {
+			// Without an offset, a heartbeat could run at the same fake time as a story's questions, and in their midst.
+			pause.For(t.Context(), 100*time.Millisecond)
+
 			for pause.For(t.Context(), time.Second) {
 				if !p.deaf.Load() {
 					p.reader.Compare([]schema.Member{{Node: "writer", Run: 1, Health: p.writer.Report(1)}}, 0)
