@@ -69,6 +69,7 @@ export class Shopper {
   private spentSoFar = 0;
   private atPause?: Standing;
   private cardSpentAtPause = 0;
+  private revisionAtPause = 0;
 
   constructor(
     private readonly dev: Dev,
@@ -99,6 +100,7 @@ export class Shopper {
     await this.visit.next();
     this.atPause = { given: await this.given(), paidState: await this.paidState() };
     this.cardSpentAtPause = (await this.dev.balance(this.card)).spent;
+    this.revisionAtPause = (await this.dev.coffer.orders.getOrder({ orderId: this.id })).order.revision;
   }
 
   /** Resends what a restore has lost, after which the order must stand as it did. */
@@ -115,11 +117,18 @@ export class Shopper {
 
     const { paidState, given } = this.atPause!;
 
-    // Nobody can resend a hold without its response. If it has held the last 20.00 of a card that was to pay 50.00, the
-    // order was underpaid by 30.00, and is now underpaid by 50.00.
+    // Nobody can resend a hold without its response.
     const lacksHold = this.met.has("a cart is held and never answered") || this.met.has("a delayed attempt replaces a later cart");
 
-    // A second payment may have overpaid such an order. The customer then keeps exactly those 20.00 on the card.
+    // An order remembers 8 revisions. With fewer holds, it may remember one that it had forgotten, and accept its payment.
+    const mayHaveForgotten = this.revisionAtPause > 8;
+    if (lacksHold && mayHaveForgotten && (await this.paidState()) !== paidState) {
+      this.spentSoFar = 0;
+      return;
+    }
+
+    // If the missing hold had the last 20.00 of a card that was to pay 50.00, the order was underpaid by 30.00, and is now
+    // underpaid by 50.00. If a second payment has overpaid it, the customer keeps exactly those 20.00 on the card.
     const cardChange = (await this.dev.balance(this.card)).spent - this.cardSpentAtPause;
     if (lacksHold && paidState.includes("OVERPAID") && cardChange !== 0) {
       this.spentSoFar -= 2000;
