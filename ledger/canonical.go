@@ -133,6 +133,7 @@ var canonicalAdded = map[Op][]addedField{
 	OpSetPlan:     {{name: "free"}, {name: "price", omitTrailing: true}},
 	OpClose:       {{name: "merge_into"}},
 	OpUndoVoid:    {{name: "up_to"}},
+	OpDefund:      {{name: "forfeit"}},
 	OpVoidGrant: {
 		{name: "amount_minor", def: "0"},
 		{name: "replaced", omitTrailing: true},
@@ -194,6 +195,8 @@ func (c *Command) addedValues(buf *[8]string) []string {
 		values = []string{itoa(c.Amount), flagValue(c.terms().Replaced), flagValue(c.terms().IntoDebt), flagValue(c.terms().UpTo)}
 	case OpUndoVoid:
 		values = []string{flagValue(c.terms().UpTo)}
+	case OpDefund:
+		values = []string{flagValue(c.terms().Forfeit)}
 	case OpClose:
 		values = []string{c.terms().Name}
 	}

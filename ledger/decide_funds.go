@@ -39,6 +39,10 @@ func fund(v *BudgetView, c *Command) BudgetDecision {
 
 // defund takes the amount from the buckets in proportion to their available funds, so none goes below zero.
 func defund(v *BudgetView, c *Command) BudgetDecision {
+	if c.terms().Forfeit && v.Budget.Kind != KindWallet {
+		return BudgetDecision{Rejection: Invalid("forfeit", "true", "with a wallet", "does not apply to a campaign")}
+	}
+
 	available := make([]int64, len(v.Buckets))
 	total := int64(0)
 	for i, b := range v.Buckets {

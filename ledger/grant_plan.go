@@ -37,6 +37,8 @@ type Plan struct {
 	Notice time.Duration
 	// Price is that of each grant.
 	Price Price
+	// Sold is set if the wallet's books have had the price of a single grant since it was recorded (store format 8).
+	Sold bool
 }
 
 // Recurring reports whether the plan repeats.
@@ -121,6 +123,10 @@ func scheduleGrant(v *BudgetView, c *Command, expires time.Time) BudgetDecision 
 	_, overflow := apply(b, Balances{Funded: c.Amount, Available: c.Amount}, d.floor)
 	if r := cmp.Or(overflow, b.addPlan(p)); r != nil {
 		return BudgetDecision{Rejection: r}
+	}
+
+	if p.Price.Stated() && v.atLeast(8) {
+		return sellAhead(v, c, p)
 	}
 	d.record(c, EntrySchedule, 0, p.Current.Seq, c.ID)
 	return d.save(v, c)

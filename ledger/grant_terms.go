@@ -46,6 +46,8 @@ type Terms struct {
 	PaidBy string
 	// Order is the order whose debt a grant pays as store credit, or empty. It requires store format 7.
 	Order string
+	// Forfeit books what a defund takes from a wallet as breakage. It requires store format 8.
+	Forfeit bool
 }
 
 // terms returns the command's terms, which are zero if it has none.

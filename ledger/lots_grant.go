@@ -60,7 +60,7 @@ func walletFull(field string, wallet *Budget) BudgetDecision {
 
 func (lotRules) defund(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
-	w.lots.Defund(w.home.name, c.Amount)
+	w.lots.Defund(w.home.name, c.Amount, c.terms().Forfeit)
 	w.book(EntryDefund, c.ID)
 	return w.decision(v, c)
 }

@@ -27,6 +27,21 @@ func (lotRules) setPlan(v *BudgetView, c *Command) BudgetDecision {
 	return w.decision(v, c)
 }
 
+// sellAhead records a priced grant that starts later. A year is paid in advance, as twelve grants of 10.00. The seller has
+// the 120.00 and owes all twelve months, so all of it is deferred at once.
+func sellAhead(v *BudgetView, c *Command, p Plan) BudgetDecision {
+	w := v.beginWallet(c)
+	p.Sold = true
+	state := w.home.state()
+	state.Plans = append(state.Plans, p)
+
+	w.openBooks(w.home, p.Price.Currency)
+	w.lots.SellAhead(w.home.name, p.Price.Amount, flowOf(p.Name, ""))
+
+	w.appendFunds(w.home, Entry{Type: EntrySchedule, RefersTo: p.Current.Seq, Cause: c.ID}, 0, false)
+	return w.decision(v, c)
+}
+
 // startLongerPeriods moves the anchor of a running plan whose periods have become longer to the first of them. Every period
 // grants the full amount, so the old anchor would grant a year's credits for the rest of its year, and then again. A new
 // anchor is the caller's choice.
@@ -106,7 +121,12 @@ func (w *walletTx) lastPeriod(p *Plan) {
 
 // bookIssue writes the entries of a lot that a plan has granted. It is listed even if all of it has repaid debt.
 func (w *walletTx) bookIssue(p *Plan, l *lots.Lot) {
-	w.sell(l, l.Amount, p.Price, flowOf(p.Name, ""))
+	flow := flowOf(p.Name, "")
+	w.sell(l, l.Amount, p.Price, flow)
+	if p.Sold {
+		w.lots.StartSold(l, p.Price.Amount, flow)
+	}
+
 	w.book(EntryIssue, l.Grant)
 	if l.Unspent > 0 {
 		return

@@ -117,6 +117,10 @@ func (w *walletTx) scheduleAgain(g *namedGrant, p Plan) *Rejection {
 		return r
 	}
 
+	if p.Sold {
+		w.lots.VoidAhead(w.home.name, -p.Price.Amount)
+	}
+
 	g.seq = p.Current.Seq
 	w.home.state()
 	return w.home.addPlan(p)

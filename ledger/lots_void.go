@@ -215,6 +215,10 @@ func (w *walletTx) unschedule(g *namedGrant, index int) {
 	cancelled := state.Plans[index]
 	state.Plans = slices.Delete(state.Plans, index, index+1)
 
+	if cancelled.Sold {
+		w.lots.VoidAhead(w.home.name, cancelled.Price.Amount)
+	}
+
 	g.seq = cancelled.Current.Seq
 	if g.undoable && g.receipt != nil {
 		g.receipt.Voids.Scheduled = &cancelled

@@ -1,11 +1,14 @@
 package node_test
 
 import (
+	"bytes"
 	"fmt"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/parquet-go/parquet-go"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
@@ -77,6 +80,7 @@ func TestBalancesAndSalesOfAClosedMonth(t *testing.T) {
 	t.Parallel()
 	const month = 32 * 24 * time.Hour
 	const balances, sales = cofferv1.ExportDataset_EXPORT_DATASET_BALANCES, cofferv1.ExportDataset_EXPORT_DATASET_SALES
+	const details = cofferv1.ExportDataset_EXPORT_DATASET_REVENUE_DETAILS
 	const small = "small,GIFT_CARD,BRL,2,5000,0,0,0,BRL,2,5000\n"
 
 	d := newFinanceDesk(t)
@@ -91,9 +95,39 @@ func TestBalancesAndSalesOfAClosedMonth(t *testing.T) {
 
 		d.expectRows("2026-03", balances, "large,GIFT_CARD,BRL,2,10000,0,0,0,BRL,2,8000\n"+small)
 		d.expectRows("2026-04", balances, "large,GIFT_CARD,BRL,2,7000,0,0,0,BRL,2,5600\n"+small)
+		d.expectRows("2026-03", details, "large,GIFT_CARD,sale-1,2,BRL,2,8000,0,0,0\nsmall,GIFT_CARD,sale-2,2,BRL,2,5000,0,0,0\n")
+		d.expectRows("2026-04", details, "")
 		d.expectRows("2026-03", sales, "")
 		d.expectRows("2026-04", sales, "o,SHIP,BRL,2,9000,0,9000,900,3000,5100,0,0,0\n")
 	}
+}
+
+func TestRevenueByWalletInEachFormat(t *testing.T) {
+	t.Parallel()
+	d := newFinanceDesk(t)
+	d.buy()
+	d.age(32 * 24 * time.Hour)
+
+	req := &cofferv1.ExportRequest{
+		Dataset: cofferv1.ExportDataset_EXPORT_DATASET_REVENUE_DETAILS, Format: cofferv1.ExportFormat_EXPORT_FORMAT_SPREADSHEET, ByWallet: true,
+	}
+	rows, err := d.rowsOf("2026-03", req)
+	d.check(err)
+	first, _, _ := strings.Cut(rows, "\n")
+	d.expect("the first row", first, "large,2026-03,GIFT_CARD,BRL,0.00,80.00,0.00,0.00,0.00,0.00,0.00,24.00,0.00,56.00,6.00,0.00")
+
+	var file bytes.Buffer
+	req.Format = cofferv1.ExportFormat_EXPORT_FORMAT_PARQUET
+	_, err = d.api.Export(t.Context(), req, &file)
+	d.check(err)
+
+	type closing struct {
+		Wallet string `parquet:"wallet"`
+		Minor  int64  `parquet:"closing_minor"`
+	}
+	closings, err := parquet.Read[closing](bytes.NewReader(file.Bytes()), int64(file.Len()))
+	d.check(err)
+	d.expect("the closing figures", fmt.Sprint(closings), "[{large 5600} {small 5000}]")
 }
 
 func TestPaidEventHasTheTotalAndThePayment(t *testing.T) {

@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -21,6 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -33,10 +35,11 @@ currency %unit
 account2 suspense
 `
 
-// tradingYear sends a seeded mix of packs, plans, cards, refunds and voids. Some are rejected.
+// tradingYear sends a seeded mix of packs, plans, cards, months paid ahead, refunds, voids and forfeits. Some are rejected.
 type tradingYear struct {
 	*mall
 	random *rand.Rand
+	zone   *time.Location
 	// grants and spends are the accepted commands.
 	grants, spends []ledger.Command
 }
@@ -49,7 +52,7 @@ func (y *tradingYear) trade(key string) {
 		TTL:   time.Duration(y.random.IntN(3)) * 20 * 24 * time.Hour,
 	}
 
-	switch n := y.random.IntN(20); {
+	switch n := y.random.IntN(22); {
 	case n < 3 || len(y.grants) == 0:
 		y.Must(sale)
 		y.grants = append(y.grants, sale)
@@ -70,8 +73,29 @@ func (y *tradingYear) trade(key string) {
 			refund.Op = ledger.OpRefund
 		}
 		y.Do(refund)
+	case n == 20:
+		now := y.Now().In(y.zone)
+		next := time.Date(now.Year(), now.Month()+1, 1, 0, 0, 0, 0, y.zone)
+		sale.TTL, sale.Terms = 0, &ledger.Terms{Starts: next.UTC(), Ends: next.AddDate(0, 1, 0).UTC()}
+		y.Must(sale)
+		y.grants = append(y.grants, sale)
+	case n == 21:
+		y.Do(ledger.Command{Op: ledger.OpDefund, Budget: team, ID: key, Amount: amount, Currency: "CREDIT", Terms: &ledger.Terms{Forfeit: true}})
 	default:
 		y.spend(y.recent(y.grants), key, 1+amount/2)
+	}
+}
+
+// expire does the work of the expiry scanner for wallets. The year leaves no hold open.
+func (y *tradingYear) expire() {
+	for slot := range uint64(schema.ExpirySlots) {
+		due, err := y.DueBlocks(y.t.Context(), slot, schema.DueBlock{}, 1000)
+		y.check(err)
+
+		for _, row := range due {
+			y.Do(ledger.Command{Op: ledger.OpBreakage, Budget: row.Bucket.Budget})
+		}
+		y.check(y.DropDue(y.t.Context(), due))
 	}
 }
 
@@ -101,21 +125,31 @@ func TestAnAccountingProgramAgreesWithTheReport(t *testing.T) {
 		t.Skip("hledger is not installed")
 	}
 
-	y := tradingYear{mall: newMall(t, storetest.New(t), 2), random: rand.New(rand.NewPCG(1, 1))}
+	zone, err := time.LoadLocation("Asia/Kathmandu")
+	y := tradingYear{mall: newMall(t, storetest.New(t), 2), random: rand.New(rand.NewPCG(1, 1)), zone: zone}
+	y.check(err)
 	for i := range 4 {
 		y.Must(ledger.Command{Op: ledger.OpCreate, Budget: storetest.Budget(fmt.Sprint("team-", i)), Kind: ledger.KindWallet, Currency: "CREDIT"})
 	}
 
-	scope := &cofferv1.ReportScope{PeriodStart: y.Now().Format("2006-01"), TimeZone: "Asia/Kathmandu"}
+	scope := &cofferv1.ReportScope{PeriodStart: y.Now().Format("2006-01"), TimeZone: zone.String()}
 	const steps, step = 1460, 6 * time.Hour
 	for i := range steps {
 		y.trade(fmt.Sprint("k-", i))
 		y.Clock.Advance(step)
+		y.expire()
 	}
 	scope.PeriodEnd = y.Now().Format(time.DateOnly)
 
 	y.Clock.Advance(48 * time.Hour)
+	y.expire()
 	y.follow()
+	y.Audit()
+
+	c := client.New(newWorld(t, y.Store).url, client.WithTenant("t1"), client.WithAttemptTimeout(time.Minute))
+	defer c.Close()
+	y.compareDetails(c, scope)
+
 	for _, g := range y.grants[:40] {
 		y.ArchiveBudget(g.Budget.Key, steps*step/2)
 	}
@@ -123,9 +157,7 @@ func TestAnAccountingProgramAgreesWithTheReport(t *testing.T) {
 		t.Fatal("nothing is archived")
 	}
 	y.Audit()
-
-	c := client.New(newWorld(t, y.Store).url, client.WithTenant("t1"), client.WithAttemptTimeout(time.Minute))
-	defer c.Close()
+	y.compareDetails(c, scope)
 
 	want := reportedChanges(t, c, scope)
 	for _, daily := range []bool{false, true} {
@@ -139,6 +171,68 @@ func TestAnAccountingProgramAgreesWithTheReport(t *testing.T) {
 	summary, err := storetest.CompareSums(t.Context(), y.Store.Store, reports.Query{Tenant: "t1", Period: period})
 	y.check(err)
 	y.expect("whether the sums have answered", summary != nil, true)
+}
+
+// compareDetails requires that both kinds of details add up to the revenue of each month.
+func (y *tradingYear) compareDetails(c *client.Client, scope *cofferv1.ReportScope) {
+	const details = cofferv1.ExportDataset_EXPORT_DATASET_REVENUE_DETAILS
+	want := y.sumColumns(c, &cofferv1.ExportRequest{Dataset: cofferv1.ExportDataset_EXPORT_DATASET_REVENUE, Scope: scope})
+	wallets := y.sumColumns(c, &cofferv1.ExportRequest{Dataset: details, Scope: scope, ByWallet: true})
+	sales := y.sumColumns(c, &cofferv1.ExportRequest{Dataset: details, Scope: scope})
+
+	y.expect("the number of the wallets' totals", len(wallets), len(want))
+	for name, amount := range want {
+		y.expect("by wallet, "+name, wallets[name], amount)
+		if strings.HasSuffix(name, "sold_minor") || strings.HasSuffix(name, "taken_back_minor") {
+			y.expect("by sale, "+name, sales[name], amount)
+		}
+	}
+
+	res, err := c.GetReportWith(y.t.Context(), &cofferv1.GetReportRequest{Scope: scope, Revenue: true})
+	y.check(err)
+
+	var ended int64
+	for _, r := range res.GetRevenue() {
+		y.expect("whether the ended credits of "+r.GetMonth()+" are known", r.EndedMinor != nil, true)
+		ended += r.GetEndedMinor()
+
+		// A month by itself starts from the wallets' balances, and not from their first blocks.
+		month := &cofferv1.ReportScope{PeriodStart: r.GetMonth(), PeriodEnd: r.GetMonth(), TimeZone: scope.TimeZone}
+		if isLast := strings.HasPrefix(scope.PeriodEnd, r.GetMonth()); isLast {
+			month.PeriodEnd = scope.PeriodEnd
+		}
+		for name, amount := range y.sumColumns(c, &cofferv1.ExportRequest{Dataset: details, Scope: month, ByWallet: true}) {
+			y.expect("by wallet in one month, "+name, amount, want[name])
+		}
+	}
+	y.expect("whether credits have ended with a month", ended > 0, true)
+}
+
+// sumColumns returns the total of each amount of an export, by month, kind and currency.
+func (y *tradingYear) sumColumns(c *client.Client, req *cofferv1.ExportRequest) map[string]int64 {
+	var file bytes.Buffer
+	_, err := c.Export(y.t.Context(), req, &file)
+	y.check(err)
+	table, err := csv.NewReader(&file).ReadAll()
+	y.check(err)
+
+	totals := map[string]int64{}
+	for _, cells := range table[1:] {
+		row := map[string]string{}
+		for i, column := range table[0] {
+			row[column] = cells[i]
+		}
+
+		month := cmp.Or(row["period"], row["time"])[:len("2006-01")]
+		for column, cell := range row {
+			if strings.HasSuffix(column, "_minor") {
+				amount, err := strconv.ParseInt(cell, 10, 64)
+				y.check(err)
+				totals[month+" "+row["kind"]+" "+row["currency"]+" "+column] += amount
+			}
+		}
+	}
+	return totals
 }
 
 // reportedChanges returns the debit of each month, currency and account, by the report.

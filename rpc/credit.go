@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
@@ -46,6 +47,27 @@ func walletOf(v *views.Budget) *cofferv1.Wallet {
 	return convert.WithPlans(m, &v.Buckets[0])
 }
 
+func packsOf(v *views.Budget) (packs []*cofferv1.WalletPack) {
+	if len(v.Buckets) == 0 || v.Buckets[0].Lots == nil {
+		return nil
+	}
+
+	wallet := v.Buckets[0].Lots
+	for i := range wallet.Lots {
+		if l := &wallet.Lots[i]; l.Price != nil && l.Unspent > 0 {
+			packs = append(packs, &cofferv1.WalletPack{
+				Grant: l.Grant, AmountMinor: l.Price.Credits, LeftMinor: l.Unspent, StartTime: convert.Timestamp(l.Created),
+				PriceMinor: l.Price.Amount, PriceCurrency: wallet.Books.Currency,
+			})
+		}
+	}
+
+	slices.SortStableFunc(packs, func(a, b *cofferv1.WalletPack) int {
+		return a.GetStartTime().AsTime().Compare(b.GetStartTime().AsTime())
+	})
+	return packs
+}
+
 func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWalletRequest) (*cofferv1.CreateWalletResponse, error) {
 	c, r := convert.CreateWalletOf(tenantOf(ctx), m)
 	if r != nil {
@@ -65,6 +87,7 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 	}
 
 	res := &cofferv1.GetWalletResponse{Wallet: walletOf(v)}
+	res.Wallet.Packs = packsOf(v)
 	if m.GetIncludeLifetime() {
 		res.Lifetime, err = s.lifetime(ctx, v)
 	}

@@ -71,6 +71,11 @@ func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, s
 		return s.exportSales(ctx, f, m.GetAllOrders())
 	case cofferv1.ExportDataset_EXPORT_DATASET_REVENUE:
 		return s.exportRevenue(ctx, f, m)
+	case cofferv1.ExportDataset_EXPORT_DATASET_REVENUE_DETAILS:
+		if m.GetByWallet() {
+			return s.exportRevenueByWallet(ctx, f, m)
+		}
+		return s.exportCreditSales(ctx, f, m)
 	case cofferv1.ExportDataset_EXPORT_DATASET_POSTINGS:
 		return s.exportPostings(ctx, f, m)
 	default:

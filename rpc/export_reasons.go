@@ -21,6 +21,8 @@ func reasonColumns(row any) [2]*string {
 		return [2]*string{&r.Cause}
 	case *spendingRow:
 		return [2]*string{&r.Grant}
+	case *creditSaleRow:
+		return [2]*string{&r.Keys}
 	case *walletRow:
 		return [2]*string{&r.Grant}
 	}

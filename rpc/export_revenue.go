@@ -63,16 +63,19 @@ const taxRateKey, defaultTaxRate = "tax_rate", "Tax Exempt"
 func checkRevenueOptions(m *cofferv1.ExportRequest) *ledger.Rejection {
 	postings := m.GetDataset() == cofferv1.ExportDataset_EXPORT_DATASET_POSTINGS
 	inMoney := postings || m.GetDataset() == cofferv1.ExportDataset_EXPORT_DATASET_REVENUE
+	details := m.GetDataset() == cofferv1.ExportDataset_EXPORT_DATASET_REVENUE_DETAILS
 
 	switch currency := m.GetCurrency(); {
 	case m.GetFormat() == cofferv1.ExportFormat_EXPORT_FORMAT_XERO && !postings:
 		return ledger.Invalid("format", "xero", "with postings", "does not apply to this dataset")
 	case m.GetDaily() && !inMoney:
 		return ledger.Invalid("daily", "true", "with revenue or postings", "does not apply to this dataset")
+	case m.GetByWallet() && !details:
+		return ledger.Invalid("by_wallet", "true", "with revenue-details", "does not apply to this dataset")
 	case currency == "":
 		return nil
-	case !inMoney:
-		return ledger.Invalid("currency", ledger.Excerpt(currency), "with revenue or postings", "does not apply to this dataset")
+	case !inMoney && !details:
+		return ledger.Invalid("currency", ledger.Excerpt(currency), "with revenue, its details or postings", "does not apply to this dataset")
 	case !ledger.IsCurrency(currency):
 		return ledger.Invalid("currency", ledger.Excerpt(currency), "the ISO 4217 code of the prices", "is not a currency")
 	default:
@@ -82,8 +85,12 @@ func checkRevenueOptions(m *cofferv1.ExportRequest) *ledger.Rejection {
 
 func (s *reportService) selectRevenue(ctx context.Context, q reports.Query, m *cofferv1.ExportRequest) ([]report.Revenue, error) {
 	earnings, err := s.reports.Earnings(ctx, q, m.GetDaily())
-	unwanted := func(r report.Revenue) bool { return m.GetCurrency() != "" && r.Currency != m.GetCurrency() }
+	unwanted := func(r report.Revenue) bool { return omitsCurrency(m, r.Currency) }
 	return slices.DeleteFunc(earnings.Revenue, unwanted), err
+}
+
+func omitsCurrency(m *cofferv1.ExportRequest, currency string) bool {
+	return m.GetCurrency() != "" && currency != m.GetCurrency()
 }
 
 func periodName(p report.Period, daily bool) string {
@@ -99,14 +106,16 @@ func (s *reportService) exportRevenue(ctx context.Context, f *exportFile, m *cof
 		return err
 	}
 
-	return exportList(ctx, f, "revenue", revenue, func(r report.Revenue) *revenueRow {
-		return &revenueRow{
-			Period: periodName(r.Period, m.GetDaily()), Kind: string(r.Kind), Currency: r.Currency, Decimals: decimals(r.Currency),
-			OpeningMinor: r.Opening, SoldMinor: r.Sold, ImportedMinor: r.Imported, IssuedMinor: r.Issued, TransferredMinor: r.Transferred,
-			TakenBackMinor: r.TakenBack, RevenueMinor: r.Revenue, RedeemedMinor: r.Redeemed, BreakageMinor: r.Breakage,
-			ClosingMinor: r.Closing, DiscountMinor: r.Discount, UnrecordedMinor: r.Unrecorded,
-		}
-	})
+	return exportList(ctx, f, "revenue", revenue, func(r report.Revenue) *revenueRow { return revenueRowOf(&r, m.GetDaily()) })
+}
+
+func revenueRowOf(r *report.Revenue, daily bool) *revenueRow {
+	return &revenueRow{
+		Period: periodName(r.Period, daily), Kind: string(r.Kind), Currency: r.Currency, Decimals: decimals(r.Currency),
+		OpeningMinor: r.Opening, SoldMinor: r.Sold, ImportedMinor: r.Imported, IssuedMinor: r.Issued, TransferredMinor: r.Transferred,
+		TakenBackMinor: r.TakenBack, RevenueMinor: r.Revenue, RedeemedMinor: r.Redeemed, BreakageMinor: r.Breakage,
+		ClosingMinor: r.Closing, DiscountMinor: r.Discount, UnrecordedMinor: r.Unrecorded,
+	}
 }
 
 // posting is a line with the journal entry that it belongs to.

@@ -101,12 +101,16 @@ func (s *reportService) addRevenue(ctx context.Context, q reports.Query, res *co
 	earnings, err := s.reports.Earnings(ctx, q, false)
 
 	for _, r := range earnings.Revenue {
-		res.Revenue = append(res.Revenue, &cofferv1.RevenueRow{
+		row := &cofferv1.RevenueRow{
 			Month: r.Period.Month(), Kind: string(r.Kind), Currency: r.Currency, Decimals: uint32(ledger.Digits(r.Currency)),
 			OpeningMinor: r.Opening, SoldMinor: r.Sold, ImportedMinor: r.Imported, IssuedMinor: r.Issued, TransferredMinor: r.Transferred,
 			TakenBackMinor: r.TakenBack, RevenueMinor: r.Revenue, RedeemedMinor: r.Redeemed, BreakageMinor: r.Breakage,
 			ClosingMinor: r.Closing, DiscountMinor: r.Discount, UnrecordedMinor: r.Unrecorded,
-		})
+		}
+		if r.EndedKnown {
+			row.EndedMinor = &r.Ended
+		}
+		res.Revenue = append(res.Revenue, row)
 	}
 	for _, u := range earnings.Unearned {
 		res.Unearned = append(res.Unearned, &cofferv1.UnearnedRow{

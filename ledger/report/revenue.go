@@ -27,6 +27,11 @@ type Revenue struct {
 	Discount int64
 	// Unrecorded is the part of Imported that is the net change of bought balances before store format 7.
 	Unrecorded int64
+
+	// Ended is the part of Closing whose credits ended with the period, and are the next period's breakage. It is 0 until
+	// expiry has passed the period's end, and EndedKnown is set.
+	Ended      int64
+	EndedKnown bool
 }
 
 // Unearned is usage without revenue, net of refunds, in minor units of the credits.

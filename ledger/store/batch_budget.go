@@ -31,6 +31,11 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 			return err
 		}
 	}
+	if c.Terms != nil && c.Terms.Forfeit {
+		if err := b.require(schema.Format8, "forfeiting credits"); err != nil {
+			return err
+		}
+	}
 
 	v := ledger.BudgetView{Now: b.now, Format: b.format}
 	if err := b.loadBudgetView(c, &v); err != nil {

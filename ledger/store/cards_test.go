@@ -1,6 +1,7 @@
 package store_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -69,7 +70,7 @@ func (w importWorld) wantGrants(wallet, want string) {
 }
 
 func (w importWorld) guard(rule approval.Rule) {
-	rule.Op, rule.Currency = ledger.OpFund, "BRL"
+	rule.Op, rule.Currency = cmp.Or(rule.Op, ledger.OpFund), "BRL"
 	policy := approval.Policy{Tenant: "t1", Rules: []approval.Rule{rule}}
 	_, err := w.Approvals.SetPolicy(w.t.Context(), policy, ledger.Caller{Person: "ana"})
 	w.check(err)

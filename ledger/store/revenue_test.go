@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/kvtest"
 	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/report"
@@ -112,6 +113,24 @@ func TestAnApprovedGrantKeepsItsPrice(t *testing.T) {
 	wantEarned(t, w.Store, 0, 80)
 }
 
+func TestAnApprovedForfeitIsBreakage(t *testing.T) {
+	w := newImportWorld(t)
+	w.Must(wallet("acme", ledger.Policy{}), soldFor(80, grant("pack", 100, 0, 0)))
+	w.guard(approval.Rule{Op: ledger.OpDefund, Above: 10})
+
+	forfeit := onBudget(ledger.OpDefund, "acme", "closed", 100)
+	forfeit.By.Person, forfeit.Terms = "ana", &ledger.Terms{Forfeit: true}
+	w.approve(w.Refused(ledger.ApprovalRequired, forfeit))
+
+	v, err := w.Budget(t.Context(), forfeit.Budget)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := v.Buckets[0].Books().Totals[lots.Breakage]; got != 80 {
+		t.Errorf("the breakage is %d, want 80", got)
+	}
+}
+
 // COFFER_TEST_WALLETS sets the larger number of wallets.
 func TestRevenueReadsTheSameWithManyWallets(t *testing.T) {
 	long.Test(t)
@@ -126,7 +145,9 @@ func TestRevenueReadsTheSameWithManyWallets(t *testing.T) {
 			var cmds []ledger.Command
 			for i := from; i < from+perBatch; i++ {
 				name := fmt.Sprint("w-", i)
-				cmds = append(cmds, wallet(name, ledger.Policy{}), soldFor(8, onBudget(ledger.OpFund, name, name, 10)))
+				month := soldFor(3, onBudget(ledger.OpFund, name, name+" March", 10))
+				month.Terms = &ledger.Terms{Ends: time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC)}
+				cmds = append(cmds, wallet(name, ledger.Policy{}), soldFor(8, onBudget(ledger.OpFund, name, name, 10)), month)
 			}
 			b.Must(cmds...)
 
@@ -137,14 +158,21 @@ func TestRevenueReadsTheSameWithManyWallets(t *testing.T) {
 		}
 
 		b.Clock.Advance(40 * day)
+		for i := range wallets {
+			b.Must(ledger.Command{Op: ledger.OpBreakage, Budget: storetest.Budget(fmt.Sprint("w-", i))})
+		}
+		b.Tamper(func(tx kv.Tx) { tx.ClearRange(b.Keys.Table(schema.TableExpiry).All()) }) // as the scanner does then
 		indexAll(b.Store)
 		wantEarned(t, b.Store, 0, 8*int64(wallets))
 
 		counter := kvtest.Counting(b.Engine)
 		peer := b.OpenPeer(counter, store.Options{})
 		before := counter.Counts()
-		_, err := peer.Reports().Earnings(t.Context(), b.query("2026-03", "2026-03"), false)
+		march, err := peer.Reports().Earnings(t.Context(), b.query("2026-03", "2026-03"), false)
 		b.check(err)
+		if got, want := march.Revenue[0].Ended, 3*int64(wallets); got != want {
+			t.Errorf("%d have ended with March, want %d", got, want)
+		}
 		return counter.Counts().Sub(before)
 	}
 

@@ -105,6 +105,10 @@ type moneyRequest interface {
 func MoneyCommand(op ledger.Op, tenant string, m moneyRequest) ledger.Command {
 	c := BudgetCommand(op, tenant, m)
 	c.Amount, c.Currency = m.GetAmountMinor(), m.GetCurrency()
+
+	if defund, _ := m.(*cofferv1.DefundBudgetRequest); defund.GetForfeit() {
+		c.Terms = &ledger.Terms{Forfeit: true}
+	}
 	return c
 }
 

@@ -31,12 +31,12 @@ var afterSemicolon = regexp.MustCompile(`;([\s"]*[=+\-@＝＋－＠])`)
 
 // column describes how one struct field becomes a cell.
 type column struct {
-	field         int  // index of the field in the row struct
-	decimals      int  // index of the field with an amount's scale
-	optional      bool // write a zero value as an empty cell
-	majorUnits    bool // convert an amount from minor to major units
-	escapeNumbers bool // escape text that looks like a number, date or truth value
-	timestamp     bool // format Unix milliseconds as a time
+	field         []int // index of the field in the row struct
+	decimals      []int // index of the field with an amount's scale
+	optional      bool  // write a zero value as an empty cell
+	majorUnits    bool  // convert an amount from minor to major units
+	escapeNumbers bool  // escape text that looks like a number, date or truth value
+	timestamp     bool  // format Unix milliseconds as a time
 	// lastTime and lastText cache a time column's previous cell, since neighboring rows often share it.
 	lastTime int64
 	lastText string
@@ -52,19 +52,19 @@ type csvWriter[T any] struct {
 
 func newCSVWriter[T any](to io.Writer, spreadsheet bool, zone *time.Location) *csvWriter[T] {
 	w := &csvWriter[T]{to: csv.NewWriter(to), zone: zone, layout: "2006-01-02T15:04:05.000Z07:00"}
-	t := reflect.TypeFor[T]()
-	decimals := max(0, slices.IndexFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool { return f.Tag.Get("parquet") == decimalsColumn }))
-	for i := range t.NumField() {
-		tag := strings.Split(t.Field(i).Tag.Get("parquet"), ",")
+	fields := slices.DeleteFunc(reflect.VisibleFields(reflect.TypeFor[T]()), func(f reflect.StructField) bool { return f.Anonymous })
+	decimals := max(0, slices.IndexFunc(fields, func(f reflect.StructField) bool { return f.Tag.Get("parquet") == decimalsColumn }))
+	for i, f := range fields {
+		tag := strings.Split(f.Tag.Get("parquet"), ",")
 		name := tag[0]
-		c := column{field: i, decimals: decimals, optional: slices.Contains(tag, "optional"), timestamp: slices.Contains(tag, "timestamp(millisecond)")}
+		c := column{field: f.Index, decimals: fields[decimals].Index, optional: slices.Contains(tag, "optional"), timestamp: slices.Contains(tag, "timestamp(millisecond)")}
 		if spreadsheet {
 			if strings.HasSuffix(name, decimalsColumn) {
 				decimals = i
 				continue
 			}
 			name, c.majorUnits = strings.CutSuffix(name, amountSuffix)
-			c.escapeNumbers = t.Field(i).Tag.Get("tabular") != "plain"
+			c.escapeNumbers = f.Tag.Get("tabular") != "plain"
 		}
 		w.columns, w.cells = append(w.columns, c), append(w.cells, name)
 	}
@@ -80,7 +80,7 @@ func (w *csvWriter[T]) Write(row *T) error {
 	fields := reflect.ValueOf(row).Elem()
 	for i := range w.columns {
 		c := &w.columns[i]
-		switch v := fields.Field(c.field); {
+		switch v := fields.FieldByIndex(c.field); {
 		case v.Kind() == reflect.String:
 			if w.cells[i] = escape(v.String(), c.escapeNumbers); c.escapeNumbers && strings.Contains(w.cells[i], ";") {
 				w.cells[i] = afterSemicolon.ReplaceAllString(w.cells[i], ";'$1")
@@ -93,7 +93,7 @@ func (w *csvWriter[T]) Write(row *T) error {
 			}
 			w.cells[i] = c.lastText
 		case c.majorUnits:
-			w.cells[i] = decimal(v.Int(), int(fields.Field(c.decimals).Int()))
+			w.cells[i] = decimal(v.Int(), int(fields.FieldByIndex(c.decimals).Int()))
 		default:
 			w.cells[i] = strconv.FormatInt(v.Int(), 10)
 		}

@@ -8,7 +8,9 @@ import (
 	"math/big"
 	"slices"
 	"testing"
+	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -40,7 +42,10 @@ func (p *product) compareBooks(s *model.State) error {
 		return nil
 	}
 
-	err := cmp.Or(
+	ended, err := p.endedAt(timeOf(s.Today))
+	err = cmp.Or(
+		err,
+		compare("ended", ended, &want.Ended, want.PricedLots),
 		compare("sold", got[lots.Sold], &want.Sold, 0),
 		compare("transferred", got[lots.Transferred], new(big.Rat), 0),
 		compare("deferred", got.Net(), &want.Deferred, want.PricedLots),
@@ -55,6 +60,32 @@ func (p *product) compareBooks(s *model.State) error {
 		compare("redeemed", got[lots.Redeemed], &want.Redeemed, want.PricedLots),
 		compare("discount", got[lots.Discount], &want.Discount, want.PricedLots),
 	)
+}
+
+// endedAt returns the breakage that the blocks date at a midnight, or in the moments after it.
+func (p *product) endedAt(midnight time.Time) (money int64, _ error) {
+	for _, id := range wallets {
+		for _, row := range p.Rows(p.Keys.BlocksAfter(ledger.BucketID{Budget: id}, 0)) {
+			b, err := p.Keys.ReadBlock(row.Key, row.Value)
+			if err != nil {
+				return 0, err
+			}
+
+			for _, e := range b.Ended {
+				if e.At.Equal(midnight) || e.At.Equal(midnight.Add(lots.EndPrecision)) {
+					money += e.Money
+				}
+			}
+		}
+	}
+	return money, nil
+}
+
+// closingEvents are those that matter only for the books.
+var closingEvents = events{
+	event(model.Forfeit, 1), event(model.Cancel, 0), nextDay,
+	{Kind: model.Schedule, Amount: 2, Terms: model.Terms{Ends: 1}},
+	{Kind: model.Schedule, Amount: 2, Terms: model.Terms{Ends: 2}},
 }
 
 // A credit costs so much that rounding cannot hide one in the wrong place.
@@ -73,7 +104,7 @@ func TestWalksWithPrices(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			choices := slices.DeleteFunc(slices.Clone(everything), func(e model.Event) bool { return slices.Contains(tc.without, e.Kind) })
+			choices := slices.DeleteFunc(slices.Concat(everything, closingEvents), func(e model.Event) bool { return slices.Contains(tc.without, e.Kind) })
 
 			eachWalk(t, schema.MaxFormat, tc.policies, func(w *walk) {
 				if !w.hasBooks {
@@ -82,7 +113,10 @@ func TestWalksWithPrices(t *testing.T) {
 
 				for range 2 * checkedEvents {
 					e := w.draw(choices)
-					if sells := e.Kind == model.Grant || e.Kind == model.SetPlan; sells && !e.Free && w.random.IntN(8) > 0 {
+					if e.Kind == model.Schedule { // grants that start together have no order of age across wallets
+						e.Priority = 2 + e.Wallet
+					}
+					if sells := e.Kind == model.Grant || e.Kind == model.Schedule || e.Kind == model.SetPlan; sells && !e.Free && w.random.IntN(8) > 0 {
 						e.Price = leastPrice + w.random.IntN(leastPrice)
 					}
 

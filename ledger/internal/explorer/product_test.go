@@ -197,6 +197,19 @@ func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
 		c.Op, terms.Name = ledger.OpEndPlan, planName
 	case model.Defund:
 		c.Op, c.Currency, c.Terms = ledger.OpDefund, currency, nil
+	case model.Forfeit:
+		c.Op, c.Currency, terms.Forfeit = ledger.OpDefund, currency, true
+	case model.Schedule:
+		terms.Starts = timeOf(s.Today + 1).Add(-time.Hour)
+		c = grant(c, 0, e)
+		c.ID = s.NextScheduled(e.Wallet)
+	case model.Cancel:
+		scheduled := s.Wallets[e.Wallet].Scheduled
+		latest := scheduled[len(scheduled)-1]
+		c.Op, terms.Name = ledger.OpVoidGrant, latest.Name
+		if latest.Voided {
+			c.Op = ledger.OpUndoVoid
+		}
 	case model.Transfer:
 		c.Op, c.Currency, terms.Into = ledger.OpTransferCredits, currency, wallets[1-e.Wallet].Key
 	case model.Merge:

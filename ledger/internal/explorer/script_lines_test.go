@@ -79,7 +79,7 @@ func walletLine(c ledger.Command) line {
 
 	switch c.Op {
 	case ledger.OpFund:
-		return words("wallet grant", wallet).flag("expires", terms.Ends).flag("free", terms.Free).
+		return words("wallet grant", wallet).flag("starts", terms.Starts).flag("expires", terms.Ends).flag("free", terms.Free).
 			flag("priority", c.Priority).flag("for", strings.Join(c.Kinds, ","))
 	case ledger.OpSetPlan:
 		return words("wallet plan set", wallet, terms.Name).flag("every", "day").flag("anchor", terms.Starts).
@@ -87,7 +87,7 @@ func walletLine(c ledger.Command) line {
 	case ledger.OpEndPlan:
 		return words("wallet plan end", wallet, terms.Name)
 	case ledger.OpDefund:
-		return words("budget defund", wallet)
+		return words("budget defund", wallet).flag("forfeit", terms.Forfeit)
 	case ledger.OpTransferCredits:
 		return words("wallet transfer", wallet, terms.Into)
 	case ledger.OpClose:

@@ -200,6 +200,7 @@ func (t *Tx) bookLot(l *Lot, before standing) {
 	totals[Revenue] += money[earned]
 	totals[Redeemed] += money[redeemed]
 	totals[Breakage] += money[writtenOff]
+	t.dateBreakage(l, before, money[writtenOff], to[writtenOff]-from[writtenOff])
 
 	if t.correctsImport {
 		totals[Imported] -= money[takenBack]

@@ -20,6 +20,9 @@
 //  9. undo-void: [Tx.UndoVoid] and [Tx.UndoPart] give back what voids took, and the credits that repaid their debt.
 //  10. revenue: A lot's price follows its credits ([Tx.Sell], book). What is unspent or held is deferred revenue.
 //  11. redeemed: Credits that pay for an order are no revenue, also if they repay its debt ([Tx.Reclassify]).
+//  12. sold-ahead: A priced grant that starts later is sold when it is recorded ([Tx.SellAhead]).
+//  13. ended: Breakage is booked when it is written off, together with the time at which its credits ended (lapse).
+//  14. forfeit: [Tx.Defund] takes the price of credits back, or books it as breakage.
 //
 // Whether a command may run, and how much debt it may cause, is for the caller to decide.
 //

@@ -33,6 +33,8 @@ type Changes struct {
 	Lots  map[Place]*Lot
 	Pages map[PageID][]*Debt
 	Links []Link
+	// Ended dates the breakage of [Tx.Expire] and [Tx.EndPeriod], for the block of their wallet.
+	Ended Endings
 }
 
 func (c *Changes) setLot(p Place, l *Lot) {
@@ -62,7 +64,7 @@ func (t *Tx) Finish() (c Changes) {
 		}
 	}
 
-	c.Links = t.links
+	c.Links, c.Ended = t.links, t.ended
 	return c
 }
 

@@ -106,7 +106,7 @@ func (t *Tx) Expire(wallet string) (empty []*Lot) {
 			empty = append(empty, l)
 		}
 
-		t.writeOff(l, l.Unspent)
+		t.lapse(l, l.Unspent)
 		t.end(w, l)
 	}
 	return empty
@@ -148,8 +148,9 @@ func (t *Tx) remove(l *Lot, amount int64) {
 	l.Removed += amount
 }
 
-// Defund takes up to amount of a wallet's unspent credits, those that would be spent last.
-func (t *Tx) Defund(wallet string, amount int64) {
+// Defund takes up to amount of a wallet's unspent credits, those that would be spent last. Credits that the customer
+// forfeits are breakage, and others are taken back.
+func (t *Tx) Defund(wallet string, amount int64, forfeit bool) {
 	w := t.owner(wallet)
 	t.readQueue(w)
 
@@ -157,6 +158,10 @@ func (t *Tx) Defund(wallet string, amount int64) {
 		part := min(amount, l.Unspent)
 		t.remove(l, part)
 		amount -= part
+
+		if forfeit {
+			l.Forfeited += part
+		}
 	}
 }
 

@@ -94,7 +94,14 @@ type standing struct {
 }
 
 func (l *Lot) standing() standing {
-	return standing{l.Purpose, l.Amount - l.Moved, l.Unspent, l.Allocated - Sum(l.Voided), l.Expired}
+	s := standing{l.Purpose, l.Amount - l.Moved, l.Unspent, l.Allocated - Sum(l.Voided), l.Expired}
+
+	// A closed account forfeits 7.00 of a pack of 10.00, which is breakage. If a chargeback then voids the pack, all 10.00
+	// have gone back.
+	if !l.Void {
+		s.expired += l.Forfeited
+	}
+	return s
 }
 
 // parts divides the credits among their places.

@@ -30,7 +30,7 @@ func (t *Tx) EndPeriod(current *Lot, limit int64) (staying []*Lot) {
 	excess := max(0, -current.Room)
 	for _, l := range ofPeriod {
 		expiring := min(excess, l.Unspent)
-		t.writeOff(l, expiring)
+		t.lapse(l, expiring)
 		excess -= expiring
 
 		if l.Unspent > 0 {

@@ -80,6 +80,10 @@ type Tx struct {
 	changes        []change
 	transits       map[ID]transit
 	correctsImport bool
+
+	soldAhead []*Lot // see StartSold
+	lapses    map[*Lot][]lapsed
+	ended     Endings
 }
 
 type storedLot struct {

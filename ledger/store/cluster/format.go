@@ -110,6 +110,7 @@ func (s *Cluster) RaiseFormat(ctx context.Context) (st FormatStatus, err error) 
 		}
 		if st.Format < schema.Format8 && st.Allowed >= schema.Format8 {
 			tx.Set(s.keys.Meta(schema.MetaPaidOrders), s.keys.Relative(s.keys.Table(schema.TableReservation)))
+			tx.Set(s.keys.Meta(schema.MetaRaisedTo8), schema.Plus(s.db.Now().UnixMilli()))
 		}
 		st.Format = st.Allowed
 		tx.Set(s.keys.Meta(schema.MetaFormat), schema.EncodeFormat(st.Format))

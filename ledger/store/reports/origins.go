@@ -20,7 +20,7 @@ func (s *Reports) Origins(ctx context.Context, q Query) ([]report.Row, error) {
 	if !q.matchesKind(ledger.KindWallet) {
 		return nil, nil
 	}
-	totals, err := s.replayWallets(ctx, q, months)
+	totals, err := s.replayWallets(ctx, q, months, sums.Expired{})
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +28,7 @@ func (s *Reports) Origins(ctx context.Context, q Query) ([]report.Row, error) {
 }
 
 // replayWallets computes the totals of consecutive periods from the ledgers of the wallets that q selects.
-func (s *Reports) replayWallets(ctx context.Context, q Query, months []report.Period) (*sums.Totals, error) {
+func (s *Reports) replayWallets(ctx context.Context, q Query, months []report.Period, expired sums.Expired) (*sums.Totals, error) {
 	q.Kinds = []ledger.BudgetKind{ledger.KindWallet}
 
 	totals := sums.NewTotals(sums.Scope{Tenant: q.Tenant, Wallets: true}, months)
@@ -41,7 +41,7 @@ func (s *Reports) replayWallets(ctx context.Context, q Query, months []report.Pe
 		if err != nil {
 			return err
 		}
-		return s.sums.ReplayOrigins(ctx, totals, wallets, kinds, positions)
+		return s.sums.ReplayOrigins(ctx, totals, wallets, kinds, positions, expired)
 	})
 	return totals, err
 }

@@ -35,16 +35,21 @@ func (s *Reports) Earnings(ctx context.Context, q Query, daily bool) (e Earnings
 		periods = q.Days()
 	}
 
+	expired, err := s.sums.ReadExpired(ctx)
+	if err != nil {
+		return e, err
+	}
+
 	for part := range slices.Chunk(periods, periodsPerRead) {
 		totals, err := s.readSums(ctx, &q, part)
 		if err == nil && totals == nil {
-			totals, err = s.replayWallets(kv.WithPriority(ctx, kv.PriorityBatch), q, part)
+			totals, err = s.replayWallets(kv.WithPriority(ctx, kv.PriorityBatch), q, part, expired)
 		}
 		if err != nil {
 			return e, err
 		}
 
-		rows, err := totals.Revenue()
+		rows, err := totals.Revenue(expired)
 		if err != nil {
 			return e, err
 		}

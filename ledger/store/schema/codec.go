@@ -305,6 +305,7 @@ const (
 	MetaID          = "id"          // random text that tells the ledger from others; created when first needed
 	MetaMove        = "move"        // the store's part in the latest "coffer store copy"
 	MetaRaised      = "raised"      // present if the store had an earlier format than 5
+	MetaRaisedTo8   = "raised to 8" // when the store got format 8, in Unix milliseconds; absent if it began with it
 	MetaCases       = "cases"       // set once the cases written by earlier releases are indexed
 	MetaClock       = "clock"       // milliseconds by which the test clock is ahead; each advance has a row below it, by its key
 )

@@ -190,6 +190,7 @@ const (
 	approvalOrder                   // Terms.Order (format 7)
 	approvalPrice                   // Command.Price (format 7)
 	approvalLine                    // the line that goodwill names (format 8)
+	approvalForfeit                 // Terms.Forfeit (format 8)
 )
 
 // EncodeApproval encodes an approval request.
@@ -270,6 +271,7 @@ func EncodeApproval(r *approval.Request) []byte {
 	if cart := r.Command.Cart; cart != nil && cart.Refund != nil {
 		e.goodwillLine(approvalLine, cart.Refund)
 	}
+	e.mark(approvalForfeit, terms != nil && terms.Forfeit)
 	return e
 }
 
@@ -333,6 +335,9 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	d.tagged(approvalPrice, func() { r.Command.Price = d.salePrice() })
 	if cart := r.Command.Cart; cart != nil && cart.Refund != nil {
 		d.goodwillLine(approvalLine, cart.Refund)
+	}
+	if terms := r.Command.Terms; terms != nil {
+		terms.Forfeit = d.mark(approvalForfeit)
 	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)

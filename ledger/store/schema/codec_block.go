@@ -111,6 +111,7 @@ const (
 	blockHeld
 	blockBooks // format 7
 	blockFlows // format 7
+	blockEnded // format 8
 )
 
 // AddWalletTotals appends a wallet's totals if they are known. No entry may follow.
@@ -131,6 +132,17 @@ func (w *BlockWriter) AddFlows(f lots.Flows) {
 	w.Entries.tagged(blockFlows, f != lots.Flows{}, func() { w.Entries.sparse(f[:]) })
 }
 
+// AddEnded appends when the credits of the block's breakage ended, after its flows.
+func (w *BlockWriter) AddEnded(ended lots.Endings) {
+	w.Entries.tagged(blockEnded, len(ended) > 0, func() {
+		w.Entries.uvarint(uint64(len(ended)))
+		for _, e := range ended {
+			w.Entries.time(e.At)
+			w.Entries.svarint(e.Money)
+		}
+	})
+}
+
 // WalletTotals decodes what follows the last entry. It leaves invalid bytes for [Reader.End] to report.
 func (c *Reader) WalletTotals() ledger.WalletTotals {
 	t, _ := c.TotalsAndFlows()
@@ -139,6 +151,12 @@ func (c *Reader) WalletTotals() ledger.WalletTotals {
 
 // TotalsAndFlows is like WalletTotals, and also returns the changes of the wallet's books.
 func (c *Reader) TotalsAndFlows() (t ledger.WalletTotals, f lots.Flows) {
+	t, f, _ = c.trailer()
+	return t, f
+}
+
+// trailer decodes all that follows the last entry.
+func (c *Reader) trailer() (t ledger.WalletTotals, f lots.Flows, ended lots.Endings) {
 	d := dec{b: c.B}
 	d.tagged(blockWalletTotals, func() { t = ledger.WalletTotals{Known: true, Debt: d.svarint(), Free: d.svarint()} })
 	if t.Known {
@@ -146,11 +164,16 @@ func (c *Reader) TotalsAndFlows() (t ledger.WalletTotals, f lots.Flows) {
 	}
 	d.tagged(blockBooks, func() { t.PriceCurrency, t.Deferred = d.str(), d.svarint() })
 	d.tagged(blockFlows, func() { d.sparse(f[:]) })
+	d.tagged(blockEnded, func() {
+		for range d.bounded(lots.MaxEndings) {
+			ended = append(ended, lots.Ending{At: d.time(), Money: d.svarint()})
+		}
+	})
 
 	if d.err == nil {
 		c.B = d.b
 	}
-	return t, f
+	return t, f, ended
 }
 
 // Full reports whether the next entry must start a new block.
@@ -224,7 +247,7 @@ func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 		}
 		b.Entries = append(b.Entries, e.entry(b.Bucket.Budget.Tenant, actor))
 	}
-	b.Wallet, b.Flows = h.Entries.TotalsAndFlows()
+	b.Wallet, b.Flows, b.Ended = h.Entries.trailer()
 	if err := h.Entries.End(); err != nil {
 		return nil, fmt.Errorf("block %d of %s: %w", first, b.Bucket, err)
 	}

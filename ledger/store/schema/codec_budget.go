@@ -25,6 +25,7 @@ const (
 	bucketAlerted
 	bucketPlanPrices
 	bucketBooks
+	bucketPlansSold // format 8
 )
 
 // Tags of both a budget and a budget receipt.
@@ -84,6 +85,7 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 		e.alerted(b.Wallet.Alerted)
 		e.planPrices(bucketPlanPrices, b.Wallet.Plans)
 		e.books(b.Books())
+		e.plansSold(bucketPlansSold, b.Wallet.Plans)
 	}
 	return e
 }
@@ -110,6 +112,7 @@ func DecodeBucket(id ledger.BucketID, v []byte) (ledger.Bucket, error) {
 		b.Wallet.Alerted = d.alerted()
 		d.planPrices(bucketPlanPrices, b.Wallet.Plans)
 		d.books(b.Lots)
+		d.plansSold(bucketPlansSold, b.Wallet.Plans)
 	}
 	return b, d.end()
 }

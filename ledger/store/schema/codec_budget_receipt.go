@@ -9,6 +9,8 @@ const (
 	receiptRefunds
 	receiptPlanPrices     // format 7
 	receiptScheduledPrice // format 7
+	receiptScheduledSold  // format 8
+	receiptPlansSold      // format 8
 )
 
 // Encoding versions of a budget receipt. Each version adds fields to the previous one.

@@ -51,11 +51,12 @@ func (d *lotDec) id() lots.ID {
 func (d *lotDec) period() uint32 { return uint32(d.bounded(math.MaxUint32)) }
 
 // lotFlags lists a lot's flags in the order of their stored bits. New ones go last. hasVoids says that the lot's Voids
-// follow its other fields (format 6), and hasValue that its purpose and price do (format 7).
-func lotFlags(l *lots.Lot, hasVoids, hasValue *bool) []*bool {
+// follow its other fields (format 6), hasValue that its purpose and price do (format 7), and hasForfeit that Forfeited does
+// (format 8).
+func lotFlags(l *lots.Lot, hasVoids, hasValue, hasForfeit *bool) []*bool {
 	return []*bool{
 		&l.Plain, &l.Free, &l.Ended, &l.OfPlan, &l.Current, &l.Pooled, &l.Void, &l.Graced, &l.Extended, &l.Noticed, &l.Collected, hasVoids,
-		hasValue,
+		hasValue, hasForfeit,
 	}
 }
 
@@ -79,7 +80,8 @@ func (e *lotEnc) lot(l *lots.Lot) {
 
 	bits, hasVoids := uint64(0), l.Voids != nil
 	hasValue := l.Price != nil || l.Purpose != lots.Purpose{}
-	for i, set := range lotFlags(l, &hasVoids, &hasValue) {
+	hasForfeit := l.Forfeited != 0
+	for i, set := range lotFlags(l, &hasVoids, &hasValue, &hasForfeit) {
 		if *set {
 			bits |= 1 << i
 		}
@@ -102,6 +104,9 @@ func (e *lotEnc) lot(l *lots.Lot) {
 	if hasValue {
 		e.lotValue(l)
 	}
+	if hasForfeit {
+		e.svarint(l.Forfeited)
+	}
 }
 
 func (e *lotEnc) claim(c lots.Claim) {
@@ -120,8 +125,8 @@ func (d *lotDec) lot() lots.Lot {
 	l.Created, l.Expires, l.Notice = d.time(), d.time(), d.duration()
 	l.Priority, l.Kinds = uint16(d.bounded(ledger.MaxPriority)), d.strs(ledger.MaxKinds)
 
-	var hasVoids, hasValue bool
-	flags := lotFlags(&l, &hasVoids, &hasValue)
+	var hasVoids, hasValue, hasForfeit bool
+	flags := lotFlags(&l, &hasVoids, &hasValue, &hasForfeit)
 	bits := d.bounded(1<<len(flags) - 1)
 	for i, set := range flags {
 		*set = bits&(1<<i) != 0
@@ -137,6 +142,9 @@ func (d *lotDec) lot() lots.Lot {
 	}
 	if hasValue {
 		d.lotValue(&l)
+	}
+	if hasForfeit {
+		l.Forfeited = d.svarint()
 	}
 	return l
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
-// All fields in this file require store format 7.
+// All fields in this file require store format 7 or, where their tags say so, 8.
 
 func (e *enc) salePrice(p ledger.Price) {
 	e.svarint(p.Amount)
@@ -34,19 +34,40 @@ func (d *dec) planPrices(t tag, plans []ledger.Plan) {
 	})
 }
 
+func (e *enc) plansSold(t tag, plans []ledger.Plan) {
+	present := slices.ContainsFunc(plans, func(p ledger.Plan) bool { return p.Sold })
+	e.tagged(t, present, func() {
+		for i := range plans {
+			e.flag(plans[i].Sold)
+		}
+	})
+}
+
+func (d *dec) plansSold(t tag, plans []ledger.Plan) {
+	d.tagged(t, func() {
+		for i := range plans {
+			plans[i].Sold = d.flag()
+		}
+	})
+}
+
 // receiptPrices writes the prices of a receipt's plans, and of its grant if that was voided before its start.
 func (e *enc) receiptPrices(r *ledger.BudgetReceipt) {
 	e.planPrices(receiptPlanPrices, r.Plans)
 	if p := r.Voids.Scheduled; p != nil {
 		e.tagged(receiptScheduledPrice, p.Price.Stated(), func() { e.salePrice(p.Price) })
+		e.mark(receiptScheduledSold, p.Sold)
 	}
+	e.plansSold(receiptPlansSold, r.Plans)
 }
 
 func (d *dec) receiptPrices(r *ledger.BudgetReceipt) {
 	d.planPrices(receiptPlanPrices, r.Plans)
 	if p := r.Voids.Scheduled; p != nil {
 		d.tagged(receiptScheduledPrice, func() { p.Price = d.salePrice() })
+		p.Sold = d.mark(receiptScheduledSold)
 	}
+	d.plansSold(receiptPlansSold, r.Plans)
 }
 
 // sparse writes a bit for each amount that is not 0, and then those amounts.

@@ -80,3 +80,37 @@ func describeGrants(rc *ledger.Receipt, currency string) string {
 	}
 	return ": " + strings.Join(parts, ", ")
 }
+
+// OldestDue returns the earliest due time in the expiry index, or false if the index is empty. A future time means
+// that nothing is overdue.
+func (s *Views) OldestDue(ctx context.Context) (time.Time, bool, error) {
+	var oldest time.Time
+	found := false
+	err := s.db.Read(ctx, func(r kv.Reader) error {
+		oldest, found = time.Time{}, false
+		var slots [schema.ExpirySlots]kv.Rows
+		for slot := range slots {
+			slots[slot] = r.Range(s.keys.Table(schema.TableExpiry).Uint(uint64(slot)).All(), kv.RangeOptions{Limit: 1})
+		}
+		for _, p := range slots {
+			rows, _, err := p.Wait()
+			if err != nil {
+				return err
+			}
+			if len(rows) == 0 {
+				continue
+			}
+			k := s.keys.Read(rows[0].Key, schema.TableExpiry)
+			k.Uint() // slot
+			due := time.Unix(int64(k.Uint()), 0).UTC()
+			if k.Err != nil {
+				return schema.Corrupt("expiry key", k.Err)
+			}
+			if !found || due.Before(oldest) {
+				oldest, found = due, true
+			}
+		}
+		return nil
+	})
+	return oldest, found, err
+}

@@ -85,7 +85,7 @@ var usedBy = map[string][]ledger.Op{
 	"BudgetGuessed": ops("RESERVE"),
 
 	"Price":           ops("FUND SET_PLAN"),
-	"Terms":           ops("FUND VOID_GRANT UNDO_VOID UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
+	"Terms":           ops("FUND DEFUND VOID_GRANT UNDO_VOID UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
 	"Terms.Name":      ops("FUND VOID_GRANT UNDO_VOID UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
 	"Terms.Starts":    ops("FUND SET_PLAN"),
 	"Terms.Ends":      ops("FUND UPDATE_GRANT SET_PLAN"),
@@ -100,6 +100,7 @@ var usedBy = map[string][]ledger.Op{
 	"Terms.Successor": ops("VOID_GRANT"),
 	"Terms.Into":      ops("TRANSFER_CREDITS"),
 	"Terms.Notice":    ops("FUND"),
+	"Terms.Forfeit":   ops("DEFUND"),
 	"Terms.Order":     ops("FUND"),
 	"Terms.PaidBy":    ops("FUND"),
 	"Terms.Free":      ops("FUND SET_PLAN"),

@@ -97,6 +97,8 @@ var operations = []operation{
 	{call, "GetReport", `"revenue":true`},
 	{call, "Export", `"dataset":"EXPORT_DATASET_POSTINGS","daily":true`},
 	{fullScan, "Export", `"dataset":"EXPORT_DATASET_BALANCES"`},
+	{fullScan, "Export", `"dataset":"EXPORT_DATASET_REVENUE_DETAILS"`},
+	{fullScan, "Export", `"dataset":"EXPORT_DATASET_REVENUE_DETAILS","by_wallet":true`},
 	{fullScan, "Export", `"dataset":"EXPORT_DATASET_SALES"`},
 	{call, "GetReport", `"shares":true,"origins":true,"scope":{"period_start":"1991-01","time_zone":"Asia/Kathmandu"}`},
 	{call, "GetReport", `"shares":true,"scope":{"budget":"summer"}`},

@@ -39,7 +39,7 @@ func TestMain(m *testing.M) { testengine.Main(m) }
 // actors start in this order, one after the other, before any fault is injected.
 var actors = []func(*agent){
 	startCluster, startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startRedeemers, startClaims, startBulkLoad,
-	startRevocations, startCampaign, startSolos, startBuyers, startPayers, startTabShoppers, startSums, startFaults,
+	startRevocations, startCampaign, startSolos, startBuyers, startPayers, startTabShoppers, startPrepayer, startSums, startFaults,
 }
 
 const (

@@ -2317,6 +2317,9 @@ components:
         currency:
           maxLength: 12
           type: string
+        forfeit:
+          description: If true, the customer gets no money back for the wallet's credits, so their price is breakage instead of taken back. A later void of a whole grant reverses its breakage.
+          type: boolean
         idempotency_key:
           maxLength: 128
           type: string
@@ -8490,10 +8493,10 @@ components:
 
         A grant's deferred revenue is its price times its unspent part, rounded up, so 3 credits for 1.00 earn 0.33, 0.33 and 0.34. Beyond 1,000 unspent grants without terms, a wallet's further grants share one average price. Credits that repay a debt count as spent at once, even if the debt is that of an open hold; its release reverses that.
 
-        Scheduled grants and a plan's periods count as sold when they start. Credits are written off just after their end, so those that last through 31 January are February's breakage. A void of spent or expired credits reverses their revenue or breakage. Every correction counts in its own month, where a figure can therefore be negative. Each region reports its own wallets.
+        A grant with a price counts as sold when it is recorded, even if it starts later. A plan's periods, and scheduled grants without a price, count as sold when they start. Credits are written off just after their end, so those that last through 31 January are February's breakage. A void of spent or expired credits reverses their revenue or breakage. Every correction counts in its own month, where a figure can therefore be negative. Each region reports its own wallets.
       properties:
         breakage_minor:
-          description: The price of the credits that have expired.
+          description: The price of the credits that have expired or were forfeited.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -8508,6 +8511,11 @@ components:
           type: integer
         discount_minor:
           description: By how much the face value of the redeemed credits exceeds redeemed_minor.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        ended_minor:
+          description: The part of closing_minor whose credits ended with the month. They are no longer owed, and are the next month's breakage. Unset until expiry has passed the month's end, which takes about 15 minutes. It stays unset if the period does not end on a quarter of an hour, or ended before the store had format 8.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10644,6 +10652,11 @@ components:
         more_grants:
           description: True if grants lists only those that are spent next. GetWallet always lists all.
           type: boolean
+        packs:
+          description: The grants that have a price and unspent credits, oldest first, including those in the general balance. Only GetWallet lists them.
+          items:
+            $ref: '#/components/schemas/WalletPack'
+          type: array
         permanent_minor:
           description: The available credits that never expire.
           example: "1250"
@@ -10757,6 +10770,32 @@ components:
           description: The total charged, before refunds.
           example: "1250"
           pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    WalletPack:
+      description: WalletPack is credits with their price. After a transfer, the amount and the price are those of the transferred part.
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        grant:
+          description: Empty for the grants beyond 1,000 without terms, which share one average price.
+          type: string
+        left_minor:
+          description: The credits that are neither spent nor held.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        price_currency:
+          type: string
+        price_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        start_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
           type: string
       type: object
     WalletPlan:
@@ -11123,7 +11162,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/DefundBudget:
     post:
-      description: DefundBudget withdraws available funds from a budget.
+      description: DefundBudget withdraws available funds from a campaign, or the credits that a wallet would spend last.
       operationId: BudgetDefundBudget
       parameters:
         - $ref: '#/components/parameters/tenant'

@@ -127,13 +127,23 @@ Example:
 }
 
 func (b *budgetFund) Run(c *cli.Context) error {
-	return moveMoney(c, b.Budget, b.Currency, b.AmountFlags, b.KeyFlag, b.DryRun, true)
+	return withAmount(c, b.Budget, b.Currency, b.AmountFlags, func(ctx context.Context, s *cli.Server, amount int64, currency string) error {
+		req := &cofferv1.FundBudgetRequest{Budget: b.Budget, AmountMinor: amount, Currency: currency, IdempotencyKey: b.IdempotencyKey()}
+		if b.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+
+		res, err := s.FundBudget(ctx, req)
+		b.WarnIfNoKey(c, err)
+		return printBudgetChange(c, s, b.KeyFlag, "funded with "+terminal.Money(amount, currency), res, err)
+	})
 }
 
 type budgetDefund struct {
 	Budget             string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
 	cli.RequiredAmount `embed:""`
 	Currency           string `help:"Currency; must match the budget's (default: the budget's)." placeholder:"BRL"`
+	Forfeit            bool   `help:"Book a wallet's credits as breakage, because the customer gets no money back."`
 	cli.KeyFlag        `embed:""`
 	cli.DryRunFlag     `embed:""`
 }
@@ -142,16 +152,28 @@ func (budgetDefund) Help() string {
 	return `Only available funds can be withdrawn, not reserved or spent ones. Repeating the command
 with the same --key moves the money only once.
 
-Example:
-  coffer campaign defund SPRING --amount 1200.50 --key correction-17`
+Examples:
+  coffer campaign defund SPRING --amount 1200.50 --key correction-17
+  coffer wallet defund acme --amount 700 --forfeit --key account-closed`
 }
 
 func (b *budgetDefund) Run(c *cli.Context) error {
-	return moveMoney(c, b.Budget, b.Currency, b.AmountFlags, b.KeyFlag, b.DryRun, false)
+	return withAmount(c, b.Budget, b.Currency, b.AmountFlags, func(ctx context.Context, s *cli.Server, amount int64, currency string) error {
+		req := &cofferv1.DefundBudgetRequest{Budget: b.Budget, AmountMinor: amount, Currency: currency, IdempotencyKey: b.IdempotencyKey(), Forfeit: b.Forfeit}
+		if b.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+
+		res, err := s.DefundBudget(ctx, req)
+		b.WarnIfNoKey(c, err)
+		return printBudgetChange(c, s, b.KeyFlag, "defunded by "+terminal.Money(amount, currency), res, err)
+	})
 }
 
-// moveMoney funds or defunds a budget.
-func moveMoney(c *cli.Context, budget, currency string, amountFlags cli.AmountFlags, k cli.KeyFlag, dryRun, fund bool) error {
+// withAmount calls send with an amount in minor units of the given currency, or else of the budget's.
+func withAmount(
+	c *cli.Context, budget, currency string, flags cli.AmountFlags, send func(ctx context.Context, s *cli.Server, amount int64, currency string) error,
+) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		if currency == "" {
 			got, err := s.GetBudget(ctx, budget)
@@ -160,27 +182,13 @@ func moveMoney(c *cli.Context, budget, currency string, amountFlags cli.AmountFl
 			}
 			currency = got.Budget.Currency
 		}
+
 		s.KnownCurrency = currency
-		amount, err := amountFlags.MinorUnits(currency)
+		amount, err := flags.MinorUnits(currency)
 		if err != nil {
 			return err
 		}
-		if fund {
-			req := &cofferv1.FundBudgetRequest{Budget: budget, AmountMinor: amount, Currency: currency, IdempotencyKey: k.IdempotencyKey()}
-			if dryRun {
-				return display.Preview(ctx, c, s, req)
-			}
-			res, err := s.FundBudget(ctx, req)
-			k.WarnIfNoKey(c, err)
-			return printBudgetChange(c, s, k, "funded with "+terminal.Money(amount, currency), res, err)
-		}
-		req := &cofferv1.DefundBudgetRequest{Budget: budget, AmountMinor: amount, Currency: currency, IdempotencyKey: k.IdempotencyKey()}
-		if dryRun {
-			return display.Preview(ctx, c, s, req)
-		}
-		res, err := s.DefundBudget(ctx, req)
-		k.WarnIfNoKey(c, err)
-		return printBudgetChange(c, s, k, "defunded by "+terminal.Money(amount, currency), res, err)
+		return send(ctx, s, amount, currency)
 	})
 }
 

@@ -56,13 +56,31 @@ func (w *walletGrants) Run(c *cli.Context) error {
 		return err
 	}
 	return c.Show(res, func() {
-		if len(res.GetGrants()) == 0 {
+		if len(res.GetGrants())+len(res.GetPacks()) == 0 {
 			c.Printf("wallet %s has no grants; its %s are general credits\n", w.Wallet, terminal.Money(res.GetBalanceMinor(), res.GetCurrency()))
 		} else {
 			grantTable(c, res)
 		}
+		packTable(c, res)
 		planTable(c, res)
 	})
+}
+
+// packTable prints what a wallet's unspent grants have sold for.
+func packTable(c *cli.Context, w *cofferv1.Wallet) {
+	if len(w.GetPacks()) == 0 {
+		return
+	}
+
+	unit := w.GetCurrency()
+	t := c.Table([]string{"pack", "credits", "price", "left"}, "credits", "price", "left")
+	for _, p := range w.GetPacks() {
+		price := terminal.Money(p.GetPriceMinor(), p.GetPriceCurrency())
+		t.Row(p.GetGrant(), terminal.Major(p.GetAmountMinor(), unit), price, terminal.Major(p.GetLeftMinor(), unit))
+	}
+
+	c.Printf("\n")
+	t.Print()
 }
 
 // grantTable prints a wallet's grants and the part of its balance that belongs to no grant.

@@ -49,7 +49,7 @@ left, within the cap of each boundary since. They count against that cap even if
 pay for a late success.
 
 Example:
-  coffer wallet plan set acme pro --amount 1000 --every month --anchor 2026-01-03 --rollover 500`
+  coffer wallet plan set acme starter --amount 1000 --free --every month --anchor 2026-01-03 --rollover 500`
 }
 
 func (p *planSet) Run(c *cli.Context) error {

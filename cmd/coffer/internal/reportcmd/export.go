@@ -20,14 +20,15 @@ import (
 
 // Export is the command "coffer export".
 type Export struct {
-	Dataset    string `arg:"" help:"Rows to export: ${enum}." enum:"entries,orders,codes,wallets,usage,statements,report,shares,spending,journal,activity,balances,revenue,postings,sales"`
+	Dataset    string `arg:"" help:"Rows to export: ${enum}." enum:"entries,orders,codes,wallets,usage,statements,report,shares,spending,journal,activity,balances,revenue,revenue-details,postings,sales"`
 	scopeFlags `embed:""`
 	Output     string `help:"File to write (default: standard output)." placeholder:"FILE"`
 	Format     string `help:"File format: csv, parquet, spreadsheet or, for postings, xero (default: parquet for a .parquet file, otherwise csv)." enum:",csv,parquet,spreadsheet,xero" default:"" placeholder:"FORMAT"`
 	Accounts   string `help:"YAML file that renames the accounts of a journal or of postings." placeholder:"FILE"`
 	Daily      bool   `help:"Export revenue or postings by day instead of by month."`
-	Currency   string `help:"Only the revenue or postings in this currency." placeholder:"USD"`
+	Currency   string `help:"Only the revenue, its details or postings in this currency." placeholder:"USD"`
 	AllOrders  bool   `help:"Add the orders that have spent no benefit to sales."`
+	ByWallet   bool   `help:"Export revenue-details as the roll-forward of each wallet."`
 
 	cli.ServerFlags `embed:""`
 }
@@ -35,7 +36,8 @@ type Export struct {
 // Help returns the extended help text.
 func (Export) Help() string {
 	return `The export reads the store and the archive, and all rows have the same cutoff. The default
-period is everything up to now, or the current month for report, revenue and postings.
+period is everything up to now, or the current month for report, postings and revenue
+with its details.
 The format "spreadsheet" is CSV with amounts in major units and an apostrophe before numeric
 IDs. A file appears only when it is complete, and only its owner can read it.
 --timeout does not apply.
@@ -61,6 +63,10 @@ IDs. A file appears only when it is complete, and only its owner can read it.
   journal      A debit and an equal credit per day, budget and movement, in the budget's unit.
   revenue      The rows of "coffer report --revenue".
   postings     The same as a journal in money: one balanced entry per month and currency.
+  revenue-details
+               One row per sale, import, issue or take-back of credits, by wallet. Commands
+               that shared a transaction share a row, which has all their keys; seq is its
+               last entry. With --by-wallet, the rows of revenue for each wallet instead.
   sales        One row per order with a total that first spent a benefit in the period,
                unordered. Its amounts are today's, so they include later returns.
   activity     One row per administrative call made with a token, with its IDs but not its
@@ -189,7 +195,7 @@ func (e *Export) request(c *cli.Context) (*cofferv1.ExportRequest, error) {
 	return &cofferv1.ExportRequest{
 		Dataset: cofferv1.ExportDataset(cofferv1.ExportDataset_value["EXPORT_DATASET_"+cli.EnumName(e.Dataset)]),
 		Format:  cofferv1.ExportFormat(cofferv1.ExportFormat_value["EXPORT_FORMAT_"+cli.EnumName(format)]), Scope: scope,
-		Accounts: accounts, Daily: e.Daily, Currency: e.Currency, AllOrders: e.AllOrders,
+		Accounts: accounts, Daily: e.Daily, Currency: e.Currency, AllOrders: e.AllOrders, ByWallet: e.ByWallet,
 	}, err
 }
 

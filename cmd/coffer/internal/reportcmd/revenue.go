@@ -14,6 +14,10 @@ func printRevenue(c *cli.Context, res *cofferv1.GetReportResponse) {
 	}
 
 	for _, m := range res.GetRevenue() {
+		if m.EndedMinor != nil {
+			c.Printf("%s in %s: closing includes %s for credits that ended with the month\n",
+				m.GetKind(), m.GetMonth(), terminal.Money(m.GetEndedMinor(), m.GetCurrency()))
+		}
 		if n := m.GetDiscountMinor(); n != 0 {
 			c.Printf("%s in %s: redeemed with discounts of %s\n", m.GetKind(), m.GetMonth(), terminal.Money(n, m.GetCurrency()))
 		}

@@ -57,6 +57,8 @@
 //	credits WALLET        prints the unspent grants in spending order, the plain credits and the debt
 //	origins [YYYY-MM]     prints the report of all wallets by origin, in minor units, so far or for a month
 //	revenue [YYYY-MM]     prints the revenue report in minor units, for each month so far or for one
+//	ended YYYY-MM [ZONE]  prints how much of a month's deferred revenue ended with it
+//	sold                  prints the rows of "export revenue-details" so far
 //	journal YYYY-MM       prints each movement of a month's journal, from the debited account to the credited one
 //	entries WALLET FIRST  prints the entries from the number FIRST on, in minor units
 //	notices WALLET        prints the grants that have announced their expiry

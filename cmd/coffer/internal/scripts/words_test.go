@@ -49,6 +49,8 @@ var words = map[string]func(n *node, args []string) error{
 	"alerts":   showAlerts,
 	"origins":  showOrigins,
 	"revenue":  showRevenue,
+	"ended":    showEnded,
+	"sold":     showSold,
 	"scan":     scanWallet,
 }
 

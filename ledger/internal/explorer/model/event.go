@@ -7,10 +7,14 @@ type Kind string
 
 // Events on a wallet.
 const (
-	Grant      Kind = "grant"
-	SetPlan    Kind = "set plan"
-	EndPlan    Kind = "end plan"
-	Defund     Kind = "defund"
+	Grant    Kind = "grant"
+	SetPlan  Kind = "set plan"
+	EndPlan  Kind = "end plan"
+	Defund   Kind = "defund"
+	Forfeit  Kind = "forfeit"
+	Schedule Kind = "schedule"
+	// Cancel voids the latest scheduled grant before its start, or undoes that void.
+	Cancel     Kind = "cancel"
 	Merge      Kind = "merge"
 	Transfer   Kind = "transfer"
 	ExtendCard Kind = "extend card"
@@ -68,6 +72,7 @@ var rules = map[Kind]func(*State, Event) bool{
 	Defund: (*State).defund, Merge: (*State).merge, ExtendCard: (*State).extendCard, Extend: (*State).extend,
 	Void: (*State).void, VoidUnspent: (*State).void, VoidPart: (*State).voidPart, Transfer: (*State).transfer,
 	VoidIntoDebt: (*State).voidIntoDebt, UndoVoid: (*State).undoVoid, UndoPart: (*State).undoPart,
+	Forfeit: (*State).defund, Schedule: (*State).schedule, Cancel: (*State).cancel,
 	Spend: (*State).open, Hold: (*State).open, Pay: (*State).open, Reserve: (*State).open,
 	Release: (*State).returnAll, Expire: (*State).returnAll, Fail: (*State).returnAll,
 	Settle: (*State).settle, Reclaim: (*State).reclaim, Refund: (*State).refund, Undo: (*State).undoRefund,
@@ -112,6 +117,8 @@ func (s *State) Targets(e Event) (events []Event) {
 	case SetPlan: // a wallet has one plan in its life
 		started := slices.ContainsFunc(s.Lots, func(l Lot) bool { return l.OfPlan && l.Granted == e.Wallet })
 		add(!w.Merged && (w.Plan.Running || !started && !e.Late))
+	case Cancel:
+		add(!w.Merged && len(w.Scheduled) > 0)
 	case EndPlan:
 		add(w.Plan.Running)
 	default:

@@ -39,15 +39,19 @@ func (s *State) defund(e Event) bool {
 	for _, n := range order {
 		balance += s.lot(n).Unspent
 	}
-	return e.Amount <= balance && s.remove(order, e.Amount)
+	return e.Amount <= balance && s.remove(order, e.Amount, e.Kind == Forfeit)
 }
 
 // remove takes unspent credits from some lots, and reports whether they had enough.
-func (s *State) remove(lots []int, amount int) bool {
+func (s *State) remove(lots []int, amount int, forfeit bool) bool {
 	for _, n := range lots {
 		part := min(amount, s.lot(n).Unspent)
 		s.lot(n).Unspent -= part
 		amount -= part
+
+		if forfeit {
+			s.lot(n).Forfeited += part
+		}
 	}
 	return amount == 0
 }
@@ -72,7 +76,7 @@ func (s *State) transfer(e Event) bool {
 // merge is part of rule 7: the other wallet becomes the owner of all lots.
 func (s *State) merge(e Event) bool {
 	from, into := e.Wallet, 1-e.Wallet
-	if s.Owed(from) > 0 || s.Wallets[from].Plan.Running || s.Wallets[into].Merged {
+	if s.Owed(from) > 0 || s.Wallets[from].Plan.Running || len(s.Wallets[from].pending()) > 0 || s.Wallets[into].Merged {
 		return false
 	}
 
@@ -128,5 +132,5 @@ func (s *State) extendCard(e Event) bool {
 		l.Unspent += l.Expired
 		l.Expired = 0
 	}
-	return len(all) > 0
+	return len(all) > 0 && len(s.Wallets[e.Wallet].pending()) == 0
 }

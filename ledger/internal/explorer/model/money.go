@@ -1,6 +1,9 @@
 package model
 
-import "math/big"
+import (
+	"math/big"
+	"slices"
+)
 
 // Sale is the credits of a grant, and their price or 0.
 type Sale struct{ Credits, Price int }
@@ -8,6 +11,8 @@ type Sale struct{ Credits, Price int }
 // Money is what both wallets have sold and earned, in exact fractions.
 type Money struct {
 	Sold, Deferred, Spent, Breakage, TakenBack big.Rat
+	// Ended is the part of Breakage that ended with the last day.
+	Ended big.Rat
 	// Redeemed is the part of Spent for orders, and Discount what their face value adds. Both count only if Split is set:
 	// the rules do not say whose debt a lot repays if both charges and orders have had debts.
 	Redeemed, Discount big.Rat
@@ -28,7 +33,7 @@ func (l *Lot) worth(credits int) *big.Rat {
 	}
 }
 
-// Money is rules 10 and 11.
+// Money is rules 10 to 14.
 func (s *State) Money() *Money {
 	held, redeemed, kinds := map[int]int{}, map[int]int{}, map[bool]bool{}
 	for _, c := range s.Charges {
@@ -52,11 +57,17 @@ func (s *State) Money() *Money {
 			redeemed[n] = spent
 		}
 
+		writtenOff := l.Expired
+		if !l.Voided {
+			writtenOff += l.Forfeited
+		}
+
 		add(&m.Deferred, l.Unspent+l.paying()-spent)
 		add(&m.Spent, spent)
 		add(&m.Redeemed, redeemed[n])
-		add(&m.Breakage, l.Expired)
-		add(&m.TakenBack, -l.Unspent-l.paying()-l.Expired)
+		add(&m.Breakage, writtenOff)
+		add(&m.Ended, l.Lapsed)
+		add(&m.TakenBack, -l.Unspent-l.paying()-writtenOff)
 		m.Discount.Add(&m.Discount, big.NewRat(int64(redeemed[n]), 1))
 
 		if l.Parent == 0 {
@@ -65,6 +76,13 @@ func (s *State) Money() *Money {
 		if l.Sale.Price != 0 {
 			m.PricedLots++
 		}
+	}
+
+	m.Sold.Add(&m.Sold, big.NewRat(int64(s.SoldAhead), 1))
+	for _, l := range slices.Concat(s.Wallets[0].pending(), s.Wallets[1].pending()) {
+		price := big.NewRat(int64(l.Sale.Price), 1)
+		m.Deferred.Add(&m.Deferred, price)
+		m.TakenBack.Sub(&m.TakenBack, price)
 	}
 
 	m.TakenBack.Add(&m.TakenBack, &m.Sold)

@@ -21,6 +21,8 @@ type State struct {
 	Repayments int
 	// Voids counts the voids and their undos, which places other events among them.
 	Voids int
+	// SoldAhead is the price of all grants that were scheduled, and have not started.
+	SoldAhead int
 }
 
 // Policy is the settings of a wallet.
@@ -37,6 +39,8 @@ type Wallet struct {
 	// Merged is set once the other wallet has taken over.
 	Merged bool
 	Plan   Plan
+	// Scheduled has the grants that start tonight, unless they are void.
+	Scheduled []Lot
 }
 
 // Plan is a daily grant.
@@ -81,6 +85,8 @@ type Lot struct {
 	// Part and Whole are what partial voids and the whole void have taken.
 	Part, Whole Claim
 	Sale        Sale
+	// Forfeited counts the units that the customer has given up, and Lapsed those that ended with the last day.
+	Forfeited, Lapsed int
 }
 
 // Debt is one overdraft, or the spent part of a voided lot.
@@ -142,6 +148,7 @@ func (s *State) clone() *State {
 	c.Lots, c.Debts, c.Charges = slices.Clone(s.Lots), slices.Clone(s.Debts), slices.Clone(s.Charges)
 	for w := range c.Wallets {
 		c.Wallets[w].Plan.Room = slices.Clone(s.Wallets[w].Plan.Room)
+		c.Wallets[w].Scheduled = slices.Clone(s.Wallets[w].Scheduled)
 	}
 	return &c
 }

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -58,6 +59,9 @@ func (s *State) join(l *Lot) {
 }
 
 func (s *State) passDay(Event) bool {
+	s.startScheduled()
+	yesterday := slices.Clone(s.Lots)
+
 	s.Today++
 	for wallet := range s.Wallets {
 		if s.Wallets[wallet].Plan.Running {
@@ -70,6 +74,10 @@ func (s *State) passDay(Event) bool {
 			l.Expired += l.Unspent
 			l.Unspent = 0
 		}
+	}
+
+	for i := range yesterday { // rule 13
+		s.Lots[i].Lapsed = s.Lots[i].Expired - yesterday[i].Expired
 	}
 	return true
 }

@@ -80,6 +80,8 @@ type Bucket struct {
 	storedSeq uint64
 	// storedBooks are the books of a wallet at that time.
 	storedBooks *lots.Books
+	// ended dates the breakage since then.
+	ended lots.Endings
 	// attributes lists the new attempts that have attributes, in entry order.
 	attributes []schema.EntryAttributes
 	writer     schema.BlockWriter

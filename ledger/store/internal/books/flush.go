@@ -111,6 +111,7 @@ func (b *Books) seal(k *Bucket) []sealedBlock {
 		if i == len(k.full)-1 { // no cutoff falls between the blocks of a transaction
 			w.AddWalletTotals(k.Value.WalletTotals())
 			w.AddFlows(k.flows())
+			w.AddEnded(k.ended)
 		} else {
 			w.AddWalletTotals(ledger.WalletTotals{PriceCurrency: k.Value.Books().Currency})
 		}

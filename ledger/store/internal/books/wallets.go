@@ -155,7 +155,14 @@ func (b *Books) applyLots(c *ledger.WalletChanges, actor string) {
 			b.rewritten = append(b.rewritten, k)
 		}
 	}
-	b.walletsOf(c.Buckets[0].ID.Budget.Tenant).apply(&c.Rows)
+
+	home := c.Buckets[0].ID
+	b.walletsOf(home.Budget.Tenant).apply(&c.Rows)
+	if b.Format >= schema.Format8 {
+		for _, e := range c.Rows.Ended {
+			b.buckets[home].ended.Add(e)
+		}
+	}
 }
 
 func (b *Books) flushLots() {

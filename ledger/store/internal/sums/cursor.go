@@ -62,6 +62,7 @@ func (c *cursor) advance(b *ledger.Block, effects effects, emit func(*change)) (
 	if c.class != campaigns {
 		c.addOrigins(b, effects, &before)
 		c.addFlows(b)
+		emitEnded(c.group(id), b, emit)
 	}
 	doubts = append(doubts, c.emitChange(id, &before, emit)...)
 

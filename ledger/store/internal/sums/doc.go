@@ -16,7 +16,8 @@
 // so partitions never conflict.
 //
 // Once a wallet has books in money, its blocks go to a group whose rows also have their flows. So revenue costs no further
-// write, and the other groups keep what wallets held before.
+// write, and the other groups keep what wallets held before. A block adds to an earlier time than its own only in the groups
+// of ended credits, which no other figure includes.
 //
 // # Cursors
 //

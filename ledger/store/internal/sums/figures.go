@@ -122,7 +122,7 @@ func (c class) width() int {
 // group identifies what a row sums, within a tenant.
 type group struct {
 	class class
-	// funder and key name a campaign. Wallets have no key.
+	// funder and key name a campaign. Wallets have no key, except for endedKey.
 	funder, key string
 	currency    string
 	// payer is the funder whose share this is or, for wallets with books, the currency of their prices.

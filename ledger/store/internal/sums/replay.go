@@ -13,11 +13,16 @@ import (
 // ReplayOrigins adds a page of wallets to totals from their ledgers, for [Totals.Origins]. It reads and writes no sums.
 // positions holds each wallet's position before the first month and at each cutoff.
 func (s *Store) ReplayOrigins(
-	ctx context.Context, totals *Totals, page []views.Budget, kinds []report.Kind, positions [][][]views.Position,
+	ctx context.Context, totals *Totals, page []views.Budget, kinds []report.Kind, positions [][][]views.Position, expired Expired,
 ) error {
 	spans := make([]views.Span, len(page))
 	for i := range page {
 		spans[i] = views.Span{Bucket: page[i].Buckets[0].ID, To: positions[i][0][len(totals.months)]}
+
+		if slices.ContainsFunc(totals.months, expired.Covers) { // later blocks say what has ended
+			head := &page[i].Buckets[0]
+			spans[i].To = views.Position{Seq: head.Seq, Balances: head.Balances}
+		}
 	}
 
 	add := func(c *change) {
@@ -34,9 +39,10 @@ func (s *Store) ReplayOrigins(
 		c.card = totals.placeCardStart(c.card, page[i].BecameCard, positions[i][0])
 
 		return scan(func(b *ledger.Block) error {
-			// After a backward step of the clock, a block's position decides its period, not its time.
-			period := slices.IndexFunc(positions[i][0], func(p views.Position) bool { return b.First <= p.Seq })
-			b.Time = time.UnixMilli(totals.ends[period] - 1)
+			if inPeriod := totals.place(b, positions[i][0]); !inPeriod {
+				emitEnded(groupOf(&page[i].Budget, kinds[i], b), b, add)
+				return nil
+			}
 
 			onlyBought = onlyBought && !hasOtherOrigins(b)
 			if onlyBought { // no receipt can matter yet
@@ -50,6 +56,27 @@ func (s *Store) ReplayOrigins(
 		return err
 	}
 	return pending.flush(ctx)
+}
+
+// place gives a block the last time of its period, and reports whether it has one. After a backward step of the clock, a
+// block's position decides its period, not its time.
+func (t *Totals) place(b *ledger.Block, positions []views.Position) bool {
+	period := slices.IndexFunc(positions, func(p views.Position) bool { return b.First <= p.Seq })
+	if period >= 0 {
+		b.Time = time.UnixMilli(t.ends[period] - 1)
+	}
+	return period >= 0
+}
+
+// groupOf returns the group of a wallet's block. first is the kind with which the wallet began.
+func groupOf(wallet *ledger.Budget, first report.Kind, b *ledger.Block) group {
+	g := group{class: wallets, currency: wallet.Currency, payer: b.Wallet.PriceCurrency}
+
+	becameCard := wallet.BecameCard != nil && b.First > wallet.BecameCard.Seq
+	if first == report.GiftCard || becameCard {
+		g.class = giftCards
+	}
+	return g
 }
 
 // placeCardStart gives a wallet's start as a gift card a time in its period. It returns nil if the start is in none.

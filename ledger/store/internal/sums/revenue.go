@@ -35,8 +35,8 @@ func compareBooks(a, b book) int {
 }
 
 type bookedPeriod struct {
-	flows      lots.Flows
-	unrecorded int64
+	flows             lots.Flows
+	unrecorded, ended int64
 }
 
 func (t *Totals) addToBooks(c *change, period int) {
@@ -49,6 +49,10 @@ func (t *Totals) addToBooks(c *change, period int) {
 		t.books[key] = make([]bookedPeriod, len(t.ends)+1)
 	}
 	sum := &t.books[key][period]
+	if c.ofEnded() {
+		sum.ended += c.money()[lots.Breakage]
+		return
+	}
 
 	// A card of 100.00 has spent 30.00 before store format 7. Its 70.00 are a liability even if it never writes another block.
 	if !c.hasBooks() {
@@ -63,27 +67,33 @@ func (t *Totals) addToBooks(c *change, period int) {
 }
 
 // Revenue returns the roll-forward of deferred revenue, ordered by period, currency and kind.
-func (t *Totals) Revenue() (rows []report.Revenue, _ error) {
+func (t *Totals) Revenue(expired Expired) (rows []report.Revenue, _ error) {
 	if t.booksMayOverflow() {
 		return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Message: "a total is too large", Instead: "select one funder or one wallet"}
 	}
 
 	for _, key := range slices.SortedFunc(maps.Keys(t.books), compareBooks) {
-		closing := t.books[key][0].flows.Net()
+		closing, ended := t.books[key][0].flows.Net(), t.books[key][0].ended
 		for i, period := range t.months {
 			sum, opening := &t.books[key][i+1], closing
 			f := &sum.flows
 			closing += f.Net()
+			ended += sum.ended
 
 			if opening == 0 && *f == (lots.Flows{}) {
 				continue
 			}
-			rows = append(rows, report.Revenue{
+
+			row := report.Revenue{
 				Period: period, Kind: kinds[key.class], Currency: key.currency, Opening: opening, Closing: closing,
 				Sold: f[lots.Sold], Imported: f[lots.Imported], Issued: f[lots.Issued], Transferred: f[lots.Transferred],
 				TakenBack: f[lots.TakenBack], Revenue: f[lots.Revenue], Redeemed: f[lots.Redeemed], Breakage: f[lots.Breakage],
 				Discount: f[lots.Discount], Unrecorded: sum.unrecorded,
-			})
+			}
+			if expired.Covers(period) {
+				row.Ended, row.EndedKnown = ended, true
+			}
+			rows = append(rows, row)
 		}
 	}
 

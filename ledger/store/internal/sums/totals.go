@@ -71,6 +71,9 @@ func (t *Totals) add(c *change) {
 	}
 
 	t.addToBooks(c, period)
+	if c.ofEnded() {
+		return
+	}
 
 	g := c.withoutBooks()
 	if t.groups[g] == nil {

@@ -1305,8 +1305,11 @@ type DefundBudgetRequest struct {
 	AmountMinor    int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Currency       string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
 	IdempotencyKey string                 `protobuf:"bytes,4,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// If true, the customer gets no money back for the wallet's credits, so their price is breakage instead of taken back.
+	// A later void of a whole grant reverses its breakage.
+	Forfeit       bool `protobuf:"varint,5,opt,name=forfeit,proto3" json:"forfeit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DefundBudgetRequest) Reset() {
@@ -1365,6 +1368,13 @@ func (x *DefundBudgetRequest) GetIdempotencyKey() string {
 		return x.IdempotencyKey
 	}
 	return ""
+}
+
+func (x *DefundBudgetRequest) GetForfeit() bool {
+	if x != nil {
+		return x.Forfeit
+	}
+	return false
 }
 
 type DefundBudgetResponse struct {
@@ -4246,14 +4256,15 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\"[\n" +
 	"\x12FundBudgetResponse\x12)\n" +
 	"\x06budget\x18\x01 \x01(\v2\x11.coffer.v1.BudgetR\x06budget\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xc1\x01\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xdb\x01\n" +
 	"\x13DefundBudgetRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12*\n" +
 	"\famount_minor\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\vamountMinor\x12%\n" +
 	"\bcurrency\x18\x03 \x01(\tB\t\xbaH\x06r\x04\x10\x03(\fR\bcurrency\x123\n" +
 	"\x0fidempotency_key\x18\x04 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\"]\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x12\x18\n" +
+	"\aforfeit\x18\x05 \x01(\bR\aforfeit\"]\n" +
 	"\x14DefundBudgetResponse\x12)\n" +
 	"\x06budget\x18\x01 \x01(\v2\x11.coffer.v1.BudgetR\x06budget\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\"n\n" +

@@ -408,7 +408,10 @@ type Wallet struct {
 	// When the last credits expire or have expired, which is the end of a gift card. Unset if some never do.
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,21,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	// True if grants lists only those that are spent next. GetWallet always lists all.
-	MoreGrants    bool `protobuf:"varint,22,opt,name=more_grants,json=moreGrants,proto3" json:"more_grants,omitempty"`
+	MoreGrants bool `protobuf:"varint,22,opt,name=more_grants,json=moreGrants,proto3" json:"more_grants,omitempty"`
+	// The grants that have a price and unspent credits, oldest first, including those in the general balance. Only
+	// GetWallet lists them.
+	Packs         []*WalletPack `protobuf:"bytes,23,rep,name=packs,proto3" json:"packs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -597,6 +600,100 @@ func (x *Wallet) GetMoreGrants() bool {
 	return false
 }
 
+func (x *Wallet) GetPacks() []*WalletPack {
+	if x != nil {
+		return x.Packs
+	}
+	return nil
+}
+
+// WalletPack is credits with their price. After a transfer, the amount and the price are those of the transferred part.
+type WalletPack struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for the grants beyond 1,000 without terms, which share one average price.
+	Grant         string `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"`
+	AmountMinor   int64  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	PriceMinor    int64  `protobuf:"varint,3,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
+	PriceCurrency string `protobuf:"bytes,4,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
+	// The credits that are neither spent nor held.
+	LeftMinor     int64                  `protobuf:"varint,5,opt,name=left_minor,json=leftMinor,proto3" json:"left_minor,omitempty"`
+	StartTime     *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WalletPack) Reset() {
+	*x = WalletPack{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WalletPack) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WalletPack) ProtoMessage() {}
+
+func (x *WalletPack) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WalletPack.ProtoReflect.Descriptor instead.
+func (*WalletPack) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *WalletPack) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
+func (x *WalletPack) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *WalletPack) GetPriceMinor() int64 {
+	if x != nil {
+		return x.PriceMinor
+	}
+	return 0
+}
+
+func (x *WalletPack) GetPriceCurrency() string {
+	if x != nil {
+		return x.PriceCurrency
+	}
+	return ""
+}
+
+func (x *WalletPack) GetLeftMinor() int64 {
+	if x != nil {
+		return x.LeftMinor
+	}
+	return 0
+}
+
+func (x *WalletPack) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
 // WalletPlan is a recurring grant. SetPlanRequest describes its terms.
 type WalletPlan struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
@@ -628,7 +725,7 @@ type WalletPlan struct {
 
 func (x *WalletPlan) Reset() {
 	*x = WalletPlan{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[2]
+	mi := &file_coffer_v1_credit_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -640,7 +737,7 @@ func (x *WalletPlan) String() string {
 func (*WalletPlan) ProtoMessage() {}
 
 func (x *WalletPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[2]
+	mi := &file_coffer_v1_credit_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -653,7 +750,7 @@ func (x *WalletPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletPlan.ProtoReflect.Descriptor instead.
 func (*WalletPlan) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *WalletPlan) GetPlan() string {
@@ -782,7 +879,7 @@ type ScheduledGrant struct {
 
 func (x *ScheduledGrant) Reset() {
 	*x = ScheduledGrant{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	mi := &file_coffer_v1_credit_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -794,7 +891,7 @@ func (x *ScheduledGrant) String() string {
 func (*ScheduledGrant) ProtoMessage() {}
 
 func (x *ScheduledGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	mi := &file_coffer_v1_credit_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +904,7 @@ func (x *ScheduledGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledGrant.ProtoReflect.Descriptor instead.
 func (*ScheduledGrant) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ScheduledGrant) GetGrant() string {
@@ -893,7 +990,7 @@ type WalletGrant struct {
 
 func (x *WalletGrant) Reset() {
 	*x = WalletGrant{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[4]
+	mi := &file_coffer_v1_credit_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -905,7 +1002,7 @@ func (x *WalletGrant) String() string {
 func (*WalletGrant) ProtoMessage() {}
 
 func (x *WalletGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[4]
+	mi := &file_coffer_v1_credit_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -918,7 +1015,7 @@ func (x *WalletGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletGrant.ProtoReflect.Descriptor instead.
 func (*WalletGrant) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *WalletGrant) GetGrant() string {
@@ -985,7 +1082,7 @@ type CreateWalletRequest struct {
 
 func (x *CreateWalletRequest) Reset() {
 	*x = CreateWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[5]
+	mi := &file_coffer_v1_credit_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -997,7 +1094,7 @@ func (x *CreateWalletRequest) String() string {
 func (*CreateWalletRequest) ProtoMessage() {}
 
 func (x *CreateWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[5]
+	mi := &file_coffer_v1_credit_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1010,7 +1107,7 @@ func (x *CreateWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWalletRequest.ProtoReflect.Descriptor instead.
 func (*CreateWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CreateWalletRequest) GetWallet() string {
@@ -1051,7 +1148,7 @@ type CreateWalletResponse struct {
 
 func (x *CreateWalletResponse) Reset() {
 	*x = CreateWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[6]
+	mi := &file_coffer_v1_credit_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1063,7 +1160,7 @@ func (x *CreateWalletResponse) String() string {
 func (*CreateWalletResponse) ProtoMessage() {}
 
 func (x *CreateWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[6]
+	mi := &file_coffer_v1_credit_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1076,7 +1173,7 @@ func (x *CreateWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWalletResponse.ProtoReflect.Descriptor instead.
 func (*CreateWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CreateWalletResponse) GetWallet() *Wallet {
@@ -1129,7 +1226,7 @@ type GrantRequest struct {
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[7]
+	mi := &file_coffer_v1_credit_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1141,7 +1238,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[7]
+	mi := &file_coffer_v1_credit_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1154,7 +1251,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GrantRequest) GetWallet() string {
@@ -1267,7 +1364,7 @@ type GrantResponse struct {
 
 func (x *GrantResponse) Reset() {
 	*x = GrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[8]
+	mi := &file_coffer_v1_credit_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1279,7 +1376,7 @@ func (x *GrantResponse) String() string {
 func (*GrantResponse) ProtoMessage() {}
 
 func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[8]
+	mi := &file_coffer_v1_credit_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1292,7 +1389,7 @@ func (x *GrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
 func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GrantResponse) GetWallet() *Wallet {
@@ -1339,7 +1436,7 @@ type VoidGrantRequest struct {
 
 func (x *VoidGrantRequest) Reset() {
 	*x = VoidGrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[9]
+	mi := &file_coffer_v1_credit_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1448,7 @@ func (x *VoidGrantRequest) String() string {
 func (*VoidGrantRequest) ProtoMessage() {}
 
 func (x *VoidGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[9]
+	mi := &file_coffer_v1_credit_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1461,7 @@ func (x *VoidGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidGrantRequest.ProtoReflect.Descriptor instead.
 func (*VoidGrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *VoidGrantRequest) GetWallet() string {
@@ -1430,7 +1527,7 @@ type VoidGrantResponse struct {
 
 func (x *VoidGrantResponse) Reset() {
 	*x = VoidGrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1442,7 +1539,7 @@ func (x *VoidGrantResponse) String() string {
 func (*VoidGrantResponse) ProtoMessage() {}
 
 func (x *VoidGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1455,7 +1552,7 @@ func (x *VoidGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidGrantResponse.ProtoReflect.Descriptor instead.
 func (*VoidGrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *VoidGrantResponse) GetWallet() *Wallet {
@@ -1504,7 +1601,7 @@ type UndoVoidRequest struct {
 
 func (x *UndoVoidRequest) Reset() {
 	*x = UndoVoidRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1516,7 +1613,7 @@ func (x *UndoVoidRequest) String() string {
 func (*UndoVoidRequest) ProtoMessage() {}
 
 func (x *UndoVoidRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1529,7 +1626,7 @@ func (x *UndoVoidRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoVoidRequest.ProtoReflect.Descriptor instead.
 func (*UndoVoidRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UndoVoidRequest) GetWallet() string {
@@ -1581,7 +1678,7 @@ type UndoVoidResponse struct {
 
 func (x *UndoVoidResponse) Reset() {
 	*x = UndoVoidResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1593,7 +1690,7 @@ func (x *UndoVoidResponse) String() string {
 func (*UndoVoidResponse) ProtoMessage() {}
 
 func (x *UndoVoidResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1606,7 +1703,7 @@ func (x *UndoVoidResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoVoidResponse.ProtoReflect.Descriptor instead.
 func (*UndoVoidResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UndoVoidResponse) GetWallet() *Wallet {
@@ -1653,7 +1750,7 @@ type UpdateGrantRequest struct {
 
 func (x *UpdateGrantRequest) Reset() {
 	*x = UpdateGrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1665,7 +1762,7 @@ func (x *UpdateGrantRequest) String() string {
 func (*UpdateGrantRequest) ProtoMessage() {}
 
 func (x *UpdateGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1678,7 +1775,7 @@ func (x *UpdateGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGrantRequest.ProtoReflect.Descriptor instead.
 func (*UpdateGrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UpdateGrantRequest) GetWallet() string {
@@ -1726,7 +1823,7 @@ type UpdateGrantResponse struct {
 
 func (x *UpdateGrantResponse) Reset() {
 	*x = UpdateGrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1738,7 +1835,7 @@ func (x *UpdateGrantResponse) String() string {
 func (*UpdateGrantResponse) ProtoMessage() {}
 
 func (x *UpdateGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1751,7 +1848,7 @@ func (x *UpdateGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGrantResponse.ProtoReflect.Descriptor instead.
 func (*UpdateGrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UpdateGrantResponse) GetWallet() *Wallet {
@@ -1807,7 +1904,7 @@ type SetPlanRequest struct {
 
 func (x *SetPlanRequest) Reset() {
 	*x = SetPlanRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1819,7 +1916,7 @@ func (x *SetPlanRequest) String() string {
 func (*SetPlanRequest) ProtoMessage() {}
 
 func (x *SetPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1832,7 +1929,7 @@ func (x *SetPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlanRequest.ProtoReflect.Descriptor instead.
 func (*SetPlanRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetPlanRequest) GetWallet() string {
@@ -1959,7 +2056,7 @@ type SetPlanResponse struct {
 
 func (x *SetPlanResponse) Reset() {
 	*x = SetPlanResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1971,7 +2068,7 @@ func (x *SetPlanResponse) String() string {
 func (*SetPlanResponse) ProtoMessage() {}
 
 func (x *SetPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +2081,7 @@ func (x *SetPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlanResponse.ProtoReflect.Descriptor instead.
 func (*SetPlanResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetPlanResponse) GetWallet() *Wallet {
@@ -2020,7 +2117,7 @@ type EndPlanRequest struct {
 
 func (x *EndPlanRequest) Reset() {
 	*x = EndPlanRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2032,7 +2129,7 @@ func (x *EndPlanRequest) String() string {
 func (*EndPlanRequest) ProtoMessage() {}
 
 func (x *EndPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2045,7 +2142,7 @@ func (x *EndPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndPlanRequest.ProtoReflect.Descriptor instead.
 func (*EndPlanRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *EndPlanRequest) GetWallet() string {
@@ -2079,7 +2176,7 @@ type EndPlanResponse struct {
 
 func (x *EndPlanResponse) Reset() {
 	*x = EndPlanResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2091,7 +2188,7 @@ func (x *EndPlanResponse) String() string {
 func (*EndPlanResponse) ProtoMessage() {}
 
 func (x *EndPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2104,7 +2201,7 @@ func (x *EndPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndPlanResponse.ProtoReflect.Descriptor instead.
 func (*EndPlanResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EndPlanResponse) GetWallet() *Wallet {
@@ -2144,7 +2241,7 @@ type UpdateWalletRequest struct {
 
 func (x *UpdateWalletRequest) Reset() {
 	*x = UpdateWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2253,7 @@ func (x *UpdateWalletRequest) String() string {
 func (*UpdateWalletRequest) ProtoMessage() {}
 
 func (x *UpdateWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2266,7 @@ func (x *UpdateWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWalletRequest.ProtoReflect.Descriptor instead.
 func (*UpdateWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UpdateWalletRequest) GetWallet() string {
@@ -2259,7 +2356,7 @@ type UpdateWalletResponse struct {
 
 func (x *UpdateWalletResponse) Reset() {
 	*x = UpdateWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2271,7 +2368,7 @@ func (x *UpdateWalletResponse) String() string {
 func (*UpdateWalletResponse) ProtoMessage() {}
 
 func (x *UpdateWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2284,7 +2381,7 @@ func (x *UpdateWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWalletResponse.ProtoReflect.Descriptor instead.
 func (*UpdateWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UpdateWalletResponse) GetWallet() *Wallet {
@@ -2315,7 +2412,7 @@ type MergeWalletsRequest struct {
 
 func (x *MergeWalletsRequest) Reset() {
 	*x = MergeWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2327,7 +2424,7 @@ func (x *MergeWalletsRequest) String() string {
 func (*MergeWalletsRequest) ProtoMessage() {}
 
 func (x *MergeWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2340,7 +2437,7 @@ func (x *MergeWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeWalletsRequest.ProtoReflect.Descriptor instead.
 func (*MergeWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MergeWalletsRequest) GetWallet() string {
@@ -2376,7 +2473,7 @@ type MergeWalletsResponse struct {
 
 func (x *MergeWalletsResponse) Reset() {
 	*x = MergeWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2388,7 +2485,7 @@ func (x *MergeWalletsResponse) String() string {
 func (*MergeWalletsResponse) ProtoMessage() {}
 
 func (x *MergeWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2401,7 +2498,7 @@ func (x *MergeWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeWalletsResponse.ProtoReflect.Descriptor instead.
 func (*MergeWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MergeWalletsResponse) GetWallet() *Wallet {
@@ -2443,7 +2540,7 @@ type TransferCreditsRequest struct {
 
 func (x *TransferCreditsRequest) Reset() {
 	*x = TransferCreditsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2455,7 +2552,7 @@ func (x *TransferCreditsRequest) String() string {
 func (*TransferCreditsRequest) ProtoMessage() {}
 
 func (x *TransferCreditsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2468,7 +2565,7 @@ func (x *TransferCreditsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCreditsRequest.ProtoReflect.Descriptor instead.
 func (*TransferCreditsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TransferCreditsRequest) GetWallet() string {
@@ -2524,7 +2621,7 @@ type TransferCreditsResponse struct {
 
 func (x *TransferCreditsResponse) Reset() {
 	*x = TransferCreditsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +2633,7 @@ func (x *TransferCreditsResponse) String() string {
 func (*TransferCreditsResponse) ProtoMessage() {}
 
 func (x *TransferCreditsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +2646,7 @@ func (x *TransferCreditsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCreditsResponse.ProtoReflect.Descriptor instead.
 func (*TransferCreditsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TransferCreditsResponse) GetWallet() *Wallet {
@@ -2590,7 +2687,7 @@ type RedeemCodeRequest struct {
 
 func (x *RedeemCodeRequest) Reset() {
 	*x = RedeemCodeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2602,7 +2699,7 @@ func (x *RedeemCodeRequest) String() string {
 func (*RedeemCodeRequest) ProtoMessage() {}
 
 func (x *RedeemCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2615,7 +2712,7 @@ func (x *RedeemCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemCodeRequest.ProtoReflect.Descriptor instead.
 func (*RedeemCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RedeemCodeRequest) GetWallet() string {
@@ -2702,7 +2799,7 @@ type RedeemCodeResponse struct {
 
 func (x *RedeemCodeResponse) Reset() {
 	*x = RedeemCodeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2714,7 +2811,7 @@ func (x *RedeemCodeResponse) String() string {
 func (*RedeemCodeResponse) ProtoMessage() {}
 
 func (x *RedeemCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2727,7 +2824,7 @@ func (x *RedeemCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemCodeResponse.ProtoReflect.Descriptor instead.
 func (*RedeemCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RedeemCodeResponse) GetWallet() *Wallet {
@@ -2786,7 +2883,7 @@ type SellGiftCardRequest struct {
 
 func (x *SellGiftCardRequest) Reset() {
 	*x = SellGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2798,7 +2895,7 @@ func (x *SellGiftCardRequest) String() string {
 func (*SellGiftCardRequest) ProtoMessage() {}
 
 func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2811,7 +2908,7 @@ func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*SellGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SellGiftCardRequest) GetWallet() string {
@@ -2913,7 +3010,7 @@ type SellGiftCardResponse struct {
 
 func (x *SellGiftCardResponse) Reset() {
 	*x = SellGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2925,7 +3022,7 @@ func (x *SellGiftCardResponse) String() string {
 func (*SellGiftCardResponse) ProtoMessage() {}
 
 func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2938,7 +3035,7 @@ func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*SellGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SellGiftCardResponse) GetWallet() *Wallet {
@@ -2991,7 +3088,7 @@ type ExtendGiftCardRequest struct {
 
 func (x *ExtendGiftCardRequest) Reset() {
 	*x = ExtendGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3003,7 +3100,7 @@ func (x *ExtendGiftCardRequest) String() string {
 func (*ExtendGiftCardRequest) ProtoMessage() {}
 
 func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3016,7 +3113,7 @@ func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ExtendGiftCardRequest) GetWallet() string {
@@ -3057,7 +3154,7 @@ type ExtendGiftCardResponse struct {
 
 func (x *ExtendGiftCardResponse) Reset() {
 	*x = ExtendGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3069,7 +3166,7 @@ func (x *ExtendGiftCardResponse) String() string {
 func (*ExtendGiftCardResponse) ProtoMessage() {}
 
 func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3082,7 +3179,7 @@ func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ExtendGiftCardResponse) GetWallet() *Wallet {
@@ -3115,7 +3212,7 @@ type ReplaceGiftCardRequest struct {
 
 func (x *ReplaceGiftCardRequest) Reset() {
 	*x = ReplaceGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3127,7 +3224,7 @@ func (x *ReplaceGiftCardRequest) String() string {
 func (*ReplaceGiftCardRequest) ProtoMessage() {}
 
 func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3140,7 +3237,7 @@ func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReplaceGiftCardRequest) GetWallet() string {
@@ -3184,7 +3281,7 @@ type ReplaceGiftCardResponse struct {
 
 func (x *ReplaceGiftCardResponse) Reset() {
 	*x = ReplaceGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3196,7 +3293,7 @@ func (x *ReplaceGiftCardResponse) String() string {
 func (*ReplaceGiftCardResponse) ProtoMessage() {}
 
 func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3209,7 +3306,7 @@ func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReplaceGiftCardResponse) GetWallet() *Wallet {
@@ -3251,7 +3348,7 @@ type GetWalletRequest struct {
 
 func (x *GetWalletRequest) Reset() {
 	*x = GetWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3263,7 +3360,7 @@ func (x *GetWalletRequest) String() string {
 func (*GetWalletRequest) ProtoMessage() {}
 
 func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3276,7 +3373,7 @@ func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletRequest.ProtoReflect.Descriptor instead.
 func (*GetWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetWalletRequest) GetWallet() string {
@@ -3304,7 +3401,7 @@ type GetWalletResponse struct {
 
 func (x *GetWalletResponse) Reset() {
 	*x = GetWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3316,7 +3413,7 @@ func (x *GetWalletResponse) String() string {
 func (*GetWalletResponse) ProtoMessage() {}
 
 func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3329,7 +3426,7 @@ func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletResponse.ProtoReflect.Descriptor instead.
 func (*GetWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetWalletResponse) GetWallet() *Wallet {
@@ -3371,7 +3468,7 @@ type WalletLifetime struct {
 
 func (x *WalletLifetime) Reset() {
 	*x = WalletLifetime{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3383,7 +3480,7 @@ func (x *WalletLifetime) String() string {
 func (*WalletLifetime) ProtoMessage() {}
 
 func (x *WalletLifetime) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3396,7 +3493,7 @@ func (x *WalletLifetime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletLifetime.ProtoReflect.Descriptor instead.
 func (*WalletLifetime) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *WalletLifetime) GetGrantedMinor() int64 {
@@ -3466,7 +3563,7 @@ type ListWalletsRequest struct {
 
 func (x *ListWalletsRequest) Reset() {
 	*x = ListWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3478,7 +3575,7 @@ func (x *ListWalletsRequest) String() string {
 func (*ListWalletsRequest) ProtoMessage() {}
 
 func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3491,7 +3588,7 @@ func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsRequest.ProtoReflect.Descriptor instead.
 func (*ListWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListWalletsRequest) GetPageSize() uint32 {
@@ -3518,7 +3615,7 @@ type ListWalletsResponse struct {
 
 func (x *ListWalletsResponse) Reset() {
 	*x = ListWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3530,7 +3627,7 @@ func (x *ListWalletsResponse) String() string {
 func (*ListWalletsResponse) ProtoMessage() {}
 
 func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3543,7 +3640,7 @@ func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsResponse.ProtoReflect.Descriptor instead.
 func (*ListWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListWalletsResponse) GetWallets() []*Wallet {
@@ -3598,7 +3695,7 @@ type StatementRequest struct {
 
 func (x *StatementRequest) Reset() {
 	*x = StatementRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3610,7 +3707,7 @@ func (x *StatementRequest) String() string {
 func (*StatementRequest) ProtoMessage() {}
 
 func (x *StatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3623,7 +3720,7 @@ func (x *StatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRequest.ProtoReflect.Descriptor instead.
 func (*StatementRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *StatementRequest) GetWallet() string {
@@ -3737,7 +3834,7 @@ type StatementResponse struct {
 
 func (x *StatementResponse) Reset() {
 	*x = StatementResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3749,7 +3846,7 @@ func (x *StatementResponse) String() string {
 func (*StatementResponse) ProtoMessage() {}
 
 func (x *StatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3762,7 +3859,7 @@ func (x *StatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementResponse.ProtoReflect.Descriptor instead.
 func (*StatementResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *StatementResponse) GetWallet() string {
@@ -3871,7 +3968,7 @@ type StatementDay struct {
 
 func (x *StatementDay) Reset() {
 	*x = StatementDay{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3883,7 +3980,7 @@ func (x *StatementDay) String() string {
 func (*StatementDay) ProtoMessage() {}
 
 func (x *StatementDay) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3896,7 +3993,7 @@ func (x *StatementDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementDay.ProtoReflect.Descriptor instead.
 func (*StatementDay) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *StatementDay) GetDate() string {
@@ -3958,7 +4055,7 @@ type StatementTotal struct {
 
 func (x *StatementTotal) Reset() {
 	*x = StatementTotal{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3970,7 +4067,7 @@ func (x *StatementTotal) String() string {
 func (*StatementTotal) ProtoMessage() {}
 
 func (x *StatementTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3983,7 +4080,7 @@ func (x *StatementTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementTotal.ProtoReflect.Descriptor instead.
 func (*StatementTotal) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StatementTotal) GetValue() string {
@@ -4044,7 +4141,7 @@ type StatementRow struct {
 
 func (x *StatementRow) Reset() {
 	*x = StatementRow{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4056,7 +4153,7 @@ func (x *StatementRow) String() string {
 func (*StatementRow) ProtoMessage() {}
 
 func (x *StatementRow) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4069,7 +4166,7 @@ func (x *StatementRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
 func (*StatementRow) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *StatementRow) GetTime() *timestamppb.Timestamp {
@@ -4184,7 +4281,7 @@ type ChargeRequest struct {
 
 func (x *ChargeRequest) Reset() {
 	*x = ChargeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4196,7 +4293,7 @@ func (x *ChargeRequest) String() string {
 func (*ChargeRequest) ProtoMessage() {}
 
 func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4209,7 +4306,7 @@ func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeRequest.ProtoReflect.Descriptor instead.
 func (*ChargeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ChargeRequest) GetJobId() string {
@@ -4270,7 +4367,7 @@ type ChargeResponse struct {
 
 func (x *ChargeResponse) Reset() {
 	*x = ChargeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4282,7 +4379,7 @@ func (x *ChargeResponse) String() string {
 func (*ChargeResponse) ProtoMessage() {}
 
 func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4295,7 +4392,7 @@ func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeResponse.ProtoReflect.Descriptor instead.
 func (*ChargeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ChargeResponse) GetOutcome() *Outcome {
@@ -4323,7 +4420,7 @@ type RefundRequest struct {
 
 func (x *RefundRequest) Reset() {
 	*x = RefundRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4335,7 +4432,7 @@ func (x *RefundRequest) String() string {
 func (*RefundRequest) ProtoMessage() {}
 
 func (x *RefundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4348,7 +4445,7 @@ func (x *RefundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundRequest.ProtoReflect.Descriptor instead.
 func (*RefundRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RefundRequest) GetJobId() string {
@@ -4402,7 +4499,7 @@ type RefundResponse struct {
 
 func (x *RefundResponse) Reset() {
 	*x = RefundResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4414,7 +4511,7 @@ func (x *RefundResponse) String() string {
 func (*RefundResponse) ProtoMessage() {}
 
 func (x *RefundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4427,7 +4524,7 @@ func (x *RefundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundResponse.ProtoReflect.Descriptor instead.
 func (*RefundResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RefundResponse) GetOutcome() *Outcome {
@@ -4451,7 +4548,7 @@ type CreditServiceReclaimRequest struct {
 
 func (x *CreditServiceReclaimRequest) Reset() {
 	*x = CreditServiceReclaimRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4463,7 +4560,7 @@ func (x *CreditServiceReclaimRequest) String() string {
 func (*CreditServiceReclaimRequest) ProtoMessage() {}
 
 func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4476,7 +4573,7 @@ func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimRequest.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CreditServiceReclaimRequest) GetJobId() string {
@@ -4518,7 +4615,7 @@ type CreditServiceReclaimResponse struct {
 
 func (x *CreditServiceReclaimResponse) Reset() {
 	*x = CreditServiceReclaimResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4530,7 +4627,7 @@ func (x *CreditServiceReclaimResponse) String() string {
 func (*CreditServiceReclaimResponse) ProtoMessage() {}
 
 func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4543,7 +4640,7 @@ func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimResponse.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CreditServiceReclaimResponse) GetOutcome() *Outcome {
@@ -4573,7 +4670,7 @@ type HoldRequest struct {
 
 func (x *HoldRequest) Reset() {
 	*x = HoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4585,7 +4682,7 @@ func (x *HoldRequest) String() string {
 func (*HoldRequest) ProtoMessage() {}
 
 func (x *HoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4598,7 +4695,7 @@ func (x *HoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
 func (*HoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *HoldRequest) GetJobId() string {
@@ -4666,7 +4763,7 @@ type HoldResponse struct {
 
 func (x *HoldResponse) Reset() {
 	*x = HoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4678,7 +4775,7 @@ func (x *HoldResponse) String() string {
 func (*HoldResponse) ProtoMessage() {}
 
 func (x *HoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4691,7 +4788,7 @@ func (x *HoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldResponse.ProtoReflect.Descriptor instead.
 func (*HoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *HoldResponse) GetOutcome() *Outcome {
@@ -4722,7 +4819,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4734,7 +4831,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4747,7 +4844,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SettleRequest) GetJobId() string {
@@ -4808,7 +4905,7 @@ type SettleResponse struct {
 
 func (x *SettleResponse) Reset() {
 	*x = SettleResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4820,7 +4917,7 @@ func (x *SettleResponse) String() string {
 func (*SettleResponse) ProtoMessage() {}
 
 func (x *SettleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4833,7 +4930,7 @@ func (x *SettleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
 func (*SettleResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SettleResponse) GetOutcome() *Outcome {
@@ -4858,7 +4955,7 @@ type ReleaseHoldRequest struct {
 
 func (x *ReleaseHoldRequest) Reset() {
 	*x = ReleaseHoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4870,7 +4967,7 @@ func (x *ReleaseHoldRequest) String() string {
 func (*ReleaseHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4883,7 +4980,7 @@ func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ReleaseHoldRequest) GetJobId() string {
@@ -4930,7 +5027,7 @@ type ReleaseHoldResponse struct {
 
 func (x *ReleaseHoldResponse) Reset() {
 	*x = ReleaseHoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[54]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4942,7 +5039,7 @@ func (x *ReleaseHoldResponse) String() string {
 func (*ReleaseHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[54]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4955,7 +5052,7 @@ func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{54}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ReleaseHoldResponse) GetOutcome() *Outcome {
@@ -4991,7 +5088,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[55]
+	mi := &file_coffer_v1_credit_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5003,7 +5100,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[55]
+	mi := &file_coffer_v1_credit_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5016,7 +5113,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{55}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Job) GetJobId() string {
@@ -5119,7 +5216,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[56]
+	mi := &file_coffer_v1_credit_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5131,7 +5228,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[56]
+	mi := &file_coffer_v1_credit_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5144,7 +5241,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{56}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GetJobRequest) GetJobId() string {
@@ -5166,7 +5263,7 @@ type GetJobResponse struct {
 
 func (x *GetJobResponse) Reset() {
 	*x = GetJobResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[57]
+	mi := &file_coffer_v1_credit_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5178,7 +5275,7 @@ func (x *GetJobResponse) String() string {
 func (*GetJobResponse) ProtoMessage() {}
 
 func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[57]
+	mi := &file_coffer_v1_credit_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5191,7 +5288,7 @@ func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobResponse.ProtoReflect.Descriptor instead.
 func (*GetJobResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{57}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *GetJobResponse) GetAttempts() []*Job {
@@ -5223,7 +5320,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\fmax_lifetime\x18\x05 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\xb0\xbd\x102\x02\b\x01R\vmaxLifetime\x12M\n" +
 	"\frefund_grace\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\xb0\xbd\x102\x00R\vrefundGrace\x123\n" +
 	"\x11alert_below_minor\x18\a \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0falertBelowMinor\x12(\n" +
-	"\x10settle_into_debt\x18\b \x01(\bR\x0esettleIntoDebt\"\xf6\x06\n" +
+	"\x10settle_into_debt\x18\b \x01(\bR\x0esettleIntoDebt\"\xa3\a\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12,\n" +
@@ -5255,7 +5352,19 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\vexpire_time\x18\x15 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12\x1f\n" +
 	"\vmore_grants\x18\x16 \x01(\bR\n" +
-	"moreGrants\"\xe8\x04\n" +
+	"moreGrants\x12+\n" +
+	"\x05packs\x18\x17 \x03(\v2\x15.coffer.v1.WalletPackR\x05packs\"\xe7\x01\n" +
+	"\n" +
+	"WalletPack\x12\x14\n" +
+	"\x05grant\x18\x01 \x01(\tR\x05grant\x12!\n" +
+	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x1f\n" +
+	"\vprice_minor\x18\x03 \x01(\x03R\n" +
+	"priceMinor\x12%\n" +
+	"\x0eprice_currency\x18\x04 \x01(\tR\rpriceCurrency\x12\x1d\n" +
+	"\n" +
+	"left_minor\x18\x05 \x01(\x03R\tleftMinor\x129\n" +
+	"\n" +
+	"start_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\"\xe8\x04\n" +
 	"\n" +
 	"WalletPlan\x12\x12\n" +
 	"\x04plan\x18\x01 \x01(\tR\x04plan\x12!\n" +
@@ -5804,224 +5913,227 @@ func file_coffer_v1_credit_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_coffer_v1_credit_proto_goTypes = []any{
 	(PlanPeriod)(0),                      // 0: coffer.v1.PlanPeriod
 	(StatementRowKind)(0),                // 1: coffer.v1.StatementRowKind
 	(JobState)(0),                        // 2: coffer.v1.JobState
 	(*WalletPolicy)(nil),                 // 3: coffer.v1.WalletPolicy
 	(*Wallet)(nil),                       // 4: coffer.v1.Wallet
-	(*WalletPlan)(nil),                   // 5: coffer.v1.WalletPlan
-	(*ScheduledGrant)(nil),               // 6: coffer.v1.ScheduledGrant
-	(*WalletGrant)(nil),                  // 7: coffer.v1.WalletGrant
-	(*CreateWalletRequest)(nil),          // 8: coffer.v1.CreateWalletRequest
-	(*CreateWalletResponse)(nil),         // 9: coffer.v1.CreateWalletResponse
-	(*GrantRequest)(nil),                 // 10: coffer.v1.GrantRequest
-	(*GrantResponse)(nil),                // 11: coffer.v1.GrantResponse
-	(*VoidGrantRequest)(nil),             // 12: coffer.v1.VoidGrantRequest
-	(*VoidGrantResponse)(nil),            // 13: coffer.v1.VoidGrantResponse
-	(*UndoVoidRequest)(nil),              // 14: coffer.v1.UndoVoidRequest
-	(*UndoVoidResponse)(nil),             // 15: coffer.v1.UndoVoidResponse
-	(*UpdateGrantRequest)(nil),           // 16: coffer.v1.UpdateGrantRequest
-	(*UpdateGrantResponse)(nil),          // 17: coffer.v1.UpdateGrantResponse
-	(*SetPlanRequest)(nil),               // 18: coffer.v1.SetPlanRequest
-	(*SetPlanResponse)(nil),              // 19: coffer.v1.SetPlanResponse
-	(*EndPlanRequest)(nil),               // 20: coffer.v1.EndPlanRequest
-	(*EndPlanResponse)(nil),              // 21: coffer.v1.EndPlanResponse
-	(*UpdateWalletRequest)(nil),          // 22: coffer.v1.UpdateWalletRequest
-	(*UpdateWalletResponse)(nil),         // 23: coffer.v1.UpdateWalletResponse
-	(*MergeWalletsRequest)(nil),          // 24: coffer.v1.MergeWalletsRequest
-	(*MergeWalletsResponse)(nil),         // 25: coffer.v1.MergeWalletsResponse
-	(*TransferCreditsRequest)(nil),       // 26: coffer.v1.TransferCreditsRequest
-	(*TransferCreditsResponse)(nil),      // 27: coffer.v1.TransferCreditsResponse
-	(*RedeemCodeRequest)(nil),            // 28: coffer.v1.RedeemCodeRequest
-	(*RedeemCodeResponse)(nil),           // 29: coffer.v1.RedeemCodeResponse
-	(*SellGiftCardRequest)(nil),          // 30: coffer.v1.SellGiftCardRequest
-	(*SellGiftCardResponse)(nil),         // 31: coffer.v1.SellGiftCardResponse
-	(*ExtendGiftCardRequest)(nil),        // 32: coffer.v1.ExtendGiftCardRequest
-	(*ExtendGiftCardResponse)(nil),       // 33: coffer.v1.ExtendGiftCardResponse
-	(*ReplaceGiftCardRequest)(nil),       // 34: coffer.v1.ReplaceGiftCardRequest
-	(*ReplaceGiftCardResponse)(nil),      // 35: coffer.v1.ReplaceGiftCardResponse
-	(*GetWalletRequest)(nil),             // 36: coffer.v1.GetWalletRequest
-	(*GetWalletResponse)(nil),            // 37: coffer.v1.GetWalletResponse
-	(*WalletLifetime)(nil),               // 38: coffer.v1.WalletLifetime
-	(*ListWalletsRequest)(nil),           // 39: coffer.v1.ListWalletsRequest
-	(*ListWalletsResponse)(nil),          // 40: coffer.v1.ListWalletsResponse
-	(*StatementRequest)(nil),             // 41: coffer.v1.StatementRequest
-	(*StatementResponse)(nil),            // 42: coffer.v1.StatementResponse
-	(*StatementDay)(nil),                 // 43: coffer.v1.StatementDay
-	(*StatementTotal)(nil),               // 44: coffer.v1.StatementTotal
-	(*StatementRow)(nil),                 // 45: coffer.v1.StatementRow
-	(*ChargeRequest)(nil),                // 46: coffer.v1.ChargeRequest
-	(*ChargeResponse)(nil),               // 47: coffer.v1.ChargeResponse
-	(*RefundRequest)(nil),                // 48: coffer.v1.RefundRequest
-	(*RefundResponse)(nil),               // 49: coffer.v1.RefundResponse
-	(*CreditServiceReclaimRequest)(nil),  // 50: coffer.v1.CreditServiceReclaimRequest
-	(*CreditServiceReclaimResponse)(nil), // 51: coffer.v1.CreditServiceReclaimResponse
-	(*HoldRequest)(nil),                  // 52: coffer.v1.HoldRequest
-	(*HoldResponse)(nil),                 // 53: coffer.v1.HoldResponse
-	(*SettleRequest)(nil),                // 54: coffer.v1.SettleRequest
-	(*SettleResponse)(nil),               // 55: coffer.v1.SettleResponse
-	(*ReleaseHoldRequest)(nil),           // 56: coffer.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),          // 57: coffer.v1.ReleaseHoldResponse
-	(*Job)(nil),                          // 58: coffer.v1.Job
-	(*GetJobRequest)(nil),                // 59: coffer.v1.GetJobRequest
-	(*GetJobResponse)(nil),               // 60: coffer.v1.GetJobResponse
-	nil,                                  // 61: coffer.v1.RedeemCodeRequest.AttributesEntry
-	nil,                                  // 62: coffer.v1.StatementRow.AttributesEntry
-	nil,                                  // 63: coffer.v1.ChargeRequest.AttributesEntry
-	nil,                                  // 64: coffer.v1.HoldRequest.AttributesEntry
-	(*OverCommit)(nil),                   // 65: coffer.v1.OverCommit
-	(LateCommit)(0),                      // 66: coffer.v1.LateCommit
-	(*durationpb.Duration)(nil),          // 67: google.protobuf.Duration
-	(BudgetState)(0),                     // 68: coffer.v1.BudgetState
-	(*timestamppb.Timestamp)(nil),        // 69: google.protobuf.Timestamp
-	(*BudgetLimits)(nil),                 // 70: coffer.v1.BudgetLimits
-	(EntryType)(0),                       // 71: coffer.v1.EntryType
-	(*GrantShare)(nil),                   // 72: coffer.v1.GrantShare
-	(*Outcome)(nil),                      // 73: coffer.v1.Outcome
-	(*Receipt)(nil),                      // 74: coffer.v1.Receipt
-	(*TimelineEvent)(nil),                // 75: coffer.v1.TimelineEvent
+	(*WalletPack)(nil),                   // 5: coffer.v1.WalletPack
+	(*WalletPlan)(nil),                   // 6: coffer.v1.WalletPlan
+	(*ScheduledGrant)(nil),               // 7: coffer.v1.ScheduledGrant
+	(*WalletGrant)(nil),                  // 8: coffer.v1.WalletGrant
+	(*CreateWalletRequest)(nil),          // 9: coffer.v1.CreateWalletRequest
+	(*CreateWalletResponse)(nil),         // 10: coffer.v1.CreateWalletResponse
+	(*GrantRequest)(nil),                 // 11: coffer.v1.GrantRequest
+	(*GrantResponse)(nil),                // 12: coffer.v1.GrantResponse
+	(*VoidGrantRequest)(nil),             // 13: coffer.v1.VoidGrantRequest
+	(*VoidGrantResponse)(nil),            // 14: coffer.v1.VoidGrantResponse
+	(*UndoVoidRequest)(nil),              // 15: coffer.v1.UndoVoidRequest
+	(*UndoVoidResponse)(nil),             // 16: coffer.v1.UndoVoidResponse
+	(*UpdateGrantRequest)(nil),           // 17: coffer.v1.UpdateGrantRequest
+	(*UpdateGrantResponse)(nil),          // 18: coffer.v1.UpdateGrantResponse
+	(*SetPlanRequest)(nil),               // 19: coffer.v1.SetPlanRequest
+	(*SetPlanResponse)(nil),              // 20: coffer.v1.SetPlanResponse
+	(*EndPlanRequest)(nil),               // 21: coffer.v1.EndPlanRequest
+	(*EndPlanResponse)(nil),              // 22: coffer.v1.EndPlanResponse
+	(*UpdateWalletRequest)(nil),          // 23: coffer.v1.UpdateWalletRequest
+	(*UpdateWalletResponse)(nil),         // 24: coffer.v1.UpdateWalletResponse
+	(*MergeWalletsRequest)(nil),          // 25: coffer.v1.MergeWalletsRequest
+	(*MergeWalletsResponse)(nil),         // 26: coffer.v1.MergeWalletsResponse
+	(*TransferCreditsRequest)(nil),       // 27: coffer.v1.TransferCreditsRequest
+	(*TransferCreditsResponse)(nil),      // 28: coffer.v1.TransferCreditsResponse
+	(*RedeemCodeRequest)(nil),            // 29: coffer.v1.RedeemCodeRequest
+	(*RedeemCodeResponse)(nil),           // 30: coffer.v1.RedeemCodeResponse
+	(*SellGiftCardRequest)(nil),          // 31: coffer.v1.SellGiftCardRequest
+	(*SellGiftCardResponse)(nil),         // 32: coffer.v1.SellGiftCardResponse
+	(*ExtendGiftCardRequest)(nil),        // 33: coffer.v1.ExtendGiftCardRequest
+	(*ExtendGiftCardResponse)(nil),       // 34: coffer.v1.ExtendGiftCardResponse
+	(*ReplaceGiftCardRequest)(nil),       // 35: coffer.v1.ReplaceGiftCardRequest
+	(*ReplaceGiftCardResponse)(nil),      // 36: coffer.v1.ReplaceGiftCardResponse
+	(*GetWalletRequest)(nil),             // 37: coffer.v1.GetWalletRequest
+	(*GetWalletResponse)(nil),            // 38: coffer.v1.GetWalletResponse
+	(*WalletLifetime)(nil),               // 39: coffer.v1.WalletLifetime
+	(*ListWalletsRequest)(nil),           // 40: coffer.v1.ListWalletsRequest
+	(*ListWalletsResponse)(nil),          // 41: coffer.v1.ListWalletsResponse
+	(*StatementRequest)(nil),             // 42: coffer.v1.StatementRequest
+	(*StatementResponse)(nil),            // 43: coffer.v1.StatementResponse
+	(*StatementDay)(nil),                 // 44: coffer.v1.StatementDay
+	(*StatementTotal)(nil),               // 45: coffer.v1.StatementTotal
+	(*StatementRow)(nil),                 // 46: coffer.v1.StatementRow
+	(*ChargeRequest)(nil),                // 47: coffer.v1.ChargeRequest
+	(*ChargeResponse)(nil),               // 48: coffer.v1.ChargeResponse
+	(*RefundRequest)(nil),                // 49: coffer.v1.RefundRequest
+	(*RefundResponse)(nil),               // 50: coffer.v1.RefundResponse
+	(*CreditServiceReclaimRequest)(nil),  // 51: coffer.v1.CreditServiceReclaimRequest
+	(*CreditServiceReclaimResponse)(nil), // 52: coffer.v1.CreditServiceReclaimResponse
+	(*HoldRequest)(nil),                  // 53: coffer.v1.HoldRequest
+	(*HoldResponse)(nil),                 // 54: coffer.v1.HoldResponse
+	(*SettleRequest)(nil),                // 55: coffer.v1.SettleRequest
+	(*SettleResponse)(nil),               // 56: coffer.v1.SettleResponse
+	(*ReleaseHoldRequest)(nil),           // 57: coffer.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),          // 58: coffer.v1.ReleaseHoldResponse
+	(*Job)(nil),                          // 59: coffer.v1.Job
+	(*GetJobRequest)(nil),                // 60: coffer.v1.GetJobRequest
+	(*GetJobResponse)(nil),               // 61: coffer.v1.GetJobResponse
+	nil,                                  // 62: coffer.v1.RedeemCodeRequest.AttributesEntry
+	nil,                                  // 63: coffer.v1.StatementRow.AttributesEntry
+	nil,                                  // 64: coffer.v1.ChargeRequest.AttributesEntry
+	nil,                                  // 65: coffer.v1.HoldRequest.AttributesEntry
+	(*OverCommit)(nil),                   // 66: coffer.v1.OverCommit
+	(LateCommit)(0),                      // 67: coffer.v1.LateCommit
+	(*durationpb.Duration)(nil),          // 68: google.protobuf.Duration
+	(BudgetState)(0),                     // 69: coffer.v1.BudgetState
+	(*timestamppb.Timestamp)(nil),        // 70: google.protobuf.Timestamp
+	(*BudgetLimits)(nil),                 // 71: coffer.v1.BudgetLimits
+	(EntryType)(0),                       // 72: coffer.v1.EntryType
+	(*GrantShare)(nil),                   // 73: coffer.v1.GrantShare
+	(*Outcome)(nil),                      // 74: coffer.v1.Outcome
+	(*Receipt)(nil),                      // 75: coffer.v1.Receipt
+	(*TimelineEvent)(nil),                // 76: coffer.v1.TimelineEvent
 }
 var file_coffer_v1_credit_proto_depIdxs = []int32{
-	65,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	66,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
-	67,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
-	67,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
-	68,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
+	66,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
+	67,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
+	68,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	68,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
+	69,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
 	3,   // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
-	69,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
-	7,   // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
-	5,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
-	6,   // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
-	69,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
-	0,   // 11: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
-	69,  // 12: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
-	69,  // 13: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
-	69,  // 14: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
-	69,  // 15: coffer.v1.WalletPlan.short_period_end_time:type_name -> google.protobuf.Timestamp
-	69,  // 16: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
-	69,  // 17: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
-	69,  // 18: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
-	3,   // 19: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
-	4,   // 20: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	67,  // 21: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
-	69,  // 22: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
-	69,  // 23: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	67,  // 24: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
-	4,   // 25: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 26: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 27: coffer.v1.UndoVoidResponse.wallet:type_name -> coffer.v1.Wallet
-	69,  // 28: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	4,   // 29: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	0,   // 30: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
-	69,  // 31: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
-	69,  // 32: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
-	4,   // 33: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 34: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	65,  // 35: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
-	66,  // 36: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
-	67,  // 37: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
-	67,  // 38: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
-	70,  // 39: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
-	4,   // 40: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 41: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 42: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
-	61,  // 43: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
-	69,  // 44: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
-	67,  // 45: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
-	67,  // 46: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
-	4,   // 47: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
-	69,  // 48: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	67,  // 49: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
-	67,  // 50: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
-	4,   // 51: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	69,  // 52: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	4,   // 53: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 54: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 55: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	38,  // 56: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
-	4,   // 57: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
-	69,  // 58: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
-	69,  // 59: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	69,  // 60: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
-	69,  // 61: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	45,  // 62: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
-	44,  // 63: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
-	43,  // 64: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
-	69,  // 65: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
-	71,  // 66: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
-	72,  // 67: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
-	62,  // 68: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
-	1,   // 69: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
-	63,  // 70: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
-	73,  // 71: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
-	73,  // 72: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
-	73,  // 73: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	67,  // 74: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
-	64,  // 75: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
-	73,  // 76: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
-	73,  // 77: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
-	73,  // 78: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
-	2,   // 79: coffer.v1.Job.state:type_name -> coffer.v1.JobState
-	69,  // 80: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
-	69,  // 81: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
-	74,  // 82: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
-	58,  // 83: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
-	75,  // 84: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	8,   // 85: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
-	10,  // 86: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
-	12,  // 87: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
-	14,  // 88: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
-	16,  // 89: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
-	18,  // 90: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
-	20,  // 91: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
-	22,  // 92: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
-	24,  // 93: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
-	26,  // 94: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
-	28,  // 95: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
-	30,  // 96: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
-	32,  // 97: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
-	34,  // 98: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
-	36,  // 99: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
-	39,  // 100: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
-	41,  // 101: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
-	46,  // 102: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
-	48,  // 103: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
-	50,  // 104: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
-	52,  // 105: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
-	54,  // 106: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
-	56,  // 107: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
-	59,  // 108: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
-	9,   // 109: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
-	11,  // 110: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
-	13,  // 111: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
-	15,  // 112: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
-	17,  // 113: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
-	19,  // 114: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
-	21,  // 115: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
-	23,  // 116: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
-	25,  // 117: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
-	27,  // 118: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
-	29,  // 119: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
-	31,  // 120: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
-	33,  // 121: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
-	35,  // 122: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
-	37,  // 123: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
-	40,  // 124: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
-	42,  // 125: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
-	47,  // 126: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
-	49,  // 127: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
-	51,  // 128: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
-	53,  // 129: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
-	55,  // 130: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
-	57,  // 131: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
-	60,  // 132: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
-	109, // [109:133] is the sub-list for method output_type
-	85,  // [85:109] is the sub-list for method input_type
-	85,  // [85:85] is the sub-list for extension type_name
-	85,  // [85:85] is the sub-list for extension extendee
-	0,   // [0:85] is the sub-list for field type_name
+	70,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
+	8,   // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
+	6,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
+	7,   // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
+	70,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
+	5,   // 11: coffer.v1.Wallet.packs:type_name -> coffer.v1.WalletPack
+	70,  // 12: coffer.v1.WalletPack.start_time:type_name -> google.protobuf.Timestamp
+	0,   // 13: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
+	70,  // 14: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
+	70,  // 15: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
+	70,  // 16: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
+	70,  // 17: coffer.v1.WalletPlan.short_period_end_time:type_name -> google.protobuf.Timestamp
+	70,  // 18: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
+	70,  // 19: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
+	70,  // 20: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
+	3,   // 21: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
+	4,   // 22: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	68,  // 23: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
+	70,  // 24: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
+	70,  // 25: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	68,  // 26: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
+	4,   // 27: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 28: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 29: coffer.v1.UndoVoidResponse.wallet:type_name -> coffer.v1.Wallet
+	70,  // 30: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	4,   // 31: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	0,   // 32: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
+	70,  // 33: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
+	70,  // 34: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
+	4,   // 35: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 36: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	66,  // 37: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
+	67,  // 38: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
+	68,  // 39: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
+	68,  // 40: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
+	71,  // 41: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
+	4,   // 42: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 43: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 44: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
+	62,  // 45: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
+	70,  // 46: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
+	68,  // 47: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
+	68,  // 48: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
+	4,   // 49: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
+	70,  // 50: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	68,  // 51: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
+	68,  // 52: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
+	4,   // 53: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	70,  // 54: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	4,   // 55: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 56: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	4,   // 57: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	39,  // 58: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
+	4,   // 59: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
+	70,  // 60: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
+	70,  // 61: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	70,  // 62: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
+	70,  // 63: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	46,  // 64: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
+	45,  // 65: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
+	44,  // 66: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
+	70,  // 67: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
+	72,  // 68: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
+	73,  // 69: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
+	63,  // 70: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
+	1,   // 71: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
+	64,  // 72: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
+	74,  // 73: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
+	74,  // 74: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
+	74,  // 75: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	68,  // 76: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
+	65,  // 77: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
+	74,  // 78: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
+	74,  // 79: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
+	74,  // 80: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
+	2,   // 81: coffer.v1.Job.state:type_name -> coffer.v1.JobState
+	70,  // 82: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
+	70,  // 83: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
+	75,  // 84: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
+	59,  // 85: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
+	76,  // 86: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	9,   // 87: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
+	11,  // 88: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
+	13,  // 89: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
+	15,  // 90: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
+	17,  // 91: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
+	19,  // 92: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
+	21,  // 93: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
+	23,  // 94: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
+	25,  // 95: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
+	27,  // 96: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
+	29,  // 97: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
+	31,  // 98: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
+	33,  // 99: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
+	35,  // 100: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
+	37,  // 101: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
+	40,  // 102: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
+	42,  // 103: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
+	47,  // 104: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
+	49,  // 105: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
+	51,  // 106: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
+	53,  // 107: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
+	55,  // 108: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
+	57,  // 109: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
+	60,  // 110: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
+	10,  // 111: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
+	12,  // 112: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
+	14,  // 113: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
+	16,  // 114: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
+	18,  // 115: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
+	20,  // 116: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
+	22,  // 117: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
+	24,  // 118: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
+	26,  // 119: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
+	28,  // 120: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
+	30,  // 121: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
+	32,  // 122: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
+	34,  // 123: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
+	36,  // 124: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
+	38,  // 125: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
+	41,  // 126: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
+	43,  // 127: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
+	48,  // 128: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
+	50,  // 129: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
+	52,  // 130: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
+	54,  // 131: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
+	56,  // 132: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
+	58,  // 133: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
+	61,  // 134: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
+	111, // [111:135] is the sub-list for method output_type
+	87,  // [87:111] is the sub-list for method input_type
+	87,  // [87:87] is the sub-list for extension type_name
+	87,  // [87:87] is the sub-list for extension extendee
+	0,   // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_credit_proto_init() }
@@ -6031,17 +6143,17 @@ func file_coffer_v1_credit_proto_init() {
 	}
 	file_coffer_v1_budget_proto_init()
 	file_coffer_v1_types_proto_init()
-	file_coffer_v1_credit_proto_msgTypes[7].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[15].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[19].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[27].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[8].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[16].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[20].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[28].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_credit_proto_rawDesc), len(file_coffer_v1_credit_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   62,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

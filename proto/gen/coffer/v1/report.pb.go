@@ -60,6 +60,8 @@ const (
 	ExportDataset_EXPORT_DATASET_POSTINGS ExportDataset = 14
 	// The current account of each order with a total that first spent a benefit in the period.
 	ExportDataset_EXPORT_DATASET_SALES ExportDataset = 15
+	// The rows behind the revenue: one for each transaction that sold, imported, issued or took back a wallet's credits.
+	ExportDataset_EXPORT_DATASET_REVENUE_DETAILS ExportDataset = 16
 )
 
 // Enum value maps for ExportDataset.
@@ -81,24 +83,26 @@ var (
 		13: "EXPORT_DATASET_REVENUE",
 		14: "EXPORT_DATASET_POSTINGS",
 		15: "EXPORT_DATASET_SALES",
+		16: "EXPORT_DATASET_REVENUE_DETAILS",
 	}
 	ExportDataset_value = map[string]int32{
-		"EXPORT_DATASET_UNSPECIFIED": 0,
-		"EXPORT_DATASET_ENTRIES":     1,
-		"EXPORT_DATASET_ORDERS":      2,
-		"EXPORT_DATASET_STATEMENTS":  3,
-		"EXPORT_DATASET_REPORT":      4,
-		"EXPORT_DATASET_CODES":       5,
-		"EXPORT_DATASET_ACTIVITY":    6,
-		"EXPORT_DATASET_WALLETS":     7,
-		"EXPORT_DATASET_USAGE":       8,
-		"EXPORT_DATASET_SHARES":      9,
-		"EXPORT_DATASET_SPENDING":    10,
-		"EXPORT_DATASET_JOURNAL":     11,
-		"EXPORT_DATASET_BALANCES":    12,
-		"EXPORT_DATASET_REVENUE":     13,
-		"EXPORT_DATASET_POSTINGS":    14,
-		"EXPORT_DATASET_SALES":       15,
+		"EXPORT_DATASET_UNSPECIFIED":     0,
+		"EXPORT_DATASET_ENTRIES":         1,
+		"EXPORT_DATASET_ORDERS":          2,
+		"EXPORT_DATASET_STATEMENTS":      3,
+		"EXPORT_DATASET_REPORT":          4,
+		"EXPORT_DATASET_CODES":           5,
+		"EXPORT_DATASET_ACTIVITY":        6,
+		"EXPORT_DATASET_WALLETS":         7,
+		"EXPORT_DATASET_USAGE":           8,
+		"EXPORT_DATASET_SHARES":          9,
+		"EXPORT_DATASET_SPENDING":        10,
+		"EXPORT_DATASET_JOURNAL":         11,
+		"EXPORT_DATASET_BALANCES":        12,
+		"EXPORT_DATASET_REVENUE":         13,
+		"EXPORT_DATASET_POSTINGS":        14,
+		"EXPORT_DATASET_SALES":           15,
+		"EXPORT_DATASET_REVENUE_DETAILS": 16,
 	}
 )
 
@@ -604,10 +608,11 @@ func (x *ReportRow) GetInTransitMinor() int64 {
 // 0.34. Beyond 1,000 unspent grants without terms, a wallet's further grants share one average price. Credits that
 // repay a debt count as spent at once, even if the debt is that of an open hold; its release reverses that.
 //
-// Scheduled grants and a plan's periods count as sold when they start. Credits are written off just after their end, so
-// those that last through 31 January are February's breakage. A void of spent or expired credits reverses their revenue
-// or breakage. Every correction counts in its own month, where a figure can therefore be negative. Each region reports
-// its own wallets.
+// A grant with a price counts as sold when it is recorded, even if it starts later. A plan's periods, and scheduled
+// grants without a price, count as sold when they start. Credits are written off just after their end, so those that
+// last through 31 January are February's breakage. A void of spent or expired credits reverses their revenue or
+// breakage. Every correction counts in its own month, where a figure can therefore be negative. Each region reports its
+// own wallets.
 type RevenueRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Month string                 `protobuf:"bytes,1,opt,name=month,proto3" json:"month,omitempty"`
@@ -630,15 +635,19 @@ type RevenueRow struct {
 	RevenueMinor int64 `protobuf:"varint,11,opt,name=revenue_minor,json=revenueMinor,proto3" json:"revenue_minor,omitempty"`
 	// The same for orders, whose sale the shop has booked itself.
 	RedeemedMinor int64 `protobuf:"varint,12,opt,name=redeemed_minor,json=redeemedMinor,proto3" json:"redeemed_minor,omitempty"`
-	// The price of the credits that have expired.
+	// The price of the credits that have expired or were forfeited.
 	BreakageMinor int64 `protobuf:"varint,13,opt,name=breakage_minor,json=breakageMinor,proto3" json:"breakage_minor,omitempty"`
 	ClosingMinor  int64 `protobuf:"varint,14,opt,name=closing_minor,json=closingMinor,proto3" json:"closing_minor,omitempty"`
 	// By how much the face value of the redeemed credits exceeds redeemed_minor.
 	DiscountMinor int64 `protobuf:"varint,15,opt,name=discount_minor,json=discountMinor,proto3" json:"discount_minor,omitempty"`
 	// The part of imported_minor that is the net change of bought balances before store format 7, which recorded no revenue.
 	UnrecordedMinor int64 `protobuf:"varint,16,opt,name=unrecorded_minor,json=unrecordedMinor,proto3" json:"unrecorded_minor,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The part of closing_minor whose credits ended with the month. They are no longer owed, and are the next month's
+	// breakage. Unset until expiry has passed the month's end, which takes about 15 minutes. It stays unset if the period
+	// does not end on a quarter of an hour, or ended before the store had format 8.
+	EndedMinor    *int64 `protobuf:"varint,17,opt,name=ended_minor,json=endedMinor,proto3,oneof" json:"ended_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RevenueRow) Reset() {
@@ -779,6 +788,13 @@ func (x *RevenueRow) GetDiscountMinor() int64 {
 func (x *RevenueRow) GetUnrecordedMinor() int64 {
 	if x != nil {
 		return x.UnrecordedMinor
+	}
+	return 0
+}
+
+func (x *RevenueRow) GetEndedMinor() int64 {
+	if x != nil && x.EndedMinor != nil {
+		return *x.EndedMinor
 	}
 	return 0
 }
@@ -1275,11 +1291,13 @@ type ExportRequest struct {
 	Accounts map[string]string `protobuf:"bytes,4,rep,name=accounts,proto3" json:"accounts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// If true, revenue and postings are by day instead of by month.
 	Daily bool `protobuf:"varint,5,opt,name=daily,proto3" json:"daily,omitempty"`
-	// If set, revenue and postings have only this currency.
+	// If set, revenue, its details and postings have only this currency.
 	Currency string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
 	// If true, sales also has the orders that were first paid in the period and have spent no benefit. It requires store
 	// format 8, and excludes the scope's budget and funder.
-	AllOrders     bool `protobuf:"varint,7,opt,name=all_orders,json=allOrders,proto3" json:"all_orders,omitempty"`
+	AllOrders bool `protobuf:"varint,7,opt,name=all_orders,json=allOrders,proto3" json:"all_orders,omitempty"`
+	// If true, the revenue details are each wallet's roll-forward by month instead.
+	ByWallet      bool `protobuf:"varint,8,opt,name=by_wallet,json=byWallet,proto3" json:"by_wallet,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1359,6 +1377,13 @@ func (x *ExportRequest) GetCurrency() string {
 func (x *ExportRequest) GetAllOrders() bool {
 	if x != nil {
 		return x.AllOrders
+	}
+	return false
+}
+
+func (x *ExportRequest) GetByWallet() bool {
+	if x != nil {
+		return x.ByWallet
 	}
 	return false
 }
@@ -1496,7 +1521,7 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\x0eimported_minor\x18\x13 \x01(\x03R\rimportedMinor\x12\x16\n" +
 	"\x06origin\x18\x14 \x01(\tR\x06origin\x12\x16\n" +
 	"\x06region\x18\x15 \x01(\tR\x06region\x12(\n" +
-	"\x10in_transit_minor\x18\x16 \x01(\x03R\x0einTransitMinor\"\xbd\x04\n" +
+	"\x10in_transit_minor\x18\x16 \x01(\x03R\x0einTransitMinor\"\xf3\x04\n" +
 	"\n" +
 	"RevenueRow\x12\x14\n" +
 	"\x05month\x18\x01 \x01(\tR\x05month\x12\x12\n" +
@@ -1516,7 +1541,10 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\x0ebreakage_minor\x18\r \x01(\x03R\rbreakageMinor\x12#\n" +
 	"\rclosing_minor\x18\x0e \x01(\x03R\fclosingMinor\x12%\n" +
 	"\x0ediscount_minor\x18\x0f \x01(\x03R\rdiscountMinor\x12)\n" +
-	"\x10unrecorded_minor\x18\x10 \x01(\x03R\x0funrecordedMinor\"\xc4\x01\n" +
+	"\x10unrecorded_minor\x18\x10 \x01(\x03R\x0funrecordedMinor\x12$\n" +
+	"\vended_minor\x18\x11 \x01(\x03H\x00R\n" +
+	"endedMinor\x88\x01\x01B\x0e\n" +
+	"\f_ended_minor\"\xc4\x01\n" +
 	"\vUnearnedRow\x12\x14\n" +
 	"\x05month\x18\x01 \x01(\tR\x05month\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -1564,7 +1592,7 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\vsales_minor\x18\x05 \x01(\x03R\n" +
 	"salesMinor\x12\x1d\n" +
 	"\n" +
-	"cost_minor\x18\x06 \x01(\x03R\tcostMinor\"\x9b\x03\n" +
+	"cost_minor\x18\x06 \x01(\x03R\tcostMinor\"\xb8\x03\n" +
 	"\rExportRequest\x12<\n" +
 	"\adataset\x18\x01 \x01(\x0e2\x18.coffer.v1.ExportDatasetB\b\xbaH\x05\x82\x01\x02\x10\x01R\adataset\x129\n" +
 	"\x06format\x18\x02 \x01(\x0e2\x17.coffer.v1.ExportFormatB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06format\x12,\n" +
@@ -1573,7 +1601,8 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\x05daily\x18\x05 \x01(\bR\x05daily\x12#\n" +
 	"\bcurrency\x18\x06 \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x12\x1d\n" +
 	"\n" +
-	"all_orders\x18\a \x01(\bR\tallOrders\x1a;\n" +
+	"all_orders\x18\a \x01(\bR\tallOrders\x12\x1b\n" +
+	"\tby_wallet\x18\b \x01(\bR\bbyWallet\x1a;\n" +
 	"\rAccountsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc9\x01\n" +
@@ -1584,7 +1613,7 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\vcutoff_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"cutoffTime\x12\x12\n" +
 	"\x04done\x18\x05 \x01(\bR\x04done\x12\x12\n" +
-	"\x04rows\x18\x06 \x01(\x04R\x04rows*\xd1\x03\n" +
+	"\x04rows\x18\x06 \x01(\x04R\x04rows*\xf5\x03\n" +
 	"\rExportDataset\x12\x1e\n" +
 	"\x1aEXPORT_DATASET_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16EXPORT_DATASET_ENTRIES\x10\x01\x12\x19\n" +
@@ -1602,7 +1631,8 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\x17EXPORT_DATASET_BALANCES\x10\f\x12\x1a\n" +
 	"\x16EXPORT_DATASET_REVENUE\x10\r\x12\x1b\n" +
 	"\x17EXPORT_DATASET_POSTINGS\x10\x0e\x12\x18\n" +
-	"\x14EXPORT_DATASET_SALES\x10\x0f*\x96\x01\n" +
+	"\x14EXPORT_DATASET_SALES\x10\x0f\x12\"\n" +
+	"\x1eEXPORT_DATASET_REVENUE_DETAILS\x10\x10*\x96\x01\n" +
 	"\fExportFormat\x12\x1d\n" +
 	"\x19EXPORT_FORMAT_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11EXPORT_FORMAT_CSV\x10\x01\x12\x19\n" +
@@ -1688,6 +1718,7 @@ func file_coffer_v1_report_proto_init() {
 		return
 	}
 	file_coffer_v1_budget_proto_init()
+	file_coffer_v1_report_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -221,14 +221,19 @@ class BudgetService(AsyncService):
         amount_minor: int,
         currency: str,
         idempotency_key: str,
+        forfeit: bool | None = None,
     ) -> messages.DefundBudgetResponse:
-        """DefundBudget withdraws available funds from a budget.
+        """DefundBudget withdraws available funds from a campaign, or the credits that a wallet would spend last.
+
+        forfeit: If true, the customer gets no money back for the wallet's credits, so their price is breakage
+        instead of taken back. A later void of a whole grant reverses its breakage.
         """
         return await self._unary("BudgetService/DefundBudget", messages.DefundBudgetResponse, {
             "budget": budget,
             "amount_minor": amount_minor,
             "currency": currency,
             "idempotency_key": idempotency_key,
+            "forfeit": forfeit,
         })
 
     async def freeze_budget(
@@ -4584,6 +4589,7 @@ class ReportService(AsyncService):
         daily: bool | None = None,
         currency: str | None = None,
         all_orders: bool | None = None,
+        by_wallet: bool | None = None,
     ) -> AsyncGenerator[messages.ExportResponse, None]:
         """Export streams a CSV or Parquet file. The file is complete only if the last response has done set.
 
@@ -4591,10 +4597,12 @@ class ReportService(AsyncService):
 
         daily: If true, revenue and postings are by day instead of by month.
 
-        currency: If set, revenue and postings have only this currency.
+        currency: If set, revenue, its details and postings have only this currency.
 
         all_orders: If true, sales also has the orders that were first paid in the period and have spent no benefit.
         It requires store format 8, and excludes the scope's budget and funder.
+
+        by_wallet: If true, the revenue details are each wallet's roll-forward by month instead.
         """
         return self._stream("ReportService/Export", messages.ExportResponse, {
             "dataset": dataset,
@@ -4604,6 +4612,7 @@ class ReportService(AsyncService):
             "daily": daily,
             "currency": currency,
             "all_orders": all_orders,
+            "by_wallet": by_wallet,
         })
 
 

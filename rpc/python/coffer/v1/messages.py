@@ -761,6 +761,20 @@ class ScheduledGrant(TypedDict):
     price_currency: str
 
 
+class WalletPack(TypedDict):
+    """WalletPack is credits with their price. After a transfer, the amount and the price are those of the
+    transferred part.
+    """
+    #: Empty for the grants beyond 1,000 without terms, which share one average price.
+    grant: str
+    amount_minor: int
+    price_minor: int
+    price_currency: str
+    #: The credits that are neither spent nor held.
+    left_minor: int
+    start_time: NotRequired[str]
+
+
 class Wallet(TypedDict):
     wallet: str
     currency: str
@@ -799,6 +813,9 @@ class Wallet(TypedDict):
     expire_time: NotRequired[str]
     #: True if grants lists only those that are spent next. GetWallet always lists all.
     more_grants: bool
+    #: The grants that have a price and unspent credits, oldest first, including those in the general balance. Only
+    #: GetWallet lists them.
+    packs: List[WalletPack]
 
 
 class CreateWalletResponse(TypedDict):
@@ -2816,6 +2833,9 @@ class DefundBudgetRequest(TypedDict, total=False):
     amount_minor: int
     currency: str
     idempotency_key: str
+    #: If true, the customer gets no money back for the wallet's credits, so their price is breakage instead of
+    #: taken back. A later void of a whole grant reverses its breakage.
+    forfeit: bool
 
 
 class FreezeBudgetRequest(TypedDict, total=False):
@@ -5193,10 +5213,11 @@ class RevenueRow(TypedDict):
     Credits that repay a debt count as spent at once, even if the debt is that of an open hold; its release reverses
     that.
 
-    Scheduled grants and a plan's periods count as sold when they start. Credits are written off just after their
-    end, so those that last through 31 January are February's breakage. A void of spent or expired credits reverses
-    their revenue or breakage. Every correction counts in its own month, where a figure can therefore be negative.
-    Each region reports its own wallets.
+    A grant with a price counts as sold when it is recorded, even if it starts later. A plan's periods, and
+    scheduled grants without a price, count as sold when they start. Credits are written off just after their end,
+    so those that last through 31 January are February's breakage. A void of spent or expired credits reverses their
+    revenue or breakage. Every correction counts in its own month, where a figure can therefore be negative. Each
+    region reports its own wallets.
     """
     month: str
     #: WALLET or GIFT_CARD.
@@ -5218,7 +5239,7 @@ class RevenueRow(TypedDict):
     revenue_minor: int
     #: The same for orders, whose sale the shop has booked itself.
     redeemed_minor: int
-    #: The price of the credits that have expired.
+    #: The price of the credits that have expired or were forfeited.
     breakage_minor: int
     closing_minor: int
     #: By how much the face value of the redeemed credits exceeds redeemed_minor.
@@ -5226,6 +5247,10 @@ class RevenueRow(TypedDict):
     #: The part of imported_minor that is the net change of bought balances before store format 7, which recorded no
     #: revenue.
     unrecorded_minor: int
+    #: The part of closing_minor whose credits ended with the month. They are no longer owed, and are the next
+    #: month's breakage. Unset until expiry has passed the month's end, which takes about 15 minutes. It stays unset
+    #: if the period does not end on a quarter of an hour, or ended before the store had format 8.
+    ended_minor: NotRequired[int]
 
 
 class UnearnedRow(TypedDict):
@@ -5342,6 +5367,9 @@ ExportDataset = Literal[
     "EXPORT_DATASET_POSTINGS",
     # The current account of each order with a total that first spent a benefit in the period.
     "EXPORT_DATASET_SALES",
+    # The rows behind the revenue: one for each transaction that sold, imported, issued or took back a wallet's
+    # credits.
+    "EXPORT_DATASET_REVENUE_DETAILS",
 ]
 
 

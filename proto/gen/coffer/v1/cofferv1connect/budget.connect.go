@@ -201,7 +201,7 @@ type BudgetServiceClient interface {
 	ListBudgets(context.Context, *v1.ListBudgetsRequest) (*v1.ListBudgetsResponse, error)
 	// FundBudget adds funds to a budget and spreads them evenly over its buckets.
 	FundBudget(context.Context, *v1.FundBudgetRequest) (*v1.FundBudgetResponse, error)
-	// DefundBudget withdraws available funds from a budget.
+	// DefundBudget withdraws available funds from a campaign, or the credits that a wallet would spend last.
 	DefundBudget(context.Context, *v1.DefundBudgetRequest) (*v1.DefundBudgetResponse, error)
 	// FreezeBudget makes a budget reject new reservations until UnfreezeBudget is called. Freezing, unfreezing or closing
 	// a shared budget applies to all of its regions.
@@ -252,7 +252,7 @@ type BudgetServiceHandler interface {
 	ListBudgets(context.Context, *v1.ListBudgetsRequest) (*v1.ListBudgetsResponse, error)
 	// FundBudget adds funds to a budget and spreads them evenly over its buckets.
 	FundBudget(context.Context, *v1.FundBudgetRequest) (*v1.FundBudgetResponse, error)
-	// DefundBudget withdraws available funds from a budget.
+	// DefundBudget withdraws available funds from a campaign, or the credits that a wallet would spend last.
 	DefundBudget(context.Context, *v1.DefundBudgetRequest) (*v1.DefundBudgetResponse, error)
 	// FreezeBudget makes a budget reject new reservations until UnfreezeBudget is called. Freezing, unfreezing or closing
 	// a shared budget applies to all of its regions.

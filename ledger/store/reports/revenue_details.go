@@ -1,0 +1,136 @@
+package reports
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
+	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+)
+
+// CreditSale is a transaction that has sold, imported, issued or taken back credits of a wallet. Its amounts are part of
+// those in a [report.Revenue].
+type CreditSale struct {
+	Time   time.Time
+	Wallet ledger.BudgetID
+	Kind   report.Kind
+	// Seq is the transaction's last entry. Keys has the keys of its grants, voids and defunds.
+	Seq      uint64
+	Keys     []string
+	Currency string
+
+	Sold, Imported, Issued, TakenBack int64
+}
+
+// tradingEntries are the types of entries whose cause may be the key of a [CreditSale].
+var tradingEntries = []ledger.EntryType{
+	ledger.EntryFund, ledger.EntryIssue, ledger.EntrySchedule, ledger.EntryDefund, ledger.EntryVoid, ledger.EntryUndoVoid,
+}
+
+// walletMonths restricts q to wallets and to the months of a report, which it returns.
+func (q *Query) walletMonths() ([]report.Period, *ledger.Rejection) {
+	if !q.matchesKind(ledger.KindWallet) {
+		return nil, ledger.Invalid("kind", q.Kinds[0].String(), ledger.KindWallet.String(), "has no wallets")
+	}
+
+	months, r := q.Months()
+	if r == nil {
+		q.Kinds, q.From = []ledger.BudgetKind{ledger.KindWallet}, months[0].From
+	}
+	return months, r
+}
+
+// CreditSales calls visit for each sale of the period, by wallet and then by time.
+func (s *Reports) CreditSales(ctx context.Context, q Query, visit func(*CreditSale) error) error {
+	months, r := q.walletMonths()
+	if r != nil {
+		return r
+	}
+
+	return s.eachPage(ctx, &q, func(wallets []views.Budget) error {
+		kinds, err := s.kinds(ctx, wallets)
+		if err != nil {
+			return err
+		}
+		return s.scanMonths(ctx, wallets, months, func(i int, _ []views.Position, scan views.BlockScanner) error {
+			return scanCreditSales(&wallets[i].Budget, kinds[i], scan, visit)
+		})
+	})
+}
+
+func scanCreditSales(wallet *ledger.Budget, first report.Kind, scan views.BlockScanner, visit func(*CreditSale) error) error {
+	var keys []string
+	return scan(func(b *ledger.Block) error {
+		if b.Wallet.PriceCurrency == "" {
+			return nil
+		}
+
+		for i := range b.Entries {
+			if e := &b.Entries[i]; slices.Contains(tradingEntries, e.Type) {
+				keys = append(keys, e.Cause)
+			}
+		}
+		if endsTransaction := b.Wallet.Known; !endsTransaction {
+			return nil
+		}
+
+		last, f := b.Entries[len(b.Entries)-1].Seq, &b.Flows
+		sale := CreditSale{
+			Time: b.Time, Wallet: wallet.ID, Kind: kindOfEntry(wallet, first, last), Seq: last, Keys: slices.Compact(keys),
+			Currency: b.Wallet.PriceCurrency, Sold: f[lots.Sold], Imported: f[lots.Imported], Issued: f[lots.Issued], TakenBack: f[lots.TakenBack],
+		}
+		keys = nil
+
+		if cmp.Or(sale.Sold, sale.Imported, sale.Issued, sale.TakenBack) == 0 {
+			return nil
+		}
+		return visit(&sale)
+	})
+}
+
+// RevenueByWallet calls visit with each wallet's part of [Earnings.Revenue], by wallet and then by month.
+func (s *Reports) RevenueByWallet(ctx context.Context, q Query, visit func(ledger.BudgetID, *report.Revenue) error) error {
+	months, r := q.walletMonths()
+	if r != nil {
+		return r
+	}
+
+	return s.eachPage(ctx, &q, func(wallets []views.Budget) error {
+		openings, err := s.balancesAt(ctx, wallets, boundariesOf(months)[0])
+		if err != nil {
+			return err
+		}
+
+		return s.scanMonths(ctx, wallets, months, func(i int, positions []views.Position, scan views.BlockScanner) error {
+			b := &openings[i]
+			start := sums.WalletStart{Wallet: b.Wallet, Kind: b.Kind, Balances: b.Balances, WalletTotals: b.WalletTotals}
+
+			rows, err := sums.WalletRevenue(&start, months, positions, scan)
+			for j := 0; err == nil && j < len(rows); j++ {
+				err = visit(b.Wallet.ID, &rows[j])
+			}
+			return err
+		})
+	})
+}
+
+// scanMonths calls visit for each of a page of wallets, with its positions at the months' boundaries and the blocks between.
+func (s *Reports) scanMonths(
+	ctx context.Context, wallets []views.Budget, months []report.Period, visit func(int, []views.Position, views.BlockScanner) error,
+) error {
+	positions, err := s.positions(ctx, wallets, boundariesOf(months))
+	if err != nil {
+		return err
+	}
+
+	spans := make([]views.Span, len(wallets))
+	for i := range wallets {
+		spans[i] = views.Span{Bucket: wallets[i].Buckets[0].ID, From: positions[i][0][0], To: positions[i][0][len(months)]}
+	}
+	return s.views.ScanSpans(ctx, spans, func(i int, scan views.BlockScanner) error { return visit(i, positions[i][0], scan) })
+}
