@@ -108,7 +108,7 @@ var pageCalls = map[string][2]string{
 	"code":      {"CouponService/GetCode", "id=CODE"},
 	"customer":  {"CouponService/ListCustomerCodes", "id=c-17"},
 	"erasure":   {"CustomerService/GetErasure", "id=e-1"},
-	"report":    {"ReportService/GetReport", "funder=brand"},
+	"report":    {"ReportService/GetReport", "funder=brand&from=2026-03"},
 	"export":    {"ReportService/Export"},
 	"download":  {"ReportService/Export", "dataset=codes&budget=WELCOME"},
 	"entries":   {"LedgerService/ListEntries", "id=SPRING"},

@@ -115,8 +115,8 @@ func TestSupportChangesNoCampaign(t *testing.T) {
 func TestTasksOfFinance(t *testing.T) {
 	t.Parallel()
 	b := newBusyOffice(t).browserOf(t, "finance")
-	b.open("report").has(t, "SPRING")
-	b.open("report?kind=wallets").has(t, "Owed to customers")
+	b.open("report?from=2026-03&kind=campaigns").has(t, "SPRING")
+	b.open("report?from=2026-03&kind=wallets").has(t, "Owed to customers")
 
 	for _, query := range []string{
 		"dataset=entries", "dataset=orders", "dataset=codes", "dataset=statements", "dataset=report", "dataset=activity", "format=parquet",

@@ -165,5 +165,5 @@ func TestDownloads(t *testing.T) {
 			t.Errorf("%s has status %d and the headers %v", query, p.status, p.header)
 		}
 	}
-	b.open("report?kind=wallets").has(t, "Owed to customers", "<b>480</b>")
+	b.open("report?from=2026-03&kind=wallets").has(t, "Owed to customers", "<b>480</b>")
 }

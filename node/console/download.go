@@ -17,6 +17,9 @@ const downloadWriteTimeout = 30 * time.Second
 // allSales is the key of the sales that include orders without a benefit.
 const allSales = "all-sales"
 
+// revenueByWallet is the key of the revenue details that have each wallet's roll-forward.
+const revenueByWallet = "revenue-by-wallet"
+
 // option is a form choice with the API value that it stands for.
 type option[T any] struct {
 	Key, Name string
@@ -40,6 +43,8 @@ var (
 		{"journal", "Journal", cofferv1.ExportDataset_EXPORT_DATASET_JOURNAL},
 		{"revenue", "Revenue of credits and gift cards", cofferv1.ExportDataset_EXPORT_DATASET_REVENUE},
 		{"postings", "Postings of that revenue", cofferv1.ExportDataset_EXPORT_DATASET_POSTINGS},
+		{"revenue-details", "Credits sold and taken back", cofferv1.ExportDataset_EXPORT_DATASET_REVENUE_DETAILS},
+		{revenueByWallet, "Revenue by wallet", cofferv1.ExportDataset_EXPORT_DATASET_REVENUE_DETAILS},
 		{"activity", "Administrative activity", cofferv1.ExportDataset_EXPORT_DATASET_ACTIVITY},
 	}
 	formats = []option[cofferv1.ExportFormat]{
@@ -74,21 +79,28 @@ func (v *visit) exportForm() (*page, error) {
 	return v.exportPage(nil), nil
 }
 
-func (v *visit) exportPage(problem *userError) *page {
-	offered := slices.DeleteFunc(slices.Clone(datasets), func(o option[cofferv1.ExportDataset]) bool {
+// offeredDatasets returns those that the visitor may export.
+func offeredDatasets(v *visit) []option[cofferv1.ExportDataset] {
+	return slices.DeleteFunc(slices.Clone(datasets), func(o option[cofferv1.ExportDataset]) bool {
 		if !v.CanSee("report") { // marketing may export only codes
 			return o.Key != "codes"
 		}
 		return o.value == cofferv1.ExportDataset_EXPORT_DATASET_SALES && !v.May(cofferv1connect.ReportServiceGetSalesProcedure)
 	})
+}
 
+func (v *visit) exportPage(problem *userError) *page {
+	offered := offeredDatasets(v)
 	d := &exportData{
 		Dataset: v.argOr("dataset", offered[0].Key), Format: v.arg("format"), Budget: v.arg("budget"), From: v.arg("from"), To: v.arg("to"),
 		Datasets: offered, Formats: formats, Error: problem,
 	}
 	p := &page{Title: "Export", Area: "Export", Name: "export", Data: d, CLI: "coffer export " + shellQuote(d.Dataset)}
-	if d.Dataset == allSales {
+	switch d.Dataset {
+	case allSales:
 		p.CLI = "coffer export sales --all-orders"
+	case revenueByWallet:
+		p.CLI = "coffer export revenue-details --by-wallet"
 	}
 	if problem != nil {
 		p.Status = problem.status
@@ -152,9 +164,13 @@ func (v *visit) sendExport(file *attachment) error {
 
 	// All orders of a campaign or wallet have spent a benefit.
 	allOrders := v.arg("dataset") == allSales && v.arg("budget") == ""
-	stream, err := v.reports.Export(v.ctx, &cofferv1.ExportRequest{Dataset: dataset, Format: format, AllOrders: allOrders, Scope: &cofferv1.ReportScope{
+	scope := &cofferv1.ReportScope{
 		PeriodStart: v.arg("from"), PeriodEnd: v.arg("to"), TimeZone: v.argOr("zone", v.Zone()), Budget: v.arg("budget"), Funder: v.arg("funder"), Kind: reportKinds[v.arg("kind")],
-	}})
+	}
+
+	stream, err := v.reports.Export(v.ctx, &cofferv1.ExportRequest{
+		Dataset: dataset, Format: format, Scope: scope, AllOrders: allOrders, ByWallet: v.arg("dataset") == revenueByWallet,
+	})
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,7 @@ type reportData struct {
 	// Dataset is the export behind the page. Split replaces Tables on the tabs of shares and origins.
 	Dataset string
 	Split   []splitRow
+	Close   monthClose
 }
 
 // splitRow is the spending of a funder or an origin.
@@ -61,10 +62,24 @@ type reportTable struct {
 // reportKinds maps the kind parameter of reports and downloads to a budget kind.
 var reportKinds = map[string]cofferv1.BudgetKind{"campaigns": cofferv1.BudgetKind_BUDGET_KIND_PROMOTION, "wallets": cofferv1.BudgetKind_BUDGET_KIND_WALLET}
 
-// report serves one of reportTabs. They are separate because all but the first read every wallet or order.
+// report serves one of reportTabs. It opens on the revenue, or on the campaigns if there is none to see.
 func (v *visit) report() (*page, error) {
-	d := &reportData{From: v.arg("from"), To: cmp.Or(v.arg("to"), v.arg("from")), Funder: v.arg("funder")}
-	tab := reportTabs[max(0, slices.IndexFunc(reportTabs, func(t option[string]) bool { return t.Key == v.arg("kind") }))]
+	if v.arg("kind") == "" {
+		var d reportData
+		p, err := d.load(v, "revenue")
+		if len(d.GetRevenue()) > 0 {
+			return p, err
+		}
+	}
+	return new(reportData).load(v, v.arg("kind"))
+}
+
+// load reads the report of a tab, by default for the last closed month.
+func (d *reportData) load(v *visit, kind string) (*page, error) {
+	d.From, d.Funder = v.arg("from"), v.arg("funder")
+	d.To = cmp.Or(v.arg("to"), d.From, lastClosedMonth(v.now.In(v.zone)))
+
+	tab := reportTabs[max(0, slices.IndexFunc(reportTabs, func(t option[string]) bool { return t.Key == kind }))]
 	d.Kind, d.Dataset = tab.Key, tab.value
 	for _, t := range reportTabs {
 		d.Kinds = append(d.Kinds, link{v.WithParam("kind", t.Key), t.Name, t == tab})
@@ -84,6 +99,8 @@ func (v *visit) report() (*page, error) {
 	d.GetReportResponse, d.Cutoff = res, cutoff.Format(time.RFC3339Nano)
 	d.To = cutoff.In(v.zone).Format(monthLayout)
 	d.From = cmp.Or(d.From, d.To)
+	d.Close = closeOf(v, d)
+
 	hasNamedFunder := slices.ContainsFunc(res.GetFunders(), func(r *cofferv1.ReportRow) bool { return r.GetFunder() != "" })
 	for _, t := range []reportTable{
 		{Title: "By campaign", RowLabel: "Campaign", Rows: res.GetBudgets()},

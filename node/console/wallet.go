@@ -28,10 +28,21 @@ type walletData struct {
 	// NextGrants are the grants that the page lists. AllGrants is the URL that lists the others too, if there are any.
 	NextGrants []*cofferv1.WalletGrant
 	AllGrants  string
+	// NextPacks and AllPacks are the same for the grants with a price.
+	NextPacks []*cofferv1.WalletPack
+	AllPacks  string
 
 	From, To string // dates as entered in the form
 	Usage    *walletUsage
 	walletStatement
+}
+
+// firstGrants returns the grants that the page lists and, if there are more, the URL that lists all.
+func firstGrants[T any](v *visit, grants []T) (first []T, all string) {
+	if len(grants) > shownGrants && v.arg("grants") == "" {
+		return grants[:shownGrants], v.WithParam("grants", "all")
+	}
+	return grants, ""
 }
 
 func (v *visit) wallet() (*page, error) {
@@ -52,10 +63,8 @@ func (v *visit) wallet() (*page, error) {
 	}
 
 	d := &walletData{Wallet: res.GetWallet(), Lifetime: res.GetLifetime(), Codes: codes.GetCoupons(), From: v.arg("from"), To: v.arg("to")}
-	d.NextGrants = d.GetGrants()
-	if len(d.NextGrants) > shownGrants && v.arg("grants") == "" {
-		d.NextGrants, d.AllGrants = d.NextGrants[:shownGrants], v.WithParam("grants", "all")
-	}
+	d.NextGrants, d.AllGrants = firstGrants(v, d.GetGrants())
+	d.NextPacks, d.AllPacks = firstGrants(v, d.GetPacks())
 	if d.Limits, err = v.limitRows(d.GetLimits()); err != nil {
 		return nil, err
 	}

@@ -138,7 +138,7 @@ func TestNoDeadEnds(t *testing.T) {
 	b.open("budget?id=WELCOME").lacks(t, w.codeID) // an unused personal code is not a top code
 	b.fill(b.open("refund?id=o-6&benefit=gift&attempt=1"), "amount", "1.25", "reason", "r")
 	b.open("entries?id=WELCOME").has(t, ">+1.25<", ">-1.25<") // a refund moves money from spent to available
-	b.open("report?kind=wallets").has(t, "Owed by customers")
+	b.open("report?from=2026-03&kind=wallets").has(t, "Owed by customers")
 	b.open("cases?kind=APPROVAL_ASKED").lacks(t, "requested CLOSE")
 	b.open("close-case?id=HELD_TWICE/o-3/coupon").has(t, "<h1>Close case: Benefit held twice (o-3/coupon)<")
 	b.open("settle-payment?id=p-1").has(t, "99.90 BRL", "<option selected></option>") // no outcome is preselected
