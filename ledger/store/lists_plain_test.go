@@ -113,9 +113,10 @@ func TestNewAttemptsAreIndexedWithoutTheirReservations(t *testing.T) {
 		}
 	}
 	s.RaiseFormat()
-	s.Must(reserveFor("raised", "c1"))
+	s.Batch(ledger.BucketID{Budget: storetest.Budget("spring")}, reserveFor("raised", "c1"), reserveFor("together", "c2"))
+	s.Must(reserveFor("alone", "c1")) // one read costs less than removing the attributes from its pointer
 	followWithoutReservations(s)
-	wantOrders(t, "indexed without a read", listOrders(s, lists.Query{}, 0), "plain", "raised")
+	wantOrders(t, "indexed without a read", listOrders(s, lists.Query{}, 0), "plain", "raised", "together")
 	wantOrders(t, "by attribute", listOrders(s, lists.Query{Attributes: reserveFor("", "c1").Attributes}, 0), "raised")
 }
 
@@ -142,7 +143,7 @@ func TestDamagedAttributesAreReadFromTheReservations(t *testing.T) {
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
 	indexAll(s)
 	c := reserveFor("o", "c1")
-	s.Must(c)
+	s.Batch(ledger.BucketID{Budget: c.Budget}, reserveFor("other", "c2"), c)
 	pointers := s.Rows(s.Keys.Table(schema.TableOutbox).All())
 	last := pointers[len(pointers)-1]
 	last.Value[len(last.Value)-len("c1")-1]++ // the length of the value

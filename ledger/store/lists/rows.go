@@ -147,7 +147,7 @@ func (x indexer) putChanged(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, en
 	for _, at := range a.FormerAttributes() { // the index may have read them from an outbox pointer after they changed
 		tx.Clear(x.keys.With(key.Tenant, at).Attempt(key, a))
 	}
-	if onlyRaise(entries, a) {
+	if keepHolding(entries, a) {
 		return
 	}
 
@@ -175,21 +175,26 @@ func (x indexer) putChanged(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, en
 	}
 }
 
-// onlyRaise reports whether entries are the adjustments that follow the opening of a hold, and cannot have ended it. The
-// row of the opening entry then stays, until a later entry changes the state.
-func onlyRaise(entries []*ledger.Entry, a *ledger.Attempt) bool {
-	if len(a.Receipts) < 2 || a.Receipts[0].Outcome.State != ledger.StateReserved {
+// keepHolding reports whether entries are the latest adjustments of an unpaid hold that had money before each of them.
+// Its row then stays, until a later entry changes the state.
+func keepHolding(entries []*ledger.Entry, a *ledger.Attempt) bool {
+	last := a.LastAdjustment()
+	if last == nil || last.Outcome.Seq != entries[len(entries)-1].Seq {
+		return false
+	}
+	if last.Outcome.State != ledger.StateReserved || last.Outcome.Committed > 0 {
 		return false
 	}
 
-	next, last := &a.Receipts[1], entries[len(entries)-1]
-	complete := next.Adjustment != nil && int(next.Adjustment.Entries) == len(entries) && next.Outcome.Seq == last.Seq
-	mayEnd := func(en *ledger.Entry) bool {
-		return en.Type != ledger.EntryAdjust || en.Attempt != a.Number || en.Delta.Reserved < 0
+	// A hold of 12 after +2 was 10 before. After +12 it was 0, so it may have been released.
+	held := last.Outcome.Held
+	for _, en := range slices.Backward(entries) {
+		held -= en.Delta.Reserved
+		if en.Type != ledger.EntryAdjust || en.Attempt != a.Number || held <= 0 {
+			return false
+		}
 	}
-
-	// A zero-cost hold ends without moving money, so the first entry must add some.
-	return complete && entries[0].Delta.Reserved > 0 && !slices.ContainsFunc(entries, mayEnd)
+	return true
 }
 
 // putIDs indexes a reservation by the payment, refund or operation ID of an entry's command, and by the entry's

@@ -133,15 +133,15 @@ func (b *Books) pointerTo(k *Bucket, blocks []sealedBlock, i int, format uint64)
 	}
 
 	// From format 5 on, the index removes the attributes again, and such a pointer cannot join a bundle. That costs more
-	// than the reads of a wallet's one attempt, or of a few attempts in a batch that is wide enough for a bundle.
-	loneWalletAttempt := len(attributes) == 1 && b.budgetRow(id.Budget).Value.Kind == ledger.KindWallet
+	// than the reads of one attempt, or of a few attempts in a batch that is wide enough for a bundle.
+	loneAttempt := len(attributes) == 1
 	fewInWideBatch := len(attributes) <= fewAttempts && len(b.modified) > wideBatch
 
 	switch {
 	case !k.Value.Time.Equal(b.now): // use a basic pointer, because the index cannot take the block's time as the start time
 	case len(attributes) == 0:
 		return schema.EncodePlainPointer(id, first)
-	case format >= schema.Format5 && (loneWalletAttempt || fewInWideBatch):
+	case format >= schema.Format5 && (loneAttempt || fewInWideBatch):
 	case format >= schema.Format3:
 		if v := schema.EncodeAttributePointer(id, first, attributes); len(v) <= schema.MaxPointerBytes {
 			return v
