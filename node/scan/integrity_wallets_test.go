@@ -103,6 +103,30 @@ func TestIntegrityVerifiesOnlyChangedWallets(t *testing.T) {
 	})
 }
 
+func TestIntegrityVerifiesAWalletWhenItsHoldEnds(t *testing.T) {
+	for _, end := range []ledger.Op{ledger.OpCommit, ledger.OpRelease, ledger.OpExpire} {
+		withFollowedWallets(t, func(w *followedWallets) {
+			w.must(storetest.OnBudget(ledger.OpFund, "w1", "f1", 5))
+			w.wantPass(1, 0)
+
+			hold := storetest.Reserve("w1", "o", 3)
+			hold.Wallet = true
+			w.must(hold)
+
+			// The later check must include the hold's own block.
+			blocks := w.store.Rows(w.store.Keys.BlocksAfter(ledger.BucketID{Budget: hold.Budget}, 0))
+			w.wantPass(0, 0)
+			w.store.Set(blocks[len(blocks)-1].Key, []byte("x"))
+
+			w.changeLeader()
+			time.Sleep(hold.TTL)
+			w.must(storetest.On(end, "o", "", 0))
+			w.wantPass(2, 1)
+			w.wantFrozen("w1")
+		})
+	}
+}
+
 func TestDailyReplayFindsDamageInAnIdleWallet(t *testing.T) {
 	long.Test(t)
 	withFollowedWallets(t, func(w *followedWallets) {

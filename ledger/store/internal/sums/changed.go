@@ -21,6 +21,20 @@ const (
 	maxWaiting = 64
 )
 
+// onlyHolds reports whether a block moves money only into the holds of orders. Such a block needs no mark: a later entry
+// spends or returns that money, and its mark covers both. A cart that is held, changed and paid thus costs one check instead
+// of three. A hold of nothing may have to wait for the full replay.
+func onlyHolds(b *ledger.Block) bool {
+	for i := range b.Entries {
+		en := &b.Entries[i]
+		keepsHold := en.Type == ledger.EntryAdjust && en.Delta.Reserved >= 0
+		if en.Type != ledger.EntryReserve && !keepsHold {
+			return false
+		}
+	}
+	return true
+}
+
 func (s *Store) marks(partition uint64) schema.Key { return s.key(queueChanged).Uint(partition) }
 
 func (s *Store) mark(id ledger.BucketID) schema.Key {
@@ -101,7 +115,8 @@ func (s *Store) readMarks(r kv.Reader, partitions []uint64, from []byte, limit i
 }
 
 // TakeChanged removes the next marks of ascending partitions, and returns about limit of their buckets. Every wallet with new
-// blocks is marked, but a campaign only by exception. from is nil or a previous call's next, which is nil at the end.
+// blocks is marked, at the latest when its holds end, but a campaign only by exception.
+// from is nil or a previous call's next, which is nil at the end.
 func (s *Store) TakeChanged(tx kv.Tx, partitions []uint64, from []byte, limit int) (ids []ledger.BucketID, next []byte, err error) {
 	marks, more, err := s.readMarks(tx.Snapshot(), partitions, from, limit)
 

@@ -64,6 +64,8 @@ type update struct {
 	// cursors is nil for a bucket whose cursor or budget is damaged.
 	cursors  map[ledger.BucketID]*cursor
 	modified map[ledger.BucketID]bool
+	// toVerify holds the buckets with a block that calls for an integrity check.
+	toVerify map[ledger.BucketID]bool
 	// changes holds the rows of the finest level, from which flush derives the others.
 	changes map[rowID]*figures
 	// moves holds each tenant's change to the row of subMoves.
@@ -80,7 +82,7 @@ const (
 func (s *Store) newUpdate(tx kv.Tx) *update {
 	return &update{
 		s: s, tx: tx, cursors: map[ledger.BucketID]*cursor{}, modified: map[ledger.BucketID]bool{},
-		changes: map[rowID]*figures{}, moves: map[string]*figures{},
+		changes: map[rowID]*figures{}, moves: map[string]*figures{}, toVerify: map[ledger.BucketID]bool{},
 	}
 }
 
@@ -187,6 +189,7 @@ func (u *update) add(b *ledger.Block, known effects) bool {
 	}
 
 	u.modified[b.Bucket] = true
+	u.toVerify[b.Bucket] = u.toVerify[b.Bucket] || !onlyHolds(b)
 	u.doubt(tenant, c.advance(b, known, u.emitter(tenant)))
 
 	switch {
@@ -227,7 +230,7 @@ func (u *update) flush() error {
 	for id := range u.modified {
 		c := u.cursors[id]
 		u.tx.Set(u.s.key(subCursors).Bucket(id), c.encode())
-		if c.class != campaigns { // the integrity scanner visits every campaign anyway
+		if u.toVerify[id] && c.class != campaigns { // the integrity scanner visits every campaign anyway
 			changed = append(changed, id)
 		}
 	}
