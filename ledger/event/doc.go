@@ -37,9 +37,13 @@
 // # Milestones
 //
 // A [Milestone] is an event of a whole order or of a payment. It is not a ledger entry, because an order may have no
-// benefit and a payment has no bucket. The transaction that makes the change writes it into the outbox itself, in one
-// partition per tenant, so a batch adds one row and no read. Its sequence increases with gaps. Consumers of earlier
-// releases reject unknown types, so a [Filter] must ask for milestones.
+// benefit and a payment has no bucket. The transaction that makes the change writes it into the outbox itself, with no
+// read. Its sequence increases with gaps. Consumers of earlier releases reject unknown types, so a [Filter] must ask for
+// milestones.
+//
+// The milestones of an order and its payments share a partition, which the order's ID selects, so that all nodes deliver
+// those of one tenant. An order that began before store format 8, or with a payment, stays in its tenant's partition.
+// The milestones of limits and erasures are there too.
 //
 // # JSON
 //

@@ -52,6 +52,9 @@ type Row struct {
 	Paid time.Time
 	// Idle is when a cart last changed, if it is unpaid and has no benefit.
 	Idle time.Time
+	// OwnPartition is set if the order's ID selects the partition of its milestones. It never changes, so that no
+	// milestone overtakes an earlier one.
+	OwnPartition bool
 }
 
 // Committed identifies a completed CommitOrder by the hash of its payment ID and the revision that it paid for.

@@ -147,7 +147,10 @@ func (b *batch) flush() (writes attemptWrites) {
 	b.codes.Flush()
 	writeDemand(b.tx, b.demand)
 	writes.blocks = b.books.Flush(b.incarnation, b.format)
-	b.s.keys.PutMilestones(b.tx, b.incarnation, len(writes.blocks), b.now, b.usage.FlushAlerts(b.rows.Milestones()))
+
+	milestones := b.rows.Milestones()
+	b.usage.FlushAlerts(&milestones)
+	milestones.Put(b.s.keys, b.tx, b.incarnation, len(writes.blocks), b.now)
 	return writes
 }
 

@@ -85,7 +85,8 @@ func TestCostOfFullBatches(t *testing.T) {
 				return own(id, 1, code, card(id, 10), from("ship", 3), from("small", 1))
 			}},
 			{"one fewer", 3.2, 6.3, func(id string) ledger.Command { return own(id, 2, code, card(id, 9), from("ship", 4)) }},
-			{"commit", 3.2, 6.3, func(id string) ledger.Command { return whole(ledger.OpCommitOrder, id, 2) }},
+			// The orders' events take a row in each partition.
+			{"commit", 3.2, 6.4, func(id string) ledger.Command { return whole(ledger.OpCommitOrder, id, 2) }},
 			{"metered hold", 3.1, 4.1, func(id string) ledger.Command { return metered(ledger.OpHold, id, id, 50) }},
 			{"settlement", 3.1, 3.1, func(id string) ledger.Command { return metered(ledger.OpSettle, id, id, 30) }},
 			{"redemption", 8.2, 5.3, func(id string) ledger.Command { return s.redemption(code.Code, id) }},

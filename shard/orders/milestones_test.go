@@ -151,3 +151,68 @@ func TestPaidEventListsOnlyWhatWasSpent(t *testing.T) {
 	s.wantEvents("o", "order.paid 1 p: A 10, gift 0")
 	s.wantEventsToAddUp("A", "gift")
 }
+
+// partitionsOf returns the partitions of the milestones of the orders with a prefix. Each order must have only one.
+func (s *shop) partitionsOf(prefix string) map[uint64]bool {
+	s.t.Helper()
+	all, byOrder := map[uint64]bool{}, map[string]uint64{}
+	for _, e := range s.milestones(event.Filter{Types: event.MilestoneTypes()}) {
+		id := e.Milestone.Order
+		if !strings.HasPrefix(id, prefix) {
+			continue
+		}
+
+		if earlier, ok := byOrder[id]; ok {
+			wantValue(s.t, "the partition of "+id, e.At.Partition, earlier)
+		}
+		all[e.At.Partition], byOrder[id] = true, e.At.Partition
+	}
+	return all
+}
+
+func (s *shop) failPayment(id string) {
+	s.t.Helper()
+	r := payment.Request{Tenant: tenant, ID: "failed-" + id, Order: id, Amount: 90, Currency: "BRL", Channel: "bank"}
+	_, err := s.Jobs.StartPayment(s.t.Context(), r.Normalize())
+	s.check(err)
+
+	report := payment.Report{Result: payment.ResultFailed, Source: payment.ByCaller}
+	_, err = s.Jobs.ReportPayment(s.t.Context(), payments.Key{Tenant: tenant, ID: r.ID}, report)
+	s.check(err)
+}
+
+func TestAnOrderKeepsThePartitionOfItsEvents(t *testing.T) {
+	t.Parallel()
+	s := openShop(t, storetest.NewAtFormat(t, schema.Format7))
+	s.budget("A", 2, 100_000)
+	s.budget("B", 2, 100_000)
+
+	each := func(prefix string, n int, steps ...func(id string)) {
+		for i := range n {
+			for _, step := range steps {
+				step(fmt.Sprint(prefix, i))
+			}
+		}
+	}
+	begin := func(id string) {
+		s.must(hold(id, 1, from("A", 10)))
+		s.must(whole(ledger.OpReleaseOrder, id, 1))
+	}
+	changeBudget := func(id string) { s.must(hold(id, 2, from("B", 10))) }
+	buyAndReturn := func(id string) {
+		s.must(paidBy(id, "p-"+id, 2))
+		s.must(refundOf(id, "r-"+id, everything))
+	}
+
+	each("old-", 4, begin)
+	s.RaiseFormat()
+	each("old-", 4, changeBudget, s.failPayment, buyAndReturn)
+	each("payment-first-", 4, s.failPayment, begin, changeBudget, buyAndReturn)
+	each("new-", 4, begin, changeBudget, s.failPayment, buyAndReturn)
+	each("new-cart-", 96, begin)
+
+	wantValue(t, "partitions of old orders", len(s.partitionsOf("old-")), 1)
+	wantValue(t, "partitions of orders that began with a payment", len(s.partitionsOf("payment-first-")), 1)
+	wantValue(t, "partitions of new orders", len(s.partitionsOf("new-")), schema.Partitions)
+	s.Audit()
+}

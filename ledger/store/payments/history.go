@@ -151,7 +151,10 @@ func (d *paymentTxn) announce(tx kv.Tx, view *payment.View, old *payment.Payment
 	if err != nil {
 		return err
 	}
-	d.store.keys.PutMilestones(tx, incarnation, 0, d.now, map[string][]event.Milestone{p.Tenant: {m}})
+
+	var milestones schema.Milestones
+	milestones.AddOfOrder(new(d.history.Row()), m)
+	milestones.Put(d.store.keys, tx, incarnation, 0, d.now)
 	return nil
 }
 

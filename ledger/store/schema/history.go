@@ -223,6 +223,7 @@ const (
 	orderAttributes
 	orderPaid
 	orderIdle
+	orderOwnPartition
 )
 
 // orderTags appends what formats 4 to 8 add to an order's row.

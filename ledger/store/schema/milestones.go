@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"maps"
 	"slices"
@@ -12,28 +13,96 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/order"
 )
 
-// milestoneBucket stands for the bucket of a tenant's milestones, and so selects their partition.
+// milestoneBucket stands for the bucket of a tenant's milestones, and so selects the tenant's partition.
 func milestoneBucket(tenant string) ledger.BucketID {
 	return ledger.BucketID{Budget: ledger.BudgetID{Tenant: tenant}}
 }
 
-// PutMilestones appends milestones to the outbox (format 4). pointers is the number of outbox rows that the transaction
-// has written so far.
-func (s *Keys) PutMilestones(tx kv.Tx, incarnation uint64, pointers int, at time.Time, byTenant map[string][]event.Milestone) {
-	if len(byTenant) == 0 {
+// milestoneStream identifies the milestones that can share an outbox row.
+type milestoneStream struct {
+	tenant    string
+	partition uint64
+}
+
+func (s milestoneStream) compare(other milestoneStream) int {
+	return cmp.Or(cmp.Compare(s.tenant, other.tenant), cmp.Compare(s.partition, other.partition))
+}
+
+// streamOf returns the stream of an order and its payments.
+func streamOf(o *order.Row) milestoneStream {
+	if o.OwnPartition {
+		return milestoneStream{o.Tenant, ledger.Hash64(0, o.Tenant, o.ID) >> 32 % Partitions}
+	}
+	return milestoneStream{o.Tenant, PartitionOf(milestoneBucket(o.Tenant))}
+}
+
+// Milestones collects the milestones of one transaction. The zero value is empty.
+type Milestones struct {
+	byStream map[milestoneStream][]event.Milestone
+	// spread is set if an order has its own partition, and the store thus has format 8.
+	spread bool
+}
+
+// AddOfOrder adds milestones of an order or its payments.
+func (m *Milestones) AddOfOrder(o *order.Row, added ...event.Milestone) {
+	if len(added) == 0 {
 		return
 	}
-	for _, tenant := range slices.Sorted(maps.Keys(byTenant)) {
-		partition := PartitionOf(milestoneBucket(tenant))
+	if m.byStream == nil {
+		m.byStream = map[milestoneStream][]event.Milestone{}
+	}
+
+	stream := streamOf(o)
+	m.spread = m.spread || o.OwnPartition
+	m.byStream[stream] = append(m.byStream[stream], added...)
+}
+
+// Add adds milestones to their tenant's partition.
+func (m *Milestones) Add(tenant string, added ...event.Milestone) {
+	m.AddOfOrder(&order.Row{Tenant: tenant}, added...)
+}
+
+// Put appends the milestones to the outbox (format 4). pointers is the number of outbox rows that the transaction has
+// written so far.
+func (m *Milestones) Put(keys *Keys, tx kv.Tx, incarnation uint64, pointers int, at time.Time) {
+	if len(m.byStream) == 0 {
+		return
+	}
+
+	signals := map[uint64][]byte{}
+	for _, stream := range slices.SortedFunc(maps.Keys(m.byStream), milestoneStream.compare) {
 		var value []byte
-		for rest := byTenant[tenant]; len(rest) > 0; pointers++ {
-			value, rest = EncodeMilestones(tenant, at, rest)
-			key, offset := s.Outbox(incarnation, partition, uint16(pointers))
+		for rest := m.byStream[stream]; len(rest) > 0; pointers++ {
+			value, rest = EncodeMilestones(stream.tenant, at, rest)
+			key, offset := keys.Outbox(incarnation, stream.partition, uint16(pointers))
 			tx.SetStampedKey(key, offset, value)
 		}
+
 		sum := sha256.Sum256(value)
-		tx.Set(s.Signal(partition), sum[:8]) // a new value each time, so that watches fire
+		signals[m.signalOf(stream)] = sum[:8] // a new value each time, so that watches fire
 	}
+
+	for signal, value := range signals {
+		tx.Set(keys.Signal(signal), value)
+	}
+}
+
+// signalOf returns the signal that wakes a stream's readers. The orders of a busy batch share [Keys.SignalToAll].
+func (m *Milestones) signalOf(stream milestoneStream) uint64 {
+	const fewStreams = Partitions / 4
+	if m.spread && len(m.byStream) > fewStreams {
+		return Partitions
+	}
+	return stream.partition
+}
+
+// PutMilestones is like [Milestones.Put] for milestones that belong in their tenant's partition.
+func (s *Keys) PutMilestones(tx kv.Tx, incarnation uint64, pointers int, at time.Time, byTenant map[string][]event.Milestone) {
+	var all Milestones
+	for tenant, milestones := range byTenant {
+		all.Add(tenant, milestones...)
+	}
+	all.Put(s, tx, incarnation, pointers, at)
 }
 
 // EncodeMilestones encodes an outbox row with at least one of the milestones, and returns those that did not fit.

@@ -58,10 +58,12 @@ func (e *enc) orderRecord(o *order.Row) {
 	})
 	e.tagged(orderPaid, !o.Paid.IsZero(), func() { e.time(o.Paid) })
 	e.tagged(orderIdle, !o.Idle.IsZero(), func() { e.time(o.Idle) })
+	e.mark(orderOwnPartition, o.OwnPartition)
 }
 
 func (d *dec) orderRecord(o *order.Row) {
 	d.tagged(orderAttributes, func() { o.Named, o.Attributes = d.time(), d.attributes() })
 	d.tagged(orderPaid, func() { o.Paid = d.time() })
 	d.tagged(orderIdle, func() { o.Idle = d.time() })
+	o.OwnPartition = d.mark(orderOwnPartition)
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/cell"
@@ -27,6 +26,8 @@ type Order struct {
 	carrier      *Row
 	reservations kv.Rows
 	history      history.Rows
+	// unannounced is set if no earlier transaction can have written a milestone of the order or its payments.
+	unannounced bool
 	// firstBenefits saves an allocation for Order.Benefits.
 	firstBenefits [2]*ledger.Reservation
 }
@@ -37,18 +38,12 @@ func (s *Rows) Order(k ledger.OrderKey) *Order { return s.orders[k] }
 // HasOrders reports whether the batch has a whole-order command.
 func (s *Rows) HasOrders() bool { return len(s.orders) > 0 }
 
-// Milestones returns the events of the batch's orders, by tenant.
-func (s *Rows) Milestones() (byTenant map[string][]event.Milestone) {
+// Milestones returns the events of the batch's orders. Call it after Flush, which chooses the partitions of new orders.
+func (s *Rows) Milestones() (all schema.Milestones) {
 	for _, o := range s.sortedOrders {
-		if len(o.Milestones) == 0 {
-			continue
-		}
-		if byTenant == nil {
-			byTenant = map[string][]event.Milestone{}
-		}
-		byTenant[o.Tenant] = append(byTenant[o.Tenant], o.Milestones...)
+		all.AddOfOrder(&o.Row, o.Milestones...)
 	}
-	return byTenant
+	return all
 }
 
 // prefetchOrders issues the read of the reservations of each order that has a whole-order command. It reads in key
@@ -190,9 +185,14 @@ func (s *Rows) readOverfull(o *Order) ([]kv.KeyValue, error) {
 // loadHistory completes an order whose row and reservations are loaded.
 func (s *Rows) loadHistory(o *Order) (err error) {
 	o.History, err = o.history.Wait(o.stored.Value)
-	if err != nil || !o.stored.Exists {
+	if err != nil {
 		return err
 	}
+	if !o.stored.Exists {
+		o.unannounced = len(o.History.Payments) == 0
+		return nil
+	}
+
 	if p := o.stored.Value.Pending; p != nil && p.Phase < order.Raise {
 		return schema.Corrupt("order "+ledger.Excerpt(o.ID), errors.New("its pending change has no phase"))
 	}
@@ -243,6 +243,7 @@ func (s *Rows) flushOrders() {
 			changed = changed || rowChanged
 		}
 		if o.History != nil && o.History.Format8 {
+			o.OwnPartition = o.OwnPartition || o.unannounced
 			o.history.IndexRefunds(s.tx, o.History)
 			if changed {
 				o.Stamp()

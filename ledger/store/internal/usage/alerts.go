@@ -81,8 +81,8 @@ func (s *Counters) NoteCause(c *ledger.Command, d *ledger.Decision) {
 	}
 }
 
-// FlushAlerts records the alerts that have become due, and adds their events to byTenant, which may be nil.
-func (s *Counters) FlushAlerts(byTenant map[string][]event.Milestone) map[string][]event.Milestone {
+// FlushAlerts records the alerts that have become due, and adds their events to milestones.
+func (s *Counters) FlushAlerts(milestones *schema.Milestones) {
 	for _, a := range s.raised {
 		used := a.counter.Value + a.counter.change
 		for _, percent := range a.limit.AlertsReached(used, a.maximum) {
@@ -90,15 +90,11 @@ func (s *Counters) FlushAlerts(byTenant map[string][]event.Milestone) map[string
 				continue
 			}
 
-			if byTenant == nil {
-				byTenant = map[string][]event.Milestone{}
-			}
-			byTenant[a.limit.Tenant] = append(byTenant[a.limit.Tenant], a.milestone(percent, used, s.now))
+			milestones.Add(a.limit.Tenant, a.milestone(percent, used, s.now))
 			a.Set(int64(percent))
 		}
 		a.Flush(s.tx, schema.Plus)
 	}
-	return byTenant
 }
 
 func (a *alert) milestone(percent int, used int64, now time.Time) event.Milestone {
