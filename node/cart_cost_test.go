@@ -3,12 +3,14 @@ package node
 import (
 	"context"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -42,21 +44,27 @@ func (s *flashSale) taughtCart(n int) (cmds []ledger.Command) {
 	return append(cmds, ledger.Command{Op: ledger.OpCommitOrder, Key: key, ID: "p" + id, Cart: paid})
 }
 
+// openMeteredShop creates the code of taughtCart, and starts three nodes. The meter also sees the commands.
+func (s *flashSale) openMeteredShop() *costMeter {
+	s.do([]ledger.Command{storetest.Create("welcome", 12, ledger.Policy{})})
+	s.do([]ledger.Command{storetest.OnBudget(ledger.OpFund, "welcome", "welcome", 1e9)})
+	terms := coupon.Terms{Uses: coupon.Unlimited, PerCustomer: 1}
+	_, _, err := s.store.Coupons.Create(s.Context(), coupon.Request{Budget: storetest.Budget("welcome"), Text: "WELCOME", Terms: terms})
+	s.check(err)
+
+	s.cfg.Reconcile.Grace, s.cfg.Reconcile.Interval = 2*time.Second, 2*time.Second
+	m := s.startMetered()
+	_, s.till = s.assemble("metered", m)
+	return m
+}
+
 // The counts include the commands, expiry, the followers with the relay, and the idle work of three nodes.
 func TestCostOfATaughtCart(t *testing.T) {
 	long.Test(t)
 	const carts, batch, tick = 2400, 120, 80 * time.Millisecond
 
 	onFlashSale(t, carts/2, schema.MaxFormat, func(s *flashSale) {
-		s.do([]ledger.Command{storetest.Create("welcome", 12, ledger.Policy{})})
-		s.do([]ledger.Command{storetest.OnBudget(ledger.OpFund, "welcome", "welcome", 1e9)})
-		terms := coupon.Terms{Uses: coupon.Unlimited, PerCustomer: 1}
-		_, _, err := s.store.Coupons.Create(s.Context(), coupon.Request{Budget: storetest.Budget("welcome"), Text: "WELCOME", Terms: terms})
-		s.check(err)
-
-		s.cfg.Reconcile.Grace, s.cfg.Reconcile.Interval = 2*time.Second, 2*time.Second
-		m := s.startMetered()
-		_, s.till = s.assemble("metered", m)
+		m := s.openMeteredShop()
 		defer s.till.exec.Drain(context.Background())
 
 		for first := 0; first < carts; first += batch {
@@ -80,6 +88,43 @@ func TestCostOfATaughtCart(t *testing.T) {
 			expired += int(o.parts.expiry.Status(s.Context()).Expired)
 		}
 		s.want("expired holds", expired, carts)
+	})
+}
+
+// Shoppers pause between their calls, so that no two calls share a batch, and no two changes of a wallet share a pass. The
+// counts include the same work as those of TestCostOfATaughtCart, and the check of the code. So they exceed those of a
+// cluster without a sink, whose carts have priced lines instead of quotes.
+func TestCostOfACartAtAShoppersPace(t *testing.T) {
+	long.Test(t)
+	const carts, gap, pause = 1200, 10 * time.Millisecond, 12*time.Second + time.Millisecond
+
+	onFlashSale(t, carts, schema.MaxFormat, func(s *flashSale) {
+		m := s.openMeteredShop()
+		defer s.till.exec.Drain(context.Background())
+
+		var shoppers sync.WaitGroup
+		for n := range carts {
+			shoppers.Go(func() {
+				cmds := s.taughtCart(n)
+				_, err := s.till.ledger.CheckCode(s.Context(), store.CodeQuery{
+					Tenant: "t1", Code: "WELCOME", Order: cmds[0].Key.Order, Attributes: cmds[0].Attributes, Count: store.CountIfCapped,
+				})
+				s.check(err)
+
+				for _, c := range cmds {
+					if c.Op == ledger.OpHoldOrder {
+						c.TTL += pause
+					}
+					s.do([]ledger.Command{c})
+					time.Sleep(pause)
+				}
+			})
+			time.Sleep(gap)
+		}
+		shoppers.Wait()
+		time.Sleep(s.cfg.Integrity.Interval)
+
+		m.expect(s.T, carts, storeCost{"commits": 3.7, "reads": 105, "writes": 62.4})
 	})
 }
 

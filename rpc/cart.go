@@ -129,7 +129,9 @@ func (s *cartService) checkCodes(ctx context.Context, order string, cart *pricin
 	var queries []store.CodeQuery
 	attributes := convert.AttributesOf(cart.Attributes)
 	for _, b := range cart.Codes {
-		queries = append(queries, store.CodeQuery{Tenant: tenantOf(ctx), Code: b.Code, Attributes: attributes, Order: order})
+		queries = append(queries, store.CodeQuery{
+			Tenant: tenantOf(ctx), Code: b.Code, Attributes: attributes, Order: order, Count: store.CountNever,
+		})
 	}
 
 	checks, errs := s.codes.runChecks(ctx, queries)

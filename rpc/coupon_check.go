@@ -102,7 +102,7 @@ func (s *couponService) runChecks(ctx context.Context, queries []store.CodeQuery
 func codeQueryOf(ctx context.Context, m *cofferv1.CheckCodeRequest) (q store.CodeQuery, r *ledger.Rejection) {
 	q = store.CodeQuery{
 		Tenant: tenantOf(ctx), Code: m.GetCode(), Attributes: convert.AttributesOf(m.GetAttributes()), Order: m.GetOrderId(),
-		Type: convert.CodeTypes.From(m.GetCodeType()),
+		Type: convert.CodeTypes.From(m.GetCodeType()), Count: store.CountIfCapped,
 		// A check normally has to name a customer, so that guesses can be rate limited. Operators and proposers need not
 		// name one, because they can already look up any code with GetCode.
 		Anonymous: hasRoleOrIsOperator(ctx, codeFinders),

@@ -27,6 +27,22 @@ type CodeQuery struct {
 	Order      string
 	// Anonymous permits a query that identifies no customer. Its failed guesses cannot be rate limited.
 	Anonymous bool
+	// Count says for which codes the caller needs [CodeCheck.Used].
+	Count UseCount
+}
+
+// UseCount selects the codes whose uses a check counts. Counting those of a shared code takes a read for each bucket.
+type UseCount uint8
+
+// Values of UseCount.
+const (
+	CountAlways   UseCount = iota
+	CountIfCapped          // only if the code has a maximum number of uses
+	CountNever
+)
+
+func (c UseCount) includes(unlimited bool) bool {
+	return c == CountAlways || c == CountIfCapped && !unlimited
 }
 
 // CodeCheck is the result of [Store.CheckCode].
@@ -39,7 +55,7 @@ type CodeCheck struct {
 	// Currency is the currency of the code's budget, and Available its available balance.
 	Currency  string
 	Available int64
-	// Used is the number of the code's uses.
+	// Used is the number of the code's uses, or 0 if [CodeQuery.Count] excludes the code.
 	Used int64
 	// CardEnds is when the credits of a gift card expire, or zero.
 	CardEnds time.Time
@@ -65,7 +81,7 @@ func (s *Store) CheckCodes(ctx context.Context, queries []CodeQuery) ([]CodeChec
 
 	var checks []*check
 	for i := range queries {
-		c := &check{index: i, guesser: guesserOf(ctx), codeType: queries[i].Type}
+		c := &check{index: i, guesser: guesserOf(ctx), codeType: queries[i].Type, count: queries[i].Count}
 		c.trial, errs[i] = s.trialOf(ctx, &queries[i])
 		if errs[i] == nil {
 			checks = append(checks, c)
@@ -137,11 +153,11 @@ func (s *Store) checkQuery(q *CodeQuery, c *ledger.Command) *ledger.Rejection {
 
 // checkCode runs the trial reserve c with the currency and bucket of its code's budget. Unless withOrder is set,
 // it treats the order as new.
-func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, withOrder bool) (check CodeCheck, reply ledger.Reply, err error) {
+func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, count UseCount, withOrder bool) (check CodeCheck, reply ledger.Reply, err error) {
 	resume := ledger.ResumeOrder(c.Key.Tenant, c.Key.Order)
 	var uses func() (int64, error)
 	hint, shared := b.s.sharedCodes.Get(redeem.Key{Tenant: c.Key.Tenant, ID: c.CodeID})
-	if shared || b.s.hints.remote() { // saves a round trip
+	if count.includes(hint.Unlimited) && (shared || b.s.hints.remote()) { // saves a round trip
 		hint.ID = cmp.Or(hint.ID, c.CodeID)
 		uses = b.s.Limits.ReadCodeUses(b.tx, c.Key.Tenant, hint.ID, shared, b.s.hints.of(hint.Budget).budget)
 	}
@@ -198,7 +214,11 @@ func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, withOrder bool
 	if !code.StateAt(b.now).Live() || code.Suspended() || before.State != ledger.BudgetOpen {
 		check.Available = held // the order keeps its hold, but cannot raise it
 	}
-	if code.ID != hint.ID || shared != (code.Kind == coupon.Shared) {
+
+	if !count.includes(code.Uses == coupon.Unlimited) {
+		return check, ledger.Reply{}, nil
+	}
+	if uses == nil || code.ID != hint.ID || shared != (code.Kind == coupon.Shared) {
 		uses = b.s.Limits.ReadCodeUses(b.tx, c.Key.Tenant, code.ID, code.Kind == coupon.Shared, &before.Budget)
 	}
 	check.Used, err = uses()

@@ -29,6 +29,7 @@ type check struct {
 	trial    ledger.Command
 	guesser  string
 	codeType ledger.CodeType
+	count    UseCount
 
 	// The other fields are results of the last attempt.
 	result CodeCheck
@@ -154,7 +155,7 @@ func (g *checkGroup) coverShares(c *ledger.Command) {
 
 func (g *checkGroup) try(c *check, withOrder bool) (err error) {
 	b := g.s.newDryBatch(g.tx, g.now, c.guesser)
-	c.result, c.reply, err = b.checkCode(c.trial, c.codeType, withOrder)
+	c.result, c.reply, err = b.checkCode(c.trial, c.codeType, c.count, withOrder)
 	if err != nil {
 		return err
 	}

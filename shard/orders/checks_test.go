@@ -166,6 +166,38 @@ func TestFullGroupOfChecks(t *testing.T) {
 	})
 }
 
+func TestCheckCountsUsesOnlyOnRequest(t *testing.T) {
+	const buckets = 12
+	for name, c := range map[string]struct {
+		count                   store.UseCount
+		maximum, used, counters int64
+	}{
+		"by default":        {store.CountAlways, coupon.Unlimited, 1, buckets},
+		"with a maximum":    {store.CountIfCapped, 1000, 1, buckets},
+		"without a maximum": {store.CountIfCapped, coupon.Unlimited, 0, 1},
+		"never":             {store.CountNever, 1000, 0, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onSale(t, nearby, func(s *shop, m *readMeter) {
+				s.budget("wide", buckets, 1200)
+				s.must(own("first", 1, s.code("WIDE20", "wide", coupon.Shared, coupon.Terms{Uses: c.maximum, PerCustomer: 1})))
+				m.reads.Store(0)
+
+				q := queryOf("buyer", "WIDE20")
+				q.Count = c.count
+				counts := m.Measure(func() {
+					check, err := s.CheckCode(s.t.Context(), q)
+					wantValue(s.t, "verdict", verdict(check, err), "")
+					wantValue(s.t, "uses", check.Used, c.used)
+				})
+
+				wantValue(s.t, "round trips", counts.Trips(), 3)
+				wantValue(s.t, "reads", m.reads.Load(), readsOfGroup-1+c.counters+readsOfCustomer)
+			})
+		})
+	}
+}
+
 // busyTrip is a round trip to a nearby store under load.
 const busyTrip = 20 * time.Millisecond
 

@@ -111,7 +111,9 @@ type SharedCodes struct {
 type Hint struct {
 	ID     string
 	Budget ledger.BudgetID
-	fold   bool
+	// Unlimited is set if the code has no maximum number of uses.
+	Unlimited bool
+	fold      bool
 }
 
 // Get returns the hint for the ID in a command, or false if the code is not known to be shared.
@@ -127,7 +129,7 @@ func (s *SharedCodes) Add(id string, code *coupon.Code) {
 	if code.Kind != coupon.Shared || code.State == coupon.Pending {
 		return
 	}
-	k, hint := Key{code.Budget.Tenant, id}, Hint{code.ID, code.Budget, code.Fold}
+	k, hint := Key{code.Budget.Tenant, id}, Hint{code.ID, code.Budget, code.Uses == coupon.Unlimited, code.Fold}
 	if known, _ := s.Get(k); known == hint {
 		return
 	}
