@@ -70,12 +70,13 @@ func (n *Node) server(h http.Handler, c *limitListener) (*server, error) {
 	return s, err
 }
 
-// isTrustedCommand reports whether r is a plain command call (see rpc.IsPlainCommand) on a trusted connection. A
+// isTrustedCommand reports whether r is a plain command or check (see rpc.IsPlainCommand) on a trusted connection. A
 // connection is trusted if its last request was authenticated, or if the node requires no tokens. One whose caller
 // should reconnect is left to net/http, which closes it.
 func isTrustedCommand(r *http.Request) bool {
 	k, _ := r.Context().Value(connectionKey{}).(*connection)
-	return k != nil && k.authenticated.Load() && !k.shouldReconnect() && rpc.IsPlainCommand(r)
+	trusted := k != nil && k.authenticated.Load() && !k.shouldReconnect()
+	return trusted && (rpc.IsPlainCommand(r) || rpc.IsPlainCheck(r))
 }
 
 // handler returns the handler for all of the node's endpoints.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -50,6 +51,26 @@ func TestPlainJSONAllocations(t *testing.T) {
 		}
 		if got > tc.limit {
 			t.Errorf("%s allocates %v times, want at most %v", tc.procedure, got, tc.limit)
+		}
+	}
+}
+
+func TestACheckoutHasOnlyPlainCalls(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		method, mediaType string
+		want              bool
+	}{
+		{"CouponService/CheckCode", "application/json; charset=utf-8", true},
+		{"CouponService/CheckCodes", "application/proto", true},
+		{"ReservationService/HoldCart", "application/json", true},
+		{"ReservationService/CommitOrder", "application/json", true},
+		{"CouponService/CheckCode", "application/grpc", false},
+		{"EventService/Subscribe", "application/json", false},
+	} {
+		r := &http.Request{URL: &url.URL{Path: "/coffer.v1." + c.method}, Header: http.Header{"Content-Type": {c.mediaType}}}
+		if got := IsPlainCommand(r) || IsPlainCheck(r); got != c.want {
+			t.Errorf("%s as %s: plain is %t, want %t", c.method, c.mediaType, got, c.want)
 		}
 	}
 }

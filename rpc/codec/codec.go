@@ -28,7 +28,7 @@ type binaryCodec struct{ *connectproto.BinaryCodec }
 
 type jsonCodec struct {
 	*connectproto.JSONCodec
-	// fast handles the common messages of orders and charges. Messages that it cannot handle go to JSONCodec.
+	// fast handles the common messages of orders, charges and codes. Messages that it cannot handle go to JSONCodec.
 	fast *fastjson.Codec
 }
 
@@ -44,6 +44,7 @@ func codecs() []connect.Codec {
 	fast := fastjson.New(
 		cofferv1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService"),
 		cofferv1.File_coffer_v1_credit_proto.Services().ByName("CreditService"),
+		cofferv1.File_coffer_v1_coupon_proto.Services().ByName("CouponService"),
 	)
 	return []connect.Codec{binaryCodec{connectproto.NewBinaryCodec()}, jsonCodec{strict, fast}}
 }

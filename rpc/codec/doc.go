@@ -5,6 +5,6 @@
 // Large messages are throttled. These measures are needed because a small request can use a lot of memory: a kilobyte
 // of gzip can expand to a megabyte, and two bytes can decode to a nested message.
 //
-// JSON messages for orders and charges are first passed to package rpc/internal/fastjson. Messages that fastjson cannot
+// JSON messages for orders, charges and codes are first passed to package rpc/internal/fastjson. Messages that fastjson cannot
 // handle, including every invalid message, go to protojson, so all decoding errors come from protojson.
 package codec
