@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/stack"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
@@ -84,6 +85,8 @@ func (b *batcher) wake() {
 
 // run forms and commits batches for as long as its lane is needed. If only is not nil, it runs one batch of that budget.
 func (b *batcher) run(only *budgetQueues) {
+	stack.Grow()
+
 	for more := true; more; {
 		// Yield so that callers that just got a reply, and commands about to be queued, can join this batch. Yielding
 		// costs nothing if no other goroutine is runnable.

@@ -40,6 +40,7 @@ cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db le
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
 internal/campaign: ledger ledger/coupon proto/gen
 internal/seeded:
+internal/stack:
 ledger: ledger/internal/lots ledger/internal/ownid
 ledger/internal/lots:
 ledger/internal/ownid:
@@ -76,7 +77,7 @@ ledger/redact:
 ledger/region: ledger ledger/casefile ledger/money ledger/coupon
 ledger/report: ledger
 ledger/saga: ledger ledger/casefile ledger/work
-ledger/store: ledger ledger/region ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/internal/books ledger/store/internal/cell ledger/store/internal/redeem ledger/store/internal/review ledger/store/internal/rows ledger/store/internal/usage ledger/store/internal/vault ledger/store/privacy ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/work ledger/internal/revision ledger/store/internal/tally ledger/money ledger/store/internal/history ledger/approval ledger/store/internal/sums ledger/internal/account
+ledger/store: internal/stack ledger ledger/region ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/internal/books ledger/store/internal/cell ledger/store/internal/redeem ledger/store/internal/review ledger/store/internal/rows ledger/store/internal/usage ledger/store/internal/vault ledger/store/privacy ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/work ledger/internal/revision ledger/store/internal/tally ledger/money ledger/store/internal/history ledger/approval ledger/store/internal/sums ledger/internal/account
 ledger/store/archiver: ledger ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/hints ledger/store/internal/history ledger/order ledger/internal/revision
 ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
 ledger/store/audit: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/sums ledger/store/internal/history ledger/store/internal/bundles
@@ -158,7 +159,7 @@ rpc/participant/participanttest: ledger/saga rpc/receiver
 rpc/receiver: ledger ledger/event ledger/payment rpc/inbox
 rpc/table: rpc/internal/spreadsheet rpc/internal/workbook ledger ledger/money
 rpc/tabular: rpc/internal/spreadsheet
-shard: ledger ledger/kv ledger/store/... shard/admission
+shard: internal/stack ledger ledger/kv ledger/store/... shard/admission
 shard/admission: ledger
 shard/executors: ledger/store shard shard/intake shard/orders shard/record
 shard/intake: ledger ledger/casefile ledger/fact ledger/store/... shard/admission

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/coffer-ledger/coffer/internal/stack"
 )
 
 // The checks of a tenant that arrive during one transaction share the next. A group is complete before its transaction
@@ -122,6 +124,7 @@ func (s *Store) updateChecks(q *checkQueue, change func()) {
 }
 
 func (s *Store) runCheckGroup(q *checkQueue) {
+	stack.Grow()
 	runtime.Gosched() // lets callers that are about to arrive join
 
 	var calls []*checkCall

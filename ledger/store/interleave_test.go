@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/distant"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -80,5 +82,32 @@ func TestInterleaveEndsAllCallsAtTheFirstError(t *testing.T) {
 	})
 	if n := far.Counts().Rounds; !errors.Is(err, failure) || ended != 7 || n != 1 {
 		t.Errorf("error %v, %d calls ended, %d rounds; want the failure, 7 and 1", err, ended, n)
+	}
+}
+
+func TestInterleaveRunsInSequenceOnTheEmbeddedEngine(t *testing.T) {
+	t.Parallel()
+	engine := testengine.Embedded(t, vfs.NewMem(), nil)
+	failure := errors.New("failure")
+
+	var steps []int
+	err := kv.Read(t.Context(), engine, kv.Options{Timeout: time.Minute}, func(r kv.Reader) error {
+		return db.Interleave(r, 4, func(r kv.Reader, i int) error {
+			if i == 2 {
+				return failure
+			}
+
+			steps = append(steps, i)
+			_, _, err := r.Get([]byte("key")).Wait()
+			steps = append(steps, i)
+			return err
+		})
+	})
+
+	if !errors.Is(err, failure) {
+		t.Errorf("got %v, want the failure", err)
+	}
+	if want := []int{0, 0, 1, 1}; !slices.Equal(steps, want) {
+		t.Errorf("the steps were %v, want %v", steps, want)
 	}
 }

@@ -67,6 +67,9 @@ type reader struct {
 	snapshot bool
 }
 
+// Synchronous implements kv.IsSynchronous.
+func (reader) Synchronous() bool { return true }
+
 // value is a completed point read. Reads are synchronous, because an in-process read is cheaper than a goroutine
 // handoff.
 type value struct {

@@ -56,6 +56,9 @@ func (t *tx) Range(r kv.Range, opt kv.RangeOptions) kv.Rows { return reader{tx: 
 // Snapshot implements kv.Tx.
 func (t *tx) Snapshot() kv.Reader { return reader{tx: t, snapshot: true} }
 
+// Synchronous implements kv.IsSynchronous.
+func (*tx) Synchronous() bool { return true }
+
 // newValue returns a point read result, allocated from a slab.
 func (t *tx) newValue(b []byte) *value {
 	if len(t.slab) == 0 {

@@ -19,11 +19,12 @@ const MaxParallel = 8
 // The calls run as coroutines, never concurrently, so they need no locks. A call is suspended when it waits for a read
 // that it issued through the Reader passed to it. It resumes when every other call is also waiting or has returned.
 // The calls therefore finish in no particular order, and must not read keys that another call writes. The first error
-// ends all calls. Interleave may be nested.
+// ends all calls. Interleave may be nested. If reads are synchronous, the calls simply run one after the other.
 func Interleave(r kv.Reader, n int, read func(r kv.Reader, i int) error) error {
-	if n == 1 {
-		return read(r, 0)
+	if n == 1 || kv.IsSynchronous(r) {
+		return inSequence(r, n, read)
 	}
+
 	in, nested := r.(*interleaver)
 	if !nested {
 		in = &interleaver{reader: r}
@@ -67,6 +68,15 @@ func Interleave(r kv.Reader, n int, read func(r kv.Reader, i int) error) error {
 			return errAbandoned
 		}
 	}
+}
+
+func inSequence(r kv.Reader, n int, read func(r kv.Reader, i int) error) error {
+	for i := range n {
+		if err := read(r, i); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Gather returns the result of read for each item, in the order of items. It overlaps the reads as [Interleave] does.

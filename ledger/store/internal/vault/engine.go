@@ -58,6 +58,8 @@ func (t *sealingTx) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
 
 func (t *sealingTx) Snapshot() kv.Reader { return reader{t.Tx.Snapshot(), t.vault} }
 
+func (t *sealingTx) Synchronous() bool { return kv.IsSynchronous(t.Tx) }
+
 func (t *sealingTx) Set(key, value []byte) {
 	if !t.vault.isSecret(key) {
 		t.Tx.Set(key, value)
@@ -89,6 +91,8 @@ type reader struct {
 	inner kv.Reader
 	vault *Vault
 }
+
+func (r reader) Synchronous() bool { return kv.IsSynchronous(r.inner) }
 
 func (r reader) Get(key []byte) kv.Value {
 	if !r.vault.isSecret(key) {
