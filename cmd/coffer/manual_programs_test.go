@@ -73,10 +73,26 @@ func TestPythonMeter(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	python := pythonWithAiohttp(t)
-	s := dev(t, io.Discard, "--temp")
 
-	out := foreign(t, "Python", "env", "PYTHONPATH=python", "COFFER_TEST_SERVER="+s.url, python, "-m", "unittest", "test_meter")
-	contains(t, out, "\nOK\n") // and so nothing was skipped
+	tokens := filepath.Join(t.TempDir(), "tokens.yaml")
+	args := []string{"env", "PYTHONPATH=python"}
+	for _, role := range []string{"operator", "service", "approver"} {
+		var token, problem strings.Builder
+		create := []string{"coffer", "token", "new", "--id", role, "--role", role, "--tenant", "*", "--file", tokens}
+		if run(t.Context(), create, &token, &problem, nil) != 0 {
+			t.Fatal(problem.String())
+		}
+		args = append(args, "COFFER_TEST_TOKEN_"+strings.ToUpper(role)+"="+strings.TrimSpace(token.String()))
+	}
+	s := dev(t, io.Discard, "--temp", "--tokens", tokens)
+
+	args = append(args, "COFFER_TEST_SERVER="+s.url, python, "-m", "unittest")
+
+	// On a busy machine, all classes together could outlast the time limit of one program.
+	for _, class := range []string{"Metering", "FinalCosts", "Approvals", "AnyOrder"} {
+		out := foreign(t, "Python", append(args, "test_meter."+class)...)
+		contains(t, out, "\nOK\n") // and so nothing was skipped
+	}
 }
 
 // The sample that sells credits leaves each wallet with what was paid for, in any order of webhooks and despite crashes.

@@ -13,7 +13,7 @@ import logging
 import sqlite3
 import time
 import uuid
-from typing import TYPE_CHECKING, AsyncIterator
+from typing import TYPE_CHECKING, AsyncIterator, NamedTuple
 
 from coffer import AsyncClient, CofferError
 
@@ -28,8 +28,15 @@ BATCH = 50  # concurrent settlements
 
 # The rejections of a settlement that may concern only what it takes beyond its hold.
 TOO_MUCH = {"DEBT_CAP", "INSUFFICIENT_BUDGET", "LIMIT_REACHED", "OVER_COMMIT"}
+NOT_APPROVED = {"APPROVAL_REQUIRED", "APPROVAL_REJECTED"}
 
 log = logging.getLogger(__name__)
+
+
+class _Refund(NamedTuple):
+    charge_id: str
+    id: str
+    amount: int
 
 
 class Meter:
@@ -38,6 +45,8 @@ class Meter:
     def __init__(self, coffer: AsyncClient, path: str) -> None:
         self._credits = coffer.credits
         self._reservations = coffer.reservations
+        self._ledger = coffer.ledger
+        self._approvals = coffer.approvals
         self._db = sqlite3.connect(path, isolation_level=None, timeout=0)
 
         # A second process would settle the calls that this one is still running, so it must fail to open the file.
@@ -53,7 +62,9 @@ class Meter:
         self._db.execute("UPDATE charges SET due = 0")  # the calls of the previous process have ended
 
         # owed is the final cost, less what the call is known to have paid. pause is the wait after the next rejection.
-        self._db.execute("CREATE TABLE IF NOT EXISTS finals (id TEXT PRIMARY KEY, cost INTEGER NOT NULL, owed INTEGER NOT NULL, due REAL, pause REAL)")
+        # asked is the call's _revision when a refund began to wait for approval.
+        self._db.execute("""CREATE TABLE IF NOT EXISTS finals
+                            (id TEXT PRIMARY KEY, cost INTEGER NOT NULL, owed INTEGER NOT NULL, due REAL, pause REAL, asked INTEGER)""")
         self._db.execute("CREATE INDEX IF NOT EXISTS finals_by_due ON finals (due)")
         self._db.execute("CREATE TEMP VIEW counts AS SELECT * FROM charges WHERE id NOT IN (SELECT id FROM finals)")
         self._db.execute("CREATE TEMP VIEW open_overruns AS SELECT rowid AS position, * FROM overruns WHERE id NOT IN (SELECT id FROM finals)")
@@ -88,10 +99,11 @@ class Meter:
         """States what a call cost in all, which replaces its count. Any process may do so, at any time and repeatedly.
 
         If the call is settled, the meter charges or refunds the difference. Of two different final costs, the last to
-        reach Coffer stands. So to write off a rejected difference, state what the call has paid.
+        reach Coffer stands, and voids a refund of the other that awaits approval. So to write off a rejected
+        difference, state what the call has paid.
         """
         _check_cost(cost)
-        self._db.execute("INSERT OR REPLACE INTO finals VALUES (?, ?, ?, 0, ?)", [charge_id, cost, cost, RETRY_SECONDS])
+        self._db.execute("INSERT OR REPLACE INTO finals VALUES (?, ?, ?, 0, ?, NULL)", [charge_id, cost, cost, RETRY_SECONDS])
 
     def succeeded_late(self, charge_id: str, cost: int) -> None:
         """Bills a call that you gave up on before it had cost anything. It is safe to repeat. Prefer set_final_cost."""
@@ -240,7 +252,7 @@ class Meter:
         return False
 
     async def _correct(self, charge_id: str, cost: int) -> bool:
-        """Makes one charge or refund towards the final cost of a settled call. Returns True if none is needed.
+        """Makes one charge, refund or void towards the final cost of a settled call. Returns True if none is needed.
 
         Each ID is numbered by what was read. So two processes that both find 80 missing send one command, which applies once.
         """
@@ -249,6 +261,19 @@ class Meter:
         owed = cost - paid
         self._db.execute("UPDATE finals SET owed = ? WHERE id = ? AND cost = ?", [owed, charge_id, cost])
 
+        # Waiting for approval must not make a cost the last one. It ends with the refund, or once another cost has acted.
+        (asked,) = self._db.execute("SELECT asked FROM finals WHERE id = ?", [charge_id]).fetchone()
+        if asked is not None and (owed >= 0 or asked != _revision(charges)):
+            return True
+
+        # 50 were paid, and a refund of 30 awaits approval. If the cost is 50 after all, nobody may approve that any more.
+        refund = _next_refund(charges, owed)
+        for requested in await self._requested_refunds(charges):
+            if requested != refund:
+                self._db.execute("UPDATE finals SET asked = NULL WHERE id = ?", [charge_id])
+                await self._reservations.resolve(order_id=requested.charge_id, benefit_key="$job", operation="OPERATION_REFUND", id=requested.id)
+                return False
+
         if owed > 0:
             # With the call's attributes, the difference counts against the same limits, and the same grants may pay.
             call = charges[0]
@@ -256,15 +281,29 @@ class Meter:
             await self._credits.charge(job_id=next_id, wallet=call["budget"], amount_minor=owed, currency=call["currency"], attributes=call["attributes"])
             return False
 
-        refundable = [charge for charge in charges if charge["committed_minor"] > charge["reversed_minor"]]
-        if owed == 0 or not refundable:
+        if refund is None:
             return True
 
-        last = refundable[-1]
-        amount = min(-owed, last["committed_minor"] - last["reversed_minor"])
-        next_id = _difference_id(last["order_id"], len(_own_refunds(last)) + 1)
-        await self._credits.refund(job_id=last["order_id"], amount_minor=amount, refund_id=next_id)
+        try:
+            await self._credits.refund(job_id=refund.charge_id, amount_minor=refund.amount, refund_id=refund.id)
+        except CofferError as error:
+            if error.reason in NOT_APPROVED:
+                self._db.execute("UPDATE finals SET asked = ? WHERE id = ? AND cost = ?", [_revision(charges), charge_id, cost])
+            raise
         return False
+
+    async def _requested_refunds(self, charges: list[Reservation]) -> list[_Refund]:
+        """Returns the refunds for which any meter has asked for approval. A rejected or expired request can be reopened."""
+        refunds: list[_Refund] = []
+
+        for charge in _refundable(charges):
+            timeline = (await self._ledger.explain_order(order_id=charge["order_id"]))["timeline"]
+            for approval_id in {event["about_id"] for event in timeline if event["about"] == "approval"}:
+                request = (await self._approvals.get_approval(approval_id=approval_id))["approval"]
+                if request["id"] == _next_refund_id(charge):
+                    refunds.append(_Refund(charge["order_id"], request["id"], request["amount_minor"]))
+
+        return refunds
 
     async def _read_charges(self, charge_id: str) -> list[Reservation]:
         """Returns the call's charge, and then those of its differences, including the rejected ones."""
@@ -288,16 +327,42 @@ def _difference_id(charge_id: str, number: int) -> str:
     return f"{charge_id}-final-{number}"
 
 
+def _revision(charges: list[Reservation]) -> int:
+    """Counts a call's charges and voided refunds. While a cost only refunds, a rise shows that another cost was stated."""
+    return len(charges) + sum(_own_refunds(charge).count(0) for charge in charges)
+
+
+def _refundable(charges: list[Reservation]) -> list[Reservation]:
+    return [charge for charge in charges if charge["committed_minor"] > charge["reversed_minor"]]
+
+
+def _next_refund(charges: list[Reservation], owed: int) -> _Refund | None:
+    refundable = _refundable(charges)
+    if owed >= 0 or not refundable:
+        return None
+
+    last = refundable[-1]
+    amount = min(-owed, last["committed_minor"] - last["reversed_minor"])
+    return _Refund(last["order_id"], _next_refund_id(last), amount)
+
+
+def _next_refund_id(charge: Reservation) -> str:
+    return _difference_id(charge["order_id"], len(_own_refunds(charge)) + 1)
+
+
 def _own_refunds(charge: Reservation) -> list[int]:
-    """Returns the meter's refunds of a charge. If support gives back 20 of 90, repeating the 90 must not bill them again."""
+    """Returns the meter's refunds of a charge, with 0 for a voided one.
+
+    If support gives back 20 of 90, repeating the 90 must not bill them again.
+    """
     refunds: list[int] = []
     before = 0
 
     for receipt in charge["receipts"]:
-        if receipt["rejection"] or receipt["void"]:
+        if receipt["rejection"] and not receipt["void"]:
             continue
 
-        after = receipt["outcome"]["reversed_minor"]
+        after = before if receipt["void"] else receipt["outcome"]["reversed_minor"]
         if receipt["id"] == _difference_id(charge["order_id"], len(refunds) + 1):
             refunds.append(after - before)
         before = after

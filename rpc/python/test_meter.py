@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import itertools
 import os
 import random
 import sqlite3
@@ -25,8 +26,8 @@ import asyncio, os, sys
 from coffer import AsyncClient
 from meter import Meter
 
-async def main(server, path, wallet):
-    meter = Meter(AsyncClient(server), path)
+async def main(server, tenant, path, wallet):
+    meter = Meter(AsyncClient(server, token=os.environ["COFFER_TEST_TOKEN_SERVICE"], tenant=tenant), path)
     async with meter.charge(wallet, 50) as charge:
         meter.add(charge, 7)
         os._exit(0)
@@ -37,10 +38,15 @@ asyncio.run(main(*sys.argv[1:]))
 
 @unittest.skipUnless(SERVER, "COFFER_TEST_SERVER is not set")
 class MeterCase(unittest.IsolatedAsyncioTestCase):
+    def connect(self, role: str) -> AsyncClient:
+        client = AsyncClient(SERVER, token=os.environ[f"COFFER_TEST_TOKEN_{role.upper()}"], tenant=self.tenant)
+        self.addAsyncCleanup(client.close)
+        return client
+
     async def asyncSetUp(self):
         asyncio.get_running_loop().set_debug(False)
-        self.coffer = AsyncClient(SERVER)
-        self.addAsyncCleanup(self.coffer.close)
+        self.tenant = f"t-{uuid.uuid4().hex[:16]}"
+        self.coffer = self.connect("operator")
 
         self.wallet = f"w-{uuid.uuid4().hex}"
         policy = {"debt_cap_minor": 20, "over_commit": {"percent": 100}, "settle_into_debt": True}
@@ -62,6 +68,20 @@ class MeterCase(unittest.IsolatedAsyncioTestCase):
             self.meter.add(charge, cost)
         await self.meter.flush()
         return charge
+
+    async def require_approvals(self) -> None:
+        self.approver = self.connect("approver").approvals
+        await self.coffer.approvals.set_approval_policy(policy={"rules": [{"operation": "APPROVAL_OPERATION_JOB_REFUND"}]})
+
+    async def decide(self, verdict: str) -> int:
+        """Approves, rejects or expires the open requests, and returns their number."""
+        requests = (await self.approver.list_approvals(state="APPROVAL_STATE_OPEN"))["approvals"]
+        for request in requests:
+            if verdict == "expire":
+                await self.coffer.operator.advance_clock(duration="73h", idempotency_key=uuid.uuid4().hex)
+            else:
+                await getattr(self.approver, verdict)(approval_id=request["approval_id"], version=request["version"], reason="test")
+        return len(requests)
 
     def after(self, method, effect):
         """Runs effect between a command's arrival in Coffer and its response."""
@@ -127,7 +147,7 @@ class Metering(MeterCase):
 
     async def test_a_crash_loses_nothing(self):
         self.meter.close()
-        subprocess.run([sys.executable, "-c", CRASH, SERVER, self.path, self.wallet], check=True)
+        subprocess.run([sys.executable, "-c", CRASH, SERVER, self.tenant, self.path, self.wallet], check=True)
         self.meter = Meter(self.coffer, self.path)
         await self.assert_spent(7)
 
@@ -304,6 +324,67 @@ class FinalCosts(MeterCase):
         await self.assert_spent(0)
 
 
+class Approvals(MeterCase):
+    async def asyncSetUp(self) -> None:
+        await super().asyncSetUp()
+        await self.require_approvals()
+        await self.grant(10_000)
+        self.other = Meter(self.connect("service"), self.path + "-other")
+        self.addCleanup(self.other.close)
+
+        quiet = mock.patch("meter.log")
+        quiet.start()
+        self.addCleanup(quiet.stop)
+
+    async def state(self, meter: Meter, charge: str, cost: int) -> None:
+        meter.set_final_cost(charge, cost)
+        await meter.flush()
+
+    async def test_an_obsolete_refund_cannot_be_approved(self) -> None:
+        charge = await self.use(50)
+        await self.state(self.meter, charge, 20)
+        await self.state(self.meter, charge, 50)
+        await self.decide("approve")
+        await self.assert_spent(50)
+
+    async def test_the_newer_cost_of_another_process_stands(self) -> None:
+        spent = 0
+        for verdict, cost in itertools.product([None, "approve", "reject", "expire"], [10, 40, 50, 90]):
+            charge = await self.use(50)
+            await self.state(self.meter, charge, 20)
+            if verdict:
+                await self.decide(verdict)
+
+            await self.state(self.other, charge, cost)
+            with mock.patch("meter.time", time=lambda: time.time() + RETRY_SECONDS):
+                await self.meter.flush()
+            await self.decide("approve")
+
+            spent += cost
+            with self.subTest(verdict=verdict, cost=cost):
+                await self.assert_spent(spent)
+
+    async def test_a_repeated_cost_keeps_its_request(self) -> None:
+        charge = await self.use(50)
+        for meter in self.meter, self.other, self.meter:
+            await self.state(meter, charge, 20)
+            self.assertEqual(meter.unsettled(), {charge: -30})
+
+        self.assertEqual(len((await self.approver.list_approvals())["approvals"]), 1)
+        await self.decide("approve")
+        await self.assert_spent(20)
+
+    async def test_a_refund_of_two_charges_is_approved_in_turn(self) -> None:
+        charge = await self.use(50)
+        await self.state(self.meter, charge, 90)
+        await self.state(self.meter, charge, 20)
+        await self.decide("approve")
+
+        with mock.patch("meter.time", time=lambda: time.time() + RETRY_SECONDS):
+            await self.meter.flush()
+        self.assertEqual(self.meter.unsettled(), {charge: -30})
+
+
 class Crash(Exception):
     """Ends a process just before or after a request."""
 
@@ -319,6 +400,9 @@ class Process:
         self.client = mock.Mock()
         self.client.credits.hold = coffer.credits.hold
         self.client.reservations.get_reservation = self.unreliable(coffer.reservations.get_reservation)
+        self.client.reservations.resolve = self.unreliable(coffer.reservations.resolve)
+        self.client.ledger.explain_order = self.unreliable(coffer.ledger.explain_order)
+        self.client.approvals.get_approval = self.unreliable(coffer.approvals.get_approval)
         for method in "settle", "release_hold", "get_job", "charge", "refund":
             setattr(self.client.credits, method, self.unreliable(getattr(coffer.credits, method)))
 
@@ -357,6 +441,43 @@ class AnyOrder(MeterCase):
                 self.clock.time.return_value = 0
                 settled += await self.check_call(seed)
         self.assertGreater(settled, 0.8 * len(seeds))
+
+    async def test_a_call_pays_its_last_cost_or_is_listed_despite_approvals(self) -> None:
+        await self.require_approvals()
+        self.decided = {"approve": 0, "reject": 0, "expire": 0}
+        for seed in range(40):
+            with self.subTest(seed=seed), mock.patch("meter.log"), mock.patch("meter.time") as self.clock:
+                self.clock.time.return_value = 0
+                await self.check_revised_call(seed)
+        self.assertGreater(min(self.decided.values()), 5, self.decided)
+
+    async def check_revised_call(self, seed: int) -> None:
+        """States several costs of one call, while its refunds wait for an approver."""
+        rng = random.Random(seed)
+        self.wallet = f"w-{uuid.uuid4().hex}"
+        await self.coffer.credits.create_wallet(wallet=self.wallet, currency="CREDIT")
+        await self.grant(1000)
+
+        process = Process(self.coffer, f"{self.path}-{seed}", rng.random())
+        charge = await self.use(50)
+
+        for cost in rng.choices([0, 20, 50, 90], k=4):
+            process.meter.set_final_cost(charge, cost)
+            for event in ["flush", *rng.choices(["flush", *self.decided], k=rng.randrange(3))]:
+                if event == "flush":
+                    await self.flush([process])
+                else:
+                    self.decided[event] += await self.decide(event)
+                if not process.meter.unsettled():
+                    await self.assert_spent(cost)
+
+        process.failure_rate = 0
+        await self.flush([process])
+        while await self.decide("approve"):
+            await self.flush([process])
+
+        await self.assert_spent(cost - process.meter.unsettled().get(charge, 0))
+        process.meter.close()
 
     async def check_call(self, seed: int) -> bool:
         """Plays one call with a wallet of its own, and returns whether it is settled."""
