@@ -157,6 +157,29 @@ func TestArchiveLagRisesWhileDeletionIsPaused(t *testing.T) {
 	})
 }
 
+func TestFillingAFileIsNoLag(t *testing.T) {
+	t.Parallel()
+	testengine.OnlyEmbedded(t, "it needs fake time")
+
+	synctest.Test(t, func(t *testing.T) {
+		m := newMall(t, storetest.New(t), 2)
+		m.Store = m.base.OpenPeer(m.counter, store.Options{Archive: &storetest.Files{}})
+		m.configure(2, false)
+		m.archiveInSteps(m.sellInSteps(4, 3*time.Hour, 2, 4), 3*time.Hour)
+
+		ctx, stop := context.WithCancel(t.Context())
+		ended := make(chan error)
+		go func() { ended <- m.scanner.Run(ctx) }()
+
+		time.Sleep(330 * time.Second)
+		m.expect("the files", m.scanner.Status().Files, 1)
+		m.expect("the lag", m.scanner.Status().Lag.Round(10*time.Second), "30s")
+
+		stop()
+		m.check(<-ended)
+	})
+}
+
 // searchedFiles counts the searches for orders in its files.
 type searchedFiles struct {
 	archive.Files

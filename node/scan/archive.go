@@ -97,6 +97,8 @@ type Archive struct {
 	sweepCursor  []byte
 	// pausedUntil is when archiving resumes after a clock jump.
 	pausedUntil time.Time
+	// filling holds what each queue of wallets waits for. A new process waits for nothing.
+	filling map[walletQueue]fillingFile
 	// left describes what the current pass could not archive.
 	left leftover
 	// lagAtStop is the lag when Run last returned.
@@ -115,6 +117,7 @@ func NewArchive(cfg ArchiveConfig, eventRetention time.Duration, indexers archiv
 		return nil, fmt.Errorf("archive config: %w", err)
 	}
 	a := &Archive{cfg: cfg, eventRetention: eventRetention, indexers: indexers, archiver: arch, exec: exec, log: log, minRetention: cfg.Retention}
+	a.filling = map[walletQueue]fillingFile{}
 	a.walker = budgetWalker{read: a.unqueuedBudgets, limit: archivePassLimit, rate: archivePassLimit, page: views.MaxBudgetPage}
 	a.loop = newLoop("archive", cfg.Interval, noStall, a.pass, log)
 	a.loop.priority = kv.PriorityBatch
@@ -218,7 +221,7 @@ func (a *Archive) archiveDue(ctx context.Context) error {
 	if ctx.Err() != nil || isFenced(retryErr) || a.left.paused {
 		return retryErr
 	}
-	return errors.Join(retryErr, a.startFiles(ctx, stuck), a.archiver.IndexFiles(ctx))
+	return errors.Join(retryErr, a.startFiles(ctx, stuck), a.archiver.IndexFiles(ctx), a.archiver.TotalArchived(ctx))
 }
 
 // finishNewest finishes the file in progress. If the file fails and is parked, finishNewest returns nil;
@@ -299,7 +302,7 @@ func (a *Archive) startFiles(ctx context.Context, stuckBudgets map[ledger.Budget
 		if err := prepare(); err != nil {
 			return 0, err
 		}
-		files, err := a.archiveBudget(ctx, &v.Budget)
+		files, err := a.archiveBudget(ctx, &v.Budget, a.cutoff(&v.Budget))
 		return files, ignoreTransient(err)
 	}, func(int, bool) {})
 	if ctx.Err() != nil || isFenced(err) {
@@ -362,15 +365,20 @@ func ignoreTransient(err error) error {
 	return err
 }
 
-// archiveBudget writes files for b while it has at least MinEntries to archive.
-func (a *Archive) archiveBudget(ctx context.Context, b *ledger.Budget) (files int, err error) {
-	// The cutoff stands still, so that a busy budget cannot keep the others waiting.
-	for cutoff := a.cutoff(b); ; {
+// archiveBudget writes files for b while it has enough to archive. The cutoff stands still, so that a busy budget cannot keep
+// the others waiting.
+func (a *Archive) archiveBudget(ctx context.Context, b *ledger.Budget, cutoff time.Time) (files int, err error) {
+	for {
 		p, err := a.archiver.Plan(ctx, b.ID, cutoff, true)
 		if err != nil {
 			return files, err
 		}
-		if written, err := a.writeFile(ctx, p, a.retention(b)); !written {
+
+		written := false
+		if !isFilling(p, cutoff, a.retention(b)) {
+			written, err = a.writeFile(ctx, p, a.retention(b))
+		}
+		if !written {
 			a.left.note(p, a.cutoff(b))
 			return files, err
 		}

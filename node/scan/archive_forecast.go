@@ -13,7 +13,7 @@ import (
 // maxForecast is the maximum number of budgets in a forecast.
 const maxForecast = 1000
 
-// Forecast returns the files that would be written now. It is read-only.
+// Forecast returns the files that would be written now, or once they have filled. It is read-only.
 func (a *Archive) Forecast(ctx context.Context) (f archiver.Forecast, err error) {
 	f.Enabled, f.OldestRepeat = a.archiver.Archive() != nil, a.Status().OldestRepeat
 	for from := []byte(nil); ; {

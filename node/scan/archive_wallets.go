@@ -55,26 +55,41 @@ func (a *Archive) dueWallets(ctx context.Context) ([]schema.QueuedWallet, error)
 
 // archiveWallets writes files for the wallets from head on, while they have at least MinEntries to archive together.
 func (a *Archive) archiveWallets(ctx context.Context, head schema.QueuedWallet) error {
+	queue, cutoff := walletQueue{head.ID.Tenant, head.Retention}, a.cutoffFor(head.Retention)
+	if cutoff.Before(a.filling[queue].until) {
+		return nil
+	}
+
+	retention := cmp.Or(head.Retention, a.cfg.Retention)
+	entriesBefore := a.Status().Entries
+
 	var failures error
-	for cutoff := a.cutoffFor(head.Retention); ; {
+	for {
 		p, alone, err := a.archiver.PlanWallets(ctx, head, cutoff, a.minShared(ctx), a.pace())
 		if err != nil {
 			return errors.Join(failures, err)
 		}
 
 		failures = errors.Join(failures, db.Overlap(ctx, len(alone), 1, func(i int) error {
-			_, err := a.archiveBudget(ctx, alone[i])
+			_, err := a.archiveBudget(ctx, alone[i], cutoff)
 			return ignoreTransient(err)
 		}))
 
-		written, err := a.writeFile(ctx, p, cmp.Or(head.Retention, a.cfg.Retention))
+		written, err := a.writeFile(ctx, p, retention)
 
 		// Only entries are certain to leave the store, and wallets with files of their own to leave the head of the queue.
 		progressed := written && p.Entries() > 0 || len(alone) > 0
-		if err != nil || !progressed || a.left.paused {
-			a.left.note(p, a.cutoffFor(head.Retention))
-			return errors.Join(failures, ignoreTransient(err))
+		interrupted := err != nil || a.left.paused
+		if progressed && !interrupted {
+			continue
 		}
+
+		if entries := a.Status().Entries - entriesBefore; entries > 0 && !interrupted {
+			covered := fillingFile{ledger.Later(head.Since, a.filling[queue].from), p.Until}
+			a.filling[queue] = covered.next(entries, retention)
+		}
+		a.left.note(p, a.cutoffFor(head.Retention))
+		return errors.Join(failures, ignoreTransient(err))
 	}
 }
 

@@ -53,6 +53,9 @@
 //
 // # Sizes and pace
 //
+// The scanner lets a file fill for up to a day. A budget's plan says exactly when it is full, while the scanner estimates that
+// for a shared file from the previous one.
+//
 // A shared file is in TENANT/wallets/, and takes about 130,000 entries. Its wallets reach archive.min_entries together,
 // and each node needs only its share of that minimum. A wallet is visited at most once an hour, or 16 times within a
 // shorter retention. A wallet gets files of its own if one visit finds 1,000 old entries or a parked event. A node runs

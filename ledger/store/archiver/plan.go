@@ -59,6 +59,10 @@ type Plan struct {
 	// Refused is the number of old rejected orders, which have no entries and are archived with the budget's next
 	// file.
 	Refused int
+	// Since is the cutoff of the budget's previous file, or else its creation. Full is set if waiting for more would soon
+	// divide the file in two. The plan of a shared file has neither.
+	Since time.Time
+	Full  bool
 
 	partitions uint16 // see [schema.ArchiveFile]
 }
@@ -112,7 +116,7 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 		if len(view.Buckets) == 0 {
 			return schema.Corrupt("budget "+id.String(), errors.New("no bucket rows found"))
 		}
-		p = &Plan{}
+		p = &Plan{Since: b.Created}
 		p.Budget, p.Currency, p.Planned, p.Until = id, b.Currency, a.db.Now(), before.UTC().Truncate(time.Millisecond)
 		lateRead := r.Range(a.keys.LateOrders(id).All(), kv.RangeOptions{Limit: maxDeferred})
 		buckets := make([]bucket, len(view.Buckets))
@@ -138,6 +142,7 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 			return err
 		}
 		for i := range buckets {
+			p.Since = ledger.Later(p.Since, buckets[i].begin.Until)
 			if cut := buckets[i].cut; cut != nil {
 				p.Cuts = append(p.Cuts, *cut)
 			}
@@ -148,6 +153,7 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 				p.Refused++
 			}
 		}
+		p.Full = p.Full || p.Refused >= maxDeferred/2
 		return err
 	})
 	return p, err
@@ -220,6 +226,8 @@ func (a *Archiver) chooseCutoff(r kv.Reader, buckets []bucket, p *Plan) error {
 				largest = b
 			}
 		}
+		p.Full = p.Full || entries >= MaxEntries/2
+
 		// Halve the largest bucket's range until the file should fit. The end of each half is a candidate cutoff.
 		var candidates []uint64
 		for part := largest.to - largest.begin.Seq; entries > MaxEntries; entries /= 2 {

@@ -71,6 +71,9 @@ func (r *run) editFile(ctx context.Context, f hints.File, among filter) error {
 	if err != nil {
 		return err
 	}
+	if err := charges.MarkEdit(ctx, r.db, f.ArchiveFile, false); err != nil {
+		return err
+	}
 	if edited > 0 {
 		if err := r.countEdit(ctx, edited); err != nil {
 			return err
@@ -109,7 +112,10 @@ func (r *run) forgetTotals(ctx context.Context, location attributeFiles, f hints
 		}
 		return false
 	})
-	if err != nil {
+	if err != nil || len(outdated) == 0 {
+		return err
+	}
+	if err := charges.MarkEdit(ctx, r.db, f.ArchiveFile, true); err != nil {
 		return err
 	}
 

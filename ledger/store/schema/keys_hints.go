@@ -21,6 +21,7 @@ import (
 //	G, 10, 2, tenant, kept    the time before which orders have only the kept attributes
 //	G, 10, 3                  present once a sweep needs orders to be filed by day
 //	G, 10, 4                  the count of changes to attribute files
+//	G, 10, 4, tenant, file    present during a change that outdates the totals of package charges
 const (
 	indexHints     = 8
 	indexFileHints = 9

@@ -11,8 +11,8 @@ import (
 )
 
 // totalLeaf writes the row of a leaf and of the longer spans that it completes. It queues the leaf before it if that has
-// no row, so a wallet's history is totalled from the newest entry back to the archive.
-func totalLeaf(tx kv.Tx, d *db.DB, leaf span) error {
+// no row, so a wallet's history is totalled from the newest entry back. h is zero unless the leaf is archived.
+func totalLeaf(tx kv.Tx, d *db.DB, leaf span, h History) error {
 	k := &d.Keys
 	previous := span{wallet: leaf.wallet, index: max(leaf.index, 1) - 1}
 
@@ -24,13 +24,25 @@ func totalLeaf(tx kv.Tx, d *db.DB, leaf span) error {
 		return err
 	}
 
-	entries, complete, err := readCosts(tx, k, leaf)
-	if err != nil || !complete {
+	if h.Blocks == nil {
+		stored, err := readBlocks(tx, k, leaf)
+		if err != nil {
+			return err
+		}
+		h.Blocks = stored
+	}
+
+	entries, complete := costsIn(h.Blocks, leaf)
+	if !complete {
+		raised, err := d.AtLeast(tx, schema.Format8).Wait()
+		if raised {
+			tx.Set(leaf.archivedKey(k), nil)
+		}
 		return err
 	}
 
 	// A snapshot suffices, because later commands on a charge do not change what it has spent in the leaf.
-	t, err := totalCosts(tx.Snapshot(), k, leaf, entries)
+	t, err := totalCosts(tx.Snapshot(), k, leaf, entries, h.Archived)
 	if err != nil {
 		return err
 	}
@@ -50,8 +62,8 @@ type costEntry struct {
 	at int64
 }
 
-// readCosts returns the costs among a leaf's entries. complete is false if some entries are archived or damaged.
-func readCosts(r kv.Reader, k *schema.Keys, leaf span) (entries []costEntry, complete bool, err error) {
+// readBlocks returns the intact blocks that the store has of a leaf.
+func readBlocks(r kv.Reader, k *schema.Keys, leaf span) (blocks []*ledger.Block, err error) {
 	bucket := leaf.bucket()
 	rest := kv.Range{Begin: kv.After(k.Block(bucket, leaf.first())), End: kv.After(k.Block(bucket, leaf.last()))}
 	headRead := r.Range(k.BlocksUpTo(bucket, leaf.first()), kv.RangeOptions{Limit: 1, Reverse: true})
@@ -60,13 +72,18 @@ func readCosts(r kv.Reader, k *schema.Keys, leaf span) (entries []costEntry, com
 	headRows, _, headErr := headRead.Wait()
 	restRows, _, restErr := restRead.Wait()
 
-	found := 0
 	for _, row := range slices.Concat(headRows, restRows) {
-		b, err := k.ReadBlock(row.Key, row.Value)
-		if err != nil { // the audit reports it
-			continue
+		if b, err := k.ReadBlock(row.Key, row.Value); err == nil { // the audit reports the others
+			blocks = append(blocks, b)
 		}
+	}
+	return blocks, cmp.Or(headErr, restErr)
+}
 
+// costsIn returns the costs among a leaf's entries. complete is false if the blocks lack some entries.
+func costsIn(blocks []*ledger.Block, leaf span) (entries []costEntry, complete bool) {
+	found := 0
+	for _, b := range blocks {
 		for i := range b.Entries {
 			en := &b.Entries[i]
 			if en.Seq < leaf.first() || en.Seq > leaf.last() {
@@ -80,11 +97,11 @@ func readCosts(r kv.Reader, k *schema.Keys, leaf span) (entries []costEntry, com
 			}
 		}
 	}
-	return entries, found == LeafEntries, cmp.Or(headErr, restErr)
+	return entries, found == LeafEntries
 }
 
 // totalCosts reads the charges behind a leaf's costs, and adds them up.
-func totalCosts(r kv.Reader, k *schema.Keys, leaf span, entries []costEntry) (*totals, error) {
+func totalCosts(r kv.Reader, k *schema.Keys, leaf span, entries []costEntry, archived map[ledger.OrderKey]*ledger.Reservation) (*totals, error) {
 	hasOrder := slices.ContainsFunc(entries, func(en costEntry) bool { return !en.key.IsJob() })
 	if hasOrder {
 		return noTotals(), nil
@@ -103,7 +120,19 @@ func totalCosts(r kv.Reader, k *schema.Keys, leaf span, entries []costEntry) (*t
 		if err != nil {
 			return nil, err
 		}
-		a := en.attemptIn(raw)
+		res, err := schema.DecodeReservation(en.key, raw)
+		if err != nil {
+			return noTotals(), nil //nolint:nilerr // the audit reports it
+		}
+
+		if res.Archive != 0 && archived != nil {
+			res = archived[en.key]
+		}
+		if archivedMeanwhile := res == nil; archivedMeanwhile {
+			return nil, errOutdated
+		}
+
+		a := res.Attempt(en.Attempt)
 		if a == nil {
 			return noTotals(), nil
 		}
@@ -113,15 +142,6 @@ func totalCosts(r kv.Reader, k *schema.Keys, leaf span, entries []costEntry) (*t
 		}
 	}
 	return merge(leaf, parts), nil
-}
-
-// attemptIn returns the entry's attempt, given its stored reservation, or nil if that is damaged.
-func (en costEntry) attemptIn(raw []byte) *ledger.Attempt {
-	res, err := schema.DecodeReservation(en.key, raw)
-	if err != nil {
-		return nil
-	}
-	return res.Attempt(en.Attempt)
 }
 
 // totalParents writes each span above s whose parts all have their rows. It takes one round of reads for each.

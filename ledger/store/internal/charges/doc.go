@@ -22,7 +22,12 @@
 //
 //   - A leaf in which an order spends or is refunded, because a revision can replace the attributes of a paid order.
 //   - An attribute whose values are nearly all different, or do not fit in the row.
-//   - A leaf that is archived before it is totalled. Reading its charges would take a scan of the file for each leaf.
+//
+// # Archived leaves
+//
+// Finding a leaf's charges takes a scan of their file, which must not hold up the index. So [Work] moves an archived leaf to
+// a second queue, and the archive scanner calls [TotalArchived], which totals many leaves with one scan. This requires store
+// format 8, because the erasures of earlier releases do not call [MarkEdit].
 //
 // # Erasures
 //

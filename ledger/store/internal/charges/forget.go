@@ -1,6 +1,8 @@
 package charges
 
 import (
+	"cmp"
+	"context"
 	"slices"
 	"time"
 
@@ -12,6 +14,9 @@ import (
 
 // rebuildDelay keeps a leaf from being totalled again after each of its charges that one erasure or sweep changes.
 const rebuildDelay = time.Minute
+
+// maxEditTime is when the mark of an edit lapses. After a crash, nothing may lead back to a file that has changed already.
+const maxEditTime = 24 * time.Hour
 
 // Leaf identifies one of the shortest spans. It is comparable.
 type Leaf struct{ span }
@@ -64,4 +69,24 @@ func Forget(tx kv.Tx, r kv.Reader, d *db.DB, leaves []Leaf) error {
 func ForgetAll(tx kv.Tx, k *schema.Keys) {
 	tx.ClearRange(k.Sums().Uint(subSpans).All())
 	tx.Clear(backfillCursor(k))
+}
+
+// MarkEdit records that an edit of an archive file's attributes begins or has ended. [Forget] comes in between, before the
+// file changes, so without the mark a leaf could be totalled from the old attributes again.
+func MarkEdit(ctx context.Context, d *db.DB, f *schema.ArchiveFile, begins bool) error {
+	mark := editMarks(&d.Keys, f.Budget.Tenant).Uint(f.Number)
+	return d.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		gate := d.AtLeast(tx, schema.Format8)
+		_, marked, markErr := tx.Get(mark).Wait()
+		raised, gateErr := gate.Wait()
+
+		switch {
+		case begins && raised:
+			tx.Set(mark, schema.Plus(d.Now().Add(maxEditTime).Unix()))
+		case marked:
+			tx.Clear(mark)
+			tx.Add(d.Keys.FileEdits(), schema.One)
+		}
+		return cmp.Or(markErr, gateErr)
+	})
 }

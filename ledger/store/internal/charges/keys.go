@@ -13,10 +13,12 @@ import (
 //	16, partition, due, tenant, funder, key, index   a leaf to be totalled
 //	17, tenant, funder, key, level, index            the totals of a span
 //	18                                               the backfill's next bucket, or empty once it is complete
+//	19, tenant, funder, key, ^index                  a leaf to be totalled from the archive (store format 8)
 const (
 	subQueue    = 16
 	subSpans    = 17
 	subBackfill = 18
+	subArchived = 19
 )
 
 const (
@@ -85,3 +87,18 @@ func queuedLeaf(k *schema.Keys, key []byte) (leaf span, ok bool) {
 	leaf = span{wallet: r.Budget(), index: r.Uint()}
 	return leaf, r.End() == nil
 }
+
+// archivedKey returns the key under which a leaf waits for the archive. A wallet's newest leaf comes first.
+func (s span) archivedKey(k *schema.Keys) schema.Key {
+	return k.Sums().Uint(subArchived).Budget(s.wallet).Uint(^s.index)
+}
+
+// archivedLeaf parses the result of archivedKey.
+func archivedLeaf(k *schema.Keys, key []byte) (leaf span, ok bool) {
+	r := schema.KeyReader{B: key[len(k.Sums().Uint(subArchived)):]}
+	leaf = span{wallet: r.Budget(), index: ^r.Uint()}
+	return leaf, r.End() == nil
+}
+
+// editMarks returns the prefix of the rows of [MarkEdit], which must outlast the totals.
+func editMarks(k *schema.Keys, tenant string) schema.Key { return k.FileEdits().Str(tenant) }

@@ -95,7 +95,7 @@ func totalQueued(ctx context.Context, d *db.DB, queue []schema.Key) error {
 			if !ok {
 				return nil
 			}
-			return totalLeaf(tx, d, leaf)
+			return totalLeaf(tx, d, leaf, History{})
 		})
 		if err != nil {
 			return err

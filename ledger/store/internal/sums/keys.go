@@ -24,7 +24,7 @@ import (
 //	8, tenant, until, from                   times at which sums and a replay may differ
 //	9, tenant                                moves between wallets and gift cards: steps taken, and unfinished moves
 //
-// Package charges has the sub-tables 16 and 17.
+// Package charges has the sub-tables 16 to 19.
 const (
 	queueCoded = iota
 	queueBehind
