@@ -37,6 +37,9 @@ type Config struct {
 	// Callers is the maximum number of concurrent tasks. At the rate "max", all callers are always busy. Otherwise, an
 	// arrival that finds no free caller starts late, and the wait counts as latency. After five seconds it is dropped.
 	Callers int `json:"callers"`
+	// Pause, if not 0, is the time between the calls of a task. It requires a Rate, and does not count as latency. The
+	// run adds three pauses to the Warmup, and the tasks that arrive in that time to the Callers.
+	Pause time.Duration `json:"pause_ns,omitempty"`
 	// Warmup is the unmeasured time before the measured Duration.
 	Warmup   time.Duration `json:"warmup_ns"`
 	Duration time.Duration `json:"duration_ns"`
@@ -163,7 +166,7 @@ func (c Config) Validate() error {
 		bounds.Must(c.Duration > 0 && c.Duration <= maxDuration, "duration", c.Duration, "more than 0, up to "+maxDuration.String()),
 		bounds.Must((c.Workload == "file") == (c.File != ""), "file", strconv.Quote(c.File), "a CSV file for the file workload, and empty for other workloads"),
 		bounds.Must(c.Target != "server" || c.URL != "", "url", `""`, "the server's base URL"),
-	}, slices.Concat(c.combinationErrors(), c.monitorErrors(), c.archiveErrors())...)...)
+	}, slices.Concat(c.combinationErrors(), c.monitorErrors(), c.archiveErrors(), c.pauseErrors())...)...)
 }
 
 // storeTargets lists the targets that use the storage engine supplied by Deps.

@@ -40,6 +40,9 @@ func TestCombinationsAreRefused(t *testing.T) {
 		"does not support a percentage as its rate": func(c *Config) { c.Workload, c.PeakShare = "exhaust", 0.5 },
 		"its carts have one campaign":               func(c *Config) { c.Target, c.Workload = "postgres", "stacked" },
 		"does not support --customers":              func(c *Config) { c.Target, c.Customers = "redis", true },
+		"tasks per second with --pause":             func(c *Config) { c.Workload, c.Pause = "checkout", 1 },
+		"shopping or member with --pause":           func(c *Config) { c.Rate, c.Pause = 1, 1 },
+		"up to 21845 tasks arrive":                  func(c *Config) { c.Workload, c.Rate, c.Pause = "checkout", 100, maxPause },
 		"the server's base URL":                     func(c *Config) { c.Target = "server" },
 		"a CSV file for the file workload,":         func(c *Config) { c.Workload = "file" },
 	} {

@@ -101,6 +101,7 @@ func (r *Result) conditionRows() []tableRow {
 		{"callers", strconv.Itoa(r.Config.Callers)},
 		{"client", r.Config.clientName()},
 		{"arrivals", string(r.Config.Arrivals) + ", rate " + r.Config.rateName()},
+		{"pause between calls", r.Config.Pause.String()},
 		{"warm-up", r.Config.Warmup.String()},
 		{"seed", strconv.FormatUint(r.Config.Seed, 10)},
 		{"measured at", c.Time.Format(time.RFC3339)},

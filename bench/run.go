@@ -244,7 +244,8 @@ func (b *Bench) watch(ctx context.Context, r *runner) (stop func()) {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
-	start, total := time.Now(), b.cfg.Warmup+b.cfg.Duration
+	warmup := r.cfg.Warmup
+	start, total := time.Now(), warmup+b.cfg.Duration
 	if r.sale != nil {
 		total = 0 // unknown
 	}
@@ -252,7 +253,7 @@ func (b *Bench) watch(ctx context.Context, r *runner) (stop func()) {
 		defer close(done)
 		for pause.For(ctx, 100*time.Millisecond) {
 			stage, elapsed := "run", time.Since(start)
-			if elapsed < min(b.cfg.Warmup, total) {
+			if elapsed < min(warmup, total) {
 				stage = "warm up"
 			}
 			b.deps.progress(Progress{What: stage, Done: uint64(elapsed / time.Millisecond), Of: uint64(total / time.Millisecond), Commands: r.completed.Load()})

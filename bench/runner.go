@@ -49,7 +49,7 @@ type retryingTarget interface {
 }
 
 func newRunner(cfg Config, w workload, t Target) *runner {
-	r := &runner{cfg: cfg, w: w, target: t}
+	r := &runner{cfg: cfg.withRoomForPauses(), w: w, target: t}
 	r.sale, _ = w.(*flashSale)
 	r.nodes, _ = t.(monitoredTarget)
 	for i := range r.recs {
@@ -93,7 +93,7 @@ func (r *runner) plan() *schedule {
 // run runs the load and returns the merged measurements.
 func (r *runner) run(ctx context.Context) (*recorder, error) {
 	s := r.plan()
-	loadCtx, cancel := context.WithDeadline(ctx, r.end.Add(drainTimeout))
+	loadCtx, cancel := context.WithDeadline(ctx, r.end.Add(r.cfg.timePaused()+drainTimeout))
 
 	var observers sync.WaitGroup
 	if r.sale != nil {

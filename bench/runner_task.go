@@ -18,13 +18,20 @@ const (
 	maxRetryDelay   = 2 * time.Second
 )
 
-// do runs a task and records its latency from the due time.
+// do runs a task and records its latency from the due time, without its pauses.
 func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	late := time.Since(due) > lateAfter
 
+	var paused time.Duration
 	ended := taskServed
 	at := due // the first call is timed from its due time, later calls from the previous response
 	for i := 0; i < len(t) && ended == taskServed; i++ {
+		if r.cfg.Pause > 0 && i > 0 && i <= maxPauses {
+			paused += r.cfg.Pause
+			at = at.Add(r.cfg.Pause)
+			pause.For(ctx, time.Until(at)) // doStep notices a cancellation
+		}
+
 		ended, at = r.doStep(ctx, &t[i], due, at, rec)
 		if r.acks != nil {
 			r.acks.add(&t[i], ended == taskServed)
@@ -42,9 +49,10 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
 
-	rec.addRecent(ended, at.Sub(due))
+	latency := at.Sub(due) - paused
+	rec.addRecent(ended, latency)
 	if r.measures(due) {
-		rec.addTask(ended, at.Sub(due), late)
+		rec.addTask(ended, latency, late)
 	}
 	if r.inWindow(at) {
 		rec.addCompletion(ended)

@@ -50,9 +50,9 @@ func (w shopping) task(i uint64) task {
 	abandoned := i%2 == 1
 
 	o := w.order(w.names.uuid("order", i), w.names.uuid("customer", i), r.Uint64())
-	o.ttl = paidTTL
+	o.ttl = w.cfg.Pause + paidTTL
 	if abandoned {
-		o.ttl = unpaidTTL
+		o.ttl = w.cfg.Pause + unpaidTTL
 	}
 
 	const due = 10_000
@@ -108,7 +108,7 @@ func (w *member) task(i uint64) task {
 		team = r.IntN(len(w.specs))
 	}
 
-	return meteredCall(w.names.uuid("call", i), w.specs[team].id, amount(r), paidTTL, []ledger.Attribute{
+	return meteredCall(w.names.uuid("call", i), w.specs[team].id, amount(r), w.cfg.Pause+paidTTL, []ledger.Attribute{
 		{Name: "member", Value: "m-" + strconv.Itoa(r.IntN(teamMembers))},
 		{Name: "model", Value: "model-" + strconv.Itoa(r.IntN(teamModels))},
 		{Name: "team", Value: "t-" + strconv.Itoa(team)},

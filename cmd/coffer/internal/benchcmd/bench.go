@@ -34,6 +34,7 @@ type benchLoad struct {
 	Rate       string        `help:"Tasks per second; max for a closed loop in which each caller waits for its response; or a percentage of the max rate, such as 50% or 300%." default:"max"`
 	Arrivals   string        `help:"Arrival process for a fixed rate: poisson or constant." default:"poisson"`
 	Callers    int           `help:"Number of callers with --rate max, and of those that measure the peak for a percentage (default 64). With a rate per second, the limit on tasks in flight (default 4096)." placeholder:"N"`
+	Pause      time.Duration `help:"Time between the calls of a checkout or metered call, such as 12s. Requires a --rate per second. Pauses extend the warm-up, and do not count as latency."`
 	Warmup     time.Duration `help:"Warm-up time before measuring starts." default:"2s"`
 	Duration   time.Duration `help:"Measurement time." default:"10s"`
 	Tasks      int           `help:"Stop after this many tasks and measure all of them; --duration still applies." placeholder:"N"`
@@ -79,7 +80,7 @@ func (l *benchLoad) config(target string) (bench.Config, error) {
 		Duration: l.Duration, Seed: l.Seed, Tasks: l.Tasks, Batch: l.Batch, Buckets: l.Buckets, Budgets: l.Budgets, Exponent: l.Exponent,
 		Preload: l.Preload, Orders: l.Orders, Duplicates: l.Duplicates, Lost: l.Lost, Apart: l.Apart, Customers: l.Customers, File: l.File,
 		Protocol: l.Protocol, Unary: l.Unary, Dir: l.Dir, DSN: l.PgDsn, Pipeline: l.Pipeline, URL: l.Server, Distance: l.Distance,
-		Nodes: l.Nodes, Cores: l.Cores, Webhook: l.Webhook, Interval: l.Interval,
+		Nodes: l.Nodes, Cores: l.Cores, Webhook: l.Webhook, Interval: l.Interval, Pause: l.Pause,
 	}
 	if l.Scanners {
 		cfg.Reconcile = reconcileAfter
@@ -130,6 +131,7 @@ Examples:
   coffer bench --workload checkout
   coffer bench --workload checkout --store fdb --nodes 3
   coffer bench --workload stacked --target http --store fdb --nodes 3 --cores 0.5
+  coffer bench --workload shopping --rate 100 --pause 12s --duration 1m
   coffer bench --workload flash-sale --rate 300%
   coffer bench --workload checkout --ramp 250ms --duration 30s --report ramp.html
   coffer bench --workload checkout --scanners --webhook --rate 200 --duration 20m
