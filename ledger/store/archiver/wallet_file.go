@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/spool"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -42,25 +42,9 @@ type chain struct {
 	firsts []uint64
 }
 
-// blocksOf iterates over all blocks of a file.
-func blocksOf(ctx context.Context, file archive.File) iter.Seq2[*archive.Block, error] {
-	if file.Header().Shared != nil {
-		return archive.BlocksUnder(ctx, file, nil)
-	}
-	return func(yield func(*archive.Block, error) bool) {
-		for _, c := range file.Header().Cuts {
-			for b, err := range file.Blocks(ctx, c.Bucket, c.From) {
-				if !yield(b, err) || err != nil {
-					return
-				}
-			}
-		}
-	}
-}
-
 // readChains returns the chains of a file, and passes each block to visit. It checks that each block continues the one before.
 func readChains(ctx context.Context, file archive.File, visit func(*ledger.Block)) (chains []chain, err error) {
-	for row, err := range blocksOf(ctx, file) {
+	for row, err := range spool.AllBlocks(ctx, file) {
 		if err != nil {
 			return nil, err
 		}

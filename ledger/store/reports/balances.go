@@ -27,6 +27,9 @@ func (s *Reports) Balances(ctx context.Context, q Query, visit func(*Balance) er
 	}
 	q.Kinds = []ledger.BudgetKind{ledger.KindWallet}
 
+	s, copies := s.spooled(ctx, &q)
+	defer copies.Clear()
+
 	return s.eachPage(ctx, &q, func(wallets []views.Budget) error {
 		balances, err := s.balancesAt(ctx, wallets, q.Cutoff)
 		for i := 0; err == nil && i < len(balances); i++ {

@@ -25,6 +25,9 @@ type JournalDay struct {
 // Journal calls visit for each day on which a budget has entries, ordered by budget and date. The day on which a wallet
 // becomes a gift card is visited once for each kind.
 func (s *Reports) Journal(ctx context.Context, q Query, visit func(*JournalDay) error) error {
+	s, copies := s.spooled(ctx, &q)
+	defer copies.Clear()
+
 	return s.eachPage(ctx, &q, func(budgets []views.Budget) error {
 		kinds, err := s.kinds(ctx, budgets)
 		if err != nil {

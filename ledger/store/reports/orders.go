@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/spool"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -55,6 +56,9 @@ func (s *Reports) Orders(ctx context.Context, q Query, visit func(*Order) error)
 }
 
 func (o *orderReader) read(ctx context.Context) error {
+	o.Reports, o.copies = o.spooled(ctx, o.q)
+	defer o.copies.Clear()
+
 	s, q := o.Reports, o.q
 	if err := s.finalize(ctx, q); err != nil {
 		return err
@@ -98,8 +102,11 @@ func (o *orderReader) readStore(ctx context.Context) error {
 // orderReader is the state of one call of Orders.
 type orderReader struct {
 	*Reports
-	q     *Query
-	visit func(*Order) error
+	q      *Query
+	visit  func(*Order) error
+	copies *spool.Files
+	// flush, unless nil, is called after each batch of visits.
+	flush func() error
 	// times ends with the cutoff. anyAge selects the attempts from before the period too.
 	times  []time.Time
 	anyAge bool
@@ -167,6 +174,11 @@ func (o *orderReader) readStored(ctx context.Context, rows []kv.KeyValue) error 
 // readFile visits the orders in an archive file whose keys start with prefix. If onlyKeys is not nil, it visits only
 // the orders with those keys. onlyKeys must be sorted.
 func (o *orderReader) readFile(ctx context.Context, number uint64, prefix []byte, onlyKeys [][]byte) error {
+	// The benefits of an order are archived at about the same time, so few of the earlier files are needed again.
+	if o.copies.Full() {
+		o.copies.Clear()
+	}
+
 	reader := o.views.ReadArchive()
 	defer reader.Close()
 	file, err := reader.File(ctx, number)
@@ -240,7 +252,11 @@ func (o *orderReader) emit(ctx context.Context, batch []*ledger.Reservation) err
 			}
 		}
 	}
-	return nil
+
+	if o.flush == nil {
+		return nil
+	}
+	return o.flush()
 }
 
 // atCutoff returns an attempt as it was at the cutoff. The result's Last field is nil if the query does not select the

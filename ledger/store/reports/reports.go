@@ -172,6 +172,9 @@ type Ledger struct {
 
 // Ledgers calls visit for each bucket of the budgets that q selects.
 func (s *Reports) Ledgers(ctx context.Context, q Query, visit func(*Ledger) error) error {
+	s, copies := s.spooled(ctx, &q)
+	defer copies.Clear()
+
 	return s.eachPage(ctx, &q, func(budgets []views.Budget) error { return s.ledgersOf(ctx, &q, budgets, visit) })
 }
 

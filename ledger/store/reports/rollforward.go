@@ -20,6 +20,10 @@ func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.R
 	if rej != nil {
 		return rej
 	}
+
+	s, copies := s.spooled(ctx, &q)
+	defer copies.Clear()
+
 	boundaries := boundariesOf(months)
 	return s.eachPage(ctx, &q, func(budgets []views.Budget) error {
 		positions, err := s.positions(ctx, budgets, boundaries)

@@ -32,26 +32,19 @@ func (s *Reports) Sales(ctx context.Context, q Query, visit func(*Sale) error) e
 	}
 
 	var paid []Order
-	flush := func() error {
+	r := orderReader{Reports: s, q: &q, times: []time.Time{q.Cutoff}, anyAge: true}
+	r.flush = func() error {
 		defer func() { paid = paid[:0] }()
-		return s.visitSales(ctx, &q, paid, visit)
+		return r.visitSales(ctx, &q, paid, visit)
 	}
 
-	r := orderReader{Reports: s, q: &q, times: []time.Time{q.Cutoff}, anyAge: true}
 	r.visit = func(o *Order) error {
 		if at, spent := paidAt(o.Attempt); spent && q.Contains(at) && !o.Key.IsJob() {
 			paid = append(paid, *o)
 		}
-		if len(paid) < orderBatch {
-			return nil
-		}
-		return flush()
+		return nil
 	}
-
-	if err := r.read(ctx); err != nil {
-		return err
-	}
-	return flush()
+	return r.read(ctx)
 }
 
 // SalesWithoutBenefit is like Sales for the orders that were first paid in the period, and have spent no benefit.

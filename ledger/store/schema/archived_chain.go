@@ -25,7 +25,11 @@ func ArchivedBlocks(ctx context.Context, f archive.File, id ledger.BucketID, ent
 	if f.Header().Shared == nil {
 		return f.Blocks(ctx, id.Index, entry)
 	}
+	return BlocksByKey(ctx, f, id, entry)
+}
 
+// BlocksByKey is like [ArchivedBlocks] for an [archive.SharedFile].
+func BlocksByKey(ctx context.Context, f archive.File, id ledger.BucketID, entry uint64) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
 		for b, err := range archive.BlocksUnder(ctx, f, new(Keys).Table(TableBlock).Bucket(id)) {
 			if err == nil && endsBefore(b, entry) {

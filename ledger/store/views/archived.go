@@ -29,6 +29,11 @@ func (s *Views) Begin(r kv.Reader, id ledger.BucketID) (schema.Begin, error) {
 // Archive returns the store's archive, or nil if none is configured.
 func (s *Views) Archive() archive.Files { return s.files }
 
+// WithArchive returns views of the same store that read its archive through files.
+func (s *Views) WithArchive(files archive.Files) *Views {
+	return New(s.db, s.calls, s.cases, s.jobs, files)
+}
+
 // ArchiveFiles calls visit for the row of each archive file, in file number order.
 func (s *Views) ArchiveFiles(ctx context.Context, visit func(*schema.ArchiveFile) error) error {
 	return s.db.Scan(ctx, s.keys.ArchiveFiles().All(), func(rows []kv.KeyValue) error {

@@ -3,6 +3,7 @@ package views
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -60,7 +61,10 @@ type spanCursor struct {
 func (c *spanCursor) run(ctx context.Context, stored db.Scanner) error {
 	err := stored(c.visitStored)
 	for (err == nil || errors.Is(err, errBlockGap)) && c.next <= c.span.To.Seq {
-		if err = c.visitArchived(ctx); err == nil && c.next <= c.span.To.Seq {
+		err = c.visitArchived(ctx)
+
+		inNextFile := slices.ContainsFunc(c.reader.parts[c.span.Bucket], func(p part) bool { return p.from == c.next })
+		if err == nil && c.next <= c.span.To.Seq && !inNextFile {
 			err = c.s.db.Scan(ctx, c.s.blocksOf(c.span, c.next), c.visitStored)
 		}
 	}
