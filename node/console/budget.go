@@ -184,13 +184,18 @@ func (d *campaignPage) loadSpending(b *cofferv1.Budget) error {
 // loadRedemptions adds the limits and codes. It takes the number of redemptions from the campaign's total limit, or
 // else from its codes.
 func (d *campaignPage) loadRedemptions(b *cofferv1.Budget) (err error) {
-	if d.Limits, err = d.v.limitRows(b.GetLimits()); err != nil {
+	d.Limits, err = d.v.limitRows(b.GetLimits())
+	if err != nil {
 		return err
 	}
-	if d.Codes, err = d.v.campaignCodes(b.GetBudget()); err != nil {
+
+	d.Codes, err = d.v.campaignCodes(b.GetBudget())
+	if err != nil {
 		return err
 	}
-	if d.Redemptions = -1; d.Codes.Total > 0 {
+
+	d.Redemptions = -1
+	if d.Codes.Total > 0 {
 		d.Redemptions = d.Codes.Uses
 	}
 	for _, l := range d.Limits {
@@ -231,7 +236,8 @@ func (d *campaignPage) loadActivity(b *cofferv1.Budget) error {
 
 // loadDistribution adds the funds of each region and bucket.
 func (d *campaignPage) loadDistribution(b *cofferv1.Budget) (err error) {
-	if d.Shares, err = d.v.shares(b); err != nil || !d.v.May(cofferv1connect.BudgetServiceGetBucketsProcedure) {
+	d.Shares, err = d.v.shares(b)
+	if err != nil || !d.v.May(cofferv1connect.BudgetServiceGetBucketsProcedure) {
 		return err
 	}
 	res, err := d.v.budgets.GetBuckets(d.v.ctx, &cofferv1.GetBucketsRequest{Budget: b.GetBudget()})

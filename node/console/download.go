@@ -162,8 +162,8 @@ func (v *visit) sendExport(file *attachment) error {
 		return err
 	}
 
-	// All orders of a campaign or wallet have spent a benefit.
-	allOrders := v.arg("dataset") == allSales && v.arg("budget") == ""
+	// All orders of a campaign, wallet or funder have spent a benefit.
+	allOrders := v.arg("dataset") == allSales && v.arg("budget") == "" && v.arg("funder") == ""
 	scope := &cofferv1.ReportScope{
 		PeriodStart: v.arg("from"), PeriodEnd: v.arg("to"), TimeZone: v.argOr("zone", v.Zone()), Budget: v.arg("budget"), Funder: v.arg("funder"), Kind: reportKinds[v.arg("kind")],
 	}

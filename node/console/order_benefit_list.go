@@ -92,7 +92,9 @@ func showBenefitList(v *visit) (*page, error) {
 		}
 		d.Budget = d.Budgets[max(0, slices.IndexFunc(budgets.GetBudgets(), hasOrders))]
 	}
-	if req.Budget = d.Budget; d.Budget != "" {
+
+	req.Budget = d.Budget
+	if d.Budget != "" {
 		p.CLI += " " + shellQuote(d.Budget)
 	}
 	for _, a := range ages {
