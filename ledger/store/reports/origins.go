@@ -31,6 +31,9 @@ func (s *Reports) Origins(ctx context.Context, q Query) ([]report.Row, error) {
 func (s *Reports) replayWallets(ctx context.Context, q Query, months []report.Period, expired sums.Expired) (*sums.Totals, error) {
 	q.Kinds = []ledger.BudgetKind{ledger.KindWallet}
 
+	s, copies := s.spooled(ctx, &q)
+	defer copies.Clear()
+
 	totals := sums.NewTotals(sums.Scope{Tenant: q.Tenant, Wallets: true}, months)
 	err := s.eachPage(ctx, &q, func(wallets []views.Budget) error {
 		positions, err := s.positions(ctx, wallets, boundariesOf(months))

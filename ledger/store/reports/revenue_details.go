@@ -52,6 +52,9 @@ func (s *Reports) CreditSales(ctx context.Context, q Query, visit func(*CreditSa
 		return r
 	}
 
+	s, copies := s.spooled(ctx, &q)
+	defer copies.Clear()
+
 	return s.eachPage(ctx, &q, func(wallets []views.Budget) error {
 		kinds, err := s.kinds(ctx, wallets)
 		if err != nil {
@@ -99,6 +102,9 @@ func (s *Reports) RevenueByWallet(ctx context.Context, q Query, visit func(ledge
 	if r != nil {
 		return r
 	}
+
+	s, copies := s.spooled(ctx, &q)
+	defer copies.Clear()
 
 	return s.eachPage(ctx, &q, func(wallets []views.Budget) error {
 		openings, err := s.balancesAt(ctx, wallets, boundariesOf(months)[0])
