@@ -183,3 +183,26 @@ func TestRestoredEventsAreIndexed(t *testing.T) {
 		t.Errorf("%d rows for one hold", len(rows))
 	}
 }
+
+// Attributes may be personal data, and an erasure relies on the index to remove them from the outbox.
+func TestIndexRemovesAttributesFromPointers(t *testing.T) {
+	t.Parallel()
+	s := storetest.New(t)
+	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
+	indexAll(s)
+
+	outboxHasAttributes := func() bool {
+		pointers := s.Rows(s.Keys.Table(schema.TableOutbox).All())
+		return slices.ContainsFunc(pointers, func(row kv.KeyValue) bool { return schema.HasAttributes(row.Value) })
+	}
+
+	s.Batch(ledger.BucketID{Budget: storetest.Budget("spring")}, reserveFor("o1", "c1"), reserveFor("o2", "c2"))
+	if !outboxHasAttributes() {
+		t.Fatal("the batch's pointer has no attributes")
+	}
+
+	indexAll(s)
+	if outboxHasAttributes() {
+		t.Error("the attributes are still in the outbox")
+	}
+}
