@@ -152,6 +152,9 @@ func (budgetDefund) Help() string {
 	return `Only available funds can be withdrawn, not reserved or spent ones. Repeating the command
 with the same --key moves the money only once.
 
+Forfeited credits are breakage in the revenue report and in the postings. The reports in
+the wallet's own unit count them as withdrawn.
+
 Examples:
   coffer campaign defund SPRING --amount 1200.50 --key correction-17
   coffer wallet defund acme --amount 700 --forfeit --key account-closed`
@@ -164,9 +167,14 @@ func (b *budgetDefund) Run(c *cli.Context) error {
 			return display.Preview(ctx, c, s, req)
 		}
 
+		done := "defunded by "
+		if b.Forfeit {
+			done = "has forfeited "
+		}
+
 		res, err := s.DefundBudget(ctx, req)
 		b.WarnIfNoKey(c, err)
-		return printBudgetChange(c, s, b.KeyFlag, "defunded by "+terminal.Money(amount, currency), res, err)
+		return printBudgetChange(c, s, b.KeyFlag, done+terminal.Money(amount, currency), res, err)
 	})
 }
 
@@ -266,6 +274,9 @@ func (b *budgetClose) Run(c *cli.Context) error {
 		if left := res.GetBudget().GetBalances().GetAvailableMinor(); err == nil && left > 0 && !c.JSON {
 			c.Hintf("\n%s was available and stays in the budget; withdraw it with: coffer campaign defund %s --minor %d\n",
 				terminal.Money(left, cur), b.Budget, left)
+			if res.GetBudget().GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
+				c.Hintf("add --forfeit if the customer gets no money back\n")
+			}
 		}
 		return b.CheckConfirmed(c, res.GetRegions(), err)
 	})
