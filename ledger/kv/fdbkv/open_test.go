@@ -55,13 +55,13 @@ func closedPort(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer ln.Close() //nolint:errcheck // only its number is wanted
+	defer ln.Close()
 	return ln.Addr().String()
 }
 
 // oldServer sends the handshake of a FoundationDB 7.1 process.
 func oldServer(c net.Conn) {
-	defer c.Close() //nolint:errcheck // the test is over
+	defer c.Close()
 	var b []byte
 	b = binary.LittleEndian.AppendUint32(b, 40) // payload length
 	b = binary.LittleEndian.AppendUint64(b, 0x1FDB00B071010000)

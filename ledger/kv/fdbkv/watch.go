@@ -73,7 +73,7 @@ func (s *Store) setWatch(ctx context.Context, key []byte) (fdb.FutureNil, []byte
 		return nil, nil, err
 	}
 	defer begun.Cancel()
-	t := begun.(*tx)
+	t := begun.(*tx) //nolint:errcheck // Begin returns no other type
 	initial, err := t.tr.Snapshot().Get(fdb.Key(key)).Get()
 	if err != nil {
 		return nil, nil, t.readError("watch", err)
@@ -100,7 +100,7 @@ func (s *Store) pollWatches() {
 		// The list precedes the read version, so no watch is compared with a value that is older than its own.
 		var watches []*watch
 		for w := range s.polled.Range {
-			watches = append(watches, w.(*watch))
+			watches = append(watches, w.(*watch)) //nolint:errcheck // the map has no other keys
 		}
 		if len(watches) == 0 {
 			continue
