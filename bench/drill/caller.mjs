@@ -3,13 +3,13 @@ import { createInterface } from "node:readline";
 
 import { Coffer } from "../../rpc/typescript/dist/src/index.js";
 
-const { reservations } = new Coffer({ baseUrl: process.argv[2] });
-const benefits = [{ benefitKey: "coupon", budget: "SALE", amountMinor: 1n }];
+const { orders } = new Coffer({ baseUrl: process.argv[2] });
+const lines = [{ lineId: "socks", priceMinor: 100 }];
 
 createInterface({ input: process.stdin }).on("line", async (orderId) => {
   try {
-    await reservations.holdOrder({ orderId, revision: 1n, currency: "USD", ttl: { seconds: 900n }, benefits });
-    await reservations.commitOrder({ orderId, revision: 1n, paymentId: orderId, paid: true });
+    const { revision, dueMinor } = await orders.holdCart({ orderId, currency: "USD", lines, codes: ["SALE"] });
+    await orders.commitOrder({ orderId, revision, paymentId: orderId, amountMinor: dueMinor, paid: true });
     console.log(orderId, "paid");
   } catch {
     console.log(orderId, "failed");

@@ -6,9 +6,9 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 from coffer import AsyncClient, Client, CofferError
-from coffer.v1.messages import CartBenefit
+from coffer.v1.messages import CartLine
 
-BENEFITS: list[CartBenefit] = [{"benefit_key": "coupon", "budget": "SALE", "amount_minor": 1}]
+LINES: list[CartLine] = [{"line_id": "socks", "price_minor": 100}]
 
 
 def report(order: str, result: str) -> None:
@@ -17,8 +17,10 @@ def report(order: str, result: str) -> None:
 
 def check_out(coffer: Client, order: str) -> None:
     try:
-        coffer.reservations.hold_order(order_id=order, revision=1, currency="USD", ttl="15m", benefits=BENEFITS)
-        coffer.reservations.commit_order(order_id=order, revision=1, payment_id=order, paid=True)
+        cart = coffer.orders.hold_cart(order_id=order, currency="USD", lines=LINES, codes=["SALE"])
+        coffer.orders.commit_order(
+            order_id=order, revision=cart["revision"], payment_id=order, amount_minor=cart["due_minor"], paid=True
+        )
         report(order, "paid")
     except CofferError:
         report(order, "failed")
@@ -26,8 +28,10 @@ def check_out(coffer: Client, order: str) -> None:
 
 async def check_out_async(coffer: AsyncClient, order: str) -> None:
     try:
-        await coffer.reservations.hold_order(order_id=order, revision=1, currency="USD", ttl="15m", benefits=BENEFITS)
-        await coffer.reservations.commit_order(order_id=order, revision=1, payment_id=order, paid=True)
+        cart = await coffer.orders.hold_cart(order_id=order, currency="USD", lines=LINES, codes=["SALE"])
+        await coffer.orders.commit_order(
+            order_id=order, revision=cart["revision"], payment_id=order, amount_minor=cart["due_minor"], paid=True
+        )
         report(order, "paid")
     except CofferError:
         report(order, "failed")

@@ -92,7 +92,10 @@ func (r *round) foreignCaller(args ...string) func(order string) {
 func (r *round) abandonHolds(ctx context.Context) {
 	c := r.cluster.client(r.survivor)
 	for i := 1; ctx.Err() == nil; i++ {
-		order, err := hold(ctx, c, saleBudget, fmt.Sprint("abandoned-", i), holdTTL)
+		order, err := c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
+			OrderId: fmt.Sprint("abandoned-", i), Revision: 1, Currency: currency, Ttl: durationpb.New(holdTTL),
+			Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: saleBudget, AmountMinor: 1}},
+		})
 		if err == nil {
 			r.books.abandon(order.GetOrderId(), order.GetBenefits()[0].GetExpireTime().AsTime())
 		}
@@ -100,18 +103,17 @@ func (r *round) abandonHolds(ctx context.Context) {
 	}
 }
 
-func hold(ctx context.Context, c *client.Client, budget, order string, ttl time.Duration) (*cofferv1.Order, error) {
-	return c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
-		OrderId: order, Revision: 1, Currency: currency, Ttl: durationpb.New(ttl),
-		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: budget, AmountMinor: 1}},
-	})
-}
-
+// checkOut buys goods of 1.00 with the code of a budget, which has the budget's name.
 func checkOut(ctx context.Context, c *client.Client, budget, order string) error {
-	if _, err := hold(ctx, c, budget, order, 15*time.Minute); err != nil {
+	cart, err := c.HoldCart(ctx, &cofferv1.HoldCartRequest{
+		OrderId: order, Currency: currency, Codes: []string{budget}, Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: 100}},
+	})
+	if err != nil {
 		return err
 	}
 
-	_, err := c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: order, Revision: 1, PaymentId: order, Paid: true})
+	_, err = c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{
+		OrderId: order, Revision: cart.GetRevision(), PaymentId: order, AmountMinor: new(cart.GetDueMinor()), Paid: true,
+	})
 	return err
 }

@@ -64,12 +64,13 @@ func runRound(f fault) error {
 	return r.report(f.name)
 }
 
-// openSale creates the budgets and the sink.
+// openSale creates the budgets, their codes and the sink.
 func (r *round) openSale() {
 	ctx, c := context.Background(), r.cluster.client(voters[0])
 	for _, budget := range []string{saleBudget, floodBudget} {
 		must(c.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: budget, Currency: currency, Buckets: 16}))
 		must(c.FundBudget(ctx, &cofferv1.FundBudgetRequest{Budget: budget, Currency: currency, AmountMinor: 1e12, IdempotencyKey: budget}))
+		must(c.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: budget, Code: budget, Terms: &cofferv1.CodeTerms{Payload: `{"percent":1}`}}))
 	}
 
 	listener := must(net.Listen("tcp", fmt.Sprintf("%s:%d", hub.ip, receiverPort)))
@@ -138,7 +139,7 @@ func (r *round) verify() (lost, doubled int64, auditOK bool) {
 }
 
 func spentBy(ctx context.Context, c *client.Client, order string) (cents int64, err error) {
-	attempts, err := c.GetReservation(ctx, order, "coupon")
+	attempts, err := c.GetReservation(ctx, order, "coupon:"+saleBudget)
 	if connect.CodeOf(err) == connect.CodeNotFound {
 		return 0, nil
 	}
