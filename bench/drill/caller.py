@@ -6,7 +6,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 from coffer import AsyncClient, Client, CofferError
-from coffer.v1.messages import CartLine
+from coffer.v1.orders import CartLine
 
 LINES: list[CartLine] = [{"line_id": "socks", "price_minor": 100}]
 
