@@ -22,6 +22,9 @@ import (
 	"github.com/coffer-ledger/coffer/node/scan"
 )
 
+// pastFilling is longer than wallets wait for their next file.
+const pastFilling = 25 * time.Hour
+
 // With the default minimum, wallets of a few entries leave together, and everything reads as before.
 func TestWalletsShareAFile(t *testing.T) {
 	long.Test(t)
@@ -196,7 +199,7 @@ func TestWalletsLeaveIndependently(t *testing.T) {
 	}
 
 	m.Set(damaged.Key, damaged.Value)
-	m.archiveAfter(2 * time.Hour)
+	m.archiveAfter(pastFilling)
 	m.expect("the files", m.contents(), "spring 0 orders, w-0000003 0 orders, (1 wallet) 0 orders, (2 wallets) 1 orders, (1 wallet) 0 orders")
 	m.expect("the queued wallets", m.queued(), "[w-0000000 1h0m0s w-0000001 28872h0m0s w-0000002 0s w-0000003 0s w-0000005 0s]") // all with a stored entry
 	m.Audit()
@@ -217,7 +220,7 @@ func TestLateOrdersOfIdleWallets(t *testing.T) {
 	for i := range 2 {
 		m.Drop(unreadable(i))
 	}
-	m.archiveAfter(2 * time.Hour)
+	m.archiveAfter(pastFilling)
 	m.archiveAfter(2 * time.Hour)
 	m.expect("the files", m.contents(), "spring 0 orders, (2 wallets) 0 orders, (0 wallets) 2 orders")
 	m.expect("the archived order", m.orders(reports.Query{Budget: storetest.Budget(walletNumber(1))}), "[o-1/credit COMMITTED]")
