@@ -87,6 +87,7 @@ func TestDryRunDoesNothing(t *testing.T) {
 
 		"order hold cart --benefit b,budget=SPRING,amount=20": "20.00",
 		"wallet grant acme --amount 7":                        "97",
+		"wallet defund acme --amount 7 --forfeit":             "83",
 		"wallet void acme welcome":                            "50",
 		"wallet undo-void firm disputed":                      "intern", // the other wallet that changes
 		"wallet extend acme welcome --forever":                "after",

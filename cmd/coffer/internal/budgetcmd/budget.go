@@ -152,12 +152,8 @@ func (budgetDefund) Help() string {
 	return `Only available funds can be withdrawn, not reserved or spent ones. Repeating the command
 with the same --key moves the money only once.
 
-Forfeited credits are breakage in the revenue report and in the postings. The reports in
-the wallet's own unit count them as withdrawn.
-
-Examples:
-  coffer campaign defund SPRING --amount 1200.50 --key correction-17
-  coffer wallet defund acme --amount 700 --forfeit --key account-closed`
+Example:
+  coffer campaign defund SPRING --amount 1200.50 --key correction-17`
 }
 
 func (b *budgetDefund) Run(c *cli.Context) error {

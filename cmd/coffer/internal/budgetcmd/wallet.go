@@ -23,7 +23,7 @@ type Wallet struct {
 	Import    walletImport    `cmd:"" help:"Import gift cards and store credit from a CSV file."`
 	Void      walletVoid      `cmd:"" help:"Revoke one grant, or part of it."`
 	UndoVoid  walletUndoVoid  `cmd:"" help:"Give back what a void took."`
-	Defund    budgetDefund    `cmd:"" help:"Withdraw or forfeit unspent credits."`
+	Defund    walletDefund    `cmd:"" help:"Withdraw or forfeit unspent credits."`
 	Transfer  walletTransfer  `cmd:"" help:"Move some credits to another wallet."`
 	Merge     walletMerge     `cmd:"" help:"Close a wallet and move its credits to another."`
 	Extend    walletExtend    `cmd:"" help:"Change a grant's expiry."`
