@@ -34,7 +34,7 @@ func closeOf(v *visit, d *reportData) (c monthClose) {
 	now, cutoff := v.now.In(v.zone), d.GetCutoffTime().AsTime().In(v.zone)
 	c.Final, c.Month = cutoff.Add(time.Millisecond).Month() != cutoff.Month(), cutoff.Format("January 2006")
 
-	name, month := "Last closed month", lastClosedMonth(now)
+	name, month := "Last closed month", "" // the default
 	if c.Final {
 		name, month = "This month so far", now.Format(monthLayout)
 	}
