@@ -107,6 +107,20 @@ func (w shopOfAna) expectAll(what string, got []string, want ...string) {
 	}
 }
 
+// plantPointer puts Ana's ID into the outbox, which has attributes only for a block with several new attempts.
+func (w shopOfAna) plantPointer() {
+	w.store.Must(storetest.Create("PAIR", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "PAIR", "fund-pair", 100))
+
+	holds := []ledger.Command{storetest.Reserve("PAIR", "pair-1", 1), storetest.Reserve("PAIR", "pair-2", 1)}
+	holds[0].Attributes = []ledger.Attribute{{Name: "customer", Value: ana}}
+	holds[1].Attributes = holds[0].Attributes
+	w.store.Batch(ledger.BucketID{Budget: storetest.Budget("PAIR")}, holds...)
+
+	for _, hold := range holds {
+		w.store.Must(storetest.On(ledger.OpCommit, hold.Key.Order, "", 0))
+	}
+}
+
 // An erasure that dies at every other commit removes every marker, and changes nothing else. It runs without an archive
 // too, because only then does the audit recount the limits.
 func TestErasureLeavesNoMarker(t *testing.T) {
@@ -124,6 +138,7 @@ func TestErasureLeavesNoMarker(t *testing.T) {
 			}
 			w.plantOrders()
 			w.plantTheRest()
+			w.plantPointer()
 			w.expectAll("the search", w.placesWith(marker), strings.Fields("C F G J O Q R Z c g i k l m o v x exports")...)
 			if strings.Contains(variant, ",") {
 				w.must(nil, w.store.Lists.Drop(t.Context()))

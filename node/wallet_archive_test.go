@@ -152,8 +152,8 @@ func TestIdleArchiveIsFlat(t *testing.T) {
 		}
 		return reads
 	}
-	if few, many := idle(10), idle(100); !slices.Equal(few, many) {
-		t.Errorf("a pass and a plan take %v reads with 10 wallets, and %v with 100", few, many)
+	if few, many := idle(100), idle(300); !slices.Equal(few, many) {
+		t.Errorf("a pass and a plan take %v reads with 100 wallets, and %v with 300", few, many)
 	}
 }
 
