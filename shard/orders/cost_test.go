@@ -44,6 +44,7 @@ func stateTotal(c *ledger.Command) {
 func checkCostOfCheckouts(t *testing.T, complete func(*ledger.Command), indexWrites float64) {
 	const batches, carts = 20, 20
 	const checkouts = batches * carts
+	const eventWrites = float64(schema.Partitions-1) / carts // the events of a batch take a row in each partition
 
 	base := storetest.New(t)
 	engine := &meter{Store: base.Engine}
@@ -66,7 +67,7 @@ func checkCostOfCheckouts(t *testing.T, complete func(*ledger.Command), indexWri
 	}{
 		{"hold", 7.4, 5.4, func(id string) ledger.Command { return own(id, 1, code, card(id, 10)) }},
 		{"revision", 3.3, 4.3, func(id string) ledger.Command { return own(id, 2, more, card(id, 9)) }},
-		{"commit", 3.3, 5.4 + indexWrites, func(id string) ledger.Command {
+		{"commit", 3.3, 5.4 + indexWrites + eventWrites, func(id string) ledger.Command {
 			c := whole(ledger.OpCommitOrder, id, 2)
 			c.ID, c.Cart.Paid = "pay-"+id, true
 			return c
