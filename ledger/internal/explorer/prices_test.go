@@ -42,10 +42,15 @@ func (p *product) compareBooks(s *model.State) error {
 		return nil
 	}
 
-	ended, err := p.endedAt(timeOf(s.Today))
-	err = cmp.Or(
-		err,
-		compare("ended", ended, &want.Ended, want.PricedLots),
+	// The model renews each day. A store that catches up sells a missed period after its end, so no close has deferred it.
+	if p.scansDaily {
+		ended, err := p.endedAt(timeOf(s.Today))
+		if err := cmp.Or(err, compare("ended", ended, &want.Ended, want.PricedLots)); err != nil {
+			return err
+		}
+	}
+
+	err := cmp.Or(
 		compare("sold", got[lots.Sold], &want.Sold, 0),
 		compare("transferred", got[lots.Transferred], new(big.Rat), 0),
 		compare("deferred", got.Net(), &want.Deferred, want.PricedLots),
@@ -111,6 +116,7 @@ func TestWalksWithPrices(t *testing.T) {
 					w.t.Fatal("the store has no books")
 				}
 
+				w.scansDaily = true
 				for range 2 * checkedEvents {
 					e := w.draw(choices)
 					if e.Kind == model.Schedule { // grants that start together have no order of age across wallets

@@ -38,6 +38,8 @@ type product struct {
 	usesBoth bool
 	// hasBooks is set if the store has recorded revenue from its start.
 	hasBooks bool
+	// scansDaily is set if no renewal is left for a later day.
+	scansDaily bool
 	// charges has the key of each of the model's charges.
 	charges []ledger.OrderKey
 	// observe, if set, sees each command before it runs.
