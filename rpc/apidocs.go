@@ -8,15 +8,16 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/openapi"
 )
 
-// mountAPIDocs serves the OpenAPI document at /openapi.yaml and the HTML reference at /docs. Neither requires a
-// token, because both are in the public source.
+// mountAPIDocs serves the OpenAPI documents and the HTML reference. They require no token, because they are in the
+// public source.
 func mountAPIDocs(mux connecthttp.ServeMux) {
 	for path, file := range map[string]struct {
 		contentType string
 		content     []byte
 	}{
-		"/openapi.yaml": {"application/yaml", openapi.Document},
-		"/docs":         {"text/html; charset=utf-8", openapi.Reference},
+		"/openapi.yaml":  {"application/yaml", openapi.Document},
+		"/everyday.yaml": {"application/yaml", openapi.Everyday},
+		"/docs":          {"text/html; charset=utf-8", openapi.Reference},
 	} {
 		mux.Handle("GET "+path, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", file.contentType)

@@ -100,3 +100,48 @@ func TestOpenAPISaysWhatTheServerDoes(t *testing.T) {
 		}
 	}
 }
+
+// An entry says what its call does, and then has the examples, the fields and the corners.
+func TestAPIPageTeachesBeforeCorners(t *testing.T) {
+	rest := string(get(t, newEnv(t).url+"/docs", "text/html; charset=utf-8"))
+	for _, part := range []string{
+		"<h2>How to call", `href="everyday.yaml"`,
+		`id="ReservationReleaseOrder"`, "cancels an unpaid order", "<h3>Example", "<h3>Typical error", "ILLEGAL_STATE",
+		`id="ReleaseOrderRequest"`, `id="ReleaseOrderResponse"`, "The holds return even if", "holds a higher revision is not released",
+		`id="CreditGetWallet"`, `id="ApprovalService"`,
+	} {
+		_, after, found := strings.Cut(rest, part)
+		if !found {
+			t.Fatalf("%q is missing or comes too early", part)
+		}
+		rest = after
+	}
+}
+
+// Generated clients take their names from the small description, and invent types for whatever has no name.
+func TestEverydayDescriptionSuitsGenerators(t *testing.T) {
+	text := string(get(t, newEnv(t).url+"/everyday.yaml", "application/yaml"))
+	doc, err := openapi3.NewLoader().LoadFromData([]byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	hold := doc.Paths.Value("/coffer.v1.ReservationService/HoldCart").Post
+	if got := hold.Tags[0] + "." + hold.OperationID; got != "Checkout.holdCart" {
+		t.Errorf("HoldCart is named %s, want Checkout.holdCart", got)
+	}
+	if found := regexp.MustCompile(`(allOf|oneOf|anyOf|parameters):`).FindString(text); found != "" {
+		t.Errorf("the description uses %s", found)
+	}
+
+	for name, schema := range doc.Components.Schemas {
+		if !strings.Contains(text, "'#/components/schemas/"+name+"'") {
+			t.Errorf("nothing refers to %s", name)
+		}
+		for field, property := range schema.Value.Properties {
+			if property.Ref == "" && len(property.Value.Enum) > 0 {
+				t.Errorf("the enum of %s.%s has no name", name, field)
+			}
+		}
+	}
+}

@@ -35,29 +35,34 @@ func publicServices(p *protogen.Plugin) []*protogen.Service {
 	return services
 }
 
-// documentOf describes every unary call. Streams are omitted because they need their own framing.
-func documentOf(p *protogen.Plugin) (*openapi3.T, *page) {
-	doc := &openapi3.T{
+// newDocument returns a document without calls. errorName names the schema of its errors.
+func newDocument(errorName string) *openapi3.T {
+	return &openapi3.T{
 		OpenAPI: "3.0.3",
 		Info: &openapi3.Info{
 			Title: "Coffer", Version: "1",
 			Description: "A ledger for promotion budgets, user credits and other money-like benefits. Each call is a POST of a JSON object. " +
-				"Commands are idempotent: a retry with the same key and values takes effect once and returns the first response.",
+				"Amounts are in minor units, and 64-bit integers are strings. A retry with the same key and values takes effect once.",
 			License: &openapi3.License{Name: "Apache-2.0", URL: "https://www.apache.org/licenses/LICENSE-2.0"},
 		},
 		Servers: openapi3.Servers{{URL: "/", Description: "the server that serves this document"}},
 		Paths:   openapi3.NewPaths(),
 		Components: &openapi3.Components{
-			Schemas:         openapi3.Schemas{"Error": openapi3.NewSchemaRef("", errorSchema())},
+			Schemas:         openapi3.Schemas{errorName: openapi3.NewSchemaRef("", errorSchema())},
 			SecuritySchemes: openapi3.SecuritySchemes{"token": {Value: openapi3.NewSecurityScheme().WithType("http").WithScheme("bearer").WithDescription("Required if the server has authentication enabled.")}},
 			Parameters: openapi3.ParametersMap{"tenant": {Value: openapi3.NewHeaderParameter("Coffer-Tenant").WithSchema(openapi3.NewStringSchema()).
 				WithDescription("The tenant. Defaults to the token's tenant or the server's default tenant.")}},
 			Responses: openapi3.ResponseBodies{"Error": {Value: openapi3.NewResponse().WithDescription("An error. Handle it by its reason.").
-				WithJSONSchemaRef(openapi3.NewSchemaRef("#/components/schemas/Error", nil))}},
+				WithJSONSchemaRef(openapi3.NewSchemaRef("#/components/schemas/"+errorName, nil))}},
 		},
 		Security: openapi3.SecurityRequirements{{}, {"token": {}}},
 	}
-	schemas := schemas{doc.Components.Schemas, map[string][]string{}}
+}
+
+// documentOf describes every unary call. Streams are omitted because they need their own framing.
+func documentOf(p *protogen.Plugin) (*openapi3.T, *page) {
+	doc := newDocument("Error")
+	schemas := newSchemas(doc)
 	var services []service
 	for _, s := range publicServices(p) {
 		name := string(s.Desc.Name())
@@ -68,7 +73,7 @@ func documentOf(p *protogen.Plugin) (*openapi3.T, *page) {
 				svc.Streams = append(svc.Streams, string(m.Desc.Name()))
 				continue
 			}
-			path := "/" + string(s.Desc.FullName()) + "/" + string(m.Desc.Name())
+			path := pathOf(m)
 			doc.Paths.Set(path, &openapi3.PathItem{Post: schemas.operation(name, m)})
 			if !deprecated(m.Desc) {
 				svc.Calls = append(svc.Calls, path)
@@ -76,7 +81,12 @@ func documentOf(p *protogen.Plugin) (*openapi3.T, *page) {
 		}
 		services = append(services, svc)
 	}
-	return doc, &page{Services: services, order: schemas.order}
+	return doc, &page{Services: services, schemas: schemas}
+}
+
+// pathOf returns the URL path of a call.
+func pathOf(m *protogen.Method) string {
+	return "/" + string(m.Parent.Desc.FullName()) + "/" + string(m.Desc.Name())
 }
 
 func (s schemas) operation(service string, m *protogen.Method) *openapi3.Operation {

@@ -22,15 +22,16 @@ var pageScript string
 // page is the data of the HTML reference. Unlike the OpenAPI document, it keeps the schema's order.
 type page struct {
 	Doc      *openapi3.T
+	Groups   []group
 	Services []service
 	Shared   []string // messages that are not a call's request or response
 
-	order map[string][]string // field names of each message, in schema order
+	schemas schemas
 }
 
 // write renders the self-contained HTML page.
-func (p *page) write(doc *openapi3.T) ([]byte, error) {
-	p.Doc = doc
+func (p *page) write(doc *openapi3.T, groups []group) ([]byte, error) {
+	p.Doc, p.Groups = doc, groups
 	seen := map[string]bool{}
 	anchor := func(message string) string { // calls may share a message; anchor only its first use
 		if seen[message] {
@@ -47,7 +48,12 @@ func (p *page) write(doc *openapi3.T) ([]byte, error) {
 		"response":   responseOf,
 		"fields":     p.fields,
 		"text":       func(name string) string { return doc.Components.Schemas[name].Value.Description },
-		"paragraphs": func(s string) []string { return strings.Split(s, "\n\n") },
+		"paragraphs": paragraphs,
+		"lead":       func(s string) string { return paragraphs(s)[0] },
+		"corners":    p.corners,
+		"group":      func(path string) *group { return groupOf(groups, path) },
+		"bare":       func(path string) call { return call{Path: path} },
+		"meaning":    func(value string) string { return p.schemas.meanings[value] },
 		"summary":    firstSentence,
 		"script":     func() template.JS { return template.JS(pageScript) },
 		"join":       func(s []string) string { return strings.Join(s, ", ") },
@@ -67,6 +73,25 @@ func (p *page) write(doc *openapi3.T) ([]byte, error) {
 	var out bytes.Buffer
 	err = t.Execute(&out, p)
 	return out.Bytes(), err
+}
+
+func paragraphs(text string) []string { return strings.Split(text, "\n\n") }
+
+// corners returns the paragraphs that follow the tables of fields: all but the first of text and of each field of the
+// messages. Those of text have no name.
+func (p *page) corners(text string, messages ...string) []field {
+	comments := []field{{Text: text}}
+	for _, message := range messages {
+		comments = append(comments, p.fields(message)...)
+	}
+
+	var corners []field
+	for _, comment := range comments {
+		if _, rest, ok := strings.Cut(comment.Text, "\n\n"); ok {
+			corners = append(corners, field{Name: comment.Name, Text: rest})
+		}
+	}
+	return corners
 }
 
 // firstSentence returns the first sentence of a doc comment, without the leading name of the
@@ -90,12 +115,13 @@ type field struct {
 	// Link is the name of the message that the type refers to, if any. Text is the field's description.
 	Name, Type, Link, Text string
 	Required               bool
+	Values                 []any // of an enum
 }
 
 // fields returns a message's fields, required ones first.
 func (p *page) fields(message string) []field {
 	s := p.Doc.Components.Schemas[message].Value
-	names := p.order[message]
+	names := p.schemas.order[message]
 	if names == nil { // not defined in the protobuf schema
 		names = slices.Sorted(maps.Keys(s.Properties))
 	}
@@ -119,6 +145,7 @@ func (p *page) fields(message string) []field {
 			f.Type += f.Link
 		} else {
 			f.Type += typeName(ref.Value)
+			f.Values = ref.Value.Enum
 		}
 		rows = append(rows, f)
 	}
@@ -137,12 +164,6 @@ func (p *page) fields(message string) []field {
 // typeName describes a type for the reference page.
 func typeName(s *openapi3.Schema) string {
 	switch {
-	case len(s.Enum) > 0:
-		var names []string
-		for _, v := range s.Enum {
-			names = append(names, fmt.Sprint(v))
-		}
-		return strings.Join(names, ", ")
 	case s.Example != nil:
 		return fmt.Sprintf("string, such as %q", s.Example)
 	case s.Type.Is("string"):

@@ -16,6 +16,15 @@ type schemas struct {
 	// order holds each message's field order, which the OpenAPI document does not preserve. Deprecated fields are
 	// omitted.
 	order map[string][]string
+	// meanings holds the comment of each enum value. The schema's package makes their names unique.
+	meanings map[string]string
+	// named makes each enum a schema of its own, and leaves references bare. Generators of clients would otherwise
+	// invent a type for each such field.
+	named bool
+}
+
+func newSchemas(doc *openapi3.T) schemas {
+	return schemas{byName: doc.Components.Schemas, order: map[string][]string{}, meanings: map[string]string{}}
 }
 
 // message returns a reference to a message, adding its schema on first use.
@@ -67,7 +76,7 @@ func (s schemas) field(f *protogen.Field) *openapi3.SchemaRef {
 	}
 	description := commentText(f.Comments)
 	switch {
-	case description == "":
+	case description == "", s.named && item.Ref != "":
 	case item.Ref != "":
 		item = openapi3.NewSchemaRef("", &openapi3.Schema{AllOf: openapi3.SchemaRefs{item}, Description: description, Deprecated: deprecated(f.Desc)})
 	default:
@@ -83,14 +92,7 @@ func (s schemas) value(f *protogen.Field) *openapi3.SchemaRef {
 	case protoreflect.MessageKind, protoreflect.GroupKind:
 		return s.message(f.Message)
 	case protoreflect.EnumKind:
-		e := openapi3.NewStringSchema()
-		allowed := rules.GetEnum().GetIn()
-		for _, v := range f.Enum.Values {
-			if len(allowed) == 0 || slices.Contains(allowed, int32(v.Desc.Number())) {
-				e.Enum = append(e.Enum, string(v.Desc.Name()))
-			}
-		}
-		return openapi3.NewSchemaRef("", e)
+		return s.enum(f.Enum, rules.GetEnum().GetIn())
 	case protoreflect.BoolKind:
 		return openapi3.NewSchemaRef("", openapi3.NewBoolSchema())
 	case protoreflect.Int64Kind, protoreflect.Sint64Kind, protoreflect.Sfixed64Kind:
@@ -110,6 +112,25 @@ func (s schemas) value(f *protogen.Field) *openapi3.SchemaRef {
 	default:
 		return openapi3.NewSchemaRef("", openapi3.NewIntegerSchema())
 	}
+}
+
+// enum returns the schema of an enum, with only the allowed values if there are any.
+func (s schemas) enum(e *protogen.Enum, allowed []int32) *openapi3.SchemaRef {
+	schema := openapi3.NewStringSchema()
+	for _, v := range e.Values {
+		if len(allowed) == 0 || slices.Contains(allowed, int32(v.Desc.Number())) {
+			schema.Enum = append(schema.Enum, string(v.Desc.Name()))
+			s.meanings[string(v.Desc.Name())] = commentText(v.Comments)
+		}
+	}
+	if !s.named || len(allowed) > 0 {
+		return openapi3.NewSchemaRef("", schema)
+	}
+
+	name := string(e.Desc.Name())
+	schema.Description = commentText(e.Comments)
+	s.byName[name] = openapi3.NewSchemaRef("", schema)
+	return openapi3.NewSchemaRef("#/components/schemas/"+name, nil)
 }
 
 // required reports whether a request without the field is rejected.

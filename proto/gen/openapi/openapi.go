@@ -10,10 +10,15 @@ import _ "embed"
 //go:embed openapi.yaml
 var Document []byte
 
+// Everyday is the OpenAPI document of the everyday calls, for generators of clients.
+//
+//go:embed everyday.yaml
+var Everyday []byte
+
 // Reference is the API reference as an HTML page.
 //
 //go:embed reference.html
 var Reference []byte
 
 // ScriptHash identifies the inline script of Reference in a Content-Security-Policy.
-const ScriptHash = "sha256-PO0rAmu7VzHxlg4XDcWh4NM8IRUdPzP2ZKemFIBJ4C0="
+const ScriptHash = "sha256-EVP9hH2iGfaOZE+cvgOsQ5OaDrU/whNYdISUEFuSBlQ="

@@ -1292,9 +1292,11 @@ components:
           maxLength: 12
           type: string
         job_id:
+          description: A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a retry.
           maxLength: 128
           type: string
         wallet:
+          description: The wallet that pays.
           maxLength: 257
           type: string
       required:
@@ -1306,7 +1308,9 @@ components:
     ChargeResponse:
       properties:
         outcome:
-          $ref: '#/components/schemas/Outcome'
+          allOf:
+            - $ref: '#/components/schemas/Outcome'
+          description: The charge after this call. Its order_id is the job_id, and its budget is the wallet.
       type: object
     CheckCodeRequest:
       properties:
@@ -1758,9 +1762,9 @@ components:
           type: string
         payload:
           description: |-
-            Opaque data for the pricing engine, such as {"percent": 20}.
+            The discount as JSON text, such as {"percent": 20}. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
 
-            HoldCart applies a JSON object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor. It refuses a coupon with any other payload, which your shop can still price itself.
+            Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
           maxLength: 1024
           type: string
         start_time:
@@ -1860,12 +1864,18 @@ components:
     CommitOrderRequest:
       properties:
         amount_minor:
-          description: The payment's amount. If unset, it counts as what was due when its revision was held. A higher amount for the same payment replaces the earlier one. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+          description: |-
+            The amount that your provider has charged. Required after HoldCart.
+
+            After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         channel:
-          description: The channel whose statements must list the payment; it requires payment_id. If the order has a total, closing a statement opens a case for a payment that the channel lacks. The first channel that is named stands.
+          description: |-
+            The payment provider whose statements must list the payment, if you import statements. It requires payment_id.
+
+            If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel that you name.
           maxLength: 128
           type: string
         correlation_id:
@@ -1873,29 +1883,38 @@ components:
           maxLength: 128
           type: string
         currency:
-          description: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+          description: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the verdict REVIEW.
           maxLength: 12
           type: string
         order_id:
+          description: Your own id for the order.
           maxLength: 128
           type: string
         paid:
-          description: True if the customer has already paid, so that the command must not be rejected. It spends what is held for the revision, even an older one, and takes the rest as late_commit allows. If anything is missing, a case is opened and Order.note says why. It cannot be combined with quotes.
+          description: |-
+            True if the customer has already paid. Coffer then records the payment even if it does not match the order.
+
+            The call spends what is held for the revision, even an older revision, and takes the rest again as late_commit allows. If anything is missing, a case opens, and Order.note says why. The request must have no quotes.
           type: boolean
         payment_id:
-          description: 'The payment''s id. A payment buys one revision: repeating the commit spends nothing that was added since. Only a commit without paid that names the current, higher revision lets the same payment buy an edit.'
+          description: |-
+            Your provider's id for the payment, by which Coffer recognizes a repeat.
+
+            A payment buys one revision, so a repeated commit spends nothing that was added since. To let the same payment buy an edit, commit the current, higher revision without paid.
           maxLength: 128
           type: string
         quotes:
           additionalProperties:
             $ref: '#/components/schemas/Quote'
-          description: New quotes by benefit key. The lines of each must add up to the benefit's amount.
+          description: 'Only for orders from HoldOrder: new quotes by benefit key. The lines of each quote must add up to the benefit''s amount.'
           type: object
         revision:
           description: |-
-            The revision that was paid. 0 means the one that the payment is already bound to, or else the current one. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
+            The revision that the customer has paid for. Take it from the payment, because the cart may have changed since. Required after HoldCart.
 
-            If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the later revision lowers or removes anything, the payment discards it, and takes the freed money again as late_commit allows. With REJECT, the order is then underpaid although no hold has expired.
+            After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
+
+            If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the later revision lowers or removes anything, the payment discards it, and takes the freed money again as late_commit allows. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
 
             An order remembers its last eight revisions, and those of its known payments. A payment for an older or skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and opens a case after facts.deadline.
           example: "42"
@@ -1907,7 +1926,9 @@ components:
     CommitOrderResponse:
       properties:
         order:
-          $ref: '#/components/schemas/Order'
+          allOf:
+            - $ref: '#/components/schemas/Order'
+          description: The order. Its verdict says whether to ship, and verdict_revision says which cart.
       type: object
     CommitRequest:
       properties:
@@ -2086,20 +2107,26 @@ components:
     CreateBudgetRequest:
       properties:
         alerts:
-          $ref: '#/components/schemas/BudgetAlerts'
+          allOf:
+            - $ref: '#/components/schemas/BudgetAlerts'
+          description: When to publish an event that the money is running out.
         buckets:
-          description: The number of buckets, up to 256. Defaults to 1.
+          description: The number of parts into which the money is split, so that orders can spend it in parallel. Defaults to 1, and can be up to 256.
           type: integer
         budget:
+          description: The campaign's name, such as SUMMER.
           maxLength: 257
           type: string
         currency:
+          description: The campaign's currency, such as USD.
           maxLength: 12
           type: string
         display_name:
+          description: A human-readable name.
           maxLength: 128
           type: string
         end_time:
+          description: When the campaign stops accepting new holds. By default, it never ends.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -2109,8 +2136,11 @@ components:
             type: string
           type: array
         policy:
-          $ref: '#/components/schemas/BudgetPolicy'
+          allOf:
+            - $ref: '#/components/schemas/BudgetPolicy'
+          description: The rules for special situations, such as a late commit or an outage.
         start_time:
+          description: When the campaign starts to accept new holds. By default, it starts at once.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -2123,6 +2153,7 @@ components:
         budget:
           $ref: '#/components/schemas/Budget'
         replayed:
+          description: True if the request had already taken effect.
           type: boolean
       type: object
     CreateCodeRequest:
@@ -2131,6 +2162,7 @@ components:
           description: If true, the other regions of the budget create a copy of this shared code, and terms.uses is the total of all regions. It cannot be set later.
           type: boolean
         budget:
+          description: The campaign that pays for the discount, or the wallet of a gift card.
           maxLength: 257
           type: string
         code:
@@ -2157,7 +2189,9 @@ components:
           maxLength: 128
           type: string
         terms:
-          $ref: '#/components/schemas/CodeTerms'
+          allOf:
+            - $ref: '#/components/schemas/CodeTerms'
+          description: The discount, and how often and when the code can be used.
       required:
         - budget
       type: object
@@ -2173,6 +2207,7 @@ components:
             - $ref: '#/components/schemas/RegionConfirmations'
           description: For all_regions, the regions that have the code with the same terms, and those that do not yet.
         replayed:
+          description: True if the request had already taken effect.
           type: boolean
       type: object
     CreateKeyRequest:
@@ -2265,8 +2300,11 @@ components:
             type: string
           type: array
         policy:
-          $ref: '#/components/schemas/WalletPolicy'
+          allOf:
+            - $ref: '#/components/schemas/WalletPolicy'
+          description: The rules for debt and settlements. By default, a wallet allows neither debt nor a cost above the hold.
         wallet:
+          description: The wallet's name.
           maxLength: 257
           type: string
       required:
@@ -2276,6 +2314,7 @@ components:
     CreateWalletResponse:
       properties:
         replayed:
+          description: True if the request had already taken effect.
           type: boolean
         wallet:
           $ref: '#/components/schemas/Wallet'
@@ -3343,13 +3382,16 @@ components:
     FundBudgetRequest:
       properties:
         amount_minor:
+          description: The amount to add.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         budget:
+          description: The campaign's name, such as SUMMER.
           maxLength: 257
           type: string
         currency:
+          description: The campaign's currency, such as USD.
           maxLength: 12
           type: string
         idempotency_key:
@@ -3367,6 +3409,7 @@ components:
         budget:
           $ref: '#/components/schemas/Budget'
         replayed:
+          description: True if the request had already taken effect.
           type: boolean
       type: object
     FunderShare:
@@ -3784,6 +3827,7 @@ components:
     GetOrderRequest:
       properties:
         order_id:
+          description: Your own id for the order.
           maxLength: 128
           type: string
       required:
@@ -4203,6 +4247,7 @@ components:
           description: If true, the response has the wallet's lifetime totals, which take further reads.
           type: boolean
         wallet:
+          description: The wallet's name. For store credit that the console has created, the customer's id works too.
           maxLength: 257
           type: string
       required:
@@ -4228,10 +4273,12 @@ components:
     GrantRequest:
       properties:
         amount_minor:
+          description: The credits to add.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         currency:
+          description: Must match the wallet's currency.
           maxLength: 12
           type: string
         expire_time:
@@ -4262,7 +4309,10 @@ components:
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         order_id:
-          description: Makes the grant store credit, which pays what this order owes for its returns. More than that is rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
+          description: |-
+            The order whose returns you pay out as store credit with this grant.
+
+            More than the order owes is rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. The field cannot be combined with free or start_time.
           maxLength: 128
           type: string
         price_currency:
@@ -4270,7 +4320,10 @@ components:
           maxLength: 12
           type: string
         price_minor:
-          description: What the customer has paid for these credits, without tax. It is earned as they are spent, and does not change which credits pay first. Without a price, credits in a currency count at face value. It excludes free and order_id.
+          description: |-
+            What the customer has paid for these credits, without tax. You earn the price as the credits are spent.
+
+            The price does not change which credits pay first. Without a price, credits in a currency count at face value. A price cannot be combined with free or order_id.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4283,6 +4336,7 @@ components:
           format: date-time
           type: string
         wallet:
+          description: The wallet's name.
           maxLength: 257
           type: string
       required:
@@ -4294,6 +4348,7 @@ components:
     GrantResponse:
       properties:
         replayed:
+          description: True if the request had already taken effect.
           type: boolean
         wallet:
           $ref: '#/components/schemas/Wallet'
@@ -4322,7 +4377,7 @@ components:
         attributes:
           additionalProperties:
             type: string
-          description: Further attributes by which limits are counted, as in HoldOrder.
+          description: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
           type: object
         codes:
           description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. The first coupon that fits applies, and gift cards pay in the order listed.
@@ -4357,6 +4412,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         order_id:
+          description: Your own id for the order. Keep it while the cart changes.
           maxLength: 128
           type: string
         ttl:
@@ -4374,13 +4430,14 @@ components:
     HoldCartResponse:
       properties:
         applied:
+          description: The discounts, gift cards and store credit that the cart uses.
           items:
             $ref: '#/components/schemas/AppliedBenefit'
           type: array
         currency:
           type: string
         discount_minor:
-          description: The sums of the lines' discounts and taxes.
+          description: The sum of the lines' discounts.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4397,15 +4454,16 @@ components:
         hold:
           allOf:
             - $ref: '#/components/schemas/HoldOrderRequest'
-          description: The call to resend after a restore. It has the text of the codes, so neither show nor log it.
+          description: The request to resend to HoldOrder if Coffer is restored from a backup. It has the text of the codes, so neither show nor log it.
         lines:
+          description: The discount and tax of each line.
           items:
             $ref: '#/components/schemas/CartLinePrice'
           type: array
         order_id:
           type: string
         refused:
-          description: What was left out. Show it to the shopper.
+          description: The codes and discounts that were left out, each with a message to show to the shopper.
           items:
             $ref: '#/components/schemas/RefusedBenefit'
           type: array
@@ -4418,6 +4476,7 @@ components:
           pattern: ^[0-9]+$
           type: string
         tax_minor:
+          description: The sum of the lines' taxes.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4476,10 +4535,11 @@ components:
             To let a benefit pay for the new goods of an exchange, set net and list the benefit's new total: a coupon of 8.50 keeps 6.00 for the old goods and pays 2.50 for the new goods. That counts no second use of its code.
           type: boolean
         order_id:
+          description: Your own id for the order.
           maxLength: 128
           type: string
         revision:
-          description: The version of the cart, which must increase with each change. The same revision again is a retry, and a lower one is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it arrives.
+          description: 'The version of the cart, which must increase with each change. The same revision again is a retry, and a lower revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next revision whenever it arrives, and is not safe to repeat.'
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -4517,20 +4577,23 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         attempt:
+          description: The attempt number. Defaults to 1. Raise it to try the same job_id again after a rejection.
           type: integer
         attributes:
           additionalProperties:
             type: string
-          description: See ChargeRequest.attributes.
+          description: 'Labels by which you can sum or limit usage, such as model: large. The attribute "kind" determines which grants may pay. A retry must send the same attributes.'
           type: object
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         currency:
+          description: Must match the wallet's currency.
           maxLength: 12
           type: string
         job_id:
+          description: A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a retry.
           maxLength: 128
           type: string
         ttl:
@@ -4539,6 +4602,7 @@ components:
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         wallet:
+          description: The wallet that pays.
           maxLength: 257
           type: string
       required:
@@ -4551,7 +4615,9 @@ components:
     HoldResponse:
       properties:
         outcome:
-          $ref: '#/components/schemas/Outcome'
+          allOf:
+            - $ref: '#/components/schemas/Outcome'
+          description: The charge after this call. Its order_id is the job_id, and its budget is the wallet.
       type: object
     ImportCodesRequest:
       properties:
@@ -6200,7 +6266,7 @@ components:
           description: Set if a hold or release has changed no benefit, because the order is in this other region. Send the call there.
           type: string
         replayed:
-          description: 'True if the command had already taken effect. The benefits are then in their current state: they may have expired since.'
+          description: True if the command had already taken effect. The response still shows the order's current state, so its benefits and verdict may differ from those of the first response.
           type: boolean
         revision:
           description: The current revision, or 0. It is the last one that was accepted, unless the payment of an earlier one voided it.
@@ -7443,64 +7509,98 @@ components:
             example: "1250"
             pattern: ^-?[0-9]+$
             type: string
-          description: Amounts by benefit key, such as for a gift card alone. If the benefit's quote has one of the lines, the amount must be its share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its use.
+          description: |-
+            Amounts to return to single benefits, by benefit key, such as to a gift card alone.
+
+            If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its use.
           type: object
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         everything:
-          description: Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this refund is undone, the undo or the late report of another one moves nothing. It excludes lines and amounts_minor. On an order with priced lines, and without payment_id and keep_wallets, it is the return of all lines, whose money is then owed.
+          description: |-
+            Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout separately.
+
+            The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The lines' money is then owed only if the order has priced lines, and the request has neither payment_id nor keep_wallets. Until this refund is undone, the undo or the late report of another refund moves nothing.
           type: boolean
         fee_minor:
-          description: What the shop keeps of the returned lines' price. It comes from their money share, and then from the shares of wallets, and stays in the total. It requires priced lines.
+          description: |-
+            The part of the returned lines' price that you keep, such as a restocking fee.
+
+            The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit. It stays in the order's total, and requires priced lines.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         goodwill_line_id:
-          description: The line that the goodwill is for. Only its money share falls, so a later return of the line owes that much less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in proportion.
+          description: |-
+            The line that the goodwill is for. A later return of that line owes that much less.
+
+            The goodwill cannot exceed what the customer has paid for the line in money. By default, all lines bear the goodwill in proportion.
           maxLength: 128
           type: string
         goodwill_minor:
-          description: Lowers the total and the lines' money shares although no goods come back, so that the order owes this amount. It requires priced lines, and excludes lines, amounts_minor and everything.
+          description: |-
+            An amount that you want to give back although no goods come back. The order then owes this amount.
+
+            Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined with lines, amounts_minor or everything.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         keep_wallets:
-          description: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as in a chargeback. With payment_id, only what that payment bought returns while another payment stands.
+          description: |-
+            If everything is set, leaves gift cards and store credit spent.
+
+            Use it if only the bank payment has gone back, as in a chargeback. If the request has payment_id and another payment stands, only the benefits that the named payment bought return.
           type: boolean
         lines:
-          description: 'The units that come back. Each benefit returns what its quote allots to them, and one without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent. Priced lines need no quotes: the total falls by their price, each benefit gets its share back, and the order owes the rest.'
+          description: |-
+            The units that have come back. The order's total falls by their price, each benefit gets its share back, and the order owes the rest to the customer.
+
+            On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
           items:
             $ref: '#/components/schemas/RefundLine'
           type: array
         order_id:
+          description: Your own id for the order.
           maxLength: 128
           type: string
         payment_amount_minor:
           description: |-
-            What the payment gives back; it requires payment_id, unless it is 0. The order's total falls by this amount and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial capture. It excludes everything. After a refund of lines without it, Coffer cannot say what is due for an edit; a repeat of the refund may add it.
+            For a payout, the amount that your provider has refunded. Give the payout a refund_id of its own, so that you can undo the payout alone.
 
-            On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back an overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone alone.
+            An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
 
-            A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
+            On an order without priced lines, the total falls by this amount and the benefits' shares. If the request refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a partial capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until you repeat the refund with the amount.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         payment_id:
-          description: 'The payment that the provider has refunded. With it, a refund that does not fit yet is not rejected: it waits for the payment''s commit, and opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment returns no benefit.'
+          description: |-
+            For a payout, the payment that your provider has refunded.
+
+            A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment returns no benefit.
           maxLength: 128
           type: string
         reason:
-          description: Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of the order's customer removes it. A repeat does not change it.
+          description: |-
+            Why you make the refund or its undo.
+
+            Only ExplainOrder and the console show the reason, and the erasure of the order's customer removes it. A repeat does not change it.
           maxLength: 128
           type: string
         refund_id:
-          description: The refund's id within the order. The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
+          description: |-
+            Your id for the return, or your provider's id for the payout. It must be unique within the order.
+
+            The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
           maxLength: 128
           type: string
         undo:
-          description: Takes the refund back, because it failed or a dispute was won. Only the order and refund ids are read. If the undo arrives first, the refund never takes effect. What cannot be taken back opens a case; repeat the undo to collect it.
+          description: |-
+            Takes back the refund with this refund_id, as after a mistaken return, a failed payout or a won dispute.
+
+            Only the order and refund ids are read. If the undo arrives first, the refund never takes effect. Money that cannot be taken back opens a case; repeat the undo to collect that money.
           type: boolean
       required:
         - order_id
@@ -7511,7 +7611,7 @@ components:
         order:
           allOf:
             - $ref: '#/components/schemas/Order'
-          description: The order, with this refund in its refund field.
+          description: The order, with this refund in its refund field. Its owed_minor is what you still owe the customer for all returns.
       type: object
     RefundPaymentRequest:
       properties:
@@ -7558,12 +7658,14 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         attempt:
+          description: The attempt number that the Hold or Charge had.
           type: integer
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         job_id:
+          description: The id of the charge.
           maxLength: 128
           type: string
         refund_id:
@@ -7580,7 +7682,9 @@ components:
     RefundResponse:
       properties:
         outcome:
-          $ref: '#/components/schemas/Outcome'
+          allOf:
+            - $ref: '#/components/schemas/Outcome'
+          description: The charge after this call. Its order_id is the job_id, and its budget is the wallet.
       type: object
     RefundShare:
       description: RefundShare is one benefit's part of a refund.
@@ -7768,12 +7872,14 @@ components:
     ReleaseHoldRequest:
       properties:
         attempt:
+          description: The attempt number that the Hold or Charge had.
           type: integer
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         job_id:
+          description: The id of the charge.
           maxLength: 128
           type: string
         operation_id:
@@ -7789,7 +7895,9 @@ components:
     ReleaseHoldResponse:
       properties:
         outcome:
-          $ref: '#/components/schemas/Outcome'
+          allOf:
+            - $ref: '#/components/schemas/Outcome'
+          description: The charge after this call. Its order_id is the job_id, and its budget is the wallet.
       type: object
     ReleaseOrderRequest:
       properties:
@@ -7798,10 +7906,14 @@ components:
           maxLength: 128
           type: string
         order_id:
+          description: Your own id for the order.
           maxLength: 128
           type: string
         revision:
-          description: The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives later, and an order that holds a higher revision is not released. 0 means the order's current revision.
+          description: |-
+            The last revision that you have sent or received. Defaults to the order's current revision.
+
+            An order that holds a higher revision is not released. A HoldOrder up to this revision is rejected even if it arrives later.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -8571,7 +8683,10 @@ components:
     ReversePaymentRequest:
       properties:
         amount_minor:
-          description: How much has gone back. If unset, all of it has. A part returns no benefit, and parts that reach the whole act as the whole. Together, reversals never count for more than the payment.
+          description: |-
+            The amount that has gone back. Defaults to the whole payment.
+
+            A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never count for more than the payment.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -8580,6 +8695,7 @@ components:
           maxLength: 128
           type: string
         order_id:
+          description: Your own id for the order.
           maxLength: 128
           type: string
         payment_id:
@@ -8595,7 +8711,10 @@ components:
           maxLength: 128
           type: string
         undo:
-          description: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is final for this id, and spends the benefits again only if the paid revision lacks them.
+          description: |-
+            Takes the reversal back, as when you win a dispute.
+
+            Only the order and reversal ids are read. The undo is final for this id, and spends the benefits again only if the paid revision lacks them.
           type: boolean
         wallets:
           description: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
@@ -8901,6 +9020,7 @@ components:
     SellGiftCardRequest:
       properties:
         amount_minor:
+          description: The value of the card.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -8916,16 +9036,17 @@ components:
           maxLength: 128
           type: string
         expire_time:
-          description: The card's end. Set at most one of these two fields; without them, the card never ends.
+          description: When the card ends. Without this field or expires_in, the card never ends.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         expires_in:
+          description: How long the card lasts. It cannot be combined with expire_time.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         free:
-          description: See GrantRequest.free.
+          description: Marks a card that you give away. Reports count all other cards as bought.
           type: boolean
         idempotency_key:
           description: Identifies the sale, and names the card's grant.
@@ -8956,11 +9077,13 @@ components:
     SellGiftCardResponse:
       properties:
         code:
-          description: The card's code, which is a bearer secret, and its ID.
+          description: The card's code. Anyone who knows the code can spend the card, so do not log it.
           type: string
         code_id:
+          description: The id under which events and logs name the code.
           type: string
         replayed:
+          description: True if the request had already taken effect.
           type: boolean
         wallet:
           $ref: '#/components/schemas/Wallet'
@@ -9175,12 +9298,14 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         attempt:
+          description: The attempt number that the Hold or Charge had.
           type: integer
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         job_id:
+          description: The id of the charge.
           maxLength: 128
           type: string
         operation_id:
@@ -9200,7 +9325,9 @@ components:
     SettleResponse:
       properties:
         outcome:
-          $ref: '#/components/schemas/Outcome'
+          allOf:
+            - $ref: '#/components/schemas/Outcome'
+          description: The charge after this call. Its order_id is the job_id, and its budget is the wallet.
       type: object
     SettleSagaStepRequest:
       properties:
@@ -10150,7 +10277,7 @@ components:
     UndoVoidResponse:
       properties:
         expired_minor:
-          description: The credits that returned expired. They are not part of restored_minor.
+          description: The credits that returned as expired or forfeited. They are not part of restored_minor.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10557,7 +10684,7 @@ components:
           maxLength: 128
           type: string
         into_debt:
-          description: 'Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired ones, and then spent ones, which become debt. It excludes keep_spent, but reaches what a void with keep_spent has left.'
+          description: 'Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired credits, then forfeited credits, and then spent credits, which become debt. It excludes keep_spent, but reaches what a void with keep_spent has left.'
           type: boolean
         keep_spent:
           description: If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
@@ -10576,7 +10703,7 @@ components:
     VoidGrantResponse:
       properties:
         expired_minor:
-          description: The credits that had expired, and no longer count as breakage. They are not part of removed_minor.
+          description: The credits that had expired or were forfeited, and no longer count as breakage. They are not part of removed_minor.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10958,7 +11085,7 @@ components:
       scheme: bearer
       type: http
 info:
-  description: 'A ledger for promotion budgets, user credits and other money-like benefits. Each call is a POST of a JSON object. Commands are idempotent: a retry with the same key and values takes effect once and returns the first response.'
+  description: A ledger for promotion budgets, user credits and other money-like benefits. Each call is a POST of a JSON object. Amounts are in minor units, and 64-bit integers are strings. A retry with the same key and values takes effect once.
   license:
     name: Apache-2.0
     url: https://www.apache.org/licenses/LICENSE-2.0
@@ -11138,7 +11265,10 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/CreateBudget:
     post:
-      description: CreateBudget creates an unfunded budget. Repeating the call with the same definition is a replay; a different definition is a conflict.
+      description: |-
+        CreateBudget creates a campaign, which pays for the discounts of one promotion. The campaign is empty until you call FundBudget.
+
+        Repeating the call with the same values changes nothing. The same name with other values is an IDEMPOTENCY_CONFLICT.
       operationId: BudgetCreateBudget
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11210,7 +11340,10 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/FundBudget:
     post:
-      description: FundBudget adds funds to a budget and spreads them evenly over its buckets.
+      description: |-
+        FundBudget adds money to a campaign. Orders get the campaign's discounts only while its money lasts.
+
+        The money is spread evenly over the campaign's buckets.
       operationId: BudgetFundBudget
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11745,7 +11878,14 @@ paths:
         - CouponService
   /coffer.v1.CouponService/CreateCode:
     post:
-      description: 'CreateCode creates one code. Repeating the call with the same values returns the same code. A service may create only generated codes: a wallet''s first, and more for a wallet that it has created and that has no revoked or paused code. The text of a shared code that has ended or is revoked can be created again with another budget or other terms, as a new code with its own ID and counts.'
+      description: |-
+        CreateCode creates a code that shoppers can type, such as SAVE10. State the discount in terms.payload, and name the campaign that pays for it.
+
+        Repeating the call with the same values returns the same code.
+
+        A caller with the role service may create only generated codes for wallets. It may create any wallet's first code, and further codes for a wallet that it has created and that has no revoked or paused code.
+
+        Once a shared code has ended or is revoked, you can create its text again with another budget or other terms. The new code has its own ID and counts.
       operationId: CouponCreateCode
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12115,9 +12255,9 @@ paths:
   /coffer.v1.CreditService/Charge:
     post:
       description: |-
-        Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next attempt number to try again.
+        Charge takes a known price from a wallet before the work starts. Call Refund if the work fails, and Reclaim if it succeeds.
 
-        Pass the same attempt to Refund and Reclaim. A charge takes its whole amount or nothing.
+        A charge takes its whole amount or nothing. A rejection for insufficient credit is final for that attempt, so try again with the next attempt number. Pass the same attempt to Refund and Reclaim.
       operationId: CreditCharge
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12141,7 +12281,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/CreateWallet:
     post:
-      description: CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a different definition is a conflict.
+      description: |-
+        CreateWallet creates an empty wallet for one customer's usage credits or store credit. Add credits with Grant.
+
+        Repeating the call with the same values changes nothing. The same name with other values is an IDEMPOTENCY_CONFLICT.
       operationId: CreditCreateWallet
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12236,6 +12379,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/GetWallet:
     post:
+      description: GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
       operationId: CreditGetWallet
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12259,7 +12403,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Grant:
     post:
-      description: Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate grant. Grants are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
+      description: |-
+        Grant adds credits to a wallet. Call it once the customer has paid, with the payment's id as idempotency_key. State the price too, because Coffer computes your revenue from it.
+
+        Credits with an expiry, a priority or kinds are tracked as a separate grant. Such grants are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
       operationId: CreditGrant
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12284,7 +12431,9 @@ paths:
   /coffer.v1.CreditService/Hold:
     post:
       description: |-
-        Hold reserves an estimated amount for work whose cost is known only afterwards.
+        Hold sets credits aside for a piece of work, so that other work cannot spend them. Hold the most that the work can cost, and start only if the call succeeds. Afterwards call Settle, or ReleaseHold if the work has failed.
+
+        A hold that expires bills nothing. A rejection for insufficient credit is final even after a top-up, so try again with a new job_id or the next attempt.
 
         To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
       operationId: CreditHold
@@ -12411,7 +12560,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Refund:
     post:
-      description: Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a partial refund, which is final and also applies to a delivered job.
+      description: |-
+        Refund gives the credits of a charge back to the wallet. To refund work that was delivered, state an amount and a refund_id. Such a refund is final.
+
+        Without an amount, the call reports that the work has failed, and returns the whole charge at most once. After Charge, send that call on every failure. It is rejected with JOB_DELIVERED if the work's success was reported first.
       operationId: CreditRefund
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12435,7 +12587,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/ReleaseHold:
     post:
-      description: ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is rejected.
+      description: |-
+        ReleaseHold returns held credits to the wallet, so that the customer pays nothing. Call it when the work has failed.
+
+        If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
       operationId: CreditReleaseHold
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12483,7 +12638,10 @@ paths:
         - CreditService
   /coffer.v1.CreditService/SellGiftCard:
     post:
-      description: SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again, but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
+      description: |-
+        SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the card, send its code to HoldCart.
+
+        The call creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again, but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
       operationId: CreditSellGiftCard
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -12535,7 +12693,7 @@ paths:
   /coffer.v1.CreditService/Settle:
     post:
       description: |-
-        Settle charges the actual cost of a job against its hold.
+        Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer answers: the customer pays only once.
 
         A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held credits still pay if their grant has expired meanwhile.
 
@@ -13255,7 +13413,7 @@ paths:
         - LedgerService
   /coffer.v1.LimitService/CreateLimit:
     post:
-      description: CreateLimit creates a limit. Repeating the call with the same values returns the original response.
+      description: CreateLimit creates a limit. Repeating the call with the limit's current values changes nothing, and returns the limit.
       operationId: LimitCreateLimit
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14399,11 +14557,13 @@ paths:
   /coffer.v1.ReservationService/CommitOrder:
     post:
       description: |-
-        CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again, if their budget's late_commit policy allows it. With paid, it reports a successful payment and is not rejected.
+        CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds. Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order can spend a gift card or code that has since expired, or a code that was revoked.
+        After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is 0. Without paid, the call spends the whole revision or is rejected.
 
-        After HoldCart, it requires revision and amount_minor, and paid unless that amount is 0.
+        If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that has since expired, or a code that was revoked.
+
+        A repeat spends nothing more, and returns the order's current verdict.
       operationId: ReservationCommitOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14526,7 +14686,10 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/GetOrder:
     post:
-      description: GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
+      description: |-
+        GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to find out whether to ship and what you still owe.
+
+        An unknown order is rejected with RESERVATION_NOT_FOUND.
       operationId: ReservationGetOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14574,11 +14737,13 @@ paths:
   /coffer.v1.ReservationService/HoldCart:
     post:
       description: |-
-        HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the cart changes, with all its lines and codes. For shoes of 100.00, a coupon of 10 % and a gift card of 50.00, 40.00 are due. Keep the response's revision with the payment, and pass both to CommitOrder.
+        HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the cart changes, with all its lines and codes. A code or discount that cannot be used is left out, and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
 
-        A code or discount that cannot be used is left out, and listed in refused. An overload, an outage or a payment in flight is an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+        An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is rejected with ORDER_PAID.
 
-        Each call renews the holds. If the result has not changed, it keeps its revision. A payment for an earlier revision, or after the holds have ended, still spends what that revision has promised, as far as the funds allow.
+        Each call renews the holds. If the result has not changed, the cart keeps its revision. The call that arrives last sets the cart, so stop retrying a cart once you have sent a newer cart.
+
+        A payment for an earlier revision, or after the holds have ended, still spends what that revision has promised, as far as the funds allow.
       operationId: ReservationHoldCart
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14603,11 +14768,15 @@ paths:
   /coffer.v1.ReservationService/HoldOrder:
     post:
       description: |-
-        HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the order keeps what it held before, and the error lists each benefit that failed. What a payment in flight needs stays held, and a revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
+        HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision after each change. If the request has lines or a total, the response has the amount to charge.
 
-        A rejected revision stays rejected, even if its budget is funded later. Each revision renews the holds, and takes expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked.
+        A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a delayed retry can replace a newer cart.
 
-        The cart changes in one transaction if its budgets meet on one node, whatever its wallets. They always meet if each budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or if another transaction is using one of the budgets, the cart changes in steps, increases first, each with its own entry and event. Meanwhile, other orders cannot use what is about to return. After a crash, the order's next command completes the change, or the leader does after five seconds.
+        If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
+
+        Each revision renews the holds, and takes expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked. The benefits that a payment in flight needs stay held. A revision that cannot be held beside those benefits is rejected with PAYMENT_IN_PROGRESS.
+
+        In a cluster, the cart changes in one transaction if one node serves all its budgets; wallets do not matter. That is always the case if each budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or if another transaction is using one of the budgets, the cart changes in steps. Increases come first, and each step has its own entry and event. Meanwhile, other orders cannot use the money that is about to return. After a crash, the order's next command completes the change, or the leader does after five seconds.
       operationId: ReservationHoldOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14781,9 +14950,13 @@ paths:
   /coffer.v1.ReservationService/RefundOrder:
     post:
       description: |-
-        RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines, a return says what the customer is owed, and a payment's amount alone reports a payout.
+        RefundOrder reports that goods have come back, or that you have refunded money. First report the return, with its lines: campaigns and gift cards get their shares back, and the response says what you owe the customer. Refund that amount at your provider. Then report the payout in a second call, with payment_id and payment_amount_minor.
 
-        An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
+        Each refund id takes effect once, and a rejected refund moves nothing. Credits return to the grants that paid, the last grant first, and keep their expiry.
+
+        An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
+
+        Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without lines, the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
       operationId: ReservationRefundOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14856,9 +15029,11 @@ paths:
   /coffer.v1.ReservationService/ReleaseOrder:
     post:
       description: |-
-        ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+        ReleaseOrder cancels an unpaid order, and returns the held money to its campaigns and gift cards. An abandoned cart or a declined bank card needs no call, because holds expire.
 
-        The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with RefundOrder instead.
+        The holds return even if a payment is in flight.
+
+        The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call RefundOrder and set everything.
       operationId: ReservationReleaseOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14963,13 +15138,15 @@ paths:
   /coffer.v1.ReservationService/ReversePayment:
     post:
       description: |-
-        ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return, unless the other payments cover the order. A reversal that arrives before its payment waits for it.
+        ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback, a cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is back, the discounts that it bought return to their campaigns, unless other payments cover the order. You decide whether gift cards and store credit return too.
 
-        If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict is UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then pays for an older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid first.
+        A reversal that arrives before its payment waits for that payment. If the payment bought an edit of the order, the earlier revision applies again.
+
+        If the order has no other payment, its verdict is UNDERPAID while a gift card or store credit stays spent. Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid first.
 
         If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid out in full opens a case, because the customer has the money twice.
 
-        If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while the request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case shows what the order lacks.
+        If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then counts as gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected with FACT_ILLEGAL_STATE while the request for approval is open.
       operationId: ReservationReversePayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -15564,7 +15741,9 @@ tags:
   - description: |-
       ReservationService spends budgets on the benefits of orders, such as coupons. HoldCart holds the benefits of a cart, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve, Commit, Release and Reverse do the same for one benefit.
 
-      Every command is idempotent. The commands on a whole order are keyed by its revision. The key of any other command consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or operation id; a retry with the same key and values takes effect once and returns the original response.
+      Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id. The repeat moves no more money, and returns the order's current state, which may differ from the first response. HoldCart, and HoldOrder without a revision, have no such key: each call replaces the cart, even if it arrives late.
+
+      The key of a command on one benefit consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or operation id. A retry with the same key and values takes effect once, and returns the original outcome.
     name: ReservationService
   - description: |-
       ApprovalService manages approval of sensitive commands by other users. A command that requires approval fails with APPROVAL_REQUIRED and the id of an approval request, regardless of how it was submitted. The command takes effect when the request receives its last required approval. The server must be configured with tokens, which identify the users.

@@ -816,18 +816,26 @@ func (x *BucketBalances) GetRetired() bool {
 }
 
 type CreateBudgetRequest struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Budget   string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	Currency string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	// The number of buckets, up to 256. Defaults to 1.
-	Buckets uint32        `protobuf:"varint,3,opt,name=buckets,proto3" json:"buckets,omitempty"`
-	Policy  *BudgetPolicy `protobuf:"bytes,4,opt,name=policy,proto3" json:"policy,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The campaign's name, such as SUMMER.
+	Budget string `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
+	// The campaign's currency, such as USD.
+	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The number of parts into which the money is split, so that orders can spend it in parallel. Defaults to 1, and can
+	// be up to 256.
+	Buckets uint32 `protobuf:"varint,3,opt,name=buckets,proto3" json:"buckets,omitempty"`
+	// The rules for special situations, such as a late commit or an outage.
+	Policy *BudgetPolicy `protobuf:"bytes,4,opt,name=policy,proto3" json:"policy,omitempty"`
 	// The names of the limits that apply to spending from this budget.
-	Limits        []string               `protobuf:"bytes,5,rep,name=limits,proto3" json:"limits,omitempty"`
-	DisplayName   string                 `protobuf:"bytes,6,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
-	StartTime     *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
-	EndTime       *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	Alerts        *BudgetAlerts          `protobuf:"bytes,9,opt,name=alerts,proto3" json:"alerts,omitempty"`
+	Limits []string `protobuf:"bytes,5,rep,name=limits,proto3" json:"limits,omitempty"`
+	// A human-readable name.
+	DisplayName string `protobuf:"bytes,6,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
+	// When the campaign starts to accept new holds. By default, it starts at once.
+	StartTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	// When the campaign stops accepting new holds. By default, it never ends.
+	EndTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// When to publish an event that the money is running out.
+	Alerts        *BudgetAlerts `protobuf:"bytes,9,opt,name=alerts,proto3" json:"alerts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -926,9 +934,10 @@ func (x *CreateBudgetRequest) GetAlerts() *BudgetAlerts {
 }
 
 type CreateBudgetResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Budget        *Budget                `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	Replayed      bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Budget *Budget                `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
+	// True if the request had already taken effect.
+	Replayed      bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1179,10 +1188,13 @@ func (x *ListBudgetsResponse) GetNextPageToken() string {
 }
 
 type FundBudgetRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Budget      string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	AmountMinor int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	Currency    string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The campaign's name, such as SUMMER.
+	Budget string `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
+	// The amount to add.
+	AmountMinor int64 `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// The campaign's currency, such as USD.
+	Currency string `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
 	// Makes retries safe: requests with the same key move money only once.
 	IdempotencyKey string `protobuf:"bytes,4,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -1248,9 +1260,10 @@ func (x *FundBudgetRequest) GetIdempotencyKey() string {
 }
 
 type FundBudgetResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Budget        *Budget                `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	Replayed      bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Budget *Budget                `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
+	// True if the request had already taken effect.
+	Replayed      bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

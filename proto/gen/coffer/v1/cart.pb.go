@@ -155,8 +155,9 @@ func (RefusalReason) EnumDescriptor() ([]byte, []int) {
 }
 
 type HoldCartRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Your own id for the order. Keep it while the cart changes.
+	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// The currency of all amounts, such as BRL.
 	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The goods and shipping.
@@ -177,7 +178,7 @@ type HoldCartRequest struct {
 	MinimumChargeMinor int64 `protobuf:"varint,9,opt,name=minimum_charge_minor,json=minimumChargeMinor,proto3" json:"minimum_charge_minor,omitempty"`
 	// How long the holds last from now. Defaults to 15 minutes.
 	Ttl *durationpb.Duration `protobuf:"bytes,10,opt,name=ttl,proto3" json:"ttl,omitempty"`
-	// Further attributes by which limits are counted, as in HoldOrder.
+	// Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
 	Attributes map[string]string `protobuf:"bytes,11,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`

@@ -280,10 +280,10 @@ type CodeTerms struct {
 	ClaimsPerCustomer int64 `protobuf:"varint,7,opt,name=claims_per_customer,json=claimsPerCustomer,proto3" json:"claims_per_customer,omitempty"`
 	// Publishes a note whenever a code of a batch is claimed, is issued or expires.
 	Events bool `protobuf:"varint,8,opt,name=events,proto3" json:"events,omitempty"`
-	// Opaque data for the pricing engine, such as {"percent": 20}.
+	// The discount as JSON text, such as {"percent": 20}. HoldCart needs an object with one of percent, amount_minor and
+	// free_shipping, and optionally minimum_minor and cap_minor.
 	//
-	// HoldCart applies a JSON object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and
-	// cap_minor. It refuses a coupon with any other payload, which your shop can still price itself.
+	// Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
 	Payload string `protobuf:"bytes,9,opt,name=payload,proto3" json:"payload,omitempty"`
 	// Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a limit.
 	Fold bool `protobuf:"varint,10,opt,name=fold,proto3" json:"fold,omitempty"`
@@ -908,8 +908,9 @@ func (x *CodeRow) GetLine() uint32 {
 }
 
 type CreateCodeRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The campaign that pays for the discount, or the wallet of a gift card.
+	Budget string `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
 	// The code. Leave it empty to generate one.
 	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	// Required to generate a code: the same key, budget and pattern give the same code. Each service has its own keys.
@@ -918,8 +919,9 @@ type CreateCodeRequest struct {
 	Pattern string   `protobuf:"bytes,4,opt,name=pattern,proto3" json:"pattern,omitempty"`
 	Kind    CodeKind `protobuf:"varint,5,opt,name=kind,proto3,enum=coffer.v1.CodeKind" json:"kind,omitempty"`
 	// The only customer who may redeem the code.
-	Customer string     `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
-	Terms    *CodeTerms `protobuf:"bytes,7,opt,name=terms,proto3" json:"terms,omitempty"`
+	Customer string `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
+	// The discount, and how often and when the code can be used.
+	Terms *CodeTerms `protobuf:"bytes,7,opt,name=terms,proto3" json:"terms,omitempty"`
 	// If true, the other regions of the budget create a copy of this shared code, and terms.uses is the total of all
 	// regions. It cannot be set later.
 	AllRegions    bool `protobuf:"varint,8,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
@@ -1014,9 +1016,10 @@ func (x *CreateCodeRequest) GetAllRegions() bool {
 }
 
 type CreateCodeResponse struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Coupon   *Coupon                `protobuf:"bytes,1,opt,name=coupon,proto3" json:"coupon,omitempty"`
-	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Coupon *Coupon                `protobuf:"bytes,1,opt,name=coupon,proto3" json:"coupon,omitempty"`
+	// True if the request had already taken effect.
+	Replayed bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// For all_regions, the regions that have the code with the same terms, and those that do not yet.
 	Regions *RegionConfirmations `protobuf:"bytes,3,opt,name=regions,proto3" json:"regions,omitempty"`
 	// Set if the code was created, but cannot be redeemed in this region as it is.

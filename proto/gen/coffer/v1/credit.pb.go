@@ -1068,12 +1068,14 @@ func (x *WalletGrant) GetFree() bool {
 }
 
 type CreateWalletRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The wallet's name.
+	Wallet string `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number of decimals,
 	// from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.
-	Currency string        `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	Policy   *WalletPolicy `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
+	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The rules for debt and settlements. By default, a wallet allows neither debt nor a cost above the hold.
+	Policy *WalletPolicy `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
 	// The names of the limits that apply to spending from this wallet.
 	Limits        []string `protobuf:"bytes,4,rep,name=limits,proto3" json:"limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1139,9 +1141,10 @@ func (x *CreateWalletRequest) GetLimits() []string {
 }
 
 type CreateWalletResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	Replayed      bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// True if the request had already taken effect.
+	Replayed      bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1191,10 +1194,13 @@ func (x *CreateWalletResponse) GetReplayed() bool {
 }
 
 type GrantRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Wallet      string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	AmountMinor int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	Currency    string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The wallet's name.
+	Wallet string `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// The credits to add.
+	AmountMinor int64 `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// Must match the wallet's currency.
+	Currency string `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
 	// Makes retries safe: requests with the same key grant credits only once.
 	IdempotencyKey string `protobuf:"bytes,4,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	// How long the credits remain spendable, up to ten years. If unset or 0, they never expire.
@@ -1212,11 +1218,15 @@ type GrantRequest struct {
 	Free bool `protobuf:"varint,10,opt,name=free,proto3" json:"free,omitempty"`
 	// Publishes the note grant.expiring this long before the credits expire, if any are unspent. It requires an expiry.
 	Notice *durationpb.Duration `protobuf:"bytes,11,opt,name=notice,proto3" json:"notice,omitempty"`
-	// Makes the grant store credit, which pays what this order owes for its returns. More than that is rejected with
-	// REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
+	// The order whose returns you pay out as store credit with this grant.
+	//
+	// More than the order owes is rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. The field
+	// cannot be combined with free or start_time.
 	OrderId string `protobuf:"bytes,12,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
-	// What the customer has paid for these credits, without tax. It is earned as they are spent, and does not change which
-	// credits pay first. Without a price, credits in a currency count at face value. It excludes free and order_id.
+	// What the customer has paid for these credits, without tax. You earn the price as the credits are spent.
+	//
+	// The price does not change which credits pay first. Without a price, credits in a currency count at face value. A
+	// price cannot be combined with free or order_id.
 	PriceMinor *int64 `protobuf:"varint,13,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
 	// The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to currency.
 	PriceCurrency string `protobuf:"bytes,14,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
@@ -1353,9 +1363,10 @@ func (x *GrantRequest) GetPriceCurrency() string {
 }
 
 type GrantResponse struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// True if the request had already taken effect.
+	Replayed bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// Set if the request has a price and repeats one that had none. The price is then ignored.
 	Warning       string `protobuf:"bytes,3,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1424,8 +1435,9 @@ type VoidGrantRequest struct {
 	KeepSpent bool `protobuf:"varint,4,opt,name=keep_spent,json=keepSpent,proto3" json:"keep_spent,omitempty"`
 	// If set, takes back only this much of the unspent credits, and the grant stays valid.
 	AmountMinor int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired ones, and
-	// then spent ones, which become debt. It excludes keep_spent, but reaches what a void with keep_spent has left.
+	// Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired
+	// credits, then forfeited credits, and then spent credits, which become debt. It excludes keep_spent, but reaches
+	// what a void with keep_spent has left.
 	IntoDebt bool `protobuf:"varint,6,opt,name=into_debt,json=intoDebt,proto3" json:"into_debt,omitempty"`
 	// Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires
 	// into_debt.
@@ -1519,7 +1531,8 @@ type VoidGrantResponse struct {
 	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// The amount by which the balances of all affected wallets decreased.
 	RemovedMinor int64 `protobuf:"varint,3,opt,name=removed_minor,json=removedMinor,proto3" json:"removed_minor,omitempty"`
-	// The credits that had expired, and no longer count as breakage. They are not part of removed_minor.
+	// The credits that had expired or were forfeited, and no longer count as breakage. They are not part of
+	// removed_minor.
 	ExpiredMinor  int64 `protobuf:"varint,4,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1670,7 +1683,7 @@ type UndoVoidResponse struct {
 	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// The amount by which the balances of all affected wallets increased, apart from a scheduled grant that starts late.
 	RestoredMinor int64 `protobuf:"varint,3,opt,name=restored_minor,json=restoredMinor,proto3" json:"restored_minor,omitempty"`
-	// The credits that returned expired. They are not part of restored_minor.
+	// The credits that returned as expired or forfeited. They are not part of restored_minor.
 	ExpiredMinor  int64 `protobuf:"varint,4,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2861,16 +2874,18 @@ type SellGiftCardRequest struct {
 	Wallet string `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// Identifies the sale, and names the card's grant.
 	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
-	AmountMinor    int64  `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	Currency       string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
-	// The card's end. Set at most one of these two fields; without them, the card never ends.
+	// The value of the card.
+	AmountMinor int64  `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	Currency    string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	// When the card ends. Without this field or expires_in, the card never ends.
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
-	ExpiresIn  *durationpb.Duration   `protobuf:"bytes,6,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`
+	// How long the card lasts. It cannot be combined with expire_time.
+	ExpiresIn *durationpb.Duration `protobuf:"bytes,6,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`
 	// The text of a printed card. By default a code is generated.
 	Code string `protobuf:"bytes,7,opt,name=code,proto3" json:"code,omitempty"`
 	// If set, only this customer can pay with the card.
 	Customer string `protobuf:"bytes,8,opt,name=customer,proto3" json:"customer,omitempty"`
-	// See GrantRequest.free.
+	// Marks a card that you give away. Reports count all other cards as bought.
 	Free bool `protobuf:"varint,9,opt,name=free,proto3" json:"free,omitempty"`
 	// See GrantRequest.notice.
 	Notice *durationpb.Duration `protobuf:"bytes,10,opt,name=notice,proto3" json:"notice,omitempty"`
@@ -2996,11 +3011,13 @@ func (x *SellGiftCardRequest) GetPriceCurrency() string {
 }
 
 type SellGiftCardResponse struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// The card's code, which is a bearer secret, and its ID.
-	Code   string `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// True if the request had already taken effect.
+	Replayed bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// The card's code. Anyone who knows the code can spend the card, so do not log it.
+	Code string `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`
+	// The id under which events and logs name the code.
 	CodeId string `protobuf:"bytes,4,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
 	// See GrantResponse.warning.
 	Warning       string `protobuf:"bytes,5,opt,name=warning,proto3" json:"warning,omitempty"`
@@ -3338,8 +3355,9 @@ func (x *ReplaceGiftCardResponse) GetCodeId() string {
 }
 
 type GetWalletRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The wallet's name. For store credit that the console has created, the customer's id works too.
+	Wallet string `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// If true, the response has the wallet's lifetime totals, which take further reads.
 	IncludeLifetime bool `protobuf:"varint,2,opt,name=include_lifetime,json=includeLifetime,proto3" json:"include_lifetime,omitempty"`
 	unknownFields   protoimpl.UnknownFields
@@ -4262,10 +4280,12 @@ func (x *StatementRow) GetOtherWallet() string {
 
 type ChargeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	JobId string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	// A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a retry.
+	JobId string `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	// The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the previous one was
 	// rejected, voided or abandoned.
-	Attempt     uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// The wallet that pays.
 	Wallet      string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	AmountMinor int64  `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	// Must match the wallet's currency.
@@ -4359,8 +4379,9 @@ func (x *ChargeRequest) GetCorrelationId() string {
 }
 
 type ChargeResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Outcome       *Outcome               `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The charge after this call. Its order_id is the job_id, and its budget is the wallet.
+	Outcome       *Outcome `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4403,9 +4424,11 @@ func (x *ChargeResponse) GetOutcome() *Outcome {
 }
 
 type RefundRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	JobId   string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
-	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the charge.
+	JobId string `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	// The attempt number that the Hold or Charge had.
+	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// Optional. Saves the server a lookup. Must match the job's wallet.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// The amount of a partial refund. It requires refund_id.
@@ -4491,8 +4514,9 @@ func (x *RefundRequest) GetCorrelationId() string {
 }
 
 type RefundResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Outcome       *Outcome               `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The charge after this call. Its order_id is the job_id, and its budget is the wallet.
+	Outcome       *Outcome `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4651,16 +4675,21 @@ func (x *CreditServiceReclaimResponse) GetOutcome() *Outcome {
 }
 
 type HoldRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	JobId   string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
-	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Wallet  string                 `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a retry.
+	JobId string `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	// The attempt number. Defaults to 1. Raise it to try the same job_id again after a rejection.
+	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// The wallet that pays.
+	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// The estimated cost.
-	AmountMinor int64  `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	Currency    string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	AmountMinor int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// Must match the wallet's currency.
+	Currency string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
 	// How long the hold lasts, up to the wallet's max_lifetime.
 	Ttl *durationpb.Duration `protobuf:"bytes,6,opt,name=ttl,proto3" json:"ttl,omitempty"`
-	// See ChargeRequest.attributes.
+	// Labels by which you can sum or limit usage, such as model: large. The attribute "kind" determines which grants may
+	// pay. A retry must send the same attributes.
 	Attributes map[string]string `protobuf:"bytes,7,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
@@ -4755,8 +4784,9 @@ func (x *HoldRequest) GetCorrelationId() string {
 }
 
 type HoldResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Outcome       *Outcome               `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The charge after this call. Its order_id is the job_id, and its budget is the wallet.
+	Outcome       *Outcome `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4799,9 +4829,11 @@ func (x *HoldResponse) GetOutcome() *Outcome {
 }
 
 type SettleRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	JobId   string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
-	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the charge.
+	JobId string `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	// The attempt number that the Hold or Charge had.
+	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// Optional. Saves the server a lookup. Must match the job's wallet.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// The actual cost. 0 releases the hold and records that the job was delivered at no cost.
@@ -4897,8 +4929,9 @@ func (x *SettleRequest) GetCorrelationId() string {
 }
 
 type SettleResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Outcome       *Outcome               `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The charge after this call. Its order_id is the job_id, and its budget is the wallet.
+	Outcome       *Outcome `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4941,9 +4974,11 @@ func (x *SettleResponse) GetOutcome() *Outcome {
 }
 
 type ReleaseHoldRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	JobId   string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
-	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the charge.
+	JobId string `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	// The attempt number that the Hold or Charge had.
+	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// Optional. Saves the server a lookup. Must match the job's wallet.
 	Wallet      string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	OperationId string `protobuf:"bytes,4,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
@@ -5019,8 +5054,9 @@ func (x *ReleaseHoldRequest) GetCorrelationId() string {
 }
 
 type ReleaseHoldResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Outcome       *Outcome               `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The charge after this call. Its order_id is the job_id, and its budget is the wallet.
+	Outcome       *Outcome `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

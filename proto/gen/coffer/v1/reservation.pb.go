@@ -344,16 +344,20 @@ type HoldCartResponse struct {
 	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The price of all lines with tax, before the benefits.
 	TotalMinor int64 `protobuf:"varint,5,opt,name=total_minor,json=totalMinor,proto3" json:"total_minor,omitempty"`
-	// The sums of the lines' discounts and taxes.
-	DiscountMinor int64             `protobuf:"varint,6,opt,name=discount_minor,json=discountMinor,proto3" json:"discount_minor,omitempty"`
-	TaxMinor      int64             `protobuf:"varint,7,opt,name=tax_minor,json=taxMinor,proto3" json:"tax_minor,omitempty"`
-	Applied       []*AppliedBenefit `protobuf:"bytes,8,rep,name=applied,proto3" json:"applied,omitempty"`
-	// What was left out. Show it to the shopper.
+	// The sum of the lines' discounts.
+	DiscountMinor int64 `protobuf:"varint,6,opt,name=discount_minor,json=discountMinor,proto3" json:"discount_minor,omitempty"`
+	// The sum of the lines' taxes.
+	TaxMinor int64 `protobuf:"varint,7,opt,name=tax_minor,json=taxMinor,proto3" json:"tax_minor,omitempty"`
+	// The discounts, gift cards and store credit that the cart uses.
+	Applied []*AppliedBenefit `protobuf:"bytes,8,rep,name=applied,proto3" json:"applied,omitempty"`
+	// The codes and discounts that were left out, each with a message to show to the shopper.
 	Refused []*RefusedBenefit `protobuf:"bytes,9,rep,name=refused,proto3" json:"refused,omitempty"`
-	Lines   []*CartLinePrice  `protobuf:"bytes,10,rep,name=lines,proto3" json:"lines,omitempty"`
+	// The discount and tax of each line.
+	Lines []*CartLinePrice `protobuf:"bytes,10,rep,name=lines,proto3" json:"lines,omitempty"`
 	// When the first hold ends. Unset if the cart holds nothing.
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
-	// The call to resend after a restore. It has the text of the codes, so neither show nor log it.
+	// The request to resend to HoldOrder if Coffer is restored from a backup. It has the text of the codes, so neither
+	// show nor log it.
 	Hold *HoldOrderRequest `protobuf:"bytes,12,opt,name=hold,proto3" json:"hold,omitempty"`
 	// Set if the order belongs to this other region. Send the call there.
 	Region        string `protobuf:"bytes,13,opt,name=region,proto3" json:"region,omitempty"`
@@ -483,10 +487,12 @@ func (x *HoldCartResponse) GetRegion() string {
 }
 
 type HoldOrderRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
-	// The version of the cart, which must increase with each change. The same revision again is a retry, and a lower one
-	// is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it arrives.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Your own id for the order.
+	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// The version of the cart, which must increase with each change. The same revision again is a retry, and a lower
+	// revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next revision whenever it
+	// arrives, and is not safe to repeat.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
 	//
@@ -922,35 +928,47 @@ func (x *HoldOrderResponse) GetOrder() *Order {
 }
 
 type CommitOrderRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
-	// The revision that was paid. 0 means the one that the payment is already bound to, or else the current one. Without
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Your own id for the order.
+	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// The revision that the customer has paid for. Take it from the payment, because the cart may have changed since.
+	// Required after HoldCart.
+	//
+	// After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision. Without
 	// paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
 	//
 	// If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the
 	// later revision lowers or removes anything, the payment discards it, and takes the freed money again as late_commit
-	// allows. With REJECT, the order is then underpaid although no hold has expired.
+	// allows. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
 	//
 	// An order remembers its last eight revisions, and those of its known payments. A payment for an older or skipped
 	// revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and opens a case
 	// after facts.deadline.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	// The payment's id. A payment buys one revision: repeating the commit spends nothing that was added since. Only
-	// a commit without paid that names the current, higher revision lets the same payment buy an edit.
+	// Your provider's id for the payment, by which Coffer recognizes a repeat.
+	//
+	// A payment buys one revision, so a repeated commit spends nothing that was added since. To let the same payment buy
+	// an edit, commit the current, higher revision without paid.
 	PaymentId string `protobuf:"bytes,3,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
-	// New quotes by benefit key. The lines of each must add up to the benefit's amount.
+	// Only for orders from HoldOrder: new quotes by benefit key. The lines of each quote must add up to the benefit's
+	// amount.
 	Quotes map[string]*Quote `protobuf:"bytes,4,rep,name=quotes,proto3" json:"quotes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// True if the customer has already paid, so that the command must not be rejected. It spends what is held for the
-	// revision, even an older one, and takes the rest as late_commit allows. If anything is missing, a case is opened and
-	// Order.note says why. It cannot be combined with quotes.
+	// True if the customer has already paid. Coffer then records the payment even if it does not match the order.
+	//
+	// The call spends what is held for the revision, even an older revision, and takes the rest again as late_commit
+	// allows. If anything is missing, a case opens, and Order.note says why. The request must have no quotes.
 	Paid bool `protobuf:"varint,5,opt,name=paid,proto3" json:"paid,omitempty"`
-	// The payment's amount. If unset, it counts as what was due when its revision was held. A higher amount for the same
-	// payment replaces the earlier one. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+	// The amount that your provider has charged. Required after HoldCart.
+	//
+	// After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same payment
+	// replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
 	AmountMinor *int64 `protobuf:"varint,6,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
-	// The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+	// The currency of amount_minor. Defaults to the order's currency. Any other currency gives the verdict REVIEW.
 	Currency string `protobuf:"bytes,7,opt,name=currency,proto3" json:"currency,omitempty"`
-	// The channel whose statements must list the payment; it requires payment_id. If the order has a total, closing a
-	// statement opens a case for a payment that the channel lacks. The first channel that is named stands.
+	// The payment provider whose statements must list the payment, if you import statements. It requires payment_id.
+	//
+	// If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment keeps
+	// the first channel that you name.
 	Channel string `protobuf:"bytes,8,opt,name=channel,proto3" json:"channel,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
@@ -1052,8 +1070,9 @@ func (x *CommitOrderRequest) GetCorrelationId() string {
 }
 
 type CommitOrderResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Order         *Order                 `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The order. Its verdict says whether to ship, and verdict_revision says which cart.
+	Order         *Order `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1096,10 +1115,13 @@ func (x *CommitOrderResponse) GetOrder() *Order {
 }
 
 type ReleaseOrderRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
-	// The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives later, and an order
-	// that holds a higher revision is not released. 0 means the order's current revision.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Your own id for the order.
+	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// The last revision that you have sent or received. Defaults to the order's current revision.
+	//
+	// An order that holds a higher revision is not released. A HoldOrder up to this revision is rejected even if it
+	// arrives later.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
@@ -1203,52 +1225,77 @@ func (x *ReleaseOrderResponse) GetOrder() *Order {
 }
 
 type RefundOrderRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
-	// The refund's id within the order. The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Your own id for the order.
+	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// Your id for the return, or your provider's id for the payout. It must be unique within the order.
+	//
+	// The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
 	RefundId string `protobuf:"bytes,2,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
-	// The units that come back. Each benefit returns what its quote allots to them, and one without a quote returns
-	// nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent. Priced lines need no
-	// quotes: the total falls by their price, each benefit gets its share back, and the order owes the rest.
+	// The units that have come back. The order's total falls by their price, each benefit gets its share back, and the
+	// order owes the rest to the customer.
+	//
+	// On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit without a
+	// quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
 	Lines []*RefundLine `protobuf:"bytes,3,rep,name=lines,proto3" json:"lines,omitempty"`
-	// Amounts by benefit key, such as for a gift card alone. If the benefit's quote has one of the lines, the amount must
-	// be its share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its use.
+	// Amounts to return to single benefits, by benefit key, such as to a gift card alone.
+	//
+	// If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave the
+	// benefit out. For a zero-cost benefit, 0 returns its use.
 	AmountsMinor map[string]int64 `protobuf:"bytes,4,rep,name=amounts_minor,json=amountsMinor,proto3" json:"amounts_minor,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this refund is undone,
-	// the undo or the late report of another one moves nothing. It excludes lines and amounts_minor. On an order with
-	// priced lines, and without payment_id and keep_wallets, it is the return of all lines, whose money is then owed.
+	// Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout
+	// separately.
+	//
+	// The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The lines' money is
+	// then owed only if the order has priced lines, and the request has neither payment_id nor keep_wallets. Until this
+	// refund is undone, the undo or the late report of another refund moves nothing.
 	Everything bool `protobuf:"varint,5,opt,name=everything,proto3" json:"everything,omitempty"`
-	// Takes the refund back, because it failed or a dispute was won. Only the order and refund ids are read. If the undo
-	// arrives first, the refund never takes effect. What cannot be taken back opens a case; repeat the undo to collect it.
+	// Takes back the refund with this refund_id, as after a mistaken return, a failed payout or a won dispute.
+	//
+	// Only the order and refund ids are read. If the undo arrives first, the refund never takes effect. Money that cannot
+	// be taken back opens a case; repeat the undo to collect that money.
 	Undo bool `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"`
-	// The payment that the provider has refunded. With it, a refund that does not fit yet is not rejected: it waits for
-	// the payment's commit, and opens a case if it still does not fit after facts.deadline. Refunding everything of a
-	// duplicate payment returns no benefit.
+	// For a payout, the payment that your provider has refunded.
+	//
+	// A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and opens a
+	// case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment returns no benefit.
 	PaymentId string `protobuf:"bytes,7,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
-	// With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as in a
-	// chargeback. With payment_id, only what that payment bought returns while another payment stands.
+	// If everything is set, leaves gift cards and store credit spent.
+	//
+	// Use it if only the bank payment has gone back, as in a chargeback. If the request has payment_id and another
+	// payment stands, only the benefits that the named payment bought return.
 	KeepWallets bool `protobuf:"varint,8,opt,name=keep_wallets,json=keepWallets,proto3" json:"keep_wallets,omitempty"`
-	// What the payment gives back; it requires payment_id, unless it is 0. The order's total falls by this amount and
-	// the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial capture. It
-	// excludes everything. After a refund of lines without it, Coffer cannot say what is due for an edit; a repeat of
-	// the refund may add it.
+	// For a payout, the amount that your provider has refunded. Give the payout a refund_id of its own, so that you can
+	// undo the payout alone.
 	//
-	// On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back an
-	// overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone alone.
+	// An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the order's
+	// total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond what is owed, or
+	// before its return, leaves the order UNDERPAID.
 	//
-	// A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
+	// On an order without priced lines, the total falls by this amount and the benefits' shares. If the request refunds
+	// nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a partial capture. If
+	// you refund lines without this amount, Coffer cannot say what is due for an edit until you repeat the refund with
+	// the amount.
 	PaymentAmountMinor *int64 `protobuf:"varint,9,opt,name=payment_amount_minor,json=paymentAmountMinor,proto3,oneof" json:"payment_amount_minor,omitempty"`
-	// What the shop keeps of the returned lines' price. It comes from their money share, and then from the shares of
-	// wallets, and stays in the total. It requires priced lines.
+	// The part of the returned lines' price that you keep, such as a restocking fee.
+	//
+	// The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit. It
+	// stays in the order's total, and requires priced lines.
 	FeeMinor int64 `protobuf:"varint,10,opt,name=fee_minor,json=feeMinor,proto3" json:"fee_minor,omitempty"`
-	// Lowers the total and the lines' money shares although no goods come back, so that the order owes this amount. It
-	// requires priced lines, and excludes lines, amounts_minor and everything.
+	// An amount that you want to give back although no goods come back. The order then owes this amount.
+	//
+	// Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined
+	// with lines, amounts_minor or everything.
 	GoodwillMinor int64 `protobuf:"varint,11,opt,name=goodwill_minor,json=goodwillMinor,proto3" json:"goodwill_minor,omitempty"`
-	// The line that the goodwill is for. Only its money share falls, so a later return of the line owes that much less.
-	// The goodwill cannot exceed that share. By default, all lines bear the goodwill in proportion.
+	// The line that the goodwill is for. A later return of that line owes that much less.
+	//
+	// The goodwill cannot exceed what the customer has paid for the line in money. By default, all lines bear the
+	// goodwill in proportion.
 	GoodwillLineId string `protobuf:"bytes,12,opt,name=goodwill_line_id,json=goodwillLineId,proto3" json:"goodwill_line_id,omitempty"`
-	// Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of the order's
-	// customer removes it. A repeat does not change it.
+	// Why you make the refund or its undo.
+	//
+	// Only ExplainOrder and the console show the reason, and the erasure of the order's customer removes it. A repeat
+	// does not change it.
 	Reason string `protobuf:"bytes,13,opt,name=reason,proto3" json:"reason,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
@@ -1386,7 +1433,7 @@ func (x *RefundOrderRequest) GetCorrelationId() string {
 
 type RefundOrderResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The order, with this refund in its refund field.
+	// The order, with this refund in its refund field. Its owed_minor is what you still owe the customer for all returns.
 	Order         *Order `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1430,19 +1477,24 @@ func (x *RefundOrderResponse) GetOrder() *Order {
 }
 
 type ReversePaymentRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Your own id for the order.
+	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// The reversal's id within the order, such as that of the dispute. It must differ from the ids of the order's refunds.
 	ReversalId string `protobuf:"bytes,2,opt,name=reversal_id,json=reversalId,proto3" json:"reversal_id,omitempty"`
 	// The payment that has gone back. Required unless undo is set.
 	PaymentId string `protobuf:"bytes,3,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
-	// How much has gone back. If unset, all of it has. A part returns no benefit, and parts that reach the whole act as
-	// the whole. Together, reversals never count for more than the payment.
+	// The amount that has gone back. Defaults to the whole payment.
+	//
+	// A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never count
+	// for more than the payment.
 	AmountMinor *int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// Whether gift cards and store credit return with the other benefits. Required unless undo is set.
 	Wallets ReversalWallets `protobuf:"varint,5,opt,name=wallets,proto3,enum=coffer.v1.ReversalWallets" json:"wallets,omitempty"`
-	// Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is final for this
-	// id, and spends the benefits again only if the paid revision lacks them.
+	// Takes the reversal back, as when you win a dispute.
+	//
+	// Only the order and reversal ids are read. The undo is final for this id, and spends the benefits again only if the
+	// paid revision lacks them.
 	Undo bool `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"`
 	// As in RefundOrder.
 	Reason string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -1872,8 +1924,9 @@ func (x *RefundShare) GetAmountMinor() int64 {
 }
 
 type GetOrderRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	OrderId       string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Your own id for the order.
+	OrderId       string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2751,8 +2804,8 @@ type Order struct {
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// The benefits of that revision, sorted by key. What is held only for a payment in flight is not shown.
 	Benefits []*BenefitState `protobuf:"bytes,3,rep,name=benefits,proto3" json:"benefits,omitempty"`
-	// True if the command had already taken effect. The benefits are then in their current state: they may have expired
-	// since.
+	// True if the command had already taken effect. The response still shows the order's current state, so its benefits
+	// and verdict may differ from those of the first response.
 	Replayed bool `protobuf:"varint,4,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds.
 	// Empty otherwise.

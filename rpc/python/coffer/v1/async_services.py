@@ -21,7 +21,8 @@ class LimitService(AsyncService):
         *,
         limit: messages.Limit,
     ) -> messages.CreateLimitResponse:
-        """CreateLimit creates a limit. Repeating the call with the same values returns the original response.
+        """CreateLimit creates a limit. Repeating the call with the limit's current values changes nothing, and
+        returns the limit.
 
         limit: The limit to create. Its create_time, version and exceptions_truncated are ignored.
         """
@@ -152,12 +153,30 @@ class BudgetService(AsyncService):
         end_time: Timestamp | None = None,
         alerts: messages.BudgetAlerts | None = None,
     ) -> messages.CreateBudgetResponse:
-        """CreateBudget creates an unfunded budget. Repeating the call with the same definition is a replay; a
-        different definition is a conflict.
+        """CreateBudget creates a campaign, which pays for the discounts of one promotion. The campaign is empty
+        until you call FundBudget.
 
-        buckets: The number of buckets, up to 256. Defaults to 1.
+        Repeating the call with the same values changes nothing. The same name with other values is an
+        IDEMPOTENCY_CONFLICT.
+
+        budget: The campaign's name, such as SUMMER.
+
+        currency: The campaign's currency, such as USD.
+
+        buckets: The number of parts into which the money is split, so that orders can spend it in parallel.
+        Defaults to 1, and can be up to 256.
+
+        policy: The rules for special situations, such as a late commit or an outage.
 
         limits: The names of the limits that apply to spending from this budget.
+
+        display_name: A human-readable name.
+
+        start_time: When the campaign starts to accept new holds. By default, it starts at once.
+
+        end_time: When the campaign stops accepting new holds. By default, it never ends.
+
+        alerts: When to publish an event that the money is running out.
         """
         return await self._unary("BudgetService/CreateBudget", messages.CreateBudgetResponse, {
             "budget": budget,
@@ -203,7 +222,15 @@ class BudgetService(AsyncService):
         currency: str,
         idempotency_key: str,
     ) -> messages.FundBudgetResponse:
-        """FundBudget adds funds to a budget and spreads them evenly over its buckets.
+        """FundBudget adds money to a campaign. Orders get the campaign's discounts only while its money lasts.
+
+        The money is spread evenly over the campaign's buckets.
+
+        budget: The campaign's name, such as SUMMER.
+
+        amount_minor: The amount to add.
+
+        currency: The campaign's currency, such as USD.
 
         idempotency_key: Makes retries safe: requests with the same key move money only once.
         """
@@ -487,11 +514,19 @@ class CreditService(AsyncService):
         policy: messages.WalletPolicy | None = None,
         limits: List[str] | None = None,
     ) -> messages.CreateWalletResponse:
-        """CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a
-        different definition is a conflict.
+        """CreateWallet creates an empty wallet for one customer's usage credits or store credit. Add credits with
+        Grant.
+
+        Repeating the call with the same values changes nothing. The same name with other values is an
+        IDEMPOTENCY_CONFLICT.
+
+        wallet: The wallet's name.
 
         currency: An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number
         of decimals, from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.
+
+        policy: The rules for debt and settlements. By default, a wallet allows neither debt nor a cost above the
+        hold.
 
         limits: The names of the limits that apply to spending from this wallet.
         """
@@ -520,10 +555,18 @@ class CreditService(AsyncService):
         price_minor: int | None = None,
         price_currency: str | None = None,
     ) -> messages.GrantResponse:
-        """Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate
-        grant. Grants are spent before the wallet's general balance, by lowest priority value and then by earliest
-        expiry. Refunds return to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining
-        credits.
+        """Grant adds credits to a wallet. Call it once the customer has paid, with the payment's id as
+        idempotency_key. State the price too, because Coffer computes your revenue from it.
+
+        Credits with an expiry, a priority or kinds are tracked as a separate grant. Such grants are spent before
+        the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the
+        grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
+
+        wallet: The wallet's name.
+
+        amount_minor: The credits to add.
+
+        currency: Must match the wallet's currency.
 
         idempotency_key: Makes retries safe: requests with the same key grant credits only once.
 
@@ -544,12 +587,16 @@ class CreditService(AsyncService):
         notice: Publishes the note grant.expiring this long before the credits expire, if any are unspent. It
         requires an expiry.
 
-        order_id: Makes the grant store credit, which pays what this order owes for its returns. More than that is
-        rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
+        order_id: The order whose returns you pay out as store credit with this grant.
 
-        price_minor: What the customer has paid for these credits, without tax. It is earned as they are spent, and
-        does not change which credits pay first. Without a price, credits in a currency count at face value. It
-        excludes free and order_id.
+        More than the order owes is rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. The
+        field cannot be combined with free or start_time.
+
+        price_minor: What the customer has paid for these credits, without tax. You earn the price as the credits
+        are spent.
+
+        The price does not change which credits pay first. Without a price, credits in a currency count at face
+        value. A price cannot be combined with free or order_id.
 
         price_currency: The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to
         currency.
@@ -600,8 +647,8 @@ class CreditService(AsyncService):
         amount_minor: If set, takes back only this much of the unspent credits, and the grant stays valid.
 
         into_debt: Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first,
-        then expired ones, and then spent ones, which become debt. It excludes keep_spent, but reaches what a void
-        with keep_spent has left.
+        then expired credits, then forfeited credits, and then spent credits, which become debt. It excludes
+        keep_spent, but reaches what a void with keep_spent has left.
 
         up_to: Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It
         requires into_debt.
@@ -929,21 +976,28 @@ class CreditService(AsyncService):
         price_minor: int | None = None,
         price_currency: str | None = None,
     ) -> messages.SellGiftCardResponse:
-        """SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the
-        code again, but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is
+        """SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the
+        card, send its code to HoldCart.
+
+        The call creates a wallet, its grant and its code in one transaction. Repeating the call returns the code
+        again, but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is
         approved.
 
         wallet: The name of the card's new wallet. By default it is derived from idempotency_key.
 
         idempotency_key: Identifies the sale, and names the card's grant.
 
-        expire_time: The card's end. Set at most one of these two fields; without them, the card never ends.
+        amount_minor: The value of the card.
+
+        expire_time: When the card ends. Without this field or expires_in, the card never ends.
+
+        expires_in: How long the card lasts. It cannot be combined with expire_time.
 
         code: The text of a printed card. By default a code is generated.
 
         customer: If set, only this customer can pay with the card.
 
-        free: See GrantRequest.free.
+        free: Marks a card that you give away. Reports count all other cards as bought.
 
         notice: See GrantRequest.notice.
 
@@ -1019,7 +1073,11 @@ class CreditService(AsyncService):
         wallet: str,
         include_lifetime: bool | None = None,
     ) -> messages.GetWalletResponse:
-        """include_lifetime: If true, the response has the wallet's lifetime totals, which take further reads.
+        """GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
+
+        wallet: The wallet's name. For store credit that the console has created, the customer's id works too.
+
+        include_lifetime: If true, the response has the wallet's lifetime totals, which take further reads.
         """
         return await self._unary("CreditService/GetWallet", messages.GetWalletResponse, {
             "wallet": wallet,
@@ -1117,13 +1175,19 @@ class CreditService(AsyncService):
         attributes: Dict[str, str] | None = None,
         correlation_id: str | None = None,
     ) -> messages.ChargeResponse:
-        """Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the
-        next attempt number to try again.
+        """Charge takes a known price from a wallet before the work starts. Call Refund if the work fails, and
+        Reclaim if it succeeds.
 
-        Pass the same attempt to Refund and Reclaim. A charge takes its whole amount or nothing.
+        A charge takes its whole amount or nothing. A rejection for insufficient credit is final for that attempt,
+        so try again with the next attempt number. Pass the same attempt to Refund and Reclaim.
+
+        job_id: A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a
+        retry.
 
         attempt: The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the
         previous one was rejected, voided or abandoned.
+
+        wallet: The wallet that pays.
 
         currency: Must match the wallet's currency.
 
@@ -1152,9 +1216,16 @@ class CreditService(AsyncService):
         refund_id: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.RefundResponse:
-        """Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
-        JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a
-        partial refund, which is final and also applies to a delivered job.
+        """Refund gives the credits of a charge back to the wallet. To refund work that was delivered, state an
+        amount and a refund_id. Such a refund is final.
+
+        Without an amount, the call reports that the work has failed, and returns the whole charge at most once.
+        After Charge, send that call on every failure. It is rejected with JOB_DELIVERED if the work's success was
+        reported first.
+
+        job_id: The id of the charge.
+
+        attempt: The attempt number that the Hold or Charge had.
 
         wallet: Optional. Saves the server a lookup. Must match the job's wallet.
 
@@ -1211,16 +1282,31 @@ class CreditService(AsyncService):
         attributes: Dict[str, str] | None = None,
         correlation_id: str | None = None,
     ) -> messages.HoldResponse:
-        """Hold reserves an estimated amount for work whose cost is known only afterwards.
+        """Hold sets credits aside for a piece of work, so that other work cannot spend them. Hold the most that the
+        work can cost, and start only if the call succeeds. Afterwards call Settle, or ReleaseHold if the work has
+        failed.
+
+        A hold that expires bills nothing. A rejection for insufficient credit is final even after a top-up, so try
+        again with a new job_id or the next attempt.
 
         To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the
         benefit key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
 
+        job_id: A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a
+        retry.
+
+        attempt: The attempt number. Defaults to 1. Raise it to try the same job_id again after a rejection.
+
+        wallet: The wallet that pays.
+
         amount_minor: The estimated cost.
+
+        currency: Must match the wallet's currency.
 
         ttl: How long the hold lasts, up to the wallet's max_lifetime.
 
-        attributes: See ChargeRequest.attributes.
+        attributes: Labels by which you can sum or limit usage, such as model: large. The attribute "kind"
+        determines which grants may pay. A retry must send the same attributes.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -1246,7 +1332,8 @@ class CreditService(AsyncService):
         operation_id: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.SettleResponse:
-        """Settle charges the actual cost of a job against its hold.
+        """Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until
+        Coffer answers: the customer pays only once.
 
         A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must
         also fit the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default,
@@ -1256,6 +1343,10 @@ class CreditService(AsyncService):
         A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less.
         If the hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the
         recorded cost.
+
+        job_id: The id of the charge.
+
+        attempt: The attempt number that the Hold or Charge had.
 
         wallet: Optional. Saves the server a lookup. Must match the job's wallet.
 
@@ -1287,8 +1378,14 @@ class CreditService(AsyncService):
         operation_id: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReleaseHoldResponse:
-        """ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is
-        rejected.
+        """ReleaseHold returns held credits to the wallet, so that the customer pays nothing. Call it when the work
+        has failed.
+
+        If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
+
+        job_id: The id of the charge.
+
+        attempt: The attempt number that the Hold or Charge had.
 
         wallet: Optional. Saves the server a lookup. Must match the job's wallet.
 
@@ -1553,9 +1650,14 @@ class ReservationService(AsyncService):
     a cart, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve,
     Commit, Release and Reverse do the same for one benefit.
 
-    Every command is idempotent. The commands on a whole order are keyed by its revision. The key of any other
-    command consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or
-    operation id; a retry with the same key and values takes effect once and returns the original response.
+    Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id.
+    The repeat moves no more money, and returns the order's current state, which may differ from the first response.
+    HoldCart, and HoldOrder without a revision, have no such key: each call replaces the cart, even if it arrives
+    late.
+
+    The key of a command on one benefit consists of the tenant, order, benefit, attempt, operation and, if present,
+    the payment, refund or operation id. A retry with the same key and values takes effect once, and returns the
+    original outcome.
     """
 
     async def hold_cart(
@@ -1575,15 +1677,19 @@ class ReservationService(AsyncService):
         correlation_id: str | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
-        whenever the cart changes, with all its lines and codes. For shoes of 100.00, a coupon of 10 % and a gift
-        card of 50.00, 40.00 are due. Keep the response's revision with the payment, and pass both to CommitOrder.
+        whenever the cart changes, with all its lines and codes. A code or discount that cannot be used is left out,
+        and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
 
-        A code or discount that cannot be used is left out, and listed in refused. An overload, an outage or a
-        payment in flight is an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+        An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is
+        rejected with ORDER_PAID.
 
-        Each call renews the holds. If the result has not changed, it keeps its revision. A payment for an earlier
-        revision, or after the holds have ended, still spends what that revision has promised, as far as the funds
-        allow.
+        Each call renews the holds. If the result has not changed, the cart keeps its revision. The call that
+        arrives last sets the cart, so stop retrying a cart once you have sent a newer cart.
+
+        A payment for an earlier revision, or after the holds have ended, still spends what that revision has
+        promised, as far as the funds allow.
+
+        order_id: Your own id for the order. Keep it while the cart changes.
 
         currency: The currency of all amounts, such as BRL.
 
@@ -1606,7 +1712,8 @@ class ReservationService(AsyncService):
 
         ttl: How long the holds last from now. Defaults to 15 minutes.
 
-        attributes: Further attributes by which limits are counted, as in HoldOrder.
+        attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
+        details.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -1642,22 +1749,34 @@ class ReservationService(AsyncService):
         from_cart: bool | None = None,
         correlation_id: str | None = None,
     ) -> messages.HoldOrderResponse:
-        """HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the
-        order keeps what it held before, and the error lists each benefit that failed. What a payment in flight
-        needs stays held, and a revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
+        """HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a
+        paid order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a
+        higher revision after each change. If the request has lines or a total, the response has the amount to
+        charge.
 
-        A rejected revision stays rejected, even if its budget is funded later. Each revision renews the holds, and
-        takes expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked.
+        A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a
+        delayed retry can replace a newer cart.
 
-        The cart changes in one transaction if its budgets meet on one node, whatever its wallets. They always meet
-        if each budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or
-        if another transaction is using one of the budgets, the cart changes in steps, increases first, each with
-        its own entry and event. Meanwhile, other orders cannot use what is about to return. After a crash, the
-        order's next command completes the change, or the leader does after five seconds.
+        If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that
+        failed. A rejected revision stays rejected even if its budget is funded later, so try again with a higher
+        revision.
+
+        Each revision renews the holds, and takes expired holds again. Lowering a benefit succeeds even if its
+        budget is frozen or its code is revoked. The benefits that a payment in flight needs stay held. A revision
+        that cannot be held beside those benefits is rejected with PAYMENT_IN_PROGRESS.
+
+        In a cluster, the cart changes in one transaction if one node serves all its budgets; wallets do not matter.
+        That is always the case if each budget's number of buckets is a multiple of the number of nodes, as in busy
+        budgets. Otherwise, or if another transaction is using one of the budgets, the cart changes in steps.
+        Increases come first, and each step has its own entry and event. Meanwhile, other orders cannot use the
+        money that is about to return. After a crash, the order's next command completes the change, or the leader
+        does after five seconds.
+
+        order_id: Your own id for the order.
 
         revision: The version of the cart, which must increase with each change. The same revision again is a retry,
-        and a lower one is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever
-        it arrives.
+        and a lower revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next
+        revision whenever it arrives, and is not safe to repeat.
 
         benefits: All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only
         once.
@@ -1737,46 +1856,64 @@ class ReservationService(AsyncService):
         channel: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.CommitOrderResponse:
-        """CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again,
-        if their budget's late_commit policy allows it. With paid, it reports a successful payment and is not
-        rejected.
+        """CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds.
+        Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little,
+        so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order
-        can spend a gift card or code that has since expired, or a code that was revoked.
+        After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is
+        0. Without paid, the call spends the whole revision or is rejected.
 
-        After HoldCart, it requires revision and amount_minor, and paid unless that amount is 0.
+        If the holds have expired or were released, the call takes their money again if the funds allow. After
+        HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
+        RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that
+        has since expired, or a code that was revoked.
 
-        revision: The revision that was paid. 0 means the one that the payment is already bound to, or else the
-        current one. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in
-        flight for it.
+        A repeat spends nothing more, and returns the order's current verdict.
+
+        order_id: Your own id for the order.
+
+        revision: The revision that the customer has paid for. Take it from the payment, because the cart may have
+        changed since. Required after HoldCart.
+
+        After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision.
+        Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
 
         If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If
         the later revision lowers or removes anything, the payment discards it, and takes the freed money again as
-        late_commit allows. With REJECT, the order is then underpaid although no hold has expired.
+        late_commit allows. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
 
         An order remembers its last eight revisions, and those of its known payments. A payment for an older or
         skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
         opens a case after facts.deadline.
 
-        payment_id: The payment's id. A payment buys one revision: repeating the commit spends nothing that was
-        added since. Only a commit without paid that names the current, higher revision lets the same payment buy an
-        edit.
+        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat.
 
-        quotes: New quotes by benefit key. The lines of each must add up to the benefit's amount.
+        A payment buys one revision, so a repeated commit spends nothing that was added since. To let the same
+        payment buy an edit, commit the current, higher revision without paid.
 
-        paid: True if the customer has already paid, so that the command must not be rejected. It spends what is
-        held for the revision, even an older one, and takes the rest as late_commit allows. If anything is missing,
-        a case is opened and Order.note says why. It cannot be combined with quotes.
+        quotes: Only for orders from HoldOrder: new quotes by benefit key. The lines of each quote must add up to
+        the benefit's amount.
 
-        amount_minor: The payment's amount. If unset, it counts as what was due when its revision was held. A higher
-        amount for the same payment replaces the earlier one. Without paid, less than is due is rejected with
-        PAYMENT_TOO_LOW.
+        paid: True if the customer has already paid. Coffer then records the payment even if it does not match the
+        order.
 
-        currency: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+        The call spends what is held for the revision, even an older revision, and takes the rest again as
+        late_commit allows. If anything is missing, a case opens, and Order.note says why. The request must have no
+        quotes.
 
-        channel: The channel whose statements must list the payment; it requires payment_id. If the order has a
-        total, closing a statement opens a case for a payment that the channel lacks. The first channel that is
-        named stands.
+        amount_minor: The amount that your provider has charged. Required after HoldCart.
+
+        After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same
+        payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+
+        currency: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the
+        verdict REVIEW.
+
+        channel: The payment provider whose statements must list the payment, if you import statements. It requires
+        payment_id.
+
+        If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
+        keeps the first channel that you name.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -1799,13 +1936,20 @@ class ReservationService(AsyncService):
         revision: int | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReleaseOrderResponse:
-        """ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+        """ReleaseOrder cancels an unpaid order, and returns the held money to its campaigns and gift cards. An
+        abandoned cart or a declined bank card needs no call, because holds expire.
 
-        The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with
-        RefundOrder instead.
+        The holds return even if a payment is in flight.
 
-        revision: The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives
-        later, and an order that holds a higher revision is not released. 0 means the order's current revision.
+        The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
+        RefundOrder and set everything.
+
+        order_id: Your own id for the order.
+
+        revision: The last revision that you have sent or received. Defaults to the order's current revision.
+
+        An order that holds a higher revision is not released. A HoldOrder up to this revision is rejected even if
+        it arrives later.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -1833,66 +1977,94 @@ class ReservationService(AsyncService):
         reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.RefundOrderResponse:
-        """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
-        each benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has
-        priced lines, a return says what the customer is owed, and a payment's amount alone reports a payout.
+        """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
+        with its lines: campaigns and gift cards get their shares back, and the response says what you owe the
+        customer. Refund that amount at your provider. Then report the payout in a second call, with payment_id and
+        payment_amount_minor.
+
+        Each refund id takes effect once, and a rejected refund moves nothing. Credits return to the grants that
+        paid, the last grant first, and keep their expiry.
 
         An approval rule for refunds counts the whole value of a return, except money that the same call reports as
-        paid out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived
-        order answers GONE, and also gets a case if the call names a payment or is an undo.
+        paid out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 
-        refund_id: The refund's id within the order. The same id with other lines or amounts is an
-        IDEMPOTENCY_CONFLICT.
+        Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without
+        lines, the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
 
-        lines: The units that come back. Each benefit returns what its quote allots to them, and one without a quote
-        returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent. Priced
-        lines need no quotes: the total falls by their price, each benefit gets its share back, and the order owes
-        the rest.
+        order_id: Your own id for the order.
 
-        amounts_minor: Amounts by benefit key, such as for a gift card alone. If the benefit's quote has one of the
-        lines, the amount must be its share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its
-        use.
+        refund_id: Your id for the return, or your provider's id for the payout. It must be unique within the order.
 
-        everything: Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this
-        refund is undone, the undo or the late report of another one moves nothing. It excludes lines and
-        amounts_minor. On an order with priced lines, and without payment_id and keep_wallets, it is the return of
-        all lines, whose money is then owed.
+        The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
 
-        undo: Takes the refund back, because it failed or a dispute was won. Only the order and refund ids are read.
-        If the undo arrives first, the refund never takes effect. What cannot be taken back opens a case; repeat the
-        undo to collect it.
+        lines: The units that have come back. The order's total falls by their price, each benefit gets its share
+        back, and the order owes the rest to the customer.
 
-        payment_id: The payment that the provider has refunded. With it, a refund that does not fit yet is not
-        rejected: it waits for the payment's commit, and opens a case if it still does not fit after facts.deadline.
-        Refunding everything of a duplicate payment returns no benefit.
+        On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit
+        without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains
+        spent.
 
-        keep_wallets: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has
-        gone back, as in a chargeback. With payment_id, only what that payment bought returns while another payment
-        stands.
+        amounts_minor: Amounts to return to single benefits, by benefit key, such as to a gift card alone.
 
-        payment_amount_minor: What the payment gives back; it requires payment_id, unless it is 0. The order's total
-        falls by this amount and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise
-        goodwill or a partial capture. It excludes everything. After a refund of lines without it, Coffer cannot say
-        what is due for an edit; a repeat of the refund may add it.
+        If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave
+        the benefit out. For a zero-cost benefit, 0 returns its use.
 
-        On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back
-        an overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone
-        alone.
+        everything: Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and
+        report the payout separately.
 
-        A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
+        The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The lines'
+        money is then owed only if the order has priced lines, and the request has neither payment_id nor
+        keep_wallets. Until this refund is undone, the undo or the late report of another refund moves nothing.
 
-        fee_minor: What the shop keeps of the returned lines' price. It comes from their money share, and then from
-        the shares of wallets, and stays in the total. It requires priced lines.
+        undo: Takes back the refund with this refund_id, as after a mistaken return, a failed payout or a won
+        dispute.
 
-        goodwill_minor: Lowers the total and the lines' money shares although no goods come back, so that the order
-        owes this amount. It requires priced lines, and excludes lines, amounts_minor and everything.
+        Only the order and refund ids are read. If the undo arrives first, the refund never takes effect. Money that
+        cannot be taken back opens a case; repeat the undo to collect that money.
 
-        goodwill_line_id: The line that the goodwill is for. Only its money share falls, so a later return of the
-        line owes that much less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in
-        proportion.
+        payment_id: For a payout, the payment that your provider has refunded.
 
-        reason: Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of
-        the order's customer removes it. A repeat does not change it.
+        A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and
+        opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment
+        returns no benefit.
+
+        keep_wallets: If everything is set, leaves gift cards and store credit spent.
+
+        Use it if only the bank payment has gone back, as in a chargeback. If the request has payment_id and another
+        payment stands, only the benefits that the named payment bought return.
+
+        payment_amount_minor: For a payout, the amount that your provider has refunded. Give the payout a refund_id
+        of its own, so that you can undo the payout alone.
+
+        An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the
+        order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond
+        what is owed, or before its return, leaves the order UNDERPAID.
+
+        On an order without priced lines, the total falls by this amount and the benefits' shares. If the request
+        refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a
+        partial capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until
+        you repeat the refund with the amount.
+
+        fee_minor: The part of the returned lines' price that you keep, such as a restocking fee.
+
+        The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit.
+        It stays in the order's total, and requires priced lines.
+
+        goodwill_minor: An amount that you want to give back although no goods come back. The order then owes this
+        amount.
+
+        Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
+        combined with lines, amounts_minor or everything.
+
+        goodwill_line_id: The line that the goodwill is for. A later return of that line owes that much less.
+
+        The goodwill cannot exceed what the customer has paid for the line in money. By default, all lines bear the
+        goodwill in proportion.
+
+        reason: Why you make the refund or its undo.
+
+        Only ExplainOrder and the console show the reason, and the erasure of the order's customer removes it. A
+        repeat does not change it.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -1925,36 +2097,44 @@ class ReservationService(AsyncService):
         reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReversePaymentResponse:
-        """ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a
-        failed capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it
-        bought return, unless the other payments cover the order. A reversal that arrives before its payment waits
-        for it.
+        """ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback,
+        a cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is
+        back, the discounts that it bought return to their campaigns, unless other payments cover the order. You
+        decide whether gift cards and store credit return too.
 
-        If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict
-        is UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then
-        pays for an older revision, that revision's benefits are not spent: the payment is compared with the
-        revision that was paid first.
+        A reversal that arrives before its payment waits for that payment. If the payment bought an edit of the
+        order, the earlier revision applies again.
+
+        If the order has no other payment, its verdict is UNDERPAID while a gift card or store credit stays spent.
+        Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
+        revision's benefits are not spent: the payment is compared with the revision that was paid first.
 
         If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you
         have paid out in full opens a case, because the customer has the money twice.
 
         If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens
-        by facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while
-        the request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case
-        shows what the order lacks.
+        by facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then
+        counts as gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected
+        with FACT_ILLEGAL_STATE while the request for approval is open.
+
+        order_id: Your own id for the order.
 
         reversal_id: The reversal's id within the order, such as that of the dispute. It must differ from the ids of
         the order's refunds.
 
         payment_id: The payment that has gone back. Required unless undo is set.
 
-        amount_minor: How much has gone back. If unset, all of it has. A part returns no benefit, and parts that
-        reach the whole act as the whole. Together, reversals never count for more than the payment.
+        amount_minor: The amount that has gone back. Defaults to the whole payment.
+
+        A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never
+        count for more than the payment.
 
         wallets: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
 
-        undo: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is
-        final for this id, and spends the benefits again only if the paid revision lacks them.
+        undo: Takes the reversal back, as when you win a dispute.
+
+        Only the order and reversal ids are read. The undo is final for this id, and spends the benefits again only
+        if the paid revision lacks them.
 
         reason: As in RefundOrder.
 
@@ -1976,7 +2156,12 @@ class ReservationService(AsyncService):
         *,
         order_id: str,
     ) -> messages.GetOrderResponse:
-        """GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
+        """GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the
+        order, or to find out whether to ship and what you still owe.
+
+        An unknown order is rejected with RESERVATION_NOT_FOUND.
+
+        order_id: Your own id for the order.
         """
         return await self._unary("ReservationService/GetOrder", messages.GetOrderResponse, {
             "order_id": order_id,
@@ -3258,10 +3443,18 @@ class CouponService(AsyncService):
         terms: messages.CodeTerms | None = None,
         all_regions: bool | None = None,
     ) -> messages.CreateCodeResponse:
-        """CreateCode creates one code. Repeating the call with the same values returns the same code. A service may
-        create only generated codes: a wallet's first, and more for a wallet that it has created and that has no
-        revoked or paused code. The text of a shared code that has ended or is revoked can be created again with
-        another budget or other terms, as a new code with its own ID and counts.
+        """CreateCode creates a code that shoppers can type, such as SAVE10. State the discount in terms.payload,
+        and name the campaign that pays for it.
+
+        Repeating the call with the same values returns the same code.
+
+        A caller with the role service may create only generated codes for wallets. It may create any wallet's first
+        code, and further codes for a wallet that it has created and that has no revoked or paused code.
+
+        Once a shared code has ended or is revoked, you can create its text again with another budget or other
+        terms. The new code has its own ID and counts.
+
+        budget: The campaign that pays for the discount, or the wallet of a gift card.
 
         code: The code. Leave it empty to generate one.
 
@@ -3272,6 +3465,8 @@ class CouponService(AsyncService):
         ####-####-####.
 
         customer: The only customer who may redeem the code.
+
+        terms: The discount, and how often and when the code can be used.
 
         all_regions: If true, the other regions of the budget create a copy of this shared code, and terms.uses is
         the total of all regions. It cannot be set later.

@@ -300,6 +300,7 @@ class Budget(TypedDict):
 
 class CreateBudgetResponse(TypedDict):
     budget: NotRequired[Budget]
+    #: True if the request had already taken effect.
     replayed: bool
 
 
@@ -326,6 +327,7 @@ class ListBudgetsResponse(TypedDict):
 
 class FundBudgetResponse(TypedDict):
     budget: NotRequired[Budget]
+    #: True if the request had already taken effect.
     replayed: bool
 
 
@@ -820,11 +822,13 @@ class Wallet(TypedDict):
 
 class CreateWalletResponse(TypedDict):
     wallet: NotRequired[Wallet]
+    #: True if the request had already taken effect.
     replayed: bool
 
 
 class GrantResponse(TypedDict):
     wallet: NotRequired[Wallet]
+    #: True if the request had already taken effect.
     replayed: bool
     #: Set if the request has a price and repeats one that had none. The price is then ignored.
     warning: str
@@ -835,7 +839,8 @@ class VoidGrantResponse(TypedDict):
     replayed: bool
     #: The amount by which the balances of all affected wallets decreased.
     removed_minor: int
-    #: The credits that had expired, and no longer count as breakage. They are not part of removed_minor.
+    #: The credits that had expired or were forfeited, and no longer count as breakage. They are not part of
+    #: removed_minor.
     expired_minor: int
 
 
@@ -845,7 +850,7 @@ class UndoVoidResponse(TypedDict):
     #: The amount by which the balances of all affected wallets increased, apart from a scheduled grant that starts
     #: late.
     restored_minor: int
-    #: The credits that returned expired. They are not part of restored_minor.
+    #: The credits that returned as expired or forfeited. They are not part of restored_minor.
     expired_minor: int
 
 
@@ -895,9 +900,11 @@ class RedeemCodeResponse(TypedDict):
 
 class SellGiftCardResponse(TypedDict):
     wallet: NotRequired[Wallet]
+    #: True if the request had already taken effect.
     replayed: bool
-    #: The card's code, which is a bearer secret, and its ID.
+    #: The card's code. Anyone who knows the code can spend the card, so do not log it.
     code: str
+    #: The id under which events and logs name the code.
     code_id: str
     #: See GrantResponse.warning.
     warning: str
@@ -1130,10 +1137,12 @@ class Outcome(TypedDict):
 
 
 class ChargeResponse(TypedDict):
+    #: The charge after this call. Its order_id is the job_id, and its budget is the wallet.
     outcome: NotRequired[Outcome]
 
 
 class RefundResponse(TypedDict):
+    #: The charge after this call. Its order_id is the job_id, and its budget is the wallet.
     outcome: NotRequired[Outcome]
 
 
@@ -1144,14 +1153,17 @@ class CreditServiceReclaimResponse(TypedDict):
 
 
 class HoldResponse(TypedDict):
+    #: The charge after this call. Its order_id is the job_id, and its budget is the wallet.
     outcome: NotRequired[Outcome]
 
 
 class SettleResponse(TypedDict):
+    #: The charge after this call. Its order_id is the job_id, and its budget is the wallet.
     outcome: NotRequired[Outcome]
 
 
 class ReleaseHoldResponse(TypedDict):
+    #: The charge after this call. Its order_id is the job_id, and its budget is the wallet.
     outcome: NotRequired[Outcome]
 
 
@@ -1840,10 +1852,11 @@ class PricedLine(TypedDict, total=False):
 
 
 class HoldOrderRequest(TypedDict, total=False):
+    #: Your own id for the order.
     order_id: str
     #: The version of the cart, which must increase with each change. The same revision again is a retry, and a
-    #: lower one is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it
-    #: arrives.
+    #: lower revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next revision
+    #: whenever it arrives, and is not safe to repeat.
     revision: int
     #: All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
     #:
@@ -1902,16 +1915,20 @@ class HoldCartResponse(TypedDict):
     currency: str
     #: The price of all lines with tax, before the benefits.
     total_minor: int
-    #: The sums of the lines' discounts and taxes.
+    #: The sum of the lines' discounts.
     discount_minor: int
+    #: The sum of the lines' taxes.
     tax_minor: int
+    #: The discounts, gift cards and store credit that the cart uses.
     applied: List[AppliedBenefit]
-    #: What was left out. Show it to the shopper.
+    #: The codes and discounts that were left out, each with a message to show to the shopper.
     refused: List[RefusedBenefit]
+    #: The discount and tax of each line.
     lines: List[CartLinePrice]
     #: When the first hold ends. Unset if the cart holds nothing.
     expire_time: NotRequired[str]
-    #: The call to resend after a restore. It has the text of the codes, so neither show nor log it.
+    #: The request to resend to HoldOrder if Coffer is restored from a backup. It has the text of the codes, so
+    #: neither show nor log it.
     hold: NotRequired[HoldOrderRequest]
     #: Set if the order belongs to this other region. Send the call there.
     region: str
@@ -2035,8 +2052,8 @@ class Order(TypedDict):
     revision: int
     #: The benefits of that revision, sorted by key. What is held only for a payment in flight is not shown.
     benefits: List[BenefitState]
-    #: True if the command had already taken effect. The benefits are then in their current state: they may have
-    #: expired since.
+    #: True if the command had already taken effect. The response still shows the order's current state, so its
+    #: benefits and verdict may differ from those of the first response.
     replayed: bool
     #: Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include
     #: refunds. Empty otherwise.
@@ -2070,6 +2087,7 @@ class HoldOrderResponse(TypedDict):
 
 
 class CommitOrderResponse(TypedDict):
+    #: The order. Its verdict says whether to ship, and verdict_revision says which cart.
     order: NotRequired[Order]
 
 
@@ -2078,7 +2096,8 @@ class ReleaseOrderResponse(TypedDict):
 
 
 class RefundOrderResponse(TypedDict):
-    #: The order, with this refund in its refund field.
+    #: The order, with this refund in its refund field. Its owed_minor is what you still owe the customer for all
+    #: returns.
     order: NotRequired[Order]
 
 
@@ -2599,115 +2618,162 @@ class ResolveRequest(TypedDict, total=False):
 
 
 class CommitOrderRequest(TypedDict, total=False):
+    #: Your own id for the order.
     order_id: str
-    #: The revision that was paid. 0 means the one that the payment is already bound to, or else the current one.
+    #: The revision that the customer has paid for. Take it from the payment, because the cart may have changed
+    #: since. Required after HoldCart.
+    #:
+    #: After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision.
     #: Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
     #:
     #: If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If
     #: the later revision lowers or removes anything, the payment discards it, and takes the freed money again as
-    #: late_commit allows. With REJECT, the order is then underpaid although no hold has expired.
+    #: late_commit allows. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
     #:
     #: An order remembers its last eight revisions, and those of its known payments. A payment for an older or
     #: skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
     #: opens a case after facts.deadline.
     revision: int
-    #: The payment's id. A payment buys one revision: repeating the commit spends nothing that was added since. Only
-    #: a commit without paid that names the current, higher revision lets the same payment buy an edit.
+    #: Your provider's id for the payment, by which Coffer recognizes a repeat.
+    #:
+    #: A payment buys one revision, so a repeated commit spends nothing that was added since. To let the same
+    #: payment buy an edit, commit the current, higher revision without paid.
     payment_id: str
-    #: New quotes by benefit key. The lines of each must add up to the benefit's amount.
+    #: Only for orders from HoldOrder: new quotes by benefit key. The lines of each quote must add up to the
+    #: benefit's amount.
     quotes: Dict[str, Quote]
-    #: True if the customer has already paid, so that the command must not be rejected. It spends what is held for
-    #: the revision, even an older one, and takes the rest as late_commit allows. If anything is missing, a case is
-    #: opened and Order.note says why. It cannot be combined with quotes.
+    #: True if the customer has already paid. Coffer then records the payment even if it does not match the order.
+    #:
+    #: The call spends what is held for the revision, even an older revision, and takes the rest again as
+    #: late_commit allows. If anything is missing, a case opens, and Order.note says why. The request must have no
+    #: quotes.
     paid: bool
-    #: The payment's amount. If unset, it counts as what was due when its revision was held. A higher amount for the
-    #: same payment replaces the earlier one. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+    #: The amount that your provider has charged. Required after HoldCart.
+    #:
+    #: After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same payment
+    #: replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
     amount_minor: int
-    #: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+    #: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the verdict REVIEW.
     currency: str
-    #: The channel whose statements must list the payment; it requires payment_id. If the order has a total, closing
-    #: a statement opens a case for a payment that the channel lacks. The first channel that is named stands.
+    #: The payment provider whose statements must list the payment, if you import statements. It requires
+    #: payment_id.
+    #:
+    #: If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
+    #: keeps the first channel that you name.
     channel: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
 
 class ReleaseOrderRequest(TypedDict, total=False):
+    #: Your own id for the order.
     order_id: str
-    #: The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives later, and an
-    #: order that holds a higher revision is not released. 0 means the order's current revision.
+    #: The last revision that you have sent or received. Defaults to the order's current revision.
+    #:
+    #: An order that holds a higher revision is not released. A HoldOrder up to this revision is rejected even if it
+    #: arrives later.
     revision: int
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
 
 class RefundOrderRequest(TypedDict, total=False):
+    #: Your own id for the order.
     order_id: str
-    #: The refund's id within the order. The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
+    #: Your id for the return, or your provider's id for the payout. It must be unique within the order.
+    #:
+    #: The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
     refund_id: str
-    #: The units that come back. Each benefit returns what its quote allots to them, and one without a quote returns
-    #: nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent. Priced lines need no
-    #: quotes: the total falls by their price, each benefit gets its share back, and the order owes the rest.
+    #: The units that have come back. The order's total falls by their price, each benefit gets its share back, and
+    #: the order owes the rest to the customer.
+    #:
+    #: On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit
+    #: without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains
+    #: spent.
     lines: List[RefundLine]
-    #: Amounts by benefit key, such as for a gift card alone. If the benefit's quote has one of the lines, the
-    #: amount must be its share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its use.
+    #: Amounts to return to single benefits, by benefit key, such as to a gift card alone.
+    #:
+    #: If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave
+    #: the benefit out. For a zero-cost benefit, 0 returns its use.
     amounts_minor: Dict[str, int]
-    #: Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this refund is
-    #: undone, the undo or the late report of another one moves nothing. It excludes lines and amounts_minor. On an
-    #: order with priced lines, and without payment_id and keep_wallets, it is the return of all lines, whose money
-    #: is then owed.
+    #: Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout
+    #: separately.
+    #:
+    #: The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The lines'
+    #: money is then owed only if the order has priced lines, and the request has neither payment_id nor
+    #: keep_wallets. Until this refund is undone, the undo or the late report of another refund moves nothing.
     everything: bool
-    #: Takes the refund back, because it failed or a dispute was won. Only the order and refund ids are read. If the
-    #: undo arrives first, the refund never takes effect. What cannot be taken back opens a case; repeat the undo to
-    #: collect it.
+    #: Takes back the refund with this refund_id, as after a mistaken return, a failed payout or a won dispute.
+    #:
+    #: Only the order and refund ids are read. If the undo arrives first, the refund never takes effect. Money that
+    #: cannot be taken back opens a case; repeat the undo to collect that money.
     undo: bool
-    #: The payment that the provider has refunded. With it, a refund that does not fit yet is not rejected: it waits
-    #: for the payment's commit, and opens a case if it still does not fit after facts.deadline. Refunding
-    #: everything of a duplicate payment returns no benefit.
+    #: For a payout, the payment that your provider has refunded.
+    #:
+    #: A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and
+    #: opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment
+    #: returns no benefit.
     payment_id: str
-    #: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as
-    #: in a chargeback. With payment_id, only what that payment bought returns while another payment stands.
+    #: If everything is set, leaves gift cards and store credit spent.
+    #:
+    #: Use it if only the bank payment has gone back, as in a chargeback. If the request has payment_id and another
+    #: payment stands, only the benefits that the named payment bought return.
     keep_wallets: bool
-    #: What the payment gives back; it requires payment_id, unless it is 0. The order's total falls by this amount
-    #: and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial
-    #: capture. It excludes everything. After a refund of lines without it, Coffer cannot say what is due for an
-    #: edit; a repeat of the refund may add it.
+    #: For a payout, the amount that your provider has refunded. Give the payout a refund_id of its own, so that you
+    #: can undo the payout alone.
     #:
-    #: On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back an
-    #: overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone alone.
+    #: An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the
+    #: order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond what
+    #: is owed, or before its return, leaves the order UNDERPAID.
     #:
-    #: A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
+    #: On an order without priced lines, the total falls by this amount and the benefits' shares. If the request
+    #: refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a partial
+    #: capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until you repeat
+    #: the refund with the amount.
     payment_amount_minor: int
-    #: What the shop keeps of the returned lines' price. It comes from their money share, and then from the shares
-    #: of wallets, and stays in the total. It requires priced lines.
+    #: The part of the returned lines' price that you keep, such as a restocking fee.
+    #:
+    #: The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit.
+    #: It stays in the order's total, and requires priced lines.
     fee_minor: int
-    #: Lowers the total and the lines' money shares although no goods come back, so that the order owes this amount.
-    #: It requires priced lines, and excludes lines, amounts_minor and everything.
+    #: An amount that you want to give back although no goods come back. The order then owes this amount.
+    #:
+    #: Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
+    #: combined with lines, amounts_minor or everything.
     goodwill_minor: int
-    #: The line that the goodwill is for. Only its money share falls, so a later return of the line owes that much
-    #: less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in proportion.
+    #: The line that the goodwill is for. A later return of that line owes that much less.
+    #:
+    #: The goodwill cannot exceed what the customer has paid for the line in money. By default, all lines bear the
+    #: goodwill in proportion.
     goodwill_line_id: str
-    #: Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of the order's
-    #: customer removes it. A repeat does not change it.
+    #: Why you make the refund or its undo.
+    #:
+    #: Only ExplainOrder and the console show the reason, and the erasure of the order's customer removes it. A
+    #: repeat does not change it.
     reason: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
 
 class ReversePaymentRequest(TypedDict, total=False):
+    #: Your own id for the order.
     order_id: str
     #: The reversal's id within the order, such as that of the dispute. It must differ from the ids of the order's
     #: refunds.
     reversal_id: str
     #: The payment that has gone back. Required unless undo is set.
     payment_id: str
-    #: How much has gone back. If unset, all of it has. A part returns no benefit, and parts that reach the whole
-    #: act as the whole. Together, reversals never count for more than the payment.
+    #: The amount that has gone back. Defaults to the whole payment.
+    #:
+    #: A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never
+    #: count for more than the payment.
     amount_minor: int
     #: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
     wallets: ReversalWallets
-    #: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is final for
-    #: this id, and spends the benefits again only if the paid revision lacks them.
+    #: Takes the reversal back, as when you win a dispute.
+    #:
+    #: Only the order and reversal ids are read. The undo is final for this id, and spends the benefits again only
+    #: if the paid revision lacks them.
     undo: bool
     #: As in RefundOrder.
     reason: str
@@ -2716,10 +2782,12 @@ class ReversePaymentRequest(TypedDict, total=False):
 
 
 class ChargeRequest(TypedDict, total=False):
+    #: A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a retry.
     job_id: str
     #: The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the previous one
     #: was rejected, voided or abandoned.
     attempt: int
+    #: The wallet that pays.
     wallet: str
     amount_minor: int
     #: Must match the wallet's currency.
@@ -2732,7 +2800,9 @@ class ChargeRequest(TypedDict, total=False):
 
 
 class RefundRequest(TypedDict, total=False):
+    #: The id of the charge.
     job_id: str
+    #: The attempt number that the Hold or Charge had.
     attempt: int
     #: Optional. Saves the server a lookup. Must match the job's wallet.
     wallet: str
@@ -2754,22 +2824,29 @@ class CreditServiceReclaimRequest(TypedDict, total=False):
 
 
 class HoldRequest(TypedDict, total=False):
+    #: A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a retry.
     job_id: str
+    #: The attempt number. Defaults to 1. Raise it to try the same job_id again after a rejection.
     attempt: int
+    #: The wallet that pays.
     wallet: str
     #: The estimated cost.
     amount_minor: int
+    #: Must match the wallet's currency.
     currency: str
     #: How long the hold lasts, up to the wallet's max_lifetime.
     ttl: Duration
-    #: See ChargeRequest.attributes.
+    #: Labels by which you can sum or limit usage, such as model: large. The attribute "kind" determines which
+    #: grants may pay. A retry must send the same attributes.
     attributes: Dict[str, str]
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
 
 class SettleRequest(TypedDict, total=False):
+    #: The id of the charge.
     job_id: str
+    #: The attempt number that the Hold or Charge had.
     attempt: int
     #: Optional. Saves the server a lookup. Must match the job's wallet.
     wallet: str
@@ -2785,7 +2862,9 @@ class SettleRequest(TypedDict, total=False):
 
 
 class ReleaseHoldRequest(TypedDict, total=False):
+    #: The id of the charge.
     job_id: str
+    #: The attempt number that the Hold or Charge had.
     attempt: int
     #: Optional. Saves the server a lookup. Must match the job's wallet.
     wallet: str
@@ -2821,8 +2900,11 @@ class Command(TypedDict, total=False):
 
 
 class FundBudgetRequest(TypedDict, total=False):
+    #: The campaign's name, such as SUMMER.
     budget: str
+    #: The amount to add.
     amount_minor: int
+    #: The campaign's currency, such as USD.
     currency: str
     #: Makes retries safe: requests with the same key move money only once.
     idempotency_key: str
@@ -2879,8 +2961,11 @@ class UpdateBudgetRequest(TypedDict, total=False):
 
 
 class GrantRequest(TypedDict, total=False):
+    #: The wallet's name.
     wallet: str
+    #: The credits to add.
     amount_minor: int
+    #: Must match the wallet's currency.
     currency: str
     #: Makes retries safe: requests with the same key grant credits only once.
     idempotency_key: str
@@ -2900,12 +2985,15 @@ class GrantRequest(TypedDict, total=False):
     #: Publishes the note grant.expiring this long before the credits expire, if any are unspent. It requires an
     #: expiry.
     notice: Duration
-    #: Makes the grant store credit, which pays what this order owes for its returns. More than that is rejected
-    #: with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
+    #: The order whose returns you pay out as store credit with this grant.
+    #:
+    #: More than the order owes is rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. The
+    #: field cannot be combined with free or start_time.
     order_id: str
-    #: What the customer has paid for these credits, without tax. It is earned as they are spent, and does not
-    #: change which credits pay first. Without a price, credits in a currency count at face value. It excludes free
-    #: and order_id.
+    #: What the customer has paid for these credits, without tax. You earn the price as the credits are spent.
+    #:
+    #: The price does not change which credits pay first. Without a price, credits in a currency count at face
+    #: value. A price cannot be combined with free or order_id.
     price_minor: int
     #: The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to currency.
     price_currency: str
@@ -2922,8 +3010,8 @@ class VoidGrantRequest(TypedDict, total=False):
     #: If set, takes back only this much of the unspent credits, and the grant stays valid.
     amount_minor: int
     #: Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired
-    #: ones, and then spent ones, which become debt. It excludes keep_spent, but reaches what a void with keep_spent
-    #: has left.
+    #: credits, then forfeited credits, and then spent credits, which become debt. It excludes keep_spent, but
+    #: reaches what a void with keep_spent has left.
     into_debt: bool
     #: Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires
     #: into_debt.
@@ -3989,11 +4077,11 @@ class CodeTerms(TypedDict, total=False):
     claims_per_customer: int
     #: Publishes a note whenever a code of a batch is claimed, is issued or expires.
     events: bool
-    #: Opaque data for the pricing engine, such as {"percent": 20}.
+    #: The discount as JSON text, such as {"percent": 20}. HoldCart needs an object with one of percent,
+    #: amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
     #:
-    #: HoldCart applies a JSON object with one of percent, amount_minor and free_shipping, and optionally
-    #: minimum_minor and cap_minor. It refuses a coupon with any other payload, which your shop can still price
-    #: itself.
+    #: Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call
+    #: HoldOrder.
     payload: str
     #: Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a
     #: limit.
@@ -4070,6 +4158,7 @@ class Coupon(TypedDict):
 
 class CreateCodeResponse(TypedDict):
     coupon: NotRequired[Coupon]
+    #: True if the request had already taken effect.
     replayed: bool
     #: For all_regions, the regions that have the code with the same terms, and those that do not yet.
     regions: NotRequired[RegionConfirmations]

@@ -63,15 +63,19 @@ class Orders(Service):
         correlation_id: str | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
-        whenever the cart changes, with all its lines and codes. For shoes of 100.00, a coupon of 10 % and a gift
-        card of 50.00, 40.00 are due. Keep the response's revision with the payment, and pass both to CommitOrder.
+        whenever the cart changes, with all its lines and codes. A code or discount that cannot be used is left out,
+        and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
 
-        A code or discount that cannot be used is left out, and listed in refused. An overload, an outage or a
-        payment in flight is an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+        An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is
+        rejected with ORDER_PAID.
 
-        Each call renews the holds. If the result has not changed, it keeps its revision. A payment for an earlier
-        revision, or after the holds have ended, still spends what that revision has promised, as far as the funds
-        allow.
+        Each call renews the holds. If the result has not changed, the cart keeps its revision. The call that
+        arrives last sets the cart, so stop retrying a cart once you have sent a newer cart.
+
+        A payment for an earlier revision, or after the holds have ended, still spends what that revision has
+        promised, as far as the funds allow.
+
+        order_id: Your own id for the order. Keep it while the cart changes.
 
         currency: The currency of all amounts, such as BRL.
 
@@ -94,7 +98,8 @@ class Orders(Service):
 
         ttl: How long the holds last from now. Defaults to 15 minutes.
 
-        attributes: Further attributes by which limits are counted, as in HoldOrder.
+        attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
+        details.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -127,46 +132,64 @@ class Orders(Service):
         channel: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
-        """CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again,
-        if their budget's late_commit policy allows it. With paid, it reports a successful payment and is not
-        rejected.
+        """CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds.
+        Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little,
+        so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order
-        can spend a gift card or code that has since expired, or a code that was revoked.
+        After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is
+        0. Without paid, the call spends the whole revision or is rejected.
 
-        After HoldCart, it requires revision and amount_minor, and paid unless that amount is 0.
+        If the holds have expired or were released, the call takes their money again if the funds allow. After
+        HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
+        RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that
+        has since expired, or a code that was revoked.
 
-        revision: The revision that was paid. 0 means the one that the payment is already bound to, or else the
-        current one. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in
-        flight for it.
+        A repeat spends nothing more, and returns the order's current verdict.
+
+        order_id: Your own id for the order.
+
+        revision: The revision that the customer has paid for. Take it from the payment, because the cart may have
+        changed since. Required after HoldCart.
+
+        After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision.
+        Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
 
         If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If
         the later revision lowers or removes anything, the payment discards it, and takes the freed money again as
-        late_commit allows. With REJECT, the order is then underpaid although no hold has expired.
+        late_commit allows. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
 
         An order remembers its last eight revisions, and those of its known payments. A payment for an older or
         skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
         opens a case after facts.deadline.
 
-        payment_id: The payment's id. A payment buys one revision: repeating the commit spends nothing that was
-        added since. Only a commit without paid that names the current, higher revision lets the same payment buy an
-        edit.
+        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat.
 
-        quotes: New quotes by benefit key. The lines of each must add up to the benefit's amount.
+        A payment buys one revision, so a repeated commit spends nothing that was added since. To let the same
+        payment buy an edit, commit the current, higher revision without paid.
 
-        paid: True if the customer has already paid, so that the command must not be rejected. It spends what is
-        held for the revision, even an older one, and takes the rest as late_commit allows. If anything is missing,
-        a case is opened and Order.note says why. It cannot be combined with quotes.
+        quotes: Only for orders from HoldOrder: new quotes by benefit key. The lines of each quote must add up to
+        the benefit's amount.
 
-        amount_minor: The payment's amount. If unset, it counts as what was due when its revision was held. A higher
-        amount for the same payment replaces the earlier one. Without paid, less than is due is rejected with
-        PAYMENT_TOO_LOW.
+        paid: True if the customer has already paid. Coffer then records the payment even if it does not match the
+        order.
 
-        currency: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+        The call spends what is held for the revision, even an older revision, and takes the rest again as
+        late_commit allows. If anything is missing, a case opens, and Order.note says why. The request must have no
+        quotes.
 
-        channel: The channel whose statements must list the payment; it requires payment_id. If the order has a
-        total, closing a statement opens a case for a payment that the channel lacks. The first channel that is
-        named stands.
+        amount_minor: The amount that your provider has charged. Required after HoldCart.
+
+        After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same
+        payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+
+        currency: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the
+        verdict REVIEW.
+
+        channel: The payment provider whose statements must list the payment, if you import statements. It requires
+        payment_id.
+
+        If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
+        keeps the first channel that you name.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -190,13 +213,20 @@ class Orders(Service):
         revision: int | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
-        """ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+        """ReleaseOrder cancels an unpaid order, and returns the held money to its campaigns and gift cards. An
+        abandoned cart or a declined bank card needs no call, because holds expire.
 
-        The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with
-        RefundOrder instead.
+        The holds return even if a payment is in flight.
 
-        revision: The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives
-        later, and an order that holds a higher revision is not released. 0 means the order's current revision.
+        The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
+        RefundOrder and set everything.
+
+        order_id: Your own id for the order.
+
+        revision: The last revision that you have sent or received. Defaults to the order's current revision.
+
+        An order that holds a higher revision is not released. A HoldOrder up to this revision is rejected even if
+        it arrives later.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -225,66 +255,94 @@ class Orders(Service):
         reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
-        """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
-        each benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has
-        priced lines, a return says what the customer is owed, and a payment's amount alone reports a payout.
+        """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
+        with its lines: campaigns and gift cards get their shares back, and the response says what you owe the
+        customer. Refund that amount at your provider. Then report the payout in a second call, with payment_id and
+        payment_amount_minor.
+
+        Each refund id takes effect once, and a rejected refund moves nothing. Credits return to the grants that
+        paid, the last grant first, and keep their expiry.
 
         An approval rule for refunds counts the whole value of a return, except money that the same call reports as
-        paid out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived
-        order answers GONE, and also gets a case if the call names a payment or is an undo.
+        paid out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 
-        refund_id: The refund's id within the order. The same id with other lines or amounts is an
-        IDEMPOTENCY_CONFLICT.
+        Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without
+        lines, the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
 
-        lines: The units that come back. Each benefit returns what its quote allots to them, and one without a quote
-        returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent. Priced
-        lines need no quotes: the total falls by their price, each benefit gets its share back, and the order owes
-        the rest.
+        order_id: Your own id for the order.
 
-        amounts_minor: Amounts by benefit key, such as for a gift card alone. If the benefit's quote has one of the
-        lines, the amount must be its share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its
-        use.
+        refund_id: Your id for the return, or your provider's id for the payout. It must be unique within the order.
 
-        everything: Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this
-        refund is undone, the undo or the late report of another one moves nothing. It excludes lines and
-        amounts_minor. On an order with priced lines, and without payment_id and keep_wallets, it is the return of
-        all lines, whose money is then owed.
+        The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
 
-        undo: Takes the refund back, because it failed or a dispute was won. Only the order and refund ids are read.
-        If the undo arrives first, the refund never takes effect. What cannot be taken back opens a case; repeat the
-        undo to collect it.
+        lines: The units that have come back. The order's total falls by their price, each benefit gets its share
+        back, and the order owes the rest to the customer.
 
-        payment_id: The payment that the provider has refunded. With it, a refund that does not fit yet is not
-        rejected: it waits for the payment's commit, and opens a case if it still does not fit after facts.deadline.
-        Refunding everything of a duplicate payment returns no benefit.
+        On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit
+        without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains
+        spent.
 
-        keep_wallets: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has
-        gone back, as in a chargeback. With payment_id, only what that payment bought returns while another payment
-        stands.
+        amounts_minor: Amounts to return to single benefits, by benefit key, such as to a gift card alone.
 
-        payment_amount_minor: What the payment gives back; it requires payment_id, unless it is 0. The order's total
-        falls by this amount and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise
-        goodwill or a partial capture. It excludes everything. After a refund of lines without it, Coffer cannot say
-        what is due for an edit; a repeat of the refund may add it.
+        If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave
+        the benefit out. For a zero-cost benefit, 0 returns its use.
 
-        On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back
-        an overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone
-        alone.
+        everything: Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and
+        report the payout separately.
 
-        A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
+        The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The lines'
+        money is then owed only if the order has priced lines, and the request has neither payment_id nor
+        keep_wallets. Until this refund is undone, the undo or the late report of another refund moves nothing.
 
-        fee_minor: What the shop keeps of the returned lines' price. It comes from their money share, and then from
-        the shares of wallets, and stays in the total. It requires priced lines.
+        undo: Takes back the refund with this refund_id, as after a mistaken return, a failed payout or a won
+        dispute.
 
-        goodwill_minor: Lowers the total and the lines' money shares although no goods come back, so that the order
-        owes this amount. It requires priced lines, and excludes lines, amounts_minor and everything.
+        Only the order and refund ids are read. If the undo arrives first, the refund never takes effect. Money that
+        cannot be taken back opens a case; repeat the undo to collect that money.
 
-        goodwill_line_id: The line that the goodwill is for. Only its money share falls, so a later return of the
-        line owes that much less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in
-        proportion.
+        payment_id: For a payout, the payment that your provider has refunded.
 
-        reason: Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of
-        the order's customer removes it. A repeat does not change it.
+        A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and
+        opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment
+        returns no benefit.
+
+        keep_wallets: If everything is set, leaves gift cards and store credit spent.
+
+        Use it if only the bank payment has gone back, as in a chargeback. If the request has payment_id and another
+        payment stands, only the benefits that the named payment bought return.
+
+        payment_amount_minor: For a payout, the amount that your provider has refunded. Give the payout a refund_id
+        of its own, so that you can undo the payout alone.
+
+        An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the
+        order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond
+        what is owed, or before its return, leaves the order UNDERPAID.
+
+        On an order without priced lines, the total falls by this amount and the benefits' shares. If the request
+        refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a
+        partial capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until
+        you repeat the refund with the amount.
+
+        fee_minor: The part of the returned lines' price that you keep, such as a restocking fee.
+
+        The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit.
+        It stays in the order's total, and requires priced lines.
+
+        goodwill_minor: An amount that you want to give back although no goods come back. The order then owes this
+        amount.
+
+        Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
+        combined with lines, amounts_minor or everything.
+
+        goodwill_line_id: The line that the goodwill is for. A later return of that line owes that much less.
+
+        The goodwill cannot exceed what the customer has paid for the line in money. By default, all lines bear the
+        goodwill in proportion.
+
+        reason: Why you make the refund or its undo.
+
+        Only ExplainOrder and the console show the reason, and the erasure of the order's customer removes it. A
+        repeat does not change it.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -318,36 +376,44 @@ class Orders(Service):
         reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
-        """ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a
-        failed capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it
-        bought return, unless the other payments cover the order. A reversal that arrives before its payment waits
-        for it.
+        """ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback,
+        a cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is
+        back, the discounts that it bought return to their campaigns, unless other payments cover the order. You
+        decide whether gift cards and store credit return too.
 
-        If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict
-        is UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then
-        pays for an older revision, that revision's benefits are not spent: the payment is compared with the
-        revision that was paid first.
+        A reversal that arrives before its payment waits for that payment. If the payment bought an edit of the
+        order, the earlier revision applies again.
+
+        If the order has no other payment, its verdict is UNDERPAID while a gift card or store credit stays spent.
+        Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
+        revision's benefits are not spent: the payment is compared with the revision that was paid first.
 
         If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you
         have paid out in full opens a case, because the customer has the money twice.
 
         If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens
-        by facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while
-        the request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case
-        shows what the order lacks.
+        by facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then
+        counts as gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected
+        with FACT_ILLEGAL_STATE while the request for approval is open.
+
+        order_id: Your own id for the order.
 
         reversal_id: The reversal's id within the order, such as that of the dispute. It must differ from the ids of
         the order's refunds.
 
         payment_id: The payment that has gone back. Required unless undo is set.
 
-        amount_minor: How much has gone back. If unset, all of it has. A part returns no benefit, and parts that
-        reach the whole act as the whole. Together, reversals never count for more than the payment.
+        amount_minor: The amount that has gone back. Defaults to the whole payment.
+
+        A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never
+        count for more than the payment.
 
         wallets: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
 
-        undo: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is
-        final for this id, and spends the benefits again only if the paid revision lacks them.
+        undo: Takes the reversal back, as when you win a dispute.
+
+        Only the order and reversal ids are read. The undo is final for this id, and spends the benefits again only
+        if the paid revision lacks them.
 
         reason: As in RefundOrder.
 
@@ -370,7 +436,12 @@ class Orders(Service):
         *,
         order_id: str,
     ) -> messages.GetOrderResponse:
-        """GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
+        """GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the
+        order, or to find out whether to ship and what you still owe.
+
+        An unknown order is rejected with RESERVATION_NOT_FOUND.
+
+        order_id: Your own id for the order.
         """
         response = self._unary("ReservationService/GetOrder", messages.GetOrderResponse, {
             "order_id": order_id,
@@ -398,15 +469,19 @@ class AsyncOrders(AsyncService):
         correlation_id: str | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
-        whenever the cart changes, with all its lines and codes. For shoes of 100.00, a coupon of 10 % and a gift
-        card of 50.00, 40.00 are due. Keep the response's revision with the payment, and pass both to CommitOrder.
+        whenever the cart changes, with all its lines and codes. A code or discount that cannot be used is left out,
+        and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
 
-        A code or discount that cannot be used is left out, and listed in refused. An overload, an outage or a
-        payment in flight is an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+        An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is
+        rejected with ORDER_PAID.
 
-        Each call renews the holds. If the result has not changed, it keeps its revision. A payment for an earlier
-        revision, or after the holds have ended, still spends what that revision has promised, as far as the funds
-        allow.
+        Each call renews the holds. If the result has not changed, the cart keeps its revision. The call that
+        arrives last sets the cart, so stop retrying a cart once you have sent a newer cart.
+
+        A payment for an earlier revision, or after the holds have ended, still spends what that revision has
+        promised, as far as the funds allow.
+
+        order_id: Your own id for the order. Keep it while the cart changes.
 
         currency: The currency of all amounts, such as BRL.
 
@@ -429,7 +504,8 @@ class AsyncOrders(AsyncService):
 
         ttl: How long the holds last from now. Defaults to 15 minutes.
 
-        attributes: Further attributes by which limits are counted, as in HoldOrder.
+        attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
+        details.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -462,46 +538,64 @@ class AsyncOrders(AsyncService):
         channel: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
-        """CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again,
-        if their budget's late_commit policy allows it. With paid, it reports a successful payment and is not
-        rejected.
+        """CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds.
+        Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little,
+        so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order
-        can spend a gift card or code that has since expired, or a code that was revoked.
+        After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is
+        0. Without paid, the call spends the whole revision or is rejected.
 
-        After HoldCart, it requires revision and amount_minor, and paid unless that amount is 0.
+        If the holds have expired or were released, the call takes their money again if the funds allow. After
+        HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
+        RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that
+        has since expired, or a code that was revoked.
 
-        revision: The revision that was paid. 0 means the one that the payment is already bound to, or else the
-        current one. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in
-        flight for it.
+        A repeat spends nothing more, and returns the order's current verdict.
+
+        order_id: Your own id for the order.
+
+        revision: The revision that the customer has paid for. Take it from the payment, because the cart may have
+        changed since. Required after HoldCart.
+
+        After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision.
+        Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
 
         If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If
         the later revision lowers or removes anything, the payment discards it, and takes the freed money again as
-        late_commit allows. With REJECT, the order is then underpaid although no hold has expired.
+        late_commit allows. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
 
         An order remembers its last eight revisions, and those of its known payments. A payment for an older or
         skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
         opens a case after facts.deadline.
 
-        payment_id: The payment's id. A payment buys one revision: repeating the commit spends nothing that was
-        added since. Only a commit without paid that names the current, higher revision lets the same payment buy an
-        edit.
+        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat.
 
-        quotes: New quotes by benefit key. The lines of each must add up to the benefit's amount.
+        A payment buys one revision, so a repeated commit spends nothing that was added since. To let the same
+        payment buy an edit, commit the current, higher revision without paid.
 
-        paid: True if the customer has already paid, so that the command must not be rejected. It spends what is
-        held for the revision, even an older one, and takes the rest as late_commit allows. If anything is missing,
-        a case is opened and Order.note says why. It cannot be combined with quotes.
+        quotes: Only for orders from HoldOrder: new quotes by benefit key. The lines of each quote must add up to
+        the benefit's amount.
 
-        amount_minor: The payment's amount. If unset, it counts as what was due when its revision was held. A higher
-        amount for the same payment replaces the earlier one. Without paid, less than is due is rejected with
-        PAYMENT_TOO_LOW.
+        paid: True if the customer has already paid. Coffer then records the payment even if it does not match the
+        order.
 
-        currency: The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+        The call spends what is held for the revision, even an older revision, and takes the rest again as
+        late_commit allows. If anything is missing, a case opens, and Order.note says why. The request must have no
+        quotes.
 
-        channel: The channel whose statements must list the payment; it requires payment_id. If the order has a
-        total, closing a statement opens a case for a payment that the channel lacks. The first channel that is
-        named stands.
+        amount_minor: The amount that your provider has charged. Required after HoldCart.
+
+        After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same
+        payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+
+        currency: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the
+        verdict REVIEW.
+
+        channel: The payment provider whose statements must list the payment, if you import statements. It requires
+        payment_id.
+
+        If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
+        keeps the first channel that you name.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -525,13 +619,20 @@ class AsyncOrders(AsyncService):
         revision: int | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
-        """ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+        """ReleaseOrder cancels an unpaid order, and returns the held money to its campaigns and gift cards. An
+        abandoned cart or a declined bank card needs no call, because holds expire.
 
-        The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with
-        RefundOrder instead.
+        The holds return even if a payment is in flight.
 
-        revision: The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives
-        later, and an order that holds a higher revision is not released. 0 means the order's current revision.
+        The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
+        RefundOrder and set everything.
+
+        order_id: Your own id for the order.
+
+        revision: The last revision that you have sent or received. Defaults to the order's current revision.
+
+        An order that holds a higher revision is not released. A HoldOrder up to this revision is rejected even if
+        it arrives later.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -560,66 +661,94 @@ class AsyncOrders(AsyncService):
         reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
-        """RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns
-        each benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has
-        priced lines, a return says what the customer is owed, and a payment's amount alone reports a payout.
+        """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
+        with its lines: campaigns and gift cards get their shares back, and the response says what you owe the
+        customer. Refund that amount at your provider. Then report the payout in a second call, with payment_id and
+        payment_amount_minor.
+
+        Each refund id takes effect once, and a rejected refund moves nothing. Credits return to the grants that
+        paid, the last grant first, and keep their expiry.
 
         An approval rule for refunds counts the whole value of a return, except money that the same call reports as
-        paid out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived
-        order answers GONE, and also gets a case if the call names a payment or is an undo.
+        paid out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 
-        refund_id: The refund's id within the order. The same id with other lines or amounts is an
-        IDEMPOTENCY_CONFLICT.
+        Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without
+        lines, the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
 
-        lines: The units that come back. Each benefit returns what its quote allots to them, and one without a quote
-        returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent. Priced
-        lines need no quotes: the total falls by their price, each benefit gets its share back, and the order owes
-        the rest.
+        order_id: Your own id for the order.
 
-        amounts_minor: Amounts by benefit key, such as for a gift card alone. If the benefit's quote has one of the
-        lines, the amount must be its share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its
-        use.
+        refund_id: Your id for the return, or your provider's id for the payout. It must be unique within the order.
 
-        everything: Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this
-        refund is undone, the undo or the late report of another one moves nothing. It excludes lines and
-        amounts_minor. On an order with priced lines, and without payment_id and keep_wallets, it is the return of
-        all lines, whose money is then owed.
+        The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
 
-        undo: Takes the refund back, because it failed or a dispute was won. Only the order and refund ids are read.
-        If the undo arrives first, the refund never takes effect. What cannot be taken back opens a case; repeat the
-        undo to collect it.
+        lines: The units that have come back. The order's total falls by their price, each benefit gets its share
+        back, and the order owes the rest to the customer.
 
-        payment_id: The payment that the provider has refunded. With it, a refund that does not fit yet is not
-        rejected: it waits for the payment's commit, and opens a case if it still does not fit after facts.deadline.
-        Refunding everything of a duplicate payment returns no benefit.
+        On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit
+        without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains
+        spent.
 
-        keep_wallets: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has
-        gone back, as in a chargeback. With payment_id, only what that payment bought returns while another payment
-        stands.
+        amounts_minor: Amounts to return to single benefits, by benefit key, such as to a gift card alone.
 
-        payment_amount_minor: What the payment gives back; it requires payment_id, unless it is 0. The order's total
-        falls by this amount and the benefits' shares. Alone, it first pays back an overpayment, and is otherwise
-        goodwill or a partial capture. It excludes everything. After a refund of lines without it, Coffer cannot say
-        what is due for an edit; a repeat of the refund may add it.
+        If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave
+        the benefit out. For a zero-cost benefit, 0 returns its use.
 
-        On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back
-        an overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone
-        alone.
+        everything: Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and
+        report the payout separately.
 
-        A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
+        The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The lines'
+        money is then owed only if the order has priced lines, and the request has neither payment_id nor
+        keep_wallets. Until this refund is undone, the undo or the late report of another refund moves nothing.
 
-        fee_minor: What the shop keeps of the returned lines' price. It comes from their money share, and then from
-        the shares of wallets, and stays in the total. It requires priced lines.
+        undo: Takes back the refund with this refund_id, as after a mistaken return, a failed payout or a won
+        dispute.
 
-        goodwill_minor: Lowers the total and the lines' money shares although no goods come back, so that the order
-        owes this amount. It requires priced lines, and excludes lines, amounts_minor and everything.
+        Only the order and refund ids are read. If the undo arrives first, the refund never takes effect. Money that
+        cannot be taken back opens a case; repeat the undo to collect that money.
 
-        goodwill_line_id: The line that the goodwill is for. Only its money share falls, so a later return of the
-        line owes that much less. The goodwill cannot exceed that share. By default, all lines bear the goodwill in
-        proportion.
+        payment_id: For a payout, the payment that your provider has refunded.
 
-        reason: Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of
-        the order's customer removes it. A repeat does not change it.
+        A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and
+        opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment
+        returns no benefit.
+
+        keep_wallets: If everything is set, leaves gift cards and store credit spent.
+
+        Use it if only the bank payment has gone back, as in a chargeback. If the request has payment_id and another
+        payment stands, only the benefits that the named payment bought return.
+
+        payment_amount_minor: For a payout, the amount that your provider has refunded. Give the payout a refund_id
+        of its own, so that you can undo the payout alone.
+
+        An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the
+        order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond
+        what is owed, or before its return, leaves the order UNDERPAID.
+
+        On an order without priced lines, the total falls by this amount and the benefits' shares. If the request
+        refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a
+        partial capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until
+        you repeat the refund with the amount.
+
+        fee_minor: The part of the returned lines' price that you keep, such as a restocking fee.
+
+        The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit.
+        It stays in the order's total, and requires priced lines.
+
+        goodwill_minor: An amount that you want to give back although no goods come back. The order then owes this
+        amount.
+
+        Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
+        combined with lines, amounts_minor or everything.
+
+        goodwill_line_id: The line that the goodwill is for. A later return of that line owes that much less.
+
+        The goodwill cannot exceed what the customer has paid for the line in money. By default, all lines bear the
+        goodwill in proportion.
+
+        reason: Why you make the refund or its undo.
+
+        Only ExplainOrder and the console show the reason, and the erasure of the order's customer removes it. A
+        repeat does not change it.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -653,36 +782,44 @@ class AsyncOrders(AsyncService):
         reason: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
-        """ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a
-        failed capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it
-        bought return, unless the other payments cover the order. A reversal that arrives before its payment waits
-        for it.
+        """ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback,
+        a cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is
+        back, the discounts that it bought return to their campaigns, unless other payments cover the order. You
+        decide whether gift cards and store credit return too.
 
-        If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict
-        is UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then
-        pays for an older revision, that revision's benefits are not spent: the payment is compared with the
-        revision that was paid first.
+        A reversal that arrives before its payment waits for that payment. If the payment bought an edit of the
+        order, the earlier revision applies again.
+
+        If the order has no other payment, its verdict is UNDERPAID while a gift card or store credit stays spent.
+        Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
+        revision's benefits are not spent: the payment is compared with the revision that was paid first.
 
         If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you
         have paid out in full opens a case, because the customer has the money twice.
 
         If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens
-        by facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while
-        the request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case
-        shows what the order lacks.
+        by facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then
+        counts as gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected
+        with FACT_ILLEGAL_STATE while the request for approval is open.
+
+        order_id: Your own id for the order.
 
         reversal_id: The reversal's id within the order, such as that of the dispute. It must differ from the ids of
         the order's refunds.
 
         payment_id: The payment that has gone back. Required unless undo is set.
 
-        amount_minor: How much has gone back. If unset, all of it has. A part returns no benefit, and parts that
-        reach the whole act as the whole. Together, reversals never count for more than the payment.
+        amount_minor: The amount that has gone back. Defaults to the whole payment.
+
+        A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never
+        count for more than the payment.
 
         wallets: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
 
-        undo: Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is
-        final for this id, and spends the benefits again only if the paid revision lacks them.
+        undo: Takes the reversal back, as when you win a dispute.
+
+        Only the order and reversal ids are read. The undo is final for this id, and spends the benefits again only
+        if the paid revision lacks them.
 
         reason: As in RefundOrder.
 
@@ -705,7 +842,12 @@ class AsyncOrders(AsyncService):
         *,
         order_id: str,
     ) -> messages.GetOrderResponse:
-        """GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
+        """GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the
+        order, or to find out whether to ship and what you still owe.
+
+        An unknown order is rejected with RESERVATION_NOT_FOUND.
+
+        order_id: Your own id for the order.
         """
         response = await self._unary("ReservationService/GetOrder", messages.GetOrderResponse, {
             "order_id": order_id,

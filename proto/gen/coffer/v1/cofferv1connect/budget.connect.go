@@ -193,13 +193,18 @@ var (
 
 // BudgetServiceClient is a client for the coffer.v1.BudgetService service.
 type BudgetServiceClient interface {
-	// CreateBudget creates an unfunded budget. Repeating the call with the same definition is a replay; a different
-	// definition is a conflict.
+	// CreateBudget creates a campaign, which pays for the discounts of one promotion. The campaign is empty until you
+	// call FundBudget.
+	//
+	// Repeating the call with the same values changes nothing. The same name with other values is an
+	// IDEMPOTENCY_CONFLICT.
 	CreateBudget(context.Context, *v1.CreateBudgetRequest) (*v1.CreateBudgetResponse, error)
 	GetBudget(context.Context, *v1.GetBudgetRequest) (*v1.GetBudgetResponse, error)
 	// ListBudgets lists promotion budgets. Use CreditService to list wallets.
 	ListBudgets(context.Context, *v1.ListBudgetsRequest) (*v1.ListBudgetsResponse, error)
-	// FundBudget adds funds to a budget and spreads them evenly over its buckets.
+	// FundBudget adds money to a campaign. Orders get the campaign's discounts only while its money lasts.
+	//
+	// The money is spread evenly over the campaign's buckets.
 	FundBudget(context.Context, *v1.FundBudgetRequest) (*v1.FundBudgetResponse, error)
 	// DefundBudget withdraws available funds from a campaign, or the credits that a wallet would spend last.
 	DefundBudget(context.Context, *v1.DefundBudgetRequest) (*v1.DefundBudgetResponse, error)
@@ -244,13 +249,18 @@ func NewBudgetServiceClient(client *connect.Client) BudgetServiceClient {
 
 // BudgetServiceHandler is an implementation of the coffer.v1.BudgetService service.
 type BudgetServiceHandler interface {
-	// CreateBudget creates an unfunded budget. Repeating the call with the same definition is a replay; a different
-	// definition is a conflict.
+	// CreateBudget creates a campaign, which pays for the discounts of one promotion. The campaign is empty until you
+	// call FundBudget.
+	//
+	// Repeating the call with the same values changes nothing. The same name with other values is an
+	// IDEMPOTENCY_CONFLICT.
 	CreateBudget(context.Context, *v1.CreateBudgetRequest) (*v1.CreateBudgetResponse, error)
 	GetBudget(context.Context, *v1.GetBudgetRequest) (*v1.GetBudgetResponse, error)
 	// ListBudgets lists promotion budgets. Use CreditService to list wallets.
 	ListBudgets(context.Context, *v1.ListBudgetsRequest) (*v1.ListBudgetsResponse, error)
-	// FundBudget adds funds to a budget and spreads them evenly over its buckets.
+	// FundBudget adds money to a campaign. Orders get the campaign's discounts only while its money lasts.
+	//
+	// The money is spread evenly over the campaign's buckets.
 	FundBudget(context.Context, *v1.FundBudgetRequest) (*v1.FundBudgetResponse, error)
 	// DefundBudget withdraws available funds from a campaign, or the credits that a wallet would spend last.
 	DefundBudget(context.Context, *v1.DefundBudgetRequest) (*v1.DefundBudgetResponse, error)

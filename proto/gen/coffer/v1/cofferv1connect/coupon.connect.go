@@ -228,10 +228,16 @@ var (
 
 // CouponServiceClient is a client for the coffer.v1.CouponService service.
 type CouponServiceClient interface {
-	// CreateCode creates one code. Repeating the call with the same values returns the same code. A service may create
-	// only generated codes: a wallet's first, and more for a wallet that it has created and that has no revoked or paused
-	// code. The text of a shared code that has ended or is revoked can be created again with another budget or other
-	// terms, as a new code with its own ID and counts.
+	// CreateCode creates a code that shoppers can type, such as SAVE10. State the discount in terms.payload, and name the
+	// campaign that pays for it.
+	//
+	// Repeating the call with the same values returns the same code.
+	//
+	// A caller with the role service may create only generated codes for wallets. It may create any wallet's first code,
+	// and further codes for a wallet that it has created and that has no revoked or paused code.
+	//
+	// Once a shared code has ended or is revoked, you can create its text again with another budget or other terms. The
+	// new code has its own ID and counts.
 	CreateCode(context.Context, *v1.CreateCodeRequest) (*v1.CreateCodeResponse, error)
 	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
 	// nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
@@ -302,10 +308,16 @@ func NewCouponServiceClient(client *connect.Client) CouponServiceClient {
 
 // CouponServiceHandler is an implementation of the coffer.v1.CouponService service.
 type CouponServiceHandler interface {
-	// CreateCode creates one code. Repeating the call with the same values returns the same code. A service may create
-	// only generated codes: a wallet's first, and more for a wallet that it has created and that has no revoked or paused
-	// code. The text of a shared code that has ended or is revoked can be created again with another budget or other
-	// terms, as a new code with its own ID and counts.
+	// CreateCode creates a code that shoppers can type, such as SAVE10. State the discount in terms.payload, and name the
+	// campaign that pays for it.
+	//
+	// Repeating the call with the same values returns the same code.
+	//
+	// A caller with the role service may create only generated codes for wallets. It may create any wallet's first code,
+	// and further codes for a wallet that it has created and that has no revoked or paused code.
+	//
+	// Once a shared code has ended or is revoked, you can create its text again with another budget or other terms. The
+	// new code has its own ID and counts.
 	CreateCode(context.Context, *v1.CreateCodeRequest) (*v1.CreateCodeResponse, error)
 	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
 	// nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.

@@ -254,12 +254,17 @@ var (
 
 // CreditServiceClient is a client for the coffer.v1.CreditService service.
 type CreditServiceClient interface {
-	// CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a different
-	// definition is a conflict.
+	// CreateWallet creates an empty wallet for one customer's usage credits or store credit. Add credits with Grant.
+	//
+	// Repeating the call with the same values changes nothing. The same name with other values is an
+	// IDEMPOTENCY_CONFLICT.
 	CreateWallet(context.Context, *v1.CreateWalletRequest) (*v1.CreateWalletResponse, error)
-	// Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate grant. Grants
-	// are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return
-	// to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
+	// Grant adds credits to a wallet. Call it once the customer has paid, with the payment's id as idempotency_key. State
+	// the price too, because Coffer computes your revenue from it.
+	//
+	// Credits with an expiry, a priority or kinds are tracked as a separate grant. Such grants are spent before the
+	// wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that
+	// paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
 	// VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
 	// What was spent of it is collected from the wallet's other credits, and the rest
@@ -307,7 +312,10 @@ type CreditServiceClient interface {
 	// Voiding the grant alone returns nothing to the budget. After both a refund and a void, the wallet has lost the
 	// larger amount, and the void cannot be undone while the refund stands.
 	RedeemCode(context.Context, *v1.RedeemCodeRequest) (*v1.RedeemCodeResponse, error)
-	// SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
+	// SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the card, send
+	// its code to HoldCart.
+	//
+	// The call creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
 	SellGiftCard(context.Context, *v1.SellGiftCardRequest) (*v1.SellGiftCardResponse, error)
 	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last
@@ -315,19 +323,24 @@ type CreditServiceClient interface {
 	ExtendGiftCard(context.Context, *v1.ExtendGiftCardRequest) (*v1.ExtendGiftCardResponse, error)
 	// ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)
+	// GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
 	ListWallets(context.Context, *v1.ListWalletsRequest) (*v1.ListWalletsResponse, error)
 	// Statement returns a page of a wallet's account statement up to a cutoff: its rows in either order, or its totals
 	// by day or by attribute.
 	Statement(context.Context, *v1.StatementRequest) (*v1.StatementResponse, error)
-	// Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next
-	// attempt number to try again.
+	// Charge takes a known price from a wallet before the work starts. Call Refund if the work fails, and Reclaim if it
+	// succeeds.
 	//
-	// Pass the same attempt to Refund and Reclaim. A charge takes its whole amount or nothing.
+	// A charge takes its whole amount or nothing. A rejection for insufficient credit is final for that attempt, so try
+	// again with the next attempt number. Pass the same attempt to Refund and Reclaim.
 	Charge(context.Context, *v1.ChargeRequest) (*v1.ChargeResponse, error)
-	// Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
-	// JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a partial
-	// refund, which is final and also applies to a delivered job.
+	// Refund gives the credits of a charge back to the wallet. To refund work that was delivered, state an amount and a
+	// refund_id. Such a refund is final.
+	//
+	// Without an amount, the call reports that the work has failed, and returns the whole charge at most once. After
+	// Charge, send that call on every failure. It is rejected with JOB_DELIVERED if the work's success was reported
+	// first.
 	Refund(context.Context, *v1.RefundRequest) (*v1.RefundResponse, error)
 	// Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even
 	// if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
@@ -335,12 +348,17 @@ type CreditServiceClient interface {
 	// A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt cap, it
 	// is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
 	Reclaim(context.Context, *v1.CreditServiceReclaimRequest) (*v1.CreditServiceReclaimResponse, error)
-	// Hold reserves an estimated amount for work whose cost is known only afterwards.
+	// Hold sets credits aside for a piece of work, so that other work cannot spend them. Hold the most that the work can
+	// cost, and start only if the call succeeds. Afterwards call Settle, or ReleaseHold if the work has failed.
+	//
+	// A hold that expires bills nothing. A rejection for insufficient credit is final even after a top-up, so try again
+	// with a new job_id or the next attempt.
 	//
 	// To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit
 	// key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
 	Hold(context.Context, *v1.HoldRequest) (*v1.HoldResponse, error)
-	// Settle charges the actual cost of a job against its hold.
+	// Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer
+	// answers: the customer pays only once.
 	//
 	// A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit
 	// the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement
@@ -350,7 +368,10 @@ type CreditServiceClient interface {
 	// A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the
 	// hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
 	Settle(context.Context, *v1.SettleRequest) (*v1.SettleResponse, error)
-	// ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is rejected.
+	// ReleaseHold returns held credits to the wallet, so that the customer pays nothing. Call it when the work has
+	// failed.
+	//
+	// If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
 	ReleaseHold(context.Context, *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error)
 	GetJob(context.Context, *v1.GetJobRequest) (*v1.GetJobResponse, error)
 }
@@ -363,12 +384,17 @@ func NewCreditServiceClient(client *connect.Client) CreditServiceClient {
 
 // CreditServiceHandler is an implementation of the coffer.v1.CreditService service.
 type CreditServiceHandler interface {
-	// CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a different
-	// definition is a conflict.
+	// CreateWallet creates an empty wallet for one customer's usage credits or store credit. Add credits with Grant.
+	//
+	// Repeating the call with the same values changes nothing. The same name with other values is an
+	// IDEMPOTENCY_CONFLICT.
 	CreateWallet(context.Context, *v1.CreateWalletRequest) (*v1.CreateWalletResponse, error)
-	// Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate grant. Grants
-	// are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return
-	// to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
+	// Grant adds credits to a wallet. Call it once the customer has paid, with the payment's id as idempotency_key. State
+	// the price too, because Coffer computes your revenue from it.
+	//
+	// Credits with an expiry, a priority or kinds are tracked as a separate grant. Such grants are spent before the
+	// wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that
+	// paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
 	// VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
 	// What was spent of it is collected from the wallet's other credits, and the rest
@@ -416,7 +442,10 @@ type CreditServiceHandler interface {
 	// Voiding the grant alone returns nothing to the budget. After both a refund and a void, the wallet has lost the
 	// larger amount, and the void cannot be undone while the refund stands.
 	RedeemCode(context.Context, *v1.RedeemCodeRequest) (*v1.RedeemCodeResponse, error)
-	// SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
+	// SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the card, send
+	// its code to HoldCart.
+	//
+	// The call creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
 	SellGiftCard(context.Context, *v1.SellGiftCardRequest) (*v1.SellGiftCardResponse, error)
 	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last
@@ -424,19 +453,24 @@ type CreditServiceHandler interface {
 	ExtendGiftCard(context.Context, *v1.ExtendGiftCardRequest) (*v1.ExtendGiftCardResponse, error)
 	// ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)
+	// GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
 	ListWallets(context.Context, *v1.ListWalletsRequest) (*v1.ListWalletsResponse, error)
 	// Statement returns a page of a wallet's account statement up to a cutoff: its rows in either order, or its totals
 	// by day or by attribute.
 	Statement(context.Context, *v1.StatementRequest) (*v1.StatementResponse, error)
-	// Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next
-	// attempt number to try again.
+	// Charge takes a known price from a wallet before the work starts. Call Refund if the work fails, and Reclaim if it
+	// succeeds.
 	//
-	// Pass the same attempt to Refund and Reclaim. A charge takes its whole amount or nothing.
+	// A charge takes its whole amount or nothing. A rejection for insufficient credit is final for that attempt, so try
+	// again with the next attempt number. Pass the same attempt to Refund and Reclaim.
 	Charge(context.Context, *v1.ChargeRequest) (*v1.ChargeResponse, error)
-	// Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
-	// JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a partial
-	// refund, which is final and also applies to a delivered job.
+	// Refund gives the credits of a charge back to the wallet. To refund work that was delivered, state an amount and a
+	// refund_id. Such a refund is final.
+	//
+	// Without an amount, the call reports that the work has failed, and returns the whole charge at most once. After
+	// Charge, send that call on every failure. It is rejected with JOB_DELIVERED if the work's success was reported
+	// first.
 	Refund(context.Context, *v1.RefundRequest) (*v1.RefundResponse, error)
 	// Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even
 	// if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
@@ -444,12 +478,17 @@ type CreditServiceHandler interface {
 	// A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt cap, it
 	// is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
 	Reclaim(context.Context, *v1.CreditServiceReclaimRequest) (*v1.CreditServiceReclaimResponse, error)
-	// Hold reserves an estimated amount for work whose cost is known only afterwards.
+	// Hold sets credits aside for a piece of work, so that other work cannot spend them. Hold the most that the work can
+	// cost, and start only if the call succeeds. Afterwards call Settle, or ReleaseHold if the work has failed.
+	//
+	// A hold that expires bills nothing. A rejection for insufficient credit is final even after a top-up, so try again
+	// with a new job_id or the next attempt.
 	//
 	// To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit
 	// key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
 	Hold(context.Context, *v1.HoldRequest) (*v1.HoldResponse, error)
-	// Settle charges the actual cost of a job against its hold.
+	// Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer
+	// answers: the customer pays only once.
 	//
 	// A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit
 	// the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement
@@ -459,7 +498,10 @@ type CreditServiceHandler interface {
 	// A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the
 	// hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
 	Settle(context.Context, *v1.SettleRequest) (*v1.SettleResponse, error)
-	// ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is rejected.
+	// ReleaseHold returns held credits to the wallet, so that the customer pays nothing. Call it when the work has
+	// failed.
+	//
+	// If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
 	ReleaseHold(context.Context, *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error)
 	GetJob(context.Context, *v1.GetJobRequest) (*v1.GetJobResponse, error)
 }

@@ -99,7 +99,8 @@ var (
 
 // LimitServiceClient is a client for the coffer.v1.LimitService service.
 type LimitServiceClient interface {
-	// CreateLimit creates a limit. Repeating the call with the same values returns the original response.
+	// CreateLimit creates a limit. Repeating the call with the limit's current values changes nothing, and returns the
+	// limit.
 	CreateLimit(context.Context, *v1.CreateLimitRequest) (*v1.CreateLimitResponse, error)
 	// UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a lowered
 	// maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit
@@ -126,7 +127,8 @@ func NewLimitServiceClient(client *connect.Client) LimitServiceClient {
 
 // LimitServiceHandler is an implementation of the coffer.v1.LimitService service.
 type LimitServiceHandler interface {
-	// CreateLimit creates a limit. Repeating the call with the same values returns the original response.
+	// CreateLimit creates a limit. Repeating the call with the limit's current values changes nothing, and returns the
+	// limit.
 	CreateLimit(context.Context, *v1.CreateLimitRequest) (*v1.CreateLimitResponse, error)
 	// UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a lowered
 	// maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit

@@ -269,67 +269,97 @@ var (
 // ReservationServiceClient is a client for the coffer.v1.ReservationService service.
 type ReservationServiceClient interface {
 	// HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the
-	// cart changes, with all its lines and codes. For shoes of 100.00, a coupon of 10 % and a gift card of 50.00, 40.00
-	// are due. Keep the response's revision with the payment, and pass both to CommitOrder.
+	// cart changes, with all its lines and codes. A code or discount that cannot be used is left out, and listed in
+	// refused. Keep the response's revision with the payment, and pass both to CommitOrder.
 	//
-	// A code or discount that cannot be used is left out, and listed in refused. An overload, an outage or a payment in
-	// flight is an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+	// An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is rejected
+	// with ORDER_PAID.
 	//
-	// Each call renews the holds. If the result has not changed, it keeps its revision. A payment for an earlier revision,
-	// or after the holds have ended, still spends what that revision has promised, as far as the funds allow.
+	// Each call renews the holds. If the result has not changed, the cart keeps its revision. The call that arrives last
+	// sets the cart, so stop retrying a cart once you have sent a newer cart.
+	//
+	// A payment for an earlier revision, or after the holds have ended, still spends what that revision has promised, as
+	// far as the funds allow.
 	HoldCart(context.Context, *v1.HoldCartRequest) (*v1.HoldCartResponse, error)
-	// HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the order keeps
-	// what it held before, and the error lists each benefit that failed. What a payment in flight needs stays held, and a
-	// revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
+	// HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid
+	// order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision
+	// after each change. If the request has lines or a total, the response has the amount to charge.
 	//
-	// A rejected revision stays rejected, even if its budget is funded later. Each revision renews the holds, and takes
-	// expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked.
+	// A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a
+	// delayed retry can replace a newer cart.
 	//
-	// The cart changes in one transaction if its budgets meet on one node, whatever its wallets. They always meet if each
-	// budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or if another
-	// transaction is using one of the budgets, the cart changes in steps, increases first, each with its own entry and
-	// event. Meanwhile, other orders cannot use what is about to return. After a crash, the order's next command
-	// completes the change, or the leader does after five seconds.
+	// If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A
+	// rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
+	//
+	// Each revision renews the holds, and takes expired holds again. Lowering a benefit succeeds even if its budget is
+	// frozen or its code is revoked. The benefits that a payment in flight needs stay held. A revision that cannot be
+	// held beside those benefits is rejected with PAYMENT_IN_PROGRESS.
+	//
+	// In a cluster, the cart changes in one transaction if one node serves all its budgets; wallets do not matter. That
+	// is always the case if each budget's number of buckets is a multiple of the number of nodes, as in busy budgets.
+	// Otherwise, or if another transaction is using one of the budgets, the cart changes in steps. Increases come first,
+	// and each step has its own entry and event. Meanwhile, other orders cannot use the money that is about to return.
+	// After a crash, the order's next command completes the change, or the leader does after five seconds.
 	HoldOrder(context.Context, *v1.HoldOrderRequest) (*v1.HoldOrderResponse, error)
-	// CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again, if their
-	// budget's late_commit policy allows it. With paid, it reports a successful payment and is not rejected.
+	// CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds. Call it when
+	// your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the
+	// response's verdict is ORDER_VERDICT_SHIP.
 	//
-	// The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order can spend
-	// a gift card or code that has since expired, or a code that was revoked.
+	// After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is 0.
+	// Without paid, the call spends the whole revision or is rejected.
 	//
-	// After HoldCart, it requires revision and amount_minor, and paid unless that amount is 0.
+	// If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart,
+	// only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is
+	// the default for wallets. While a hold lasts, the order can spend a gift card or code that has since expired, or a
+	// code that was revoked.
+	//
+	// A repeat spends nothing more, and returns the order's current verdict.
 	CommitOrder(context.Context, *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error)
-	// ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+	// ReleaseOrder cancels an unpaid order, and returns the held money to its campaigns and gift cards. An abandoned cart
+	// or a declined bank card needs no call, because holds expire.
 	//
-	// The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with RefundOrder
-	// instead.
+	// The holds return even if a payment is in flight.
+	//
+	// The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
+	// RefundOrder and set everything.
 	ReleaseOrder(context.Context, *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error)
-	// RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each
-	// benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines,
-	// a return says what the customer is owed, and a payment's amount alone reports a payout.
+	// RefundOrder reports that goods have come back, or that you have refunded money. First report the return, with its
+	// lines: campaigns and gift cards get their shares back, and the response says what you owe the customer. Refund that
+	// amount at your provider. Then report the payout in a second call, with payment_id and payment_amount_minor.
+	//
+	// Each refund id takes effect once, and a rejected refund moves nothing. Credits return to the grants that paid, the
+	// last grant first, and keep their expiry.
 	//
 	// An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid
-	// out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived order answers
-	// GONE, and also gets a case if the call names a payment or is an undo.
-	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
-	// ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed
-	// capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return,
-	// unless the other payments cover the order. A reversal that arrives before its payment waits for it.
+	// out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 	//
-	// If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict is
-	// UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then pays for an
-	// older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid
-	// first.
+	// Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without lines,
+	// the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
+	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
+	// ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback, a
+	// cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is back,
+	// the discounts that it bought return to their campaigns, unless other payments cover the order. You decide whether
+	// gift cards and store credit return too.
+	//
+	// A reversal that arrives before its payment waits for that payment. If the payment bought an edit of the order, the
+	// earlier revision applies again.
+	//
+	// If the order has no other payment, its verdict is UNDERPAID while a gift card or store credit stays spent.
+	// Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
+	// revision's benefits are not spent: the payment is compared with the revision that was paid first.
 	//
 	// If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid
 	// out in full opens a case, because the customer has the money twice.
 	//
 	// If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by
-	// facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while the
-	// request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case shows what
-	// the order lacks.
+	// facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then counts as
+	// gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected with
+	// FACT_ILLEGAL_STATE while the request for approval is open.
 	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
-	// GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
+	// GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to
+	// find out whether to ship and what you still owe.
+	//
+	// An unknown order is rejected with RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
 	// ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store format 8.
 	ListOrders(context.Context, *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error)
@@ -404,67 +434,97 @@ func NewReservationServiceClient(client *connect.Client) ReservationServiceClien
 // ReservationServiceHandler is an implementation of the coffer.v1.ReservationService service.
 type ReservationServiceHandler interface {
 	// HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the
-	// cart changes, with all its lines and codes. For shoes of 100.00, a coupon of 10 % and a gift card of 50.00, 40.00
-	// are due. Keep the response's revision with the payment, and pass both to CommitOrder.
+	// cart changes, with all its lines and codes. A code or discount that cannot be used is left out, and listed in
+	// refused. Keep the response's revision with the payment, and pass both to CommitOrder.
 	//
-	// A code or discount that cannot be used is left out, and listed in refused. An overload, an outage or a payment in
-	// flight is an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+	// An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is rejected
+	// with ORDER_PAID.
 	//
-	// Each call renews the holds. If the result has not changed, it keeps its revision. A payment for an earlier revision,
-	// or after the holds have ended, still spends what that revision has promised, as far as the funds allow.
+	// Each call renews the holds. If the result has not changed, the cart keeps its revision. The call that arrives last
+	// sets the cart, so stop retrying a cart once you have sent a newer cart.
+	//
+	// A payment for an earlier revision, or after the holds have ended, still spends what that revision has promised, as
+	// far as the funds allow.
 	HoldCart(context.Context, *v1.HoldCartRequest) (*v1.HoldCartResponse, error)
-	// HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the order keeps
-	// what it held before, and the error lists each benefit that failed. What a payment in flight needs stays held, and a
-	// revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
+	// HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid
+	// order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision
+	// after each change. If the request has lines or a total, the response has the amount to charge.
 	//
-	// A rejected revision stays rejected, even if its budget is funded later. Each revision renews the holds, and takes
-	// expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked.
+	// A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a
+	// delayed retry can replace a newer cart.
 	//
-	// The cart changes in one transaction if its budgets meet on one node, whatever its wallets. They always meet if each
-	// budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or if another
-	// transaction is using one of the budgets, the cart changes in steps, increases first, each with its own entry and
-	// event. Meanwhile, other orders cannot use what is about to return. After a crash, the order's next command
-	// completes the change, or the leader does after five seconds.
+	// If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A
+	// rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
+	//
+	// Each revision renews the holds, and takes expired holds again. Lowering a benefit succeeds even if its budget is
+	// frozen or its code is revoked. The benefits that a payment in flight needs stay held. A revision that cannot be
+	// held beside those benefits is rejected with PAYMENT_IN_PROGRESS.
+	//
+	// In a cluster, the cart changes in one transaction if one node serves all its budgets; wallets do not matter. That
+	// is always the case if each budget's number of buckets is a multiple of the number of nodes, as in busy budgets.
+	// Otherwise, or if another transaction is using one of the budgets, the cart changes in steps. Increases come first,
+	// and each step has its own entry and event. Meanwhile, other orders cannot use the money that is about to return.
+	// After a crash, the order's next command completes the change, or the leader does after five seconds.
 	HoldOrder(context.Context, *v1.HoldOrderRequest) (*v1.HoldOrderResponse, error)
-	// CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again, if their
-	// budget's late_commit policy allows it. With paid, it reports a successful payment and is not rejected.
+	// CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds. Call it when
+	// your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the
+	// response's verdict is ORDER_VERDICT_SHIP.
 	//
-	// The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order can spend
-	// a gift card or code that has since expired, or a code that was revoked.
+	// After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is 0.
+	// Without paid, the call spends the whole revision or is rejected.
 	//
-	// After HoldCart, it requires revision and amount_minor, and paid unless that amount is 0.
+	// If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart,
+	// only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is
+	// the default for wallets. While a hold lasts, the order can spend a gift card or code that has since expired, or a
+	// code that was revoked.
+	//
+	// A repeat spends nothing more, and returns the order's current verdict.
 	CommitOrder(context.Context, *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error)
-	// ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+	// ReleaseOrder cancels an unpaid order, and returns the held money to its campaigns and gift cards. An abandoned cart
+	// or a declined bank card needs no call, because holds expire.
 	//
-	// The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with RefundOrder
-	// instead.
+	// The holds return even if a payment is in flight.
+	//
+	// The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
+	// RefundOrder and set everything.
 	ReleaseOrder(context.Context, *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error)
-	// RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each
-	// benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines,
-	// a return says what the customer is owed, and a payment's amount alone reports a payout.
+	// RefundOrder reports that goods have come back, or that you have refunded money. First report the return, with its
+	// lines: campaigns and gift cards get their shares back, and the response says what you owe the customer. Refund that
+	// amount at your provider. Then report the payout in a second call, with payment_id and payment_amount_minor.
+	//
+	// Each refund id takes effect once, and a rejected refund moves nothing. Credits return to the grants that paid, the
+	// last grant first, and keep their expiry.
 	//
 	// An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid
-	// out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived order answers
-	// GONE, and also gets a case if the call names a payment or is an undo.
-	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
-	// ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed
-	// capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return,
-	// unless the other payments cover the order. A reversal that arrives before its payment waits for it.
+	// out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 	//
-	// If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict is
-	// UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then pays for an
-	// older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid
-	// first.
+	// Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without lines,
+	// the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
+	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
+	// ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback, a
+	// cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is back,
+	// the discounts that it bought return to their campaigns, unless other payments cover the order. You decide whether
+	// gift cards and store credit return too.
+	//
+	// A reversal that arrives before its payment waits for that payment. If the payment bought an edit of the order, the
+	// earlier revision applies again.
+	//
+	// If the order has no other payment, its verdict is UNDERPAID while a gift card or store credit stays spent.
+	// Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
+	// revision's benefits are not spent: the payment is compared with the revision that was paid first.
 	//
 	// If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid
 	// out in full opens a case, because the customer has the money twice.
 	//
 	// If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by
-	// facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while the
-	// request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case shows what
-	// the order lacks.
+	// facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then counts as
+	// gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected with
+	// FACT_ILLEGAL_STATE while the request for approval is open.
 	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
-	// GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
+	// GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to
+	// find out whether to ship and what you still owe.
+	//
+	// An unknown order is rejected with RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
 	// ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store format 8.
 	ListOrders(context.Context, *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error)

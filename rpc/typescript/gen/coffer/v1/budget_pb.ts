@@ -288,23 +288,30 @@ export const BucketBalancesSchema: GenMessage<BucketBalances> = /*@__PURE__*/
  */
 export type CreateBudgetRequest = Message<"coffer.v1.CreateBudgetRequest"> & {
   /**
+   * The campaign's name, such as SUMMER.
+   *
    * @generated from field: string budget = 1;
    */
   budget: string;
 
   /**
+   * The campaign's currency, such as USD.
+   *
    * @generated from field: string currency = 2;
    */
   currency: string;
 
   /**
-   * The number of buckets, up to 256. Defaults to 1.
+   * The number of parts into which the money is split, so that orders can spend it in parallel. Defaults to 1, and can
+   * be up to 256.
    *
    * @generated from field: uint32 buckets = 3;
    */
   buckets: number;
 
   /**
+   * The rules for special situations, such as a late commit or an outage.
+   *
    * @generated from field: coffer.v1.BudgetPolicy policy = 4;
    */
   policy?: BudgetPolicy | undefined;
@@ -317,21 +324,29 @@ export type CreateBudgetRequest = Message<"coffer.v1.CreateBudgetRequest"> & {
   limits: string[];
 
   /**
+   * A human-readable name.
+   *
    * @generated from field: string display_name = 6;
    */
   displayName: string;
 
   /**
+   * When the campaign starts to accept new holds. By default, it starts at once.
+   *
    * @generated from field: google.protobuf.Timestamp start_time = 7;
    */
   startTime?: Timestamp | undefined;
 
   /**
+   * When the campaign stops accepting new holds. By default, it never ends.
+   *
    * @generated from field: google.protobuf.Timestamp end_time = 8;
    */
   endTime?: Timestamp | undefined;
 
   /**
+   * When to publish an event that the money is running out.
+   *
    * @generated from field: coffer.v1.BudgetAlerts alerts = 9;
    */
   alerts?: BudgetAlerts | undefined;
@@ -354,6 +369,8 @@ export type CreateBudgetResponse = Message<"coffer.v1.CreateBudgetResponse"> & {
   budget?: Budget | undefined;
 
   /**
+   * True if the request had already taken effect.
+   *
    * @generated from field: bool replayed = 2;
    */
   replayed: boolean;
@@ -456,16 +473,22 @@ export const ListBudgetsResponseSchema: GenMessage<ListBudgetsResponse> = /*@__P
  */
 export type FundBudgetRequest = Message<"coffer.v1.FundBudgetRequest"> & {
   /**
+   * The campaign's name, such as SUMMER.
+   *
    * @generated from field: string budget = 1;
    */
   budget: string;
 
   /**
+   * The amount to add.
+   *
    * @generated from field: int64 amount_minor = 2;
    */
   amountMinor: bigint;
 
   /**
+   * The campaign's currency, such as USD.
+   *
    * @generated from field: string currency = 3;
    */
   currency: string;
@@ -495,6 +518,8 @@ export type FundBudgetResponse = Message<"coffer.v1.FundBudgetResponse"> & {
   budget?: Budget | undefined;
 
   /**
+   * True if the request had already taken effect.
+   *
    * @generated from field: bool replayed = 2;
    */
   replayed: boolean;
@@ -2198,8 +2223,11 @@ export const BudgetKindSchema: GenEnum<BudgetKind> = /*@__PURE__*/
  */
 export const BudgetService: GenService<{
   /**
-   * CreateBudget creates an unfunded budget. Repeating the call with the same definition is a replay; a different
-   * definition is a conflict.
+   * CreateBudget creates a campaign, which pays for the discounts of one promotion. The campaign is empty until you
+   * call FundBudget.
+   *
+   * Repeating the call with the same values changes nothing. The same name with other values is an
+   * IDEMPOTENCY_CONFLICT.
    *
    * @generated from rpc coffer.v1.BudgetService.CreateBudget
    */
@@ -2227,7 +2255,9 @@ export const BudgetService: GenService<{
     output: typeof ListBudgetsResponseSchema;
   },
   /**
-   * FundBudget adds funds to a budget and spreads them evenly over its buckets.
+   * FundBudget adds money to a campaign. Orders get the campaign's discounts only while its money lasts.
+   *
+   * The money is spread evenly over the campaign's buckets.
    *
    * @generated from rpc coffer.v1.BudgetService.FundBudget
    */

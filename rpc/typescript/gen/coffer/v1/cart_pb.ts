@@ -19,6 +19,8 @@ export const file_coffer_v1_cart: GenFile = /*@__PURE__*/
  */
 export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
   /**
+   * Your own id for the order. Keep it while the cart changes.
+   *
    * @generated from field: string order_id = 1;
    */
   orderId: string;
@@ -89,7 +91,7 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
   ttl?: Duration | undefined;
 
   /**
-   * Further attributes by which limits are counted, as in HoldOrder.
+   * Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
    *
    * @generated from field: map<string, string> attributes = 11;
    */

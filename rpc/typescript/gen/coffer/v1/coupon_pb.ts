@@ -82,10 +82,10 @@ export type CodeTerms = Message<"coffer.v1.CodeTerms"> & {
   events: boolean;
 
   /**
-   * Opaque data for the pricing engine, such as {"percent": 20}.
+   * The discount as JSON text, such as {"percent": 20}. HoldCart needs an object with one of percent, amount_minor and
+   * free_shipping, and optionally minimum_minor and cap_minor.
    *
-   * HoldCart applies a JSON object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and
-   * cap_minor. It refuses a coupon with any other payload, which your shop can still price itself.
+   * Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
    *
    * @generated from field: string payload = 9;
    */
@@ -427,6 +427,8 @@ export const CodeRowSchema: GenMessage<CodeRow> = /*@__PURE__*/
  */
 export type CreateCodeRequest = Message<"coffer.v1.CreateCodeRequest"> & {
   /**
+   * The campaign that pays for the discount, or the wallet of a gift card.
+   *
    * @generated from field: string budget = 1;
    */
   budget: string;
@@ -465,6 +467,8 @@ export type CreateCodeRequest = Message<"coffer.v1.CreateCodeRequest"> & {
   customer: string;
 
   /**
+   * The discount, and how often and when the code can be used.
+   *
    * @generated from field: coffer.v1.CodeTerms terms = 7;
    */
   terms?: CodeTerms | undefined;
@@ -495,6 +499,8 @@ export type CreateCodeResponse = Message<"coffer.v1.CreateCodeResponse"> & {
   coupon?: Coupon | undefined;
 
   /**
+   * True if the request had already taken effect.
+   *
    * @generated from field: bool replayed = 2;
    */
   replayed: boolean;
@@ -1955,10 +1961,16 @@ export const CodeBatchStateSchema: GenEnum<CodeBatchState> = /*@__PURE__*/
  */
 export const CouponService: GenService<{
   /**
-   * CreateCode creates one code. Repeating the call with the same values returns the same code. A service may create
-   * only generated codes: a wallet's first, and more for a wallet that it has created and that has no revoked or paused
-   * code. The text of a shared code that has ended or is revoked can be created again with another budget or other
-   * terms, as a new code with its own ID and counts.
+   * CreateCode creates a code that shoppers can type, such as SAVE10. State the discount in terms.payload, and name the
+   * campaign that pays for it.
+   *
+   * Repeating the call with the same values returns the same code.
+   *
+   * A caller with the role service may create only generated codes for wallets. It may create any wallet's first code,
+   * and further codes for a wallet that it has created and that has no revoked or paused code.
+   *
+   * Once a shared code has ended or is revoked, you can create its text again with another budget or other terms. The
+   * new code has its own ID and counts.
    *
    * @generated from rpc coffer.v1.CouponService.CreateCode
    */

@@ -524,6 +524,8 @@ export const WalletGrantSchema: GenMessage<WalletGrant> = /*@__PURE__*/
  */
 export type CreateWalletRequest = Message<"coffer.v1.CreateWalletRequest"> & {
   /**
+   * The wallet's name.
+   *
    * @generated from field: string wallet = 1;
    */
   wallet: string;
@@ -537,6 +539,8 @@ export type CreateWalletRequest = Message<"coffer.v1.CreateWalletRequest"> & {
   currency: string;
 
   /**
+   * The rules for debt and settlements. By default, a wallet allows neither debt nor a cost above the hold.
+   *
    * @generated from field: coffer.v1.WalletPolicy policy = 3;
    */
   policy?: WalletPolicy | undefined;
@@ -566,6 +570,8 @@ export type CreateWalletResponse = Message<"coffer.v1.CreateWalletResponse"> & {
   wallet?: Wallet | undefined;
 
   /**
+   * True if the request had already taken effect.
+   *
    * @generated from field: bool replayed = 2;
    */
   replayed: boolean;
@@ -583,16 +589,22 @@ export const CreateWalletResponseSchema: GenMessage<CreateWalletResponse> = /*@_
  */
 export type GrantRequest = Message<"coffer.v1.GrantRequest"> & {
   /**
+   * The wallet's name.
+   *
    * @generated from field: string wallet = 1;
    */
   wallet: string;
 
   /**
+   * The credits to add.
+   *
    * @generated from field: int64 amount_minor = 2;
    */
   amountMinor: bigint;
 
   /**
+   * Must match the wallet's currency.
+   *
    * @generated from field: string currency = 3;
    */
   currency: string;
@@ -655,16 +667,20 @@ export type GrantRequest = Message<"coffer.v1.GrantRequest"> & {
   notice?: Duration | undefined;
 
   /**
-   * Makes the grant store credit, which pays what this order owes for its returns. More than that is rejected with
-   * REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. It excludes free and start_time.
+   * The order whose returns you pay out as store credit with this grant.
+   *
+   * More than the order owes is rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. The field
+   * cannot be combined with free or start_time.
    *
    * @generated from field: string order_id = 12;
    */
   orderId: string;
 
   /**
-   * What the customer has paid for these credits, without tax. It is earned as they are spent, and does not change which
-   * credits pay first. Without a price, credits in a currency count at face value. It excludes free and order_id.
+   * What the customer has paid for these credits, without tax. You earn the price as the credits are spent.
+   *
+   * The price does not change which credits pay first. Without a price, credits in a currency count at face value. A
+   * price cannot be combined with free or order_id.
    *
    * @generated from field: optional int64 price_minor = 13;
    */
@@ -695,6 +711,8 @@ export type GrantResponse = Message<"coffer.v1.GrantResponse"> & {
   wallet?: Wallet | undefined;
 
   /**
+   * True if the request had already taken effect.
+   *
    * @generated from field: bool replayed = 2;
    */
   replayed: boolean;
@@ -752,8 +770,9 @@ export type VoidGrantRequest = Message<"coffer.v1.VoidGrantRequest"> & {
   amountMinor: bigint;
 
   /**
-   * Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired ones, and
-   * then spent ones, which become debt. It excludes keep_spent, but reaches what a void with keep_spent has left.
+   * Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired
+   * credits, then forfeited credits, and then spent credits, which become debt. It excludes keep_spent, but reaches
+   * what a void with keep_spent has left.
    *
    * @generated from field: bool into_debt = 6;
    */
@@ -797,7 +816,8 @@ export type VoidGrantResponse = Message<"coffer.v1.VoidGrantResponse"> & {
   removedMinor: bigint;
 
   /**
-   * The credits that had expired, and no longer count as breakage. They are not part of removed_minor.
+   * The credits that had expired or were forfeited, and no longer count as breakage. They are not part of
+   * removed_minor.
    *
    * @generated from field: int64 expired_minor = 4;
    */
@@ -879,7 +899,7 @@ export type UndoVoidResponse = Message<"coffer.v1.UndoVoidResponse"> & {
   restoredMinor: bigint;
 
   /**
-   * The credits that returned expired. They are not part of restored_minor.
+   * The credits that returned as expired or forfeited. They are not part of restored_minor.
    *
    * @generated from field: int64 expired_minor = 4;
    */
@@ -1519,6 +1539,8 @@ export type SellGiftCardRequest = Message<"coffer.v1.SellGiftCardRequest"> & {
   idempotencyKey: string;
 
   /**
+   * The value of the card.
+   *
    * @generated from field: int64 amount_minor = 3;
    */
   amountMinor: bigint;
@@ -1529,13 +1551,15 @@ export type SellGiftCardRequest = Message<"coffer.v1.SellGiftCardRequest"> & {
   currency: string;
 
   /**
-   * The card's end. Set at most one of these two fields; without them, the card never ends.
+   * When the card ends. Without this field or expires_in, the card never ends.
    *
    * @generated from field: google.protobuf.Timestamp expire_time = 5;
    */
   expireTime?: Timestamp | undefined;
 
   /**
+   * How long the card lasts. It cannot be combined with expire_time.
+   *
    * @generated from field: google.protobuf.Duration expires_in = 6;
    */
   expiresIn?: Duration | undefined;
@@ -1555,7 +1579,7 @@ export type SellGiftCardRequest = Message<"coffer.v1.SellGiftCardRequest"> & {
   customer: string;
 
   /**
-   * See GrantRequest.free.
+   * Marks a card that you give away. Reports count all other cards as bought.
    *
    * @generated from field: bool free = 9;
    */
@@ -1598,18 +1622,22 @@ export type SellGiftCardResponse = Message<"coffer.v1.SellGiftCardResponse"> & {
   wallet?: Wallet | undefined;
 
   /**
+   * True if the request had already taken effect.
+   *
    * @generated from field: bool replayed = 2;
    */
   replayed: boolean;
 
   /**
-   * The card's code, which is a bearer secret, and its ID.
+   * The card's code. Anyone who knows the code can spend the card, so do not log it.
    *
    * @generated from field: string code = 3;
    */
   code: string;
 
   /**
+   * The id under which events and logs name the code.
+   *
    * @generated from field: string code_id = 4;
    */
   codeId: string;
@@ -1768,6 +1796,8 @@ export const ReplaceGiftCardResponseSchema: GenMessage<ReplaceGiftCardResponse> 
  */
 export type GetWalletRequest = Message<"coffer.v1.GetWalletRequest"> & {
   /**
+   * The wallet's name. For store credit that the console has created, the customer's id works too.
+   *
    * @generated from field: string wallet = 1;
    */
   wallet: string;
@@ -2306,6 +2336,8 @@ export const StatementRowSchema: GenMessage<StatementRow> = /*@__PURE__*/
  */
 export type ChargeRequest = Message<"coffer.v1.ChargeRequest"> & {
   /**
+   * A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a retry.
+   *
    * @generated from field: string job_id = 1;
    */
   jobId: string;
@@ -2319,6 +2351,8 @@ export type ChargeRequest = Message<"coffer.v1.ChargeRequest"> & {
   attempt: number;
 
   /**
+   * The wallet that pays.
+   *
    * @generated from field: string wallet = 3;
    */
   wallet: string;
@@ -2363,6 +2397,8 @@ export const ChargeRequestSchema: GenMessage<ChargeRequest> = /*@__PURE__*/
  */
 export type ChargeResponse = Message<"coffer.v1.ChargeResponse"> & {
   /**
+   * The charge after this call. Its order_id is the job_id, and its budget is the wallet.
+   *
    * @generated from field: coffer.v1.Outcome outcome = 1;
    */
   outcome?: Outcome | undefined;
@@ -2380,11 +2416,15 @@ export const ChargeResponseSchema: GenMessage<ChargeResponse> = /*@__PURE__*/
  */
 export type RefundRequest = Message<"coffer.v1.RefundRequest"> & {
   /**
+   * The id of the charge.
+   *
    * @generated from field: string job_id = 1;
    */
   jobId: string;
 
   /**
+   * The attempt number that the Hold or Charge had.
+   *
    * @generated from field: uint32 attempt = 2;
    */
   attempt: number;
@@ -2430,6 +2470,8 @@ export const RefundRequestSchema: GenMessage<RefundRequest> = /*@__PURE__*/
  */
 export type RefundResponse = Message<"coffer.v1.RefundResponse"> & {
   /**
+   * The charge after this call. Its order_id is the job_id, and its budget is the wallet.
+   *
    * @generated from field: coffer.v1.Outcome outcome = 1;
    */
   outcome?: Outcome | undefined;
@@ -2503,16 +2545,22 @@ export const CreditServiceReclaimResponseSchema: GenMessage<CreditServiceReclaim
  */
 export type HoldRequest = Message<"coffer.v1.HoldRequest"> & {
   /**
+   * A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a retry.
+   *
    * @generated from field: string job_id = 1;
    */
   jobId: string;
 
   /**
+   * The attempt number. Defaults to 1. Raise it to try the same job_id again after a rejection.
+   *
    * @generated from field: uint32 attempt = 2;
    */
   attempt: number;
 
   /**
+   * The wallet that pays.
+   *
    * @generated from field: string wallet = 3;
    */
   wallet: string;
@@ -2525,6 +2573,8 @@ export type HoldRequest = Message<"coffer.v1.HoldRequest"> & {
   amountMinor: bigint;
 
   /**
+   * Must match the wallet's currency.
+   *
    * @generated from field: string currency = 5;
    */
   currency: string;
@@ -2537,7 +2587,8 @@ export type HoldRequest = Message<"coffer.v1.HoldRequest"> & {
   ttl?: Duration | undefined;
 
   /**
-   * See ChargeRequest.attributes.
+   * Labels by which you can sum or limit usage, such as model: large. The attribute "kind" determines which grants may
+   * pay. A retry must send the same attributes.
    *
    * @generated from field: map<string, string> attributes = 7;
    */
@@ -2563,6 +2614,8 @@ export const HoldRequestSchema: GenMessage<HoldRequest> = /*@__PURE__*/
  */
 export type HoldResponse = Message<"coffer.v1.HoldResponse"> & {
   /**
+   * The charge after this call. Its order_id is the job_id, and its budget is the wallet.
+   *
    * @generated from field: coffer.v1.Outcome outcome = 1;
    */
   outcome?: Outcome | undefined;
@@ -2580,11 +2633,15 @@ export const HoldResponseSchema: GenMessage<HoldResponse> = /*@__PURE__*/
  */
 export type SettleRequest = Message<"coffer.v1.SettleRequest"> & {
   /**
+   * The id of the charge.
+   *
    * @generated from field: string job_id = 1;
    */
   jobId: string;
 
   /**
+   * The attempt number that the Hold or Charge had.
+   *
    * @generated from field: uint32 attempt = 2;
    */
   attempt: number;
@@ -2638,6 +2695,8 @@ export const SettleRequestSchema: GenMessage<SettleRequest> = /*@__PURE__*/
  */
 export type SettleResponse = Message<"coffer.v1.SettleResponse"> & {
   /**
+   * The charge after this call. Its order_id is the job_id, and its budget is the wallet.
+   *
    * @generated from field: coffer.v1.Outcome outcome = 1;
    */
   outcome?: Outcome | undefined;
@@ -2655,11 +2714,15 @@ export const SettleResponseSchema: GenMessage<SettleResponse> = /*@__PURE__*/
  */
 export type ReleaseHoldRequest = Message<"coffer.v1.ReleaseHoldRequest"> & {
   /**
+   * The id of the charge.
+   *
    * @generated from field: string job_id = 1;
    */
   jobId: string;
 
   /**
+   * The attempt number that the Hold or Charge had.
+   *
    * @generated from field: uint32 attempt = 2;
    */
   attempt: number;
@@ -2696,6 +2759,8 @@ export const ReleaseHoldRequestSchema: GenMessage<ReleaseHoldRequest> = /*@__PUR
  */
 export type ReleaseHoldResponse = Message<"coffer.v1.ReleaseHoldResponse"> & {
   /**
+   * The charge after this call. Its order_id is the job_id, and its budget is the wallet.
+   *
    * @generated from field: coffer.v1.Outcome outcome = 1;
    */
   outcome?: Outcome | undefined;
@@ -3084,8 +3149,10 @@ export const JobStateSchema: GenEnum<JobState> = /*@__PURE__*/
  */
 export const CreditService: GenService<{
   /**
-   * CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a different
-   * definition is a conflict.
+   * CreateWallet creates an empty wallet for one customer's usage credits or store credit. Add credits with Grant.
+   *
+   * Repeating the call with the same values changes nothing. The same name with other values is an
+   * IDEMPOTENCY_CONFLICT.
    *
    * @generated from rpc coffer.v1.CreditService.CreateWallet
    */
@@ -3095,9 +3162,12 @@ export const CreditService: GenService<{
     output: typeof CreateWalletResponseSchema;
   },
   /**
-   * Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate grant. Grants
-   * are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return
-   * to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
+   * Grant adds credits to a wallet. Call it once the customer has paid, with the payment's id as idempotency_key. State
+   * the price too, because Coffer computes your revenue from it.
+   *
+   * Credits with an expiry, a priority or kinds are tracked as a separate grant. Such grants are spent before the
+   * wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that
+   * paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
    *
    * @generated from rpc coffer.v1.CreditService.Grant
    */
@@ -3225,7 +3295,10 @@ export const CreditService: GenService<{
     output: typeof RedeemCodeResponseSchema;
   },
   /**
-   * SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
+   * SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the card, send
+   * its code to HoldCart.
+   *
+   * The call creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
    * but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
    *
    * @generated from rpc coffer.v1.CreditService.SellGiftCard
@@ -3257,6 +3330,8 @@ export const CreditService: GenService<{
     output: typeof ReplaceGiftCardResponseSchema;
   },
   /**
+   * GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
+   *
    * @generated from rpc coffer.v1.CreditService.GetWallet
    */
   getWallet: {
@@ -3284,10 +3359,11 @@ export const CreditService: GenService<{
     output: typeof StatementResponseSchema;
   },
   /**
-   * Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next
-   * attempt number to try again.
+   * Charge takes a known price from a wallet before the work starts. Call Refund if the work fails, and Reclaim if it
+   * succeeds.
    *
-   * Pass the same attempt to Refund and Reclaim. A charge takes its whole amount or nothing.
+   * A charge takes its whole amount or nothing. A rejection for insufficient credit is final for that attempt, so try
+   * again with the next attempt number. Pass the same attempt to Refund and Reclaim.
    *
    * @generated from rpc coffer.v1.CreditService.Charge
    */
@@ -3297,9 +3373,12 @@ export const CreditService: GenService<{
     output: typeof ChargeResponseSchema;
   },
   /**
-   * Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
-   * JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a partial
-   * refund, which is final and also applies to a delivered job.
+   * Refund gives the credits of a charge back to the wallet. To refund work that was delivered, state an amount and a
+   * refund_id. Such a refund is final.
+   *
+   * Without an amount, the call reports that the work has failed, and returns the whole charge at most once. After
+   * Charge, send that call on every failure. It is rejected with JOB_DELIVERED if the work's success was reported
+   * first.
    *
    * @generated from rpc coffer.v1.CreditService.Refund
    */
@@ -3323,7 +3402,11 @@ export const CreditService: GenService<{
     output: typeof CreditServiceReclaimResponseSchema;
   },
   /**
-   * Hold reserves an estimated amount for work whose cost is known only afterwards.
+   * Hold sets credits aside for a piece of work, so that other work cannot spend them. Hold the most that the work can
+   * cost, and start only if the call succeeds. Afterwards call Settle, or ReleaseHold if the work has failed.
+   *
+   * A hold that expires bills nothing. A rejection for insufficient credit is final even after a top-up, so try again
+   * with a new job_id or the next attempt.
    *
    * To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit
    * key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
@@ -3336,7 +3419,8 @@ export const CreditService: GenService<{
     output: typeof HoldResponseSchema;
   },
   /**
-   * Settle charges the actual cost of a job against its hold.
+   * Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer
+   * answers: the customer pays only once.
    *
    * A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit
    * the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement
@@ -3354,7 +3438,10 @@ export const CreditService: GenService<{
     output: typeof SettleResponseSchema;
   },
   /**
-   * ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is rejected.
+   * ReleaseHold returns held credits to the wallet, so that the customer pays nothing. Call it when the work has
+   * failed.
+   *
+   * If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
    *
    * @generated from rpc coffer.v1.CreditService.ReleaseHold
    */

@@ -620,7 +620,8 @@ export const LimitPeriodSchema: GenEnum<LimitPeriod> = /*@__PURE__*/
  */
 export const LimitService: GenService<{
   /**
-   * CreateLimit creates a limit. Repeating the call with the same values returns the original response.
+   * CreateLimit creates a limit. Repeating the call with the limit's current values changes nothing, and returns the
+   * limit.
    *
    * @generated from rpc coffer.v1.LimitService.CreateLimit
    */

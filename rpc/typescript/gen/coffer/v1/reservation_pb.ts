@@ -60,30 +60,36 @@ export type HoldCartResponse = Message<"coffer.v1.HoldCartResponse"> & {
   totalMinor: bigint;
 
   /**
-   * The sums of the lines' discounts and taxes.
+   * The sum of the lines' discounts.
    *
    * @generated from field: int64 discount_minor = 6;
    */
   discountMinor: bigint;
 
   /**
+   * The sum of the lines' taxes.
+   *
    * @generated from field: int64 tax_minor = 7;
    */
   taxMinor: bigint;
 
   /**
+   * The discounts, gift cards and store credit that the cart uses.
+   *
    * @generated from field: repeated coffer.v1.AppliedBenefit applied = 8;
    */
   applied: AppliedBenefit[];
 
   /**
-   * What was left out. Show it to the shopper.
+   * The codes and discounts that were left out, each with a message to show to the shopper.
    *
    * @generated from field: repeated coffer.v1.RefusedBenefit refused = 9;
    */
   refused: RefusedBenefit[];
 
   /**
+   * The discount and tax of each line.
+   *
    * @generated from field: repeated coffer.v1.CartLinePrice lines = 10;
    */
   lines: CartLinePrice[];
@@ -96,7 +102,8 @@ export type HoldCartResponse = Message<"coffer.v1.HoldCartResponse"> & {
   expireTime?: Timestamp | undefined;
 
   /**
-   * The call to resend after a restore. It has the text of the codes, so neither show nor log it.
+   * The request to resend to HoldOrder if Coffer is restored from a backup. It has the text of the codes, so neither
+   * show nor log it.
    *
    * @generated from field: coffer.v1.HoldOrderRequest hold = 12;
    */
@@ -122,13 +129,16 @@ export const HoldCartResponseSchema: GenMessage<HoldCartResponse> = /*@__PURE__*
  */
 export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
   /**
+   * Your own id for the order.
+   *
    * @generated from field: string order_id = 1;
    */
   orderId: string;
 
   /**
-   * The version of the cart, which must increase with each change. The same revision again is a retry, and a lower one
-   * is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it arrives.
+   * The version of the cart, which must increase with each change. The same revision again is a retry, and a lower
+   * revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next revision whenever it
+   * arrives, and is not safe to repeat.
    *
    * @generated from field: uint64 revision = 2;
    */
@@ -406,17 +416,22 @@ export const HoldOrderResponseSchema: GenMessage<HoldOrderResponse> = /*@__PURE_
  */
 export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
   /**
+   * Your own id for the order.
+   *
    * @generated from field: string order_id = 1;
    */
   orderId: string;
 
   /**
-   * The revision that was paid. 0 means the one that the payment is already bound to, or else the current one. Without
+   * The revision that the customer has paid for. Take it from the payment, because the cart may have changed since.
+   * Required after HoldCart.
+   *
+   * After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision. Without
    * paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
    *
    * If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the
    * later revision lowers or removes anything, the payment discards it, and takes the freed money again as late_commit
-   * allows. With REJECT, the order is then underpaid although no hold has expired.
+   * allows. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
    *
    * An order remembers its last eight revisions, and those of its known payments. A payment for an older or skipped
    * revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and opens a case
@@ -427,47 +442,55 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
   revision: bigint;
 
   /**
-   * The payment's id. A payment buys one revision: repeating the commit spends nothing that was added since. Only
-   * a commit without paid that names the current, higher revision lets the same payment buy an edit.
+   * Your provider's id for the payment, by which Coffer recognizes a repeat.
+   *
+   * A payment buys one revision, so a repeated commit spends nothing that was added since. To let the same payment buy
+   * an edit, commit the current, higher revision without paid.
    *
    * @generated from field: string payment_id = 3;
    */
   paymentId: string;
 
   /**
-   * New quotes by benefit key. The lines of each must add up to the benefit's amount.
+   * Only for orders from HoldOrder: new quotes by benefit key. The lines of each quote must add up to the benefit's
+   * amount.
    *
    * @generated from field: map<string, coffer.v1.Quote> quotes = 4;
    */
   quotes: { [key: string]: Quote };
 
   /**
-   * True if the customer has already paid, so that the command must not be rejected. It spends what is held for the
-   * revision, even an older one, and takes the rest as late_commit allows. If anything is missing, a case is opened and
-   * Order.note says why. It cannot be combined with quotes.
+   * True if the customer has already paid. Coffer then records the payment even if it does not match the order.
+   *
+   * The call spends what is held for the revision, even an older revision, and takes the rest again as late_commit
+   * allows. If anything is missing, a case opens, and Order.note says why. The request must have no quotes.
    *
    * @generated from field: bool paid = 5;
    */
   paid: boolean;
 
   /**
-   * The payment's amount. If unset, it counts as what was due when its revision was held. A higher amount for the same
-   * payment replaces the earlier one. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+   * The amount that your provider has charged. Required after HoldCart.
+   *
+   * After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same payment
+   * replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
    *
    * @generated from field: optional int64 amount_minor = 6;
    */
   amountMinor?: bigint | undefined;
 
   /**
-   * The currency of amount_minor. Defaults to that of the total. Any other gives the verdict REVIEW.
+   * The currency of amount_minor. Defaults to the order's currency. Any other currency gives the verdict REVIEW.
    *
    * @generated from field: string currency = 7;
    */
   currency: string;
 
   /**
-   * The channel whose statements must list the payment; it requires payment_id. If the order has a total, closing a
-   * statement opens a case for a payment that the channel lacks. The first channel that is named stands.
+   * The payment provider whose statements must list the payment, if you import statements. It requires payment_id.
+   *
+   * If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment keeps
+   * the first channel that you name.
    *
    * @generated from field: string channel = 8;
    */
@@ -493,6 +516,8 @@ export const CommitOrderRequestSchema: GenMessage<CommitOrderRequest> = /*@__PUR
  */
 export type CommitOrderResponse = Message<"coffer.v1.CommitOrderResponse"> & {
   /**
+   * The order. Its verdict says whether to ship, and verdict_revision says which cart.
+   *
    * @generated from field: coffer.v1.Order order = 1;
    */
   order?: Order | undefined;
@@ -510,13 +535,17 @@ export const CommitOrderResponseSchema: GenMessage<CommitOrderResponse> = /*@__P
  */
 export type ReleaseOrderRequest = Message<"coffer.v1.ReleaseOrderRequest"> & {
   /**
+   * Your own id for the order.
+   *
    * @generated from field: string order_id = 1;
    */
   orderId: string;
 
   /**
-   * The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives later, and an order
-   * that holds a higher revision is not released. 0 means the order's current revision.
+   * The last revision that you have sent or received. Defaults to the order's current revision.
+   *
+   * An order that holds a higher revision is not released. A HoldOrder up to this revision is rejected even if it
+   * arrives later.
    *
    * @generated from field: uint64 revision = 2;
    */
@@ -559,110 +588,136 @@ export const ReleaseOrderResponseSchema: GenMessage<ReleaseOrderResponse> = /*@_
  */
 export type RefundOrderRequest = Message<"coffer.v1.RefundOrderRequest"> & {
   /**
+   * Your own id for the order.
+   *
    * @generated from field: string order_id = 1;
    */
   orderId: string;
 
   /**
-   * The refund's id within the order. The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
+   * Your id for the return, or your provider's id for the payout. It must be unique within the order.
+   *
+   * The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
    *
    * @generated from field: string refund_id = 2;
    */
   refundId: string;
 
   /**
-   * The units that come back. Each benefit returns what its quote allots to them, and one without a quote returns
-   * nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent. Priced lines need no
-   * quotes: the total falls by their price, each benefit gets its share back, and the order owes the rest.
+   * The units that have come back. The order's total falls by their price, each benefit gets its share back, and the
+   * order owes the rest to the customer.
+   *
+   * On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit without a
+   * quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
    *
    * @generated from field: repeated coffer.v1.RefundLine lines = 3;
    */
   lines: RefundLine[];
 
   /**
-   * Amounts by benefit key, such as for a gift card alone. If the benefit's quote has one of the lines, the amount must
-   * be its share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its use.
+   * Amounts to return to single benefits, by benefit key, such as to a gift card alone.
+   *
+   * If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave the
+   * benefit out. For a zero-cost benefit, 0 returns its use.
    *
    * @generated from field: map<string, int64> amounts_minor = 4;
    */
   amountsMinor: { [key: string]: bigint };
 
   /**
-   * Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this refund is undone,
-   * the undo or the late report of another one moves nothing. It excludes lines and amounts_minor. On an order with
-   * priced lines, and without payment_id and keep_wallets, it is the return of all lines, whose money is then owed.
+   * Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout
+   * separately.
+   *
+   * The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The lines' money is
+   * then owed only if the order has priced lines, and the request has neither payment_id nor keep_wallets. Until this
+   * refund is undone, the undo or the late report of another refund moves nothing.
    *
    * @generated from field: bool everything = 5;
    */
   everything: boolean;
 
   /**
-   * Takes the refund back, because it failed or a dispute was won. Only the order and refund ids are read. If the undo
-   * arrives first, the refund never takes effect. What cannot be taken back opens a case; repeat the undo to collect it.
+   * Takes back the refund with this refund_id, as after a mistaken return, a failed payout or a won dispute.
+   *
+   * Only the order and refund ids are read. If the undo arrives first, the refund never takes effect. Money that cannot
+   * be taken back opens a case; repeat the undo to collect that money.
    *
    * @generated from field: bool undo = 6;
    */
   undo: boolean;
 
   /**
-   * The payment that the provider has refunded. With it, a refund that does not fit yet is not rejected: it waits for
-   * the payment's commit, and opens a case if it still does not fit after facts.deadline. Refunding everything of a
-   * duplicate payment returns no benefit.
+   * For a payout, the payment that your provider has refunded.
+   *
+   * A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and opens a
+   * case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment returns no benefit.
    *
    * @generated from field: string payment_id = 7;
    */
   paymentId: string;
 
   /**
-   * With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as in a
-   * chargeback. With payment_id, only what that payment bought returns while another payment stands.
+   * If everything is set, leaves gift cards and store credit spent.
+   *
+   * Use it if only the bank payment has gone back, as in a chargeback. If the request has payment_id and another
+   * payment stands, only the benefits that the named payment bought return.
    *
    * @generated from field: bool keep_wallets = 8;
    */
   keepWallets: boolean;
 
   /**
-   * What the payment gives back; it requires payment_id, unless it is 0. The order's total falls by this amount and
-   * the benefits' shares. Alone, it first pays back an overpayment, and is otherwise goodwill or a partial capture. It
-   * excludes everything. After a refund of lines without it, Coffer cannot say what is due for an edit; a repeat of
-   * the refund may add it.
+   * For a payout, the amount that your provider has refunded. Give the payout a refund_id of its own, so that you can
+   * undo the payout alone.
    *
-   * On an order with priced lines, it is a payout instead, which leaves the total as it is. It first pays back an
-   * overpayment, and then what is owed. Report a payout under an id of its own, so that it can be undone alone.
+   * An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the order's
+   * total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond what is owed, or
+   * before its return, leaves the order UNDERPAID.
    *
-   * A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
+   * On an order without priced lines, the total falls by this amount and the benefits' shares. If the request refunds
+   * nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a partial capture. If
+   * you refund lines without this amount, Coffer cannot say what is due for an edit until you repeat the refund with
+   * the amount.
    *
    * @generated from field: optional int64 payment_amount_minor = 9;
    */
   paymentAmountMinor?: bigint | undefined;
 
   /**
-   * What the shop keeps of the returned lines' price. It comes from their money share, and then from the shares of
-   * wallets, and stays in the total. It requires priced lines.
+   * The part of the returned lines' price that you keep, such as a restocking fee.
+   *
+   * The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit. It
+   * stays in the order's total, and requires priced lines.
    *
    * @generated from field: int64 fee_minor = 10;
    */
   feeMinor: bigint;
 
   /**
-   * Lowers the total and the lines' money shares although no goods come back, so that the order owes this amount. It
-   * requires priced lines, and excludes lines, amounts_minor and everything.
+   * An amount that you want to give back although no goods come back. The order then owes this amount.
+   *
+   * Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined
+   * with lines, amounts_minor or everything.
    *
    * @generated from field: int64 goodwill_minor = 11;
    */
   goodwillMinor: bigint;
 
   /**
-   * The line that the goodwill is for. Only its money share falls, so a later return of the line owes that much less.
-   * The goodwill cannot exceed that share. By default, all lines bear the goodwill in proportion.
+   * The line that the goodwill is for. A later return of that line owes that much less.
+   *
+   * The goodwill cannot exceed what the customer has paid for the line in money. By default, all lines bear the
+   * goodwill in proportion.
    *
    * @generated from field: string goodwill_line_id = 12;
    */
   goodwillLineId: string;
 
   /**
-   * Why the refund or its undo is made. Only ExplainOrder and the console show it, and the erasure of the order's
-   * customer removes it. A repeat does not change it.
+   * Why you make the refund or its undo.
+   *
+   * Only ExplainOrder and the console show the reason, and the erasure of the order's customer removes it. A repeat
+   * does not change it.
    *
    * @generated from field: string reason = 13;
    */
@@ -688,7 +743,7 @@ export const RefundOrderRequestSchema: GenMessage<RefundOrderRequest> = /*@__PUR
  */
 export type RefundOrderResponse = Message<"coffer.v1.RefundOrderResponse"> & {
   /**
-   * The order, with this refund in its refund field.
+   * The order, with this refund in its refund field. Its owed_minor is what you still owe the customer for all returns.
    *
    * @generated from field: coffer.v1.Order order = 1;
    */
@@ -707,6 +762,8 @@ export const RefundOrderResponseSchema: GenMessage<RefundOrderResponse> = /*@__P
  */
 export type ReversePaymentRequest = Message<"coffer.v1.ReversePaymentRequest"> & {
   /**
+   * Your own id for the order.
+   *
    * @generated from field: string order_id = 1;
    */
   orderId: string;
@@ -726,8 +783,10 @@ export type ReversePaymentRequest = Message<"coffer.v1.ReversePaymentRequest"> &
   paymentId: string;
 
   /**
-   * How much has gone back. If unset, all of it has. A part returns no benefit, and parts that reach the whole act as
-   * the whole. Together, reversals never count for more than the payment.
+   * The amount that has gone back. Defaults to the whole payment.
+   *
+   * A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never count
+   * for more than the payment.
    *
    * @generated from field: optional int64 amount_minor = 4;
    */
@@ -741,8 +800,10 @@ export type ReversePaymentRequest = Message<"coffer.v1.ReversePaymentRequest"> &
   wallets: ReversalWallets;
 
   /**
-   * Takes the reversal back, as when a dispute is won. Only the order and reversal ids are read. It is final for this
-   * id, and spends the benefits again only if the paid revision lacks them.
+   * Takes the reversal back, as when you win a dispute.
+   *
+   * Only the order and reversal ids are read. The undo is final for this id, and spends the benefits again only if the
+   * paid revision lacks them.
    *
    * @generated from field: bool undo = 6;
    */
@@ -966,6 +1027,8 @@ export const RefundShareSchema: GenMessage<RefundShare> = /*@__PURE__*/
  */
 export type GetOrderRequest = Message<"coffer.v1.GetOrderRequest"> & {
   /**
+   * Your own id for the order.
+   *
    * @generated from field: string order_id = 1;
    */
   orderId: string;
@@ -1472,8 +1535,8 @@ export type Order = Message<"coffer.v1.Order"> & {
   benefits: BenefitState[];
 
   /**
-   * True if the command had already taken effect. The benefits are then in their current state: they may have expired
-   * since.
+   * True if the command had already taken effect. The response still shows the order's current state, so its benefits
+   * and verdict may differ from those of the first response.
    *
    * @generated from field: bool replayed = 4;
    */
@@ -3562,23 +3625,30 @@ export const RowStatusSchema: GenEnum<RowStatus> = /*@__PURE__*/
  * which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve, Commit, Release
  * and Reverse do the same for one benefit.
  *
- * Every command is idempotent. The commands on a whole order are keyed by its revision. The key of any other command
- * consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or operation id; a
- * retry with the same key and values takes effect once and returns the original response.
+ * Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id. The
+ * repeat moves no more money, and returns the order's current state, which may differ from the first response.
+ * HoldCart, and HoldOrder without a revision, have no such key: each call replaces the cart, even if it arrives late.
+ *
+ * The key of a command on one benefit consists of the tenant, order, benefit, attempt, operation and, if present, the
+ * payment, refund or operation id. A retry with the same key and values takes effect once, and returns the original
+ * outcome.
  *
  * @generated from service coffer.v1.ReservationService
  */
 export const ReservationService: GenService<{
   /**
    * HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the
-   * cart changes, with all its lines and codes. For shoes of 100.00, a coupon of 10 % and a gift card of 50.00, 40.00
-   * are due. Keep the response's revision with the payment, and pass both to CommitOrder.
+   * cart changes, with all its lines and codes. A code or discount that cannot be used is left out, and listed in
+   * refused. Keep the response's revision with the payment, and pass both to CommitOrder.
    *
-   * A code or discount that cannot be used is left out, and listed in refused. An overload, an outage or a payment in
-   * flight is an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+   * An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is rejected
+   * with ORDER_PAID.
    *
-   * Each call renews the holds. If the result has not changed, it keeps its revision. A payment for an earlier revision,
-   * or after the holds have ended, still spends what that revision has promised, as far as the funds allow.
+   * Each call renews the holds. If the result has not changed, the cart keeps its revision. The call that arrives last
+   * sets the cart, so stop retrying a cart once you have sent a newer cart.
+   *
+   * A payment for an earlier revision, or after the holds have ended, still spends what that revision has promised, as
+   * far as the funds allow.
    *
    * @generated from rpc coffer.v1.ReservationService.HoldCart
    */
@@ -3588,18 +3658,25 @@ export const ReservationService: GenService<{
     output: typeof HoldCartResponseSchema;
   },
   /**
-   * HoldOrder states a revision of an order: all its benefits and their amounts. If one is rejected, the order keeps
-   * what it held before, and the error lists each benefit that failed. What a payment in flight needs stays held, and a
-   * revision that cannot be held beside it is rejected with PAYMENT_IN_PROGRESS.
+   * HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid
+   * order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision
+   * after each change. If the request has lines or a total, the response has the amount to charge.
    *
-   * A rejected revision stays rejected, even if its budget is funded later. Each revision renews the holds, and takes
-   * expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked.
+   * A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a
+   * delayed retry can replace a newer cart.
    *
-   * The cart changes in one transaction if its budgets meet on one node, whatever its wallets. They always meet if each
-   * budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or if another
-   * transaction is using one of the budgets, the cart changes in steps, increases first, each with its own entry and
-   * event. Meanwhile, other orders cannot use what is about to return. After a crash, the order's next command
-   * completes the change, or the leader does after five seconds.
+   * If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A
+   * rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
+   *
+   * Each revision renews the holds, and takes expired holds again. Lowering a benefit succeeds even if its budget is
+   * frozen or its code is revoked. The benefits that a payment in flight needs stay held. A revision that cannot be
+   * held beside those benefits is rejected with PAYMENT_IN_PROGRESS.
+   *
+   * In a cluster, the cart changes in one transaction if one node serves all its budgets; wallets do not matter. That
+   * is always the case if each budget's number of buckets is a multiple of the number of nodes, as in busy budgets.
+   * Otherwise, or if another transaction is using one of the budgets, the cart changes in steps. Increases come first,
+   * and each step has its own entry and event. Meanwhile, other orders cannot use the money that is about to return.
+   * After a crash, the order's next command completes the change, or the leader does after five seconds.
    *
    * @generated from rpc coffer.v1.ReservationService.HoldOrder
    */
@@ -3609,13 +3686,19 @@ export const ReservationService: GenService<{
     output: typeof HoldOrderResponseSchema;
   },
   /**
-   * CommitOrder spends one revision of an order, entirely or not at all. It first takes expired holds again, if their
-   * budget's late_commit policy allows it. With paid, it reports a successful payment and is not rejected.
+   * CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds. Call it when
+   * your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the
+   * response's verdict is ORDER_VERDICT_SHIP.
    *
-   * The same policy applies after ReleaseOrder, and wallets reclaim by default. While a hold lasts, the order can spend
-   * a gift card or code that has since expired, or a code that was revoked.
+   * After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is 0.
+   * Without paid, the call spends the whole revision or is rejected.
    *
-   * After HoldCart, it requires revision and amount_minor, and paid unless that amount is 0.
+   * If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart,
+   * only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is
+   * the default for wallets. While a hold lasts, the order can spend a gift card or code that has since expired, or a
+   * code that was revoked.
+   *
+   * A repeat spends nothing more, and returns the order's current verdict.
    *
    * @generated from rpc coffer.v1.ReservationService.CommitOrder
    */
@@ -3625,10 +3708,13 @@ export const ReservationService: GenService<{
     output: typeof CommitOrderResponseSchema;
   },
   /**
-   * ReleaseOrder returns every hold of an order to its budget, even if a payment is in flight.
+   * ReleaseOrder cancels an unpaid order, and returns the held money to its campaigns and gift cards. An abandoned cart
+   * or a declined bank card needs no call, because holds expire.
    *
-   * The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. Return everything with RefundOrder
-   * instead.
+   * The holds return even if a payment is in flight.
+   *
+   * The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
+   * RefundOrder and set everything.
    *
    * @generated from rpc coffer.v1.ReservationService.ReleaseOrder
    */
@@ -3638,13 +3724,18 @@ export const ReservationService: GenService<{
     output: typeof ReleaseOrderResponseSchema;
   },
   /**
-   * RefundOrder refunds order lines, amounts or everything, over all benefits of a paid order, and returns each
-   * benefit's share. A refund id takes effect once, and a rejected refund moves nothing. If the order has priced lines,
-   * a return says what the customer is owed, and a payment's amount alone reports a payout.
+   * RefundOrder reports that goods have come back, or that you have refunded money. First report the return, with its
+   * lines: campaigns and gift cards get their shares back, and the response says what you owe the customer. Refund that
+   * amount at your provider. Then report the payout in a second call, with payment_id and payment_amount_minor.
+   *
+   * Each refund id takes effect once, and a rejected refund moves nothing. Credits return to the grants that paid, the
+   * last grant first, and keep their expiry.
    *
    * An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid
-   * out. Credits return to the grants that paid, the last grant first, and keep their expiry. An archived order answers
-   * GONE, and also gets a case if the call names a payment or is an undo.
+   * out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
+   *
+   * Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without lines,
+   * the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
    *
    * @generated from rpc coffer.v1.ReservationService.RefundOrder
    */
@@ -3654,22 +3745,25 @@ export const ReservationService: GenService<{
     output: typeof RefundOrderResponseSchema;
   },
   /**
-   * ReversePayment reports that a payment has gone back, though no goods did: a cancelled authorization, a failed
-   * capture, a chargeback, or the refund of a duplicate. Once all of it is back, the benefits that it bought return,
-   * unless the other payments cover the order. A reversal that arrives before its payment waits for it.
+   * ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback, a
+   * cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is back,
+   * the discounts that it bought return to their campaigns, unless other payments cover the order. You decide whether
+   * gift cards and store credit return too.
    *
-   * If the payment bought an edit, the earlier revision applies again. If it was the only payment, the verdict is
-   * UNDERPAID while a wallet stays spent, and otherwise UNPAID, which opens no case. If the customer then pays for an
-   * older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid
-   * first.
+   * A reversal that arrives before its payment waits for that payment. If the payment bought an edit of the order, the
+   * earlier revision applies again.
+   *
+   * If the order has no other payment, its verdict is UNDERPAID while a gift card or store credit stays spent.
+   * Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
+   * revision's benefits are not spent: the payment is compared with the revision that was paid first.
    *
    * If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid
    * out in full opens a case, because the customer has the money twice.
    *
    * If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by
-   * facts.deadline. Undo a mistaken reversal. Otherwise call ResolveFact, which gets FACT_ILLEGAL_STATE while the
-   * request for approval is open. The payment then counts as gone, the benefits stay spent, and a new case shows what
-   * the order lacks.
+   * facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then counts as
+   * gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected with
+   * FACT_ILLEGAL_STATE while the request for approval is open.
    *
    * @generated from rpc coffer.v1.ReservationService.ReversePayment
    */
@@ -3679,7 +3773,10 @@ export const ReservationService: GenService<{
     output: typeof ReversePaymentResponseSchema;
   },
   /**
-   * GetOrder returns an order's state, benefits and refunds. An unknown order is RESERVATION_NOT_FOUND.
+   * GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to
+   * find out whether to ship and what you still owe.
+   *
+   * An unknown order is rejected with RESERVATION_NOT_FOUND.
    *
    * @generated from rpc coffer.v1.ReservationService.GetOrder
    */

@@ -1,0 +1,2875 @@
+# Generated from the schema by proto/generate; do not edit.
+components:
+  responses:
+    Error:
+      content:
+        application/json:
+          schema:
+            $ref: '#/components/schemas/ErrorResponse'
+      description: An error. Handle it by its reason.
+  schemas:
+    AppliedBenefit:
+      description: AppliedBenefit is a discount, gift card or store credit that a cart holds.
+      properties:
+        amount_minor:
+          description: What it takes off, or pays. It is 0 for a gift card that the cart does not need.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        benefit_key:
+          description: Its name within the order, such as coupon:SPRING.
+          type: string
+        code_index:
+          description: Its position in the request's codes, from 0. Unset if it has no code.
+          type: integer
+        kind:
+          $ref: '#/components/schemas/BenefitKind'
+        label:
+          description: 'A text to show: a shared code, the end of any other code, or the campaign of the shop''s own discount.'
+          type: string
+      type: object
+    Balances:
+      description: Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed - reversed = funded.
+      properties:
+        available_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        committed_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        funded_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        reserved_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        reversed_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    BenefitKind:
+      enum:
+        - BENEFIT_KIND_UNSPECIFIED
+        - BENEFIT_KIND_DISCOUNT
+        - BENEFIT_KIND_COUPON
+        - BENEFIT_KIND_GIFT_CARD
+        - BENEFIT_KIND_WALLET
+      type: string
+    BenefitState:
+      description: BenefitState is the state of one benefit of an order.
+      properties:
+        amount_minor:
+          description: The amount of the benefit. With up_to, it may be less than was requested.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        attempt:
+          description: The attempt, for Commit, Extend, Release and Reclaim of this benefit alone. Refunds do not need it.
+          type: integer
+        benefit_key:
+          type: string
+        budget:
+          description: The budget or wallet that pays.
+          type: string
+        committed_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        currency:
+          type: string
+        expire_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        held_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        reversed_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        state:
+          $ref: '#/components/schemas/ReservationState'
+      type: object
+    Budget:
+      properties:
+        alerts:
+          $ref: '#/components/schemas/BudgetAlerts'
+        balances:
+          $ref: '#/components/schemas/Balances'
+        buckets:
+          type: integer
+        budget:
+          type: string
+        create_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        currency:
+          type: string
+        display_name:
+          description: A human-readable name.
+          type: string
+        end_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        kind:
+          $ref: '#/components/schemas/BudgetKind'
+        limits:
+          description: The names of the limits that apply to spending from this budget.
+          items:
+            type: string
+          type: array
+        policy:
+          $ref: '#/components/schemas/BudgetPolicy'
+        routing_epoch:
+          type: integer
+        start_time:
+          description: New reservations are accepted from start_time (inclusive) until end_time (exclusive). An unset time means no bound. Existing reservations are not affected.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        state:
+          $ref: '#/components/schemas/BudgetState'
+        version:
+          description: Increases with every change to the budget other than its balances.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+      type: object
+    BudgetAlerts:
+      description: BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given funded total. A shared budget has them for this region's share, and for all regions together.
+      properties:
+        dry_within:
+          description: Alert when the budget would be exhausted within this time at the current spending rate. 0s disables the alert.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        spent_percent:
+          description: Alert when this percentage of the funds is spent or held. 0 disables the alert.
+          type: integer
+      type: object
+    BudgetKind:
+      description: BudgetKind distinguishes promotion budgets from wallets.
+      enum:
+        - BUDGET_KIND_UNSPECIFIED
+        - BUDGET_KIND_PROMOTION
+        - BUDGET_KIND_WALLET
+      type: string
+    BudgetPolicy:
+      properties:
+        exhaustion:
+          $ref: '#/components/schemas/Exhaustion'
+        late_commit:
+          $ref: '#/components/schemas/LateCommit'
+        max_lifetime:
+          description: The maximum lifetime of a hold, including extensions. Defaults to 7 days.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        on_unavailable:
+          $ref: '#/components/schemas/OnUnavailable'
+        over_commit:
+          $ref: '#/components/schemas/OverCommit'
+        region:
+          description: For a budget shared by several regions, the region that owns this share. Each region has a budget with the same name and its own funds. The field can be set only once.
+          maxLength: 32
+          type: string
+        retention:
+          description: How long entries and settled orders stay in the store before they are archived. If 0s, the server's archive.retention setting applies.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        reversal_sink:
+          description: The budget that receives refunds after this budget is closed. If empty, they go to this budget's unallocated bucket.
+          maxLength: 257
+          type: string
+        risk:
+          $ref: '#/components/schemas/RiskClass'
+      type: object
+    BudgetState:
+      description: BudgetState is the lifecycle state of a budget.
+      enum:
+        - BUDGET_STATE_UNSPECIFIED
+        - BUDGET_STATE_OPEN
+        - BUDGET_STATE_FROZEN
+        - BUDGET_STATE_CLOSED
+      type: string
+    CartBenefit:
+      description: CartBenefit is one benefit that an order should hold.
+      properties:
+        amount_minor:
+          description: 'What the benefit is to have cost in the end: including what is already paid, and excluding what was refunded. It must be positive unless zero_cost is set. To go below what is paid, refund the difference.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        benefit_key:
+          description: The benefit's name within the order, such as coupon:SPRING.
+          maxLength: 128
+          type: string
+        budget:
+          description: |-
+            The budget that pays. Required unless wallet or code is set.
+
+            A wallet's name is rejected here, so a name that a shopper types cannot spend someone's credit.
+          maxLength: 257
+          type: string
+        code:
+          description: The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the benefit; it counts as one use. A different code replaces the hold.
+          maxLength: 128
+          type: string
+        code_type:
+          $ref: '#/components/schemas/CodeType'
+        currency:
+          description: Must match the budget's currency. Defaults to the currency of the request.
+          maxLength: 12
+          type: string
+        line_ids:
+          description: 'The priced lines that the benefit pays for. They must have room for amount_minor, unless up_to is set: such benefits share what the others leave of their lines, in the order listed. By default, a discount pays for the goods, and a wallet for all that the discounts leave. It excludes a quote with lines.'
+          items:
+            type: string
+          type: array
+        quote:
+          $ref: '#/components/schemas/Quote'
+        up_to:
+          description: 'If true, amount_minor is a maximum: the benefit takes as much of it as the budget and its limits allow. A new benefit is rejected if nothing is left.'
+          type: boolean
+        wallet:
+          description: The wallet that pays, such as store credit or a gift card, as an alternative to budget.
+          maxLength: 257
+          type: string
+        zero_cost:
+          description: If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
+          type: boolean
+      required:
+        - benefit_key
+      type: object
+    CartDiscount:
+      description: CartDiscount is a discount that the shop has computed itself. It is given whole or not at all.
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        campaign:
+          description: The campaign that pays.
+          maxLength: 257
+          type: string
+        line_ids:
+          description: The lines that it lowers. Defaults to all goods.
+          items:
+            type: string
+          type: array
+      required:
+        - campaign
+        - amount_minor
+      type: object
+    CartLine:
+      description: CartLine is goods or shipping in a cart.
+      properties:
+        gift_card:
+          description: Marks a gift card that is being bought. Only money can pay for it.
+          type: boolean
+        line_id:
+          maxLength: 128
+          type: string
+        no_discount:
+          description: If true, the line gets no discount, and does not count towards a coupon's minimum.
+          type: boolean
+        price_minor:
+          description: The price of all units together, before any discount.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        quantity:
+          description: The number of units. Defaults to 1.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        shipping:
+          description: Marks a charge for shipping. Of the coupons, only one for free shipping lowers it.
+          type: boolean
+        tax_percent:
+          description: A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes tax.
+          type: number
+      required:
+        - line_id
+      type: object
+    CartLinePrice:
+      description: 'CartLinePrice says what a line costs: its price, less discount_minor, plus tax_minor.'
+      properties:
+        discount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        line_id:
+          type: string
+        tax_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    CodeKind:
+      description: CodeKind says who may know a code.
+      enum:
+        - CODE_KIND_UNSPECIFIED
+        - CODE_KIND_SHARED
+        - CODE_KIND_UNIQUE
+        - CODE_KIND_GIFT_CARD
+      type: string
+    CodeState:
+      enum:
+        - CODE_STATE_UNSPECIFIED
+        - CODE_STATE_IN_STOCK
+        - CODE_STATE_ACTIVE
+        - CODE_STATE_USED
+        - CODE_STATE_EXPIRED
+        - CODE_STATE_REVOKED
+        - CODE_STATE_PAUSED
+      type: string
+    CodeTerms:
+      description: CodeTerms are the conditions of a code.
+      properties:
+        claims_per_customer:
+          description: A customer who has claimed this many of the budget's codes cannot claim this one. Defaults to 1.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        end_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        events:
+          description: Publishes a note whenever a code of a batch is claimed, is issued or expires.
+          type: boolean
+        fold:
+          description: Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a limit.
+          type: boolean
+        no_claims:
+          description: Keeps the codes of a batch out of the stock, so that no claim hands them out.
+          type: boolean
+        notice:
+          description: Publishes the note code.expiring this long before the end, unless the code is in stock or has no uses left.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        payload:
+          description: |-
+            The discount as JSON text, such as {"percent": 20}. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
+
+            Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
+          maxLength: 1024
+          type: string
+        start_time:
+          description: The code is valid from start_time until end_time. An unset time means no bound.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        uses:
+          description: The maximum number of uses, or -1 for unlimited. Defaults to 1 for a unique code, and otherwise to unlimited. A shared code may start with 0 in a region that is to receive its uses from other regions.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        uses_per_customer:
+          description: The maximum number of uses by each customer. 0 means no maximum.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        valid_for:
+          description: Ends the code this long after a customer gets it, unless end_time is earlier.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+      type: object
+    CodeType:
+      description: CodeType is what a checkout takes a code for.
+      enum:
+        - CODE_TYPE_UNSPECIFIED
+        - CODE_TYPE_COUPON
+        - CODE_TYPE_GIFT_CARD
+      type: string
+    CommitOrderRequest:
+      properties:
+        amount_minor:
+          description: |-
+            The amount that your provider has charged. Required after HoldCart.
+
+            After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        channel:
+          description: |-
+            The payment provider whose statements must list the payment, if you import statements. It requires payment_id.
+
+            If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel that you name.
+          maxLength: 128
+          type: string
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        currency:
+          description: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the verdict REVIEW.
+          maxLength: 12
+          type: string
+        order_id:
+          description: Your own id for the order.
+          maxLength: 128
+          type: string
+        paid:
+          description: |-
+            True if the customer has already paid. Coffer then records the payment even if it does not match the order.
+
+            The call spends what is held for the revision, even an older revision, and takes the rest again as late_commit allows. If anything is missing, a case opens, and Order.note says why. The request must have no quotes.
+          type: boolean
+        payment_id:
+          description: |-
+            Your provider's id for the payment, by which Coffer recognizes a repeat.
+
+            A payment buys one revision, so a repeated commit spends nothing that was added since. To let the same payment buy an edit, commit the current, higher revision without paid.
+          maxLength: 128
+          type: string
+        quotes:
+          additionalProperties:
+            $ref: '#/components/schemas/Quote'
+          description: 'Only for orders from HoldOrder: new quotes by benefit key. The lines of each quote must add up to the benefit''s amount.'
+          type: object
+        revision:
+          description: |-
+            The revision that the customer has paid for. Take it from the payment, because the cart may have changed since. Required after HoldCart.
+
+            After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
+
+            If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the later revision lowers or removes anything, the payment discards it, and takes the freed money again as late_commit allows. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
+
+            An order remembers its last eight revisions, and those of its known payments. A payment for an older or skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and opens a case after facts.deadline.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+      required:
+        - order_id
+      type: object
+    CommitOrderResponse:
+      properties:
+        order:
+          $ref: '#/components/schemas/Order'
+      type: object
+    Coupon:
+      description: Coupon is a code with its terms and state.
+      properties:
+        all_regions:
+          description: Whether the code was created for all regions, and whether this is the copy of another region's code.
+          type: boolean
+        assign_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        batch_id:
+          type: string
+        batch_paused:
+          type: boolean
+        budget:
+          description: The budget or wallet that pays.
+          type: string
+        claim_key:
+          description: The idempotency key and the eligibility of the claim, if the code was claimed.
+          type: string
+        code:
+          description: The code as created or, if masked is true, its last characters.
+          type: string
+        code_id:
+          description: |-
+            Identifies the code in reservations, entries and events without revealing it.
+
+            The id ends in up to four of the code's last characters. If you send a code in the wrong field, Coffer masks it in logs and errors only if it looks like a generated code.
+          type: string
+        copied:
+          type: boolean
+        create_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        customer:
+          description: The only customer who may redeem the code, if any, and when they got it.
+          type: string
+        eligibility:
+          $ref: '#/components/schemas/Eligibility'
+        exceptions:
+          description: The customers whose maximum differs from uses_per_customer.
+          items:
+            $ref: '#/components/schemas/LimitException'
+          type: array
+        expire_time:
+          description: When the code ends, from end_time and valid_for.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        kind:
+          $ref: '#/components/schemas/CodeKind'
+        masked:
+          type: boolean
+        paused:
+          description: Whether the code itself is paused, and whether its batch is.
+          type: boolean
+        reason:
+          description: Why the code was revoked.
+          type: string
+        state:
+          $ref: '#/components/schemas/CodeState'
+        successor_id:
+          description: The ID of a later code with the same text, if there is one.
+          type: string
+        terms:
+          $ref: '#/components/schemas/CodeTerms'
+        used:
+          description: The number of uses that are held or committed.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    CreateBudgetRequest:
+      properties:
+        alerts:
+          $ref: '#/components/schemas/BudgetAlerts'
+        buckets:
+          description: The number of parts into which the money is split, so that orders can spend it in parallel. Defaults to 1, and can be up to 256.
+          type: integer
+        budget:
+          description: The campaign's name, such as SUMMER.
+          maxLength: 257
+          type: string
+        currency:
+          description: The campaign's currency, such as USD.
+          maxLength: 12
+          type: string
+        display_name:
+          description: A human-readable name.
+          maxLength: 128
+          type: string
+        end_time:
+          description: When the campaign stops accepting new holds. By default, it never ends.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        limits:
+          description: The names of the limits that apply to spending from this budget.
+          items:
+            type: string
+          type: array
+        policy:
+          $ref: '#/components/schemas/BudgetPolicy'
+        start_time:
+          description: When the campaign starts to accept new holds. By default, it starts at once.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+      required:
+        - budget
+        - currency
+      type: object
+    CreateBudgetResponse:
+      properties:
+        budget:
+          $ref: '#/components/schemas/Budget'
+        replayed:
+          description: True if the request had already taken effect.
+          type: boolean
+      type: object
+    CreateCodeRequest:
+      properties:
+        all_regions:
+          description: If true, the other regions of the budget create a copy of this shared code, and terms.uses is the total of all regions. It cannot be set later.
+          type: boolean
+        budget:
+          description: The campaign that pays for the discount, or the wallet of a gift card.
+          maxLength: 257
+          type: string
+        code:
+          description: The code. Leave it empty to generate one.
+          maxLength: 128
+          type: string
+        customer:
+          description: The only customer who may redeem the code.
+          maxLength: 128
+          type: string
+        idempotency_key:
+          description: 'Required to generate a code: the same key, budget and pattern give the same code. Each service has its own keys.'
+          maxLength: 128
+          type: string
+        kind:
+          $ref: '#/components/schemas/CodeKind'
+        pattern:
+          description: 'The pattern of a generated code, with a # for each of at least 12 random characters. Defaults to ####-####-####.'
+          maxLength: 128
+          type: string
+        terms:
+          $ref: '#/components/schemas/CodeTerms'
+      required:
+        - budget
+      type: object
+    CreateCodeResponse:
+      properties:
+        coupon:
+          $ref: '#/components/schemas/Coupon'
+        problem:
+          description: Set if the code was created, but cannot be redeemed in this region as it is.
+          type: string
+        regions:
+          $ref: '#/components/schemas/RegionConfirmations'
+        replayed:
+          description: True if the request had already taken effect.
+          type: boolean
+      type: object
+    CreateWalletRequest:
+      properties:
+        currency:
+          description: 'An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number of decimals, from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.'
+          maxLength: 12
+          type: string
+        limits:
+          description: The names of the limits that apply to spending from this wallet.
+          items:
+            type: string
+          type: array
+        policy:
+          $ref: '#/components/schemas/WalletPolicy'
+        wallet:
+          description: The wallet's name.
+          maxLength: 257
+          type: string
+      required:
+        - wallet
+        - currency
+      type: object
+    CreateWalletResponse:
+      properties:
+        replayed:
+          description: True if the request had already taken effect.
+          type: boolean
+        wallet:
+          $ref: '#/components/schemas/Wallet'
+      type: object
+    Eligibility:
+      description: Eligibility is the caller's record of why a customer may claim a code. Coffer stores it and does not interpret it.
+      properties:
+        inputs:
+          description: The inputs of the decision, such as a JSON object.
+          maxLength: 2048
+          type: string
+        rule_version:
+          maxLength: 128
+          type: string
+      type: object
+    ErrorResponse:
+      description: An error. Handle it by its reason, not by its code or HTTP status, which several reasons share.
+      properties:
+        address:
+          description: The base URL of the region where the order belongs (WRONG_REGION).
+          type: string
+        approval_id:
+          description: The approval request that is pending (APPROVAL_REQUIRED) or was rejected.
+          type: string
+        code:
+          description: The Connect status code, such as "failed_precondition".
+          type: string
+        currency:
+          description: The currency of the amounts in this error, if known.
+          type: string
+        details:
+          description: The full error details. The debug field of each is its readable form.
+          items:
+            type: object
+          type: array
+        differing_fields:
+          description: The fields in which the command differs from the first command with the same key.
+          items:
+            type: string
+          type: array
+        field:
+          description: The invalid field, or empty.
+          type: string
+        limit:
+          description: The allowed values.
+          type: string
+        limits:
+          description: The limits that the command would exceed (LIMIT_REACHED), each a LimitUsage.
+          items:
+            type: object
+          type: array
+        message:
+          description: A human-readable description of the error.
+          type: string
+        next:
+          description: What to do next.
+          type: string
+        reason:
+          description: The machine-readable error code, such as "INSUFFICIENT_BUDGET".
+          type: string
+        region:
+          description: The other region that has the order, wallet or code. With WRONG_REGION, send the call there.
+          type: string
+        retry_after_ms:
+          description: The suggested delay before a retry, in milliseconds, or 0 for none.
+          format: int64
+          type: integer
+        state:
+          description: The state of the reservation or budget, if it caused the error.
+          type: string
+        value:
+          description: The invalid value.
+          type: string
+      required:
+        - code
+        - message
+        - reason
+        - next
+        - field
+        - value
+        - limit
+        - state
+        - approval_id
+        - address
+        - region
+        - currency
+        - retry_after_ms
+        - differing_fields
+        - limits
+      type: object
+    Exhaustion:
+      description: Exhaustion determines when Reserve is rejected for insufficient funds.
+      enum:
+        - EXHAUSTION_UNSPECIFIED
+        - EXHAUSTION_EXACT
+        - EXHAUSTION_STRICT
+      type: string
+    FundBudgetRequest:
+      properties:
+        amount_minor:
+          description: The amount to add.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        budget:
+          description: The campaign's name, such as SUMMER.
+          maxLength: 257
+          type: string
+        currency:
+          description: The campaign's currency, such as USD.
+          maxLength: 12
+          type: string
+        idempotency_key:
+          description: 'Makes retries safe: requests with the same key move money only once.'
+          maxLength: 128
+          type: string
+      required:
+        - budget
+        - amount_minor
+        - currency
+        - idempotency_key
+      type: object
+    FundBudgetResponse:
+      properties:
+        budget:
+          $ref: '#/components/schemas/Budget'
+        replayed:
+          description: True if the request had already taken effect.
+          type: boolean
+      type: object
+    GetOrderRequest:
+      properties:
+        order_id:
+          description: Your own id for the order.
+          maxLength: 128
+          type: string
+      required:
+        - order_id
+      type: object
+    GetOrderResponse:
+      properties:
+        archived:
+          description: True if benefits were read from the archive. Once all are archived, revisions, payments and refunds are omitted.
+          type: boolean
+        changing:
+          description: True while a command or a payment is changing the order. The amounts may then show part of the change.
+          type: boolean
+        fees_minor:
+          description: What returns have kept as fees, which is part of the total.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        last_revision:
+          description: The highest revision that was accepted, rejected, released or is in progress. The next one must be higher.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        lines:
+          description: The priced lines of the paid revision, or else of the current one, less returns and goodwill.
+          items:
+            $ref: '#/components/schemas/PricedLineShares'
+          type: array
+        order:
+          $ref: '#/components/schemas/Order'
+        paid_revision:
+          description: The latest revision that is paid, or 0.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        payment_ids:
+          description: The payments that have paid for the order.
+          items:
+            type: string
+          type: array
+        payments:
+          description: The payments that have succeeded, oldest first, including those that have gone back or bought nothing.
+          items:
+            $ref: '#/components/schemas/OrderPayment'
+          type: array
+        refunds:
+          description: The refunds and reversals, oldest first.
+          items:
+            $ref: '#/components/schemas/OrderRefund'
+          type: array
+        status:
+          $ref: '#/components/schemas/OrderStatus'
+        store_credits:
+          description: The grants that have paid what the order owed.
+          items:
+            $ref: '#/components/schemas/StoreCredit'
+          type: array
+      type: object
+    GetWalletRequest:
+      properties:
+        include_lifetime:
+          description: If true, the response has the wallet's lifetime totals, which take further reads.
+          type: boolean
+        wallet:
+          description: The wallet's name. For store credit that the console has created, the customer's id works too.
+          maxLength: 257
+          type: string
+      required:
+        - wallet
+      type: object
+    GetWalletResponse:
+      properties:
+        lifetime:
+          $ref: '#/components/schemas/WalletLifetime'
+        wallet:
+          $ref: '#/components/schemas/Wallet'
+      type: object
+    GrantRequest:
+      properties:
+        amount_minor:
+          description: The credits to add.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        currency:
+          description: Must match the wallet's currency.
+          maxLength: 12
+          type: string
+        expire_time:
+          description: When the credits expire. It must be in the future, and excludes expires_in.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        expires_in:
+          description: How long the credits remain spendable, up to ten years. If unset or 0, they never expire.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        free:
+          description: Marks credits that the customer has not paid for, such as goodwill. Reports count all others as bought.
+          type: boolean
+        idempotency_key:
+          description: 'Makes retries safe: requests with the same key grant credits only once.'
+          maxLength: 128
+          type: string
+        kinds:
+          description: Restricts the grant to jobs whose "kind" attribute is one of these values (up to 4). If empty, the grant pays for any job.
+          items:
+            type: string
+          type: array
+        notice:
+          description: Publishes the note grant.expiring this long before the credits expire, if any are unspent. It requires an expiry.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        order_id:
+          description: |-
+            The order whose returns you pay out as store credit with this grant.
+
+            More than the order owes is rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. The field cannot be combined with free or start_time.
+          maxLength: 128
+          type: string
+        price_currency:
+          description: The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to currency.
+          maxLength: 12
+          type: string
+        price_minor:
+          description: |-
+            What the customer has paid for these credits, without tax. You earn the price as the credits are spent.
+
+            The price does not change which credits pay first. Without a price, credits in a currency count at face value. A price cannot be combined with free or order_id.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        priority:
+          description: Grants with lower values are spent first.
+          type: integer
+        start_time:
+          description: When the credits join the balance. Defaults to now. If it is set, expires_in counts from it.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        wallet:
+          description: The wallet's name.
+          maxLength: 257
+          type: string
+      required:
+        - wallet
+        - amount_minor
+        - currency
+        - idempotency_key
+      type: object
+    GrantResponse:
+      properties:
+        replayed:
+          description: True if the request had already taken effect.
+          type: boolean
+        wallet:
+          $ref: '#/components/schemas/Wallet'
+        warning:
+          description: Set if the request has a price and repeats one that had none. The price is then ignored.
+          type: string
+      type: object
+    HoldCartRequest:
+      properties:
+        address:
+          description: The shopper's IP address. Wrong codes are counted by customer and by address.
+          maxLength: 128
+          type: string
+        attributes:
+          additionalProperties:
+            type: string
+          description: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
+          type: object
+        codes:
+          description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. The first coupon that fits applies, and gift cards pay in the order listed.
+          items:
+            type: string
+          type: array
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        currency:
+          description: The currency of all amounts, such as BRL.
+          maxLength: 12
+          type: string
+        customer:
+          description: The customer, who must have logged in. Leave it empty for a guest.
+          maxLength: 128
+          type: string
+        discounts:
+          description: The shop's own discounts, which need no code. They apply before the coupon.
+          items:
+            $ref: '#/components/schemas/CartDiscount'
+          type: array
+        lines:
+          description: The goods and shipping.
+          items:
+            $ref: '#/components/schemas/CartLine'
+          type: array
+        minimum_charge_minor:
+          description: The least that your payment provider can charge. Gift cards and store credit pay everything, or leave this much.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        order_id:
+          description: Your own id for the order. Keep it while the cart changes.
+          maxLength: 128
+          type: string
+        ttl:
+          description: How long the holds last from now. Defaults to 15 minutes.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        use_wallet:
+          description: If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under the customer's id. It has no effect for a guest.
+          type: boolean
+      required:
+        - order_id
+        - currency
+      type: object
+    HoldCartResponse:
+      properties:
+        applied:
+          description: The discounts, gift cards and store credit that the cart uses.
+          items:
+            $ref: '#/components/schemas/AppliedBenefit'
+          type: array
+        currency:
+          type: string
+        discount_minor:
+          description: The sum of the lines' discounts.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        due_minor:
+          description: The amount to charge. If it is 0, commit the order with an amount of 0.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        expire_time:
+          description: When the first hold ends. Unset if the cart holds nothing.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        hold:
+          $ref: '#/components/schemas/HoldOrderRequest'
+        lines:
+          description: The discount and tax of each line.
+          items:
+            $ref: '#/components/schemas/CartLinePrice'
+          type: array
+        order_id:
+          type: string
+        refused:
+          description: The codes and discounts that were left out, each with a message to show to the shopper.
+          items:
+            $ref: '#/components/schemas/RefusedBenefit'
+          type: array
+        region:
+          description: Set if the order belongs to this other region. Send the call there.
+          type: string
+        revision:
+          description: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        tax_minor:
+          description: The sum of the lines' taxes.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        total_minor:
+          description: The price of all lines with tax, before the benefits.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    HoldOrderRequest:
+      properties:
+        attributes:
+          additionalProperties:
+            type: string
+          description: |-
+            The attributes by which limits are counted, such as customer: c-17. If one that a hold's limits or code read changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
+
+            If a new revision names another customer, as when a guest logs in, a code's use counts for that customer, even if an earlier revision is then paid. Swapping two coupons under one limit counts only the difference.
+          type: object
+        benefits:
+          description: |-
+            All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
+
+            As an exception, one gift card may pay for several benefits. Send an empty list when the customer removes the last benefit.
+          items:
+            $ref: '#/components/schemas/CartBenefit'
+          type: array
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        currency:
+          description: The currency of the benefits that name none.
+          maxLength: 12
+          type: string
+        from_cart:
+          description: Marks a revision that HoldCart has made. Only a call that is resent after a restore may set it.
+          type: boolean
+        lines:
+          description: |-
+            The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+
+            In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note. If nothing is due, commit with an amount of 0.
+          items:
+            $ref: '#/components/schemas/PricedLine'
+          type: array
+        minimum_charge_minor:
+          description: If positive, the up_to benefits pay all of the total, or leave at least this much due. It requires a total.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        net:
+          description: |-
+            Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another benefit and has no new quote for this one. The benefit then stays as it is.
+
+            To let a benefit pay for the new goods of an exchange, set net and list the benefit's new total: a coupon of 8.50 keeps 6.00 for the old goods and pays 2.50 for the new goods. That counts no second use of its code.
+          type: boolean
+        order_id:
+          description: Your own id for the order.
+          maxLength: 128
+          type: string
+        revision:
+          description: 'The version of the cart, which must increase with each change. The same revision again is a retry, and a lower revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next revision whenever it arrives, and is not safe to repeat.'
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        total_minor:
+          description: The order's price in currency, with tax and shipping, before the listed benefits and without what was refunded. With it, the response says what is due, and up_to benefits take at most what the other benefits and the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        ttl:
+          description: |-
+            How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required unless there are no benefits.
+
+            An expired hold returns within a second, or within a hundredth of its ttl if that is longer.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        up_to_total_minor:
+          description: If positive, the most that the up_to benefits take together, in the order listed. One whose share is 0 is left out.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      required:
+        - order_id
+      type: object
+    HoldRequest:
+      properties:
+        amount_minor:
+          description: The estimated cost.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        attempt:
+          description: The attempt number. Defaults to 1. Raise it to try the same job_id again after a rejection.
+          type: integer
+        attributes:
+          additionalProperties:
+            type: string
+          description: 'Labels by which you can sum or limit usage, such as model: large. The attribute "kind" determines which grants may pay. A retry must send the same attributes.'
+          type: object
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        currency:
+          description: Must match the wallet's currency.
+          maxLength: 12
+          type: string
+        job_id:
+          description: A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a retry.
+          maxLength: 128
+          type: string
+        ttl:
+          description: How long the hold lasts, up to the wallet's max_lifetime.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        wallet:
+          description: The wallet that pays.
+          maxLength: 257
+          type: string
+      required:
+        - job_id
+        - wallet
+        - amount_minor
+        - currency
+        - ttl
+      type: object
+    HoldResponse:
+      properties:
+        outcome:
+          $ref: '#/components/schemas/Outcome'
+      type: object
+    LateCommit:
+      description: |-
+        LateCommit determines how a commit is handled after the hold has expired.
+
+        The payment of a revision that HoldCart has made treats REJECT as RECLAIM, because the customer has already had the discount. CASE still opens a case.
+      enum:
+        - LATE_COMMIT_UNSPECIFIED
+        - LATE_COMMIT_REJECT
+        - LATE_COMMIT_RECLAIM
+        - LATE_COMMIT_CASE
+      type: string
+    LimitException:
+      description: LimitException overrides the maximum for one subject.
+      properties:
+        attributes:
+          additionalProperties:
+            type: string
+          description: 'The subject: a value for each attribute in the limit''s "by" list.'
+          type: object
+        end_time:
+          description: |-
+            When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
+
+            An ended exception stays listed until you remove it, or attribute retention does. In Python, pass a datetime with a time zone.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        max:
+          description: 'The subject''s maximum. Always state it: if it is omitted, it is 0, which blocks the subject.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    OnUnavailable:
+      description: OnUnavailable determines the response to Reserve when the store is unavailable and the reservation is known not to have been written.
+      enum:
+        - ON_UNAVAILABLE_UNSPECIFIED
+        - ON_UNAVAILABLE_FAIL_CLOSED
+        - ON_UNAVAILABLE_SKIP_BENEFIT
+      type: string
+    Order:
+      description: Order is the state of an order after a command on the whole order.
+      properties:
+        benefits:
+          description: The benefits of that revision, sorted by key. What is held only for a payment in flight is not shown.
+          items:
+            $ref: '#/components/schemas/BenefitState'
+          type: array
+        currency:
+          type: string
+        difference_minor:
+          description: How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a total.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        due_minor:
+          description: 'The amount to charge: the total, less the benefits and the payments that stand. It is never negative, and expiry does not change it. Unset without a total, or if the amount of a payment or a refund is unknown.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        holds_ended:
+          description: True if the revision's holds have expired or returned. Hold a new revision before you charge the customer.
+          type: boolean
+        note:
+          description: Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds. Empty otherwise.
+          type: string
+        order_id:
+          type: string
+        owed_minor:
+          description: What the customer is still owed for returns and goodwill. It is 0 without priced lines.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        refund:
+          $ref: '#/components/schemas/OrderRefund'
+        region:
+          description: Set if a hold or release has changed no benefit, because the order is in this other region. Send the call there.
+          type: string
+        replayed:
+          description: True if the command had already taken effect. The response still shows the order's current state, so its benefits and verdict may differ from those of the first response.
+          type: boolean
+        revision:
+          description: The current revision, or 0. It is the last one that was accepted, unless the payment of an earlier one voided it.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        total_minor:
+          description: The total of the revision, less later refunds, and its currency. Unset if the revision states none.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        verdict:
+          $ref: '#/components/schemas/OrderVerdict'
+        verdict_revision:
+          description: The revision that the verdict is about, which may be older than revision. 0 if nothing is paid.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+      type: object
+    OrderPayment:
+      description: OrderPayment is a successful payment of an order.
+      properties:
+        amount_minor:
+          description: Its amount, and what is left of it after refunds and reversals. Unset if the amount is unknown.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        currency:
+          type: string
+        payment_id:
+          description: Empty for a commit without a payment id.
+          type: string
+        returned:
+          description: True if all of it has gone back.
+          type: boolean
+        revision:
+          description: The revision that it was made for.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        standing_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        uncaptured_minor:
+          description: If the imported statements have only a part of the payment, the rest. It may not be captured yet, so check that at your provider before you ask the customer for it.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    OrderRefund:
+      description: OrderRefund is a refund made with RefundOrder, or a reversal made with ReversePayment.
+      properties:
+        note:
+          description: Why the refund or its undo has moved less than was asked, which benefits it has left out for lack of a quote, and which shares cannot be spent. Empty otherwise.
+          type: string
+        other_payment_ids:
+          description: The other payments that stood when this refund of everything named one. The whole order is refunded, so refund them too.
+          items:
+            type: string
+          type: array
+        payment_amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        payment_id:
+          description: The payment that the request named, and the amount that it stated for it.
+          type: string
+        refund_id:
+          type: string
+        returned:
+          $ref: '#/components/schemas/OrderReturn'
+        reversal:
+          description: True if only the payment has gone back, so that the order's total stays.
+          type: boolean
+        shares:
+          description: What each benefit returned, sorted by key. An undone refund still lists them.
+          items:
+            $ref: '#/components/schemas/RefundShare'
+          type: array
+        spare_payment_id:
+          description: 'The payment that this refund returns in full, if the order did not need it: another one has paid for the same cart, or this one has bought nothing. Empty otherwise.'
+          type: string
+        state:
+          $ref: '#/components/schemas/OrderRefundState'
+        unmatched_line_ids:
+          description: The requested lines that no quote lists. They returned nothing.
+          items:
+            type: string
+          type: array
+      type: object
+    OrderRefundState:
+      description: OrderRefundState is the state of a refund of an order.
+      enum:
+        - ORDER_REFUND_STATE_UNSPECIFIED
+        - ORDER_REFUND_STATE_APPLIED
+        - ORDER_REFUND_STATE_WAITING
+        - ORDER_REFUND_STATE_UNDONE
+      type: string
+    OrderReturn:
+      description: OrderReturn says what a return or goodwill is worth.
+      properties:
+        fee_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        goodwill_line_id:
+          description: The line that the goodwill is for, if it names one.
+          type: string
+        lines:
+          description: The units that came back. Empty for goodwill.
+          items:
+            $ref: '#/components/schemas/RefundLine'
+          type: array
+        owed_minor:
+          description: 'What the return has added to Order.owed_minor: its price, less the fee, the benefits'' shares and any shortfall of the order. It never changes. Pay out this amount, but no more than the order still owes.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        price_minor:
+          description: Their price, or the amount of the goodwill.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    OrderStatus:
+      description: OrderStatus summarizes an order. An unpaid edit does not change the state of a paid order.
+      enum:
+        - ORDER_STATUS_UNSPECIFIED
+        - ORDER_STATUS_OPEN
+        - ORDER_STATUS_EXPIRED
+        - ORDER_STATUS_RELEASED
+        - ORDER_STATUS_PAID
+        - ORDER_STATUS_PARTLY_REFUNDED
+        - ORDER_STATUS_REFUNDED
+      type: string
+    OrderVerdict:
+      description: OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are spent and the payments that stand. Without a total, it follows the note and the refunds.
+      enum:
+        - ORDER_VERDICT_UNSPECIFIED
+        - ORDER_VERDICT_UNPAID
+        - ORDER_VERDICT_SHIP
+        - ORDER_VERDICT_UNDERPAID
+        - ORDER_VERDICT_OVERPAID
+        - ORDER_VERDICT_REFUNDED
+        - ORDER_VERDICT_REVIEW
+      type: string
+    Outcome:
+      description: Outcome is the result of an accepted command on an order's benefit. It shows the reservation immediately after that command.
+      properties:
+        amount_minor:
+          description: The amount that this command moved.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        attempt:
+          type: integer
+        benefit_key:
+          type: string
+        bucket:
+          description: bucket and entry_seq identify the ledger entry that the command wrote. entry_seq is 0 if it wrote none.
+          type: integer
+        budget:
+          type: string
+        committed_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        entry_seq:
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        expire_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        expired_minor:
+          description: The part of what returned to a wallet that had expired, and is therefore not in its balance.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        held_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        late:
+          description: True if a commit was accepted after the hold had expired.
+          type: boolean
+        order_id:
+          type: string
+        region:
+          description: Set if the command has moved nothing, because the order or charge is in this other region. Send the call there.
+          type: string
+        replayed:
+          description: |-
+            True if the command had already taken effect. This is its original result, and nothing was written.
+
+            If you send the same command twice at once, at most one of the two responses has replayed set to false.
+          type: boolean
+        reversed_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        skipped:
+          description: True if Reserve was skipped under the SKIP_BENEFIT policy because the store was unavailable. Nothing was reserved; continue without the benefit.
+          type: boolean
+        state:
+          $ref: '#/components/schemas/ReservationState'
+        time:
+          description: When the command took effect.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+      type: object
+    OverCommit:
+      description: OverCommit limits how far a commit may exceed the reserved amount. The larger of the two allowances applies. If both are zero, any excess is rejected.
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        percent:
+          type: integer
+      type: object
+    PlanPeriod:
+      enum:
+        - PLAN_PERIOD_UNSPECIFIED
+        - PLAN_PERIOD_DAY
+        - PLAN_PERIOD_WEEK
+        - PLAN_PERIOD_MONTH
+        - PLAN_PERIOD_YEAR
+      type: string
+    PricedLine:
+      description: PricedLine is a priced line of a cart.
+      properties:
+        line_id:
+          maxLength: 128
+          type: string
+        price_minor:
+          description: The price of all units together, with tax and before the listed benefits.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        quantity:
+          description: The number of units, up to 1000000000. Defaults to 1.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        shipping:
+          description: Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is refunded.
+          type: boolean
+      required:
+        - line_id
+      type: object
+    PricedLineShares:
+      description: PricedLineShares says who has paid for a line, and so gets what if all its units come back.
+      properties:
+        line:
+          $ref: '#/components/schemas/PricedLine'
+        money_minor:
+          description: The rest of the price.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        shares_minor:
+          additionalProperties:
+            example: "1250"
+            pattern: ^-?[0-9]+$
+            type: string
+          description: The shares by benefit key, each in its benefit's currency.
+          type: object
+      type: object
+    Quote:
+      description: Quote allocates a benefit to the lines of an order and to its funders.
+      properties:
+        funders:
+          description: The parties that share the cost of each line, in proportion to their weights. If empty, the budget is the only funder.
+          items:
+            $ref: '#/components/schemas/QuoteFunder'
+          type: array
+        lines:
+          description: The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount. Required, except in a cart with priced lines.
+          items:
+            $ref: '#/components/schemas/QuoteLine'
+          type: array
+        quote_id:
+          description: The quote's id in the pricing engine.
+          maxLength: 128
+          type: string
+        rounding:
+          $ref: '#/components/schemas/Rounding'
+      type: object
+    QuoteFunder:
+      properties:
+        funder_id:
+          maxLength: 128
+          type: string
+        weight:
+          description: The funder's relative share, 1 to 1000000000.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      required:
+        - funder_id
+        - weight
+      type: object
+    QuoteLine:
+      properties:
+        amount_minor:
+          description: The total benefit for all units of the line.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        line_id:
+          maxLength: 128
+          type: string
+        quantity:
+          description: The number of units, 1 to 1000000000.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      required:
+        - line_id
+        - quantity
+      type: object
+    RefundLine:
+      properties:
+        line_id:
+          maxLength: 128
+          type: string
+        quantity:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      required:
+        - line_id
+        - quantity
+      type: object
+    RefundOrderRequest:
+      properties:
+        amounts_minor:
+          additionalProperties:
+            example: "1250"
+            pattern: ^-?[0-9]+$
+            type: string
+          description: |-
+            Amounts to return to single benefits, by benefit key, such as to a gift card alone.
+
+            If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its use.
+          type: object
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        everything:
+          description: |-
+            Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout separately.
+
+            The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The lines' money is then owed only if the order has priced lines, and the request has neither payment_id nor keep_wallets. Until this refund is undone, the undo or the late report of another refund moves nothing.
+          type: boolean
+        fee_minor:
+          description: |-
+            The part of the returned lines' price that you keep, such as a restocking fee.
+
+            The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit. It stays in the order's total, and requires priced lines.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        goodwill_line_id:
+          description: |-
+            The line that the goodwill is for. A later return of that line owes that much less.
+
+            The goodwill cannot exceed what the customer has paid for the line in money. By default, all lines bear the goodwill in proportion.
+          maxLength: 128
+          type: string
+        goodwill_minor:
+          description: |-
+            An amount that you want to give back although no goods come back. The order then owes this amount.
+
+            Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined with lines, amounts_minor or everything.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        keep_wallets:
+          description: |-
+            If everything is set, leaves gift cards and store credit spent.
+
+            Use it if only the bank payment has gone back, as in a chargeback. If the request has payment_id and another payment stands, only the benefits that the named payment bought return.
+          type: boolean
+        lines:
+          description: |-
+            The units that have come back. The order's total falls by their price, each benefit gets its share back, and the order owes the rest to the customer.
+
+            On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
+          items:
+            $ref: '#/components/schemas/RefundLine'
+          type: array
+        order_id:
+          description: Your own id for the order.
+          maxLength: 128
+          type: string
+        payment_amount_minor:
+          description: |-
+            For a payout, the amount that your provider has refunded. Give the payout a refund_id of its own, so that you can undo the payout alone.
+
+            An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
+
+            On an order without priced lines, the total falls by this amount and the benefits' shares. If the request refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a partial capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until you repeat the refund with the amount.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        payment_id:
+          description: |-
+            For a payout, the payment that your provider has refunded.
+
+            A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment returns no benefit.
+          maxLength: 128
+          type: string
+        reason:
+          description: |-
+            Why you make the refund or its undo.
+
+            Only ExplainOrder and the console show the reason, and the erasure of the order's customer removes it. A repeat does not change it.
+          maxLength: 128
+          type: string
+        refund_id:
+          description: |-
+            Your id for the return, or your provider's id for the payout. It must be unique within the order.
+
+            The same id with other lines or amounts is an IDEMPOTENCY_CONFLICT.
+          maxLength: 128
+          type: string
+        undo:
+          description: |-
+            Takes back the refund with this refund_id, as after a mistaken return, a failed payout or a won dispute.
+
+            Only the order and refund ids are read. If the undo arrives first, the refund never takes effect. Money that cannot be taken back opens a case; repeat the undo to collect that money.
+          type: boolean
+      required:
+        - order_id
+        - refund_id
+      type: object
+    RefundOrderResponse:
+      properties:
+        order:
+          $ref: '#/components/schemas/Order'
+      type: object
+    RefundRequest:
+      properties:
+        amount_minor:
+          description: The amount of a partial refund. It requires refund_id.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        attempt:
+          description: The attempt number that the Hold or Charge had.
+          type: integer
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        job_id:
+          description: The id of the charge.
+          maxLength: 128
+          type: string
+        refund_id:
+          description: Identifies a partial refund of the job. Each id refunds once.
+          maxLength: 128
+          type: string
+        wallet:
+          description: Optional. Saves the server a lookup. Must match the job's wallet.
+          maxLength: 257
+          type: string
+      required:
+        - job_id
+      type: object
+    RefundResponse:
+      properties:
+        outcome:
+          $ref: '#/components/schemas/Outcome'
+      type: object
+    RefundShare:
+      description: RefundShare is one benefit's part of a refund.
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        benefit_key:
+          type: string
+        budget:
+          description: The budget or wallet that paid.
+          type: string
+        currency:
+          type: string
+      type: object
+    RefusalReason:
+      enum:
+        - REFUSAL_REASON_UNSPECIFIED
+        - REFUSAL_REASON_INVALID
+        - REFUSAL_REASON_TOO_MANY_GUESSES
+        - REFUSAL_REASON_LOGIN_REQUIRED
+        - REFUSAL_REASON_UNAVAILABLE
+        - REFUSAL_REASON_BELOW_MINIMUM
+        - REFUSAL_REASON_NOT_APPLICABLE
+        - REFUSAL_REASON_OTHER_COUPON
+        - REFUSAL_REASON_UNKNOWN_TERMS
+      type: string
+    RefusedBenefit:
+      description: RefusedBenefit is a code, a discount or store credit that a cart has left out.
+      properties:
+        code_index:
+          description: As in AppliedBenefit. The label of an invalid code is its end, because it may be a mistyped gift card.
+          type: integer
+        label:
+          type: string
+        message:
+          description: The reason as an English sentence for the shopper.
+          type: string
+        minimum_minor:
+          description: For BELOW_MINIMUM, what the goods must cost.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        reason:
+          $ref: '#/components/schemas/RefusalReason'
+      type: object
+    RegionConfirmations:
+      description: RegionConfirmations lists which other regions have applied a change to a shared budget, its limits or codes.
+      properties:
+        confirmed:
+          items:
+            type: string
+          type: array
+        unconfirmed:
+          description: These regions may still use the old value. They apply the change once they can reach a region that has it.
+          items:
+            type: string
+          type: array
+      type: object
+    ReleaseHoldRequest:
+      properties:
+        attempt:
+          description: The attempt number that the Hold or Charge had.
+          type: integer
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        job_id:
+          description: The id of the charge.
+          maxLength: 128
+          type: string
+        operation_id:
+          maxLength: 128
+          type: string
+        wallet:
+          description: Optional. Saves the server a lookup. Must match the job's wallet.
+          maxLength: 257
+          type: string
+      required:
+        - job_id
+      type: object
+    ReleaseHoldResponse:
+      properties:
+        outcome:
+          $ref: '#/components/schemas/Outcome'
+      type: object
+    ReleaseOrderRequest:
+      properties:
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        order_id:
+          description: Your own id for the order.
+          maxLength: 128
+          type: string
+        revision:
+          description: |-
+            The last revision that you have sent or received. Defaults to the order's current revision.
+
+            An order that holds a higher revision is not released. A HoldOrder up to this revision is rejected even if it arrives later.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+      required:
+        - order_id
+      type: object
+    ReleaseOrderResponse:
+      properties:
+        order:
+          $ref: '#/components/schemas/Order'
+      type: object
+    ReservationState:
+      description: ReservationState is the state of one attempt of a reservation.
+      enum:
+        - RESERVATION_STATE_UNSPECIFIED
+        - RESERVATION_STATE_NONE
+        - RESERVATION_STATE_RESERVED
+        - RESERVATION_STATE_COMMITTED
+        - RESERVATION_STATE_PARTLY_REVERSED
+        - RESERVATION_STATE_REVERSED
+        - RESERVATION_STATE_RELEASED
+        - RESERVATION_STATE_EXPIRED
+        - RESERVATION_STATE_REJECTED
+        - RESERVATION_STATE_CANCELLED
+        - RESERVATION_STATE_VOID
+      type: string
+    ReversalWallets:
+      description: ReversalWallets says what becomes of gift cards and store credit when a payment goes back.
+      enum:
+        - REVERSAL_WALLETS_UNSPECIFIED
+        - REVERSAL_WALLETS_RETURN
+        - REVERSAL_WALLETS_KEEP
+      type: string
+    ReversePaymentRequest:
+      properties:
+        amount_minor:
+          description: |-
+            The amount that has gone back. Defaults to the whole payment.
+
+            A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never count for more than the payment.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        order_id:
+          description: Your own id for the order.
+          maxLength: 128
+          type: string
+        payment_id:
+          description: The payment that has gone back. Required unless undo is set.
+          maxLength: 128
+          type: string
+        reason:
+          description: As in RefundOrder.
+          maxLength: 128
+          type: string
+        reversal_id:
+          description: The reversal's id within the order, such as that of the dispute. It must differ from the ids of the order's refunds.
+          maxLength: 128
+          type: string
+        undo:
+          description: |-
+            Takes the reversal back, as when you win a dispute.
+
+            Only the order and reversal ids are read. The undo is final for this id, and spends the benefits again only if the paid revision lacks them.
+          type: boolean
+        wallets:
+          $ref: '#/components/schemas/ReversalWallets'
+      required:
+        - order_id
+        - reversal_id
+      type: object
+    ReversePaymentResponse:
+      properties:
+        order:
+          $ref: '#/components/schemas/Order'
+      type: object
+    RiskClass:
+      description: RiskClass determines which kinds of cases freeze a budget automatically. A frozen budget rejects new reservations but still accepts commits, releases and refunds.
+      enum:
+        - RISK_CLASS_UNSPECIFIED
+        - RISK_CLASS_DEFAULT
+        - RISK_CLASS_STRICT
+      type: string
+    Rounding:
+      description: Rounding determines how a line's share of a refund is rounded to minor units.
+      enum:
+        - ROUNDING_UNSPECIFIED
+        - ROUNDING_HALF_UP
+        - ROUNDING_HALF_EVEN
+        - ROUNDING_DOWN
+        - ROUNDING_UP
+      type: string
+    ScheduledGrant:
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        expire_time:
+          description: Unset if the grant never expires.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        free:
+          description: See GrantRequest.free.
+          type: boolean
+        grant:
+          description: The idempotency key of the request that created the grant.
+          type: string
+        kinds:
+          items:
+            type: string
+          type: array
+        price_currency:
+          type: string
+        price_minor:
+          description: The price of a grant. The currency is empty if there is none.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        priority:
+          type: integer
+        start_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+      type: object
+    SellGiftCardRequest:
+      properties:
+        amount_minor:
+          description: The value of the card.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        code:
+          description: The text of a printed card. By default a code is generated.
+          maxLength: 256
+          type: string
+        currency:
+          maxLength: 12
+          type: string
+        customer:
+          description: If set, only this customer can pay with the card.
+          maxLength: 128
+          type: string
+        expire_time:
+          description: When the card ends. Without this field or expires_in, the card never ends.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        expires_in:
+          description: How long the card lasts. It cannot be combined with expire_time.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        free:
+          description: Marks a card that you give away. Reports count all other cards as bought.
+          type: boolean
+        idempotency_key:
+          description: Identifies the sale, and names the card's grant.
+          maxLength: 128
+          type: string
+        notice:
+          description: See GrantRequest.notice.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        price_currency:
+          maxLength: 12
+          type: string
+        price_minor:
+          description: What the card sells for, if not its amount; see GrantRequest.price_minor.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        wallet:
+          description: The name of the card's new wallet. By default it is derived from idempotency_key.
+          maxLength: 257
+          type: string
+      required:
+        - idempotency_key
+        - amount_minor
+        - currency
+      type: object
+    SellGiftCardResponse:
+      properties:
+        code:
+          description: The card's code. Anyone who knows the code can spend the card, so do not log it.
+          type: string
+        code_id:
+          description: The id under which events and logs name the code.
+          type: string
+        replayed:
+          description: True if the request had already taken effect.
+          type: boolean
+        wallet:
+          $ref: '#/components/schemas/Wallet'
+        warning:
+          description: See GrantResponse.warning.
+          type: string
+      type: object
+    SettleRequest:
+      properties:
+        amount_minor:
+          description: The actual cost. 0 releases the hold and records that the job was delivered at no cost.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        attempt:
+          description: The attempt number that the Hold or Charge had.
+          type: integer
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        job_id:
+          description: The id of the charge.
+          maxLength: 128
+          type: string
+        operation_id:
+          description: 'Distinguishes multiple settlements of one job. Settlements without an id share one idempotency key: the same values are a replay, and different values are a conflict.'
+          maxLength: 128
+          type: string
+        partial:
+          description: If true, the remainder stays held for further settlements.
+          type: boolean
+        wallet:
+          description: Optional. Saves the server a lookup. Must match the job's wallet.
+          maxLength: 257
+          type: string
+      required:
+        - job_id
+      type: object
+    SettleResponse:
+      properties:
+        outcome:
+          $ref: '#/components/schemas/Outcome'
+      type: object
+    StoreCredit:
+      description: StoreCredit is a payout into a wallet.
+      properties:
+        amount_minor:
+          description: |-
+            The granted amount, less what was voided.
+
+            A grant above what the order owes is rejected, and its wallet must be in the order's region. It needs the role and approvals of any grant, and reports count it as refunded. A void makes the order owe the amount again, and is impossible once the order is archived.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        grant:
+          description: The idempotency key of the grant.
+          type: string
+        wallet:
+          type: string
+      type: object
+    Wallet:
+      properties:
+        balance_minor:
+          description: The available balance, which is the sum of the wallet's entries. A negative balance is owed.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        bought_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        create_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        currency:
+          type: string
+        debt_minor:
+          description: The amount owed. Grants restricted to certain kinds of jobs do not repay debt, so a wallet can have debt and a positive balance at the same time.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        expire_time:
+          description: When the last credits expire or have expired, which is the end of a gift card. Unset if some never do.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        expiring_minor:
+          description: The available credits that expire, such as free trials and a plan's allowance.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        free_minor:
+          description: The available credits that were granted as free, and all others.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        granted_minor:
+          description: The total granted, less withdrawn and expired credits.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        grants:
+          description: The wallet's grants in spending order. Credits that belong to no grant are spent last.
+          items:
+            $ref: '#/components/schemas/WalletGrant'
+          type: array
+        held_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        limits:
+          description: The names of the limits that apply to spending from this wallet.
+          items:
+            type: string
+          type: array
+        merged_into:
+          description: The wallet that this one was merged into.
+          type: string
+        more_grants:
+          description: True if grants lists only those that are spent next. GetWallet always lists all.
+          type: boolean
+        packs:
+          description: The grants that have a price and unspent credits, oldest first, including those in the general balance. Only GetWallet lists them.
+          items:
+            $ref: '#/components/schemas/WalletPack'
+          type: array
+        permanent_minor:
+          description: The available credits that never expire.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        plans:
+          items:
+            $ref: '#/components/schemas/WalletPlan'
+          type: array
+        policy:
+          $ref: '#/components/schemas/WalletPolicy'
+        scheduled_grants:
+          description: Grants that have not started. They are not part of the balance.
+          items:
+            $ref: '#/components/schemas/ScheduledGrant'
+          type: array
+        spendable_minor:
+          description: The most that a charge without a kind can spend now, including the overdraft.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        spent_minor:
+          description: The total charged, less refunds.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        state:
+          $ref: '#/components/schemas/BudgetState'
+        wallet:
+          type: string
+      type: object
+    WalletGrant:
+      properties:
+        entry_seq:
+          description: The sequence number of the entry that created the grant. The grant's other entries refer to it.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        expire_time:
+          description: Unset if the grant never expires.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        free:
+          description: See GrantRequest.free.
+          type: boolean
+        grant:
+          description: The idempotency key of the request that created the grant.
+          type: string
+        kinds:
+          description: The grant pays only for jobs whose "kind" attribute is in this list. If empty, it pays for any job.
+          items:
+            type: string
+          type: array
+        left_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        priority:
+          type: integer
+      type: object
+    WalletLifetime:
+      description: WalletLifetime sums all entries of a wallet. An idle wallet's renewal or expiry counts once it is booked, within 15 minutes.
+      properties:
+        expired_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        face_value_minor:
+          description: 'The credits that were granted to this wallet itself: face_value - removed - spent + refunded - expired = Wallet.balance_minor + Wallet.held_minor.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        granted_minor:
+          description: The credits that the wallet has received, less those that were voided, withdrawn or transferred. Unlike Wallet.granted_minor, it includes those that have expired.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        price_currency:
+          type: string
+        price_minor:
+          description: What the grants have sold for. The currency is empty if the wallet had credits before it recorded prices.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        refunded_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        removed_minor:
+          description: What was voided, withdrawn or transferred, less what has come from other wallets.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        spent_minor:
+          description: The total charged, before refunds.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    WalletPack:
+      description: WalletPack is credits with their price. After a transfer, the amount and the price are those of the transferred part.
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        grant:
+          description: Empty for the grants beyond 1,000 without terms, which share one average price.
+          type: string
+        left_minor:
+          description: The credits that are neither spent nor held.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        price_currency:
+          type: string
+        price_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        start_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+      type: object
+    WalletPlan:
+      description: WalletPlan is a recurring grant. SetPlanRequest describes its terms.
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        anchor_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        end_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        free:
+          description: See GrantRequest.free.
+          type: boolean
+        grant:
+          description: 'The grant of the current period: the plan''s name and the local date on which it was granted, such as "pro/2026-03-03". Further grants of one date end in ".2", ".3" and so on. Empty before the first period.'
+          type: string
+        kinds:
+          items:
+            type: string
+          type: array
+        next_grant_time:
+          description: Unset if the plan grants nothing more.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        period:
+          $ref: '#/components/schemas/PlanPeriod'
+        plan:
+          type: string
+        price_currency:
+          type: string
+        price_minor:
+          description: The price of a grant. The currency is empty if there is none.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        priority:
+          type: integer
+        rollover_cap_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        short_period_end_time:
+          description: Set if a change of the anchor or period has left a short period. The plan then grants its full amount at next_grant_time, and again at this time.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        time_zone:
+          type: string
+      type: object
+    WalletPolicy:
+      properties:
+        alert_below_minor:
+          description: Emits budget.threshold_reached when the balance falls below this amount, or is below a new one. Between two grants, holds and spending each cause at most one event. 0 disables the alert.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        debt_cap_minor:
+          description: How far below zero the cost of delivered work may take the balance. Must be at least overdraft_minor.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        late_settle:
+          $ref: '#/components/schemas/LateCommit'
+        max_lifetime:
+          description: The maximum lifetime of a hold, including extensions. Defaults to 7 days.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        over_commit:
+          $ref: '#/components/schemas/OverCommit'
+        overdraft_minor:
+          description: How far below zero charges, holds and settlements may take the balance.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        refund_grace:
+          description: How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        settle_into_debt:
+          description: If true, a settlement above its hold may take the balance down to debt_cap_minor, while new work stays within overdraft_minor. A late settlement may then exceed its hold too. over_commit limits both.
+          type: boolean
+      type: object
+  securitySchemes:
+    token:
+      description: Required if the server has authentication enabled.
+      scheme: bearer
+      type: http
+info:
+  description: A ledger for promotion budgets, user credits and other money-like benefits. Each call is a POST of a JSON object. Amounts are in minor units, and 64-bit integers are strings. A retry with the same key and values takes effect once.
+  license:
+    name: Apache-2.0
+    url: https://www.apache.org/licenses/LICENSE-2.0
+  title: Coffer
+  version: "1"
+openapi: 3.0.3
+paths:
+  /coffer.v1.BudgetService/CreateBudget:
+    post:
+      description: |-
+        CreateBudget creates a campaign, which pays for the discounts of one promotion. The campaign is empty until you call FundBudget.
+
+        Repeating the call with the same values changes nothing. The same name with other values is an IDEMPOTENCY_CONFLICT.
+      operationId: createBudget
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CreateBudgetRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CreateBudgetResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: CreateBudget
+      tags:
+        - Campaigns
+  /coffer.v1.BudgetService/FundBudget:
+    post:
+      description: |-
+        FundBudget adds money to a campaign. Orders get the campaign's discounts only while its money lasts.
+
+        The money is spread evenly over the campaign's buckets.
+      operationId: fundBudget
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/FundBudgetRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/FundBudgetResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: FundBudget
+      tags:
+        - Campaigns
+  /coffer.v1.CouponService/CreateCode:
+    post:
+      description: |-
+        CreateCode creates a code that shoppers can type, such as SAVE10. State the discount in terms.payload, and name the campaign that pays for it.
+
+        Repeating the call with the same values returns the same code.
+
+        A caller with the role service may create only generated codes for wallets. It may create any wallet's first code, and further codes for a wallet that it has created and that has no revoked or paused code.
+
+        Once a shared code has ended or is revoked, you can create its text again with another budget or other terms. The new code has its own ID and counts.
+      operationId: createCode
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CreateCodeRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CreateCodeResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: CreateCode
+      tags:
+        - Campaigns
+  /coffer.v1.CreditService/CreateWallet:
+    post:
+      description: |-
+        CreateWallet creates an empty wallet for one customer's usage credits or store credit. Add credits with Grant.
+
+        Repeating the call with the same values changes nothing. The same name with other values is an IDEMPOTENCY_CONFLICT.
+      operationId: createWallet
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CreateWalletRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CreateWalletResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: CreateWallet
+      tags:
+        - Credits
+  /coffer.v1.CreditService/GetWallet:
+    post:
+      description: GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
+      operationId: getWallet
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetWalletRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/GetWalletResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: GetWallet
+      tags:
+        - Credits
+  /coffer.v1.CreditService/Grant:
+    post:
+      description: |-
+        Grant adds credits to a wallet. Call it once the customer has paid, with the payment's id as idempotency_key. State the price too, because Coffer computes your revenue from it.
+
+        Credits with an expiry, a priority or kinds are tracked as a separate grant. Such grants are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
+      operationId: grant
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GrantRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/GrantResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Grant
+      tags:
+        - Credits
+  /coffer.v1.CreditService/Hold:
+    post:
+      description: |-
+        Hold sets credits aside for a piece of work, so that other work cannot spend them. Hold the most that the work can cost, and start only if the call succeeds. Afterwards call Settle, or ReleaseHold if the work has failed.
+
+        A hold that expires bills nothing. A rejection for insufficient credit is final even after a top-up, so try again with a new job_id or the next attempt.
+
+        To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
+      operationId: hold
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/HoldRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/HoldResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Hold
+      tags:
+        - Credits
+  /coffer.v1.CreditService/Refund:
+    post:
+      description: |-
+        Refund gives the credits of a charge back to the wallet. To refund work that was delivered, state an amount and a refund_id. Such a refund is final.
+
+        Without an amount, the call reports that the work has failed, and returns the whole charge at most once. After Charge, send that call on every failure. It is rejected with JOB_DELIVERED if the work's success was reported first.
+      operationId: refund
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/RefundRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RefundResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Refund
+      tags:
+        - Credits
+  /coffer.v1.CreditService/ReleaseHold:
+    post:
+      description: |-
+        ReleaseHold returns held credits to the wallet, so that the customer pays nothing. Call it when the work has failed.
+
+        If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
+      operationId: releaseHold
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ReleaseHoldRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ReleaseHoldResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ReleaseHold
+      tags:
+        - Credits
+  /coffer.v1.CreditService/SellGiftCard:
+    post:
+      description: |-
+        SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the card, send its code to HoldCart.
+
+        The call creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again, but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
+      operationId: sellGiftCard
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/SellGiftCardRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SellGiftCardResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: SellGiftCard
+      tags:
+        - Campaigns
+  /coffer.v1.CreditService/Settle:
+    post:
+      description: |-
+        Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer answers: the customer pays only once.
+
+        A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held credits still pay if their grant has expired meanwhile.
+
+        A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
+      operationId: settle
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/SettleRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SettleResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Settle
+      tags:
+        - Credits
+  /coffer.v1.ReservationService/CommitOrder:
+    post:
+      description: |-
+        CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds. Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the response's verdict is ORDER_VERDICT_SHIP.
+
+        After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is 0. Without paid, the call spends the whole revision or is rejected.
+
+        If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that has since expired, or a code that was revoked.
+
+        A repeat spends nothing more, and returns the order's current verdict.
+      operationId: commitOrder
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CommitOrderRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CommitOrderResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: CommitOrder
+      tags:
+        - Checkout
+  /coffer.v1.ReservationService/GetOrder:
+    post:
+      description: |-
+        GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to find out whether to ship and what you still owe.
+
+        An unknown order is rejected with RESERVATION_NOT_FOUND.
+      operationId: getOrder
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetOrderRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/GetOrderResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: GetOrder
+      tags:
+        - Checkout
+  /coffer.v1.ReservationService/HoldCart:
+    post:
+      description: |-
+        HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the cart changes, with all its lines and codes. A code or discount that cannot be used is left out, and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
+
+        An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is rejected with ORDER_PAID.
+
+        Each call renews the holds. If the result has not changed, the cart keeps its revision. The call that arrives last sets the cart, so stop retrying a cart once you have sent a newer cart.
+
+        A payment for an earlier revision, or after the holds have ended, still spends what that revision has promised, as far as the funds allow.
+      operationId: holdCart
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/HoldCartRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/HoldCartResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: HoldCart
+      tags:
+        - Checkout
+  /coffer.v1.ReservationService/RefundOrder:
+    post:
+      description: |-
+        RefundOrder reports that goods have come back, or that you have refunded money. First report the return, with its lines: campaigns and gift cards get their shares back, and the response says what you owe the customer. Refund that amount at your provider. Then report the payout in a second call, with payment_id and payment_amount_minor.
+
+        Each refund id takes effect once, and a rejected refund moves nothing. Credits return to the grants that paid, the last grant first, and keep their expiry.
+
+        An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
+
+        Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without lines, the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
+      operationId: refundOrder
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/RefundOrderRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RefundOrderResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: RefundOrder
+      tags:
+        - Checkout
+  /coffer.v1.ReservationService/ReleaseOrder:
+    post:
+      description: |-
+        ReleaseOrder cancels an unpaid order, and returns the held money to its campaigns and gift cards. An abandoned cart or a declined bank card needs no call, because holds expire.
+
+        The holds return even if a payment is in flight.
+
+        The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call RefundOrder and set everything.
+      operationId: releaseOrder
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ReleaseOrderRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ReleaseOrderResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ReleaseOrder
+      tags:
+        - Checkout
+  /coffer.v1.ReservationService/ReversePayment:
+    post:
+      description: |-
+        ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback, a cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is back, the discounts that it bought return to their campaigns, unless other payments cover the order. You decide whether gift cards and store credit return too.
+
+        A reversal that arrives before its payment waits for that payment. If the payment bought an edit of the order, the earlier revision applies again.
+
+        If the order has no other payment, its verdict is UNDERPAID while a gift card or store credit stays spent. Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid first.
+
+        If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid out in full opens a case, because the customer has the money twice.
+
+        If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then counts as gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected with FACT_ILLEGAL_STATE while the request for approval is open.
+      operationId: reversePayment
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ReversePaymentRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ReversePaymentResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ReversePayment
+      tags:
+        - Checkout
+security:
+  - token: []
+servers:
+  - description: coffer dev
+    url: http://127.0.0.1:7420
+tags:
+  - description: Checkout
+    name: Checkout
+  - description: Campaigns and gift cards
+    name: Campaigns
+  - description: Usage credits
+    name: Credits
