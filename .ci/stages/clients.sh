@@ -40,4 +40,4 @@ step "the Vendure plugin" vendure
 step "careless shoppers use the README's program and the Stripe handler" careless_shoppers
 step "the Python client" python_client
 step "the Go examples for other engines" examples
-step "the manual's site: links and search" site
+step "the manual's site: links, search, tabs and widths" site

@@ -2,6 +2,8 @@
 import { copyFileSync, readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { type DefaultTheme, defineConfig, type MarkdownRenderer, type SiteConfig } from "vitepress";
+import { searchOptions } from "./search.js";
+import { tabs } from "./tabs.js";
 
 const repository = "https://github.com/coffer-ledger/coffer";
 const base = process.env.DOCS_BASE ?? "/";
@@ -11,6 +13,7 @@ const docs = new URL("..", import.meta.url);
 const apiFiles: Record<string, string> = {
   "proto/gen/openapi/reference.html": "api.html",
   "proto/gen/openapi/openapi.yaml": "openapi.yaml",
+  "proto/gen/openapi/everyday.yaml": "everyday.yaml",
 };
 
 function sidebar(): DefaultTheme.SidebarItem[] {
@@ -32,8 +35,9 @@ function resolveLinks(md: MarkdownRenderer): void {
       }
 
       const path = posix.join("docs", posix.dirname(state.env.relativePath), href);
-      if (path in apiFiles) {
-        token.attrSet("href", base + apiFiles[path]);
+      const [file] = path.split("#");
+      if (file in apiFiles) {
+        token.attrSet("href", base + path.replace(file, apiFiles[file]));
         token.attrSet("target", "_self"); // leaves the site's router
       } else if (!path.startsWith("docs/")) {
         token.attrSet("href", `${repository}/blob/main/${path}`);
@@ -61,11 +65,16 @@ export default defineConfig({
   base,
   rewrites: { "README.md": "index.md" },
   ignoreDeadLinks: "localhostLinks",
-  markdown: { anchor: { slugify }, attrs: { disable: true }, config: resolveLinks },
+  markdown: { anchor: { slugify }, attrs: { disable: true }, config: (md) => md.use(resolveLinks).use(tabs) },
   themeConfig: {
-    nav: [{ text: "API reference", link: "/api.html", target: "_self" }, { text: "Source", link: repository }],
+    nav: [
+      { text: "API reference", link: "/api.html", target: "_self" },
+      { text: "OpenAPI", link: "/everyday.yaml", target: "_self" },
+      { text: "Source", link: repository },
+    ],
+    aside: false,
     sidebar: sidebar(),
-    search: { provider: "local" },
+    search: { provider: "local", options: searchOptions },
   },
   buildEnd: copyApiFiles,
 });
