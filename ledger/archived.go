@@ -30,7 +30,7 @@ func archivedAdvice(isJob bool) string {
 	if isJob {
 		return "read it from the archive (coffer archive read); to refund it, grant credits with a key that names the job (coffer wallet grant)"
 	}
-	return "read it from the archive (coffer archive read); to refund it, fund its budget with a key that names the order (coffer budget fund)"
+	return "read it from the archive (coffer archive read); to refund it, fund its budget with a key that names the order (coffer campaign fund)"
 }
 
 // Archived returns the rejection for any command on an archived reservation, which is immutable.

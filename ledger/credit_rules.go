@@ -38,7 +38,7 @@ func plainCannotEnd(name string) *Rejection {
 }
 
 func tooOldToVoid(name string) *Rejection {
-	return grantStateRejection(name, "is too old for the wallet to know how much of it expired", "take the amount with a defund (coffer budget defund)")
+	return grantStateRejection(name, "is too old for the wallet to know how much of it expired", "take the amount with a defund (coffer wallet defund)")
 }
 
 func exceedsGrant(c *Command, available int64) *Rejection {

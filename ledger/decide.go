@@ -124,7 +124,7 @@ func illegalState(c *Command, a *Attempt, requiredState string) Decision {
 	refundable := a.State.refundable()
 	switch {
 	case c.Op == OpRelease && refundable && c.Key.IsJob() && !a.Delivered():
-		r.Instead = "refund the job instead (coffer job refund)"
+		r.Instead = "refund the charge instead (coffer charge refund)"
 	case c.Op == OpRelease && refundable && !c.Key.IsJob():
 		r.Instead = "refund the committed amount (coffer order refund)"
 	case c.Op == OpReverse && a.State == StateReserved && a.Edit() != nil:

@@ -31,7 +31,7 @@ func (format4Rules) defund(v *BudgetView, c *Command) BudgetDecision {
 
 func (format4Rules) void(v *BudgetView, c *Command) BudgetDecision {
 	if into := v.Buckets[0].MergedInto(); !into.IsZero() {
-		const advice = "take an amount from that wallet (coffer wallet void --amount, or coffer budget defund)"
+		const advice = "take an amount from that wallet (coffer wallet void --amount, or coffer wallet defund)"
 		return BudgetDecision{Rejection: grantStateRejection(c.Terms.Name, "has moved to wallet "+into.String(), advice)}
 	}
 	if c.Amount != 0 {

@@ -38,7 +38,7 @@ func (l *Limit) checkAlerts() *Rejection {
 	// The usage of a global limit is divided into shares, and no command knows their sum.
 	if len(l.AlertPercents) > 0 && len(l.By) == 0 {
 		r := Invalid(field, fmt.Sprint(l.AlertPercents[0]), "none for a global limit", "requires an attribute in by")
-		r.Instead = "set an alert on the budget (coffer budget update --alert-spent)"
+		r.Instead = "set an alert on the budget (coffer campaign update --alert-spent)"
 		return r
 	}
 	return nil

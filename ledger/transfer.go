@@ -131,7 +131,7 @@ func (b *Budget) checkTransfer(c *Command) *Rejection {
 	r := &Rejection{Code: WrongRegion, Field: field, Value: Excerpt(region), Limit: b.Policy.Region, Message: "is not the local region of " + b.label()}
 	if b.Policy.Region == "" {
 		r.Message = "is not a region of " + b.label() + ", which is a single-region budget"
-		r.Instead = "set the budget's region first (coffer budget update --region)"
+		r.Instead = "set the budget's region first (coffer campaign update --region)"
 	}
 	return r
 }

@@ -166,7 +166,7 @@ func TestYearsOfOrders(t *testing.T) {
 		late := &cofferv1.NewFact{Source: "bank", EventId: "chargeback", OrderId: "o8", Kind: refunded, ReferenceId: "r", Lines: []*cofferv1.FactLine{line(100)}}
 		w.submit(late)
 		cases, err := w.client.ListCases(ctx, &cofferv1.ListCasesRequest{OrderId: "o8"})
-		if err != nil || len(cases.GetCases()) != 1 || !strings.Contains(w.fact(late).GetReason(), "coffer budget fund") {
+		if err != nil || len(cases.GetCases()) != 1 || !strings.Contains(w.fact(late).GetReason(), "coffer campaign fund") {
 			t.Errorf("a chargeback after the order has left: %v, %v, %v", w.fact(late), cases, err)
 		}
 		w.ok(w.client.Commit(ctx, commit("kept")))

@@ -60,7 +60,7 @@ func TestChargebackOfAnArchivedOrderIsACase(t *testing.T) {
 		}
 		if lines == nil {
 			res, err := w.client.GetCase(t.Context(), "REFUND_NOT_REVERSED/o/coupon:A")
-			if err != nil || res.GetRepair() != nil || !strings.Contains(res.GetCase().GetEvidence(), "coffer budget fund") {
+			if err != nil || res.GetRepair() != nil || !strings.Contains(res.GetCase().GetEvidence(), "coffer campaign fund") {
 				t.Errorf("the case is %v, %v", res, err)
 			}
 			w.report("p", "dispute", failed)

@@ -77,7 +77,7 @@ func (s *budgetService) remoteShare(ctx context.Context, field, name string, sha
 	if i < 0 {
 		return remote, region.Share{}, &ledger.Rejection{
 			Code: ledger.WrongRegion, Field: field, Value: name, Message: "has not reported a share of the budget",
-			Instead: "create the budget there (coffer budget create --region " + name + "), and check that the region responds (coffer region list)",
+			Instead: "create the budget there (coffer campaign create --region " + name + "), and check that the region responds (coffer region list)",
 		}
 	}
 	return remote, shares[i+1], nil

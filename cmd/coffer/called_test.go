@@ -37,7 +37,7 @@ func TestProposalsNameTheProgram(t *testing.T) {
 		{[]string{"order", "cancel", "o", "b"}, []string{"coffer: cancel is not a command of ./coffer order; did you mean ./coffer order release?\ntry: ./coffer order release o b\n"}},
 		{[]string{"fact", "list", "--server", s.url}, []string{"pending facts: ./coffer fact list --state pending"}},
 		{[]string{"events", "sinks", "rewind", "--help"}, []string{"Usage: ./coffer events sinks rewind <sink>", "\n    ./coffer events sinks rewind shop --since 2h\n"}},
-		{[]string{"--help"}, []string{`Start with "./coffer demo"`, "cancel  ", "order release"}},
+		{[]string{"--help"}, []string{`"./coffer demo"`, `"./coffer help all"`}},
 		{[]string{"cluster", "drain", "n9", "--server", s.url}, []string{"./coffer cluster status lists the nodes"}}, // this hint comes from the server
 	} {
 		var out bytes.Buffer

@@ -338,7 +338,9 @@ func TestSeveralWithoutIDs(t *testing.T) {
 // checkAudit checks that an audit examined some data and passed.
 func checkAudit(t *testing.T, out string) {
 	t.Helper()
-	if !strings.HasSuffix(out, "\naudit: ok\n") || strings.Count(out, "\n") < 8 {
+	counted := regexp.MustCompile(`(?m)^\d\d+ of \d+ checks passed$`).MatchString(out)
+	listed := strings.Count(out, "\n") >= 8 // by the binaries of earlier releases
+	if !strings.HasSuffix(out, "\naudit: ok\n") || !counted && !listed {
 		t.Errorf("audit does not end with ok, or checked nothing:\n%s", out)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestWalletsAndJobs(t *testing.T) {
@@ -187,4 +188,15 @@ func TestRefundByLine(t *testing.T) {
 	s.cli(t, "order", "commit", "o2", "b", "--amount", "10.00", "--quote", file)
 	contains(t, s.cli(t, "order", "reverse", "o2", "b", "--refund", "r1", "--line", "A", "--quantity", "3"), "10.00", " REVERSED")
 	checkAudit(t, s.cli(t, "audit"))
+}
+
+func TestVoidOfAGrantThatHasNotStarted(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	s.cli(t, "wallet", "create", "w", "--currency", "USD")
+	s.cli(t, "wallet", "grant", "w", "--amount", "5", "--key", "now")
+	s.cli(t, "wallet", "grant", "w", "--amount", "7", "--key", "later", "--starts", time.Now().AddDate(0, 1, 0).Format(time.RFC3339))
+
+	contains(t, s.cli(t, "wallet", "void", "w", "later"), "grant later voided, the balance is unchanged\n")
+	contains(t, s.cli(t, "wallet", "void", "w", "now"), "grant now voided, 5.00 USD removed\n")
 }

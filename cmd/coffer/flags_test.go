@@ -71,7 +71,7 @@ func TestUnknownCommands(t *testing.T) {
 		"queue status":                 "status is not a command of coffer queue; did you mean coffer queue stats?\ntry: coffer queue stats\n",
 		"budget --colour":              "unknown flag --colour",
 		"foo":                          "foo is not a command of coffer",
-		"nothing list":                 "(allowed: dev, demo, clock, campaign, code, limit, wallet, card, order, job, queue, events, import, usage, payment, fact, saga, report, export, case, approval, customer, reconcile, statement, ledger, audit, serve, health, token, key, cluster, region, store, archive, expiry, login, logout, bench, version, completion)",
+		"nothing list":                 "(allowed: dev, demo, serve, campaign, code, limit, card, order, wallet, charge, report, export, reconcile, case, approval, audit, events, import, usage, statement, customer, ledger, token, key, login, logout, health, cluster, store, archive, expiry, region, payment, fact, saga, queue, clock, bench, version, completion)",
 		"budget get":                   "coffer: missing arguments: <budget>\ntry: coffer campaign get --help",
 		"order list --state reserved":  "specify a budget or wallet, or pass --attribute",
 		"order reclaim":                "missing arguments: <order> <benefit>",
@@ -181,7 +181,7 @@ func TestHelpShowsDefaults(t *testing.T) {
 	contains(t, must(t, "serve", "--help"), "--print-config", cfg.Store, cfg.Listen)
 	contains(t, must(t, "budget", "create", "--help"), "--over-percent=10")
 	contains(t, must(t, "dev", "--help"), "coffer-dev-data", "127.0.0.1:7420")
-	contains(t, must(t, "--help"), "Exit codes: 0 success, 1 rejected or failed, 2 usage error", "--version")
+	contains(t, must(t, "help", "all"), "Exit codes: 0 success, 1 rejected or failed, 2 usage error", "--version")
 	if must(t, "--version") != must(t, "version") {
 		t.Error("--version and version differ")
 	}

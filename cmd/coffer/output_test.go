@@ -138,7 +138,7 @@ func TestAuditTable(t *testing.T) {
 	for _, verbose := range []bool{false, true} {
 		var out bytes.Buffer
 		display.AuditTable((&cli.Context{Screen: terminal.Screen{Out: &out}}), r, verbose)
-		contains(t, out.String(), "nothing is lost", "bad: row 7", "audit: FAILED")
+		contains(t, out.String(), "nothing is lost", "1 of 2 checks passed", "bad: row 7", "audit: FAILED")
 		if strings.Contains(out.String(), "all is well") != verbose {
 			t.Errorf("verbose %t:\n%s", verbose, out.String())
 		}
@@ -147,6 +147,10 @@ func TestAuditTable(t *testing.T) {
 	serve(t, dir).end(t)
 	out := must(t, "audit", "--store", dir)
 	tidy(t, out)
+	checkAudit(t, out)
+	if lines := strings.Count(out, "\n"); lines != 3 {
+		t.Errorf("a passing audit prints %d lines, want 3:\n%s", lines, out)
+	}
 	if verbose := must(t, "audit", "--verbose", "--store", dir); strings.Contains(out, "invariant") || !strings.Contains(verbose, "invariant") {
 		t.Errorf("audit:\n%s\naudit --verbose:\n%s", out, verbose)
 	}

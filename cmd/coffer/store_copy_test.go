@@ -136,11 +136,11 @@ func TestCopyKeepsEveryKindOfRow(t *testing.T) {
 // copyThroughEngines moves a ledger from engine to engine, and returns its rows.
 func copyThroughEngines(t *testing.T, from string) map[string]string {
 	t.Helper()
-	audit, rows := must(t, "audit", "--store", from), tableRows(t, from)
+	audit, rows := must(t, "audit", "--verbose", "--store", from), tableRows(t, from)
 	checkAudit(t, audit)
 	for _, to := range engineTour(t) {
 		t.Log(must(t, "store", "copy", from, to, "--silence", "1ms"))
-		if got := must(t, "audit", "--store", to); got != audit {
+		if got := must(t, "audit", "--verbose", "--store", to); got != audit {
 			t.Errorf("the audit of %s:\n%s\nwant:\n%s", to, got, audit)
 		}
 		if got := tableRows(t, to); !maps.Equal(got, rows) {

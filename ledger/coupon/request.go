@@ -213,7 +213,7 @@ func (c *Code) checkRegions(b *ledger.Budget) *ledger.Rejection {
 		return ledger.Invalid("all_regions", "true", "a shared code", "is set for a unique code or a gift card, which stays in one region")
 	case b.Policy.Region == "":
 		r := ledger.Invalid("all_regions", "true", "a code of a shared budget", "is set, but no other region shares budget "+b.ID.String())
-		r.Instead = "set the budget's region first (coffer budget update --region)"
+		r.Instead = "set the budget's region first (coffer campaign update --region)"
 		return r
 	}
 	return nil

@@ -66,7 +66,7 @@ func (w *whole) lacksReturn() bool {
 // returnsDiffer has no repair. 36 of 90 are paid out, and a refund of everything would record the other 54 as paid too.
 func (w *whole) returnsDiffer() finding {
 	const format = "the order file says that the order was refunded, with %s of %s paid out, but %s; " +
-		"enter any missing return (coffer order refund), and pay out what the order then owes"
+		"enter any missing return (coffer order return), and pay out what the order then owes"
 
 	l := w.File
 	evidence := fmt.Sprintf(format, w.fileMoney(l.Refunded), w.fileMoney(l.Paid), w.describeGiven())
@@ -104,7 +104,7 @@ func (w *whole) compareRefunded() finding {
 	// The goods are back, and the bank has yet to pay the 40. The repair would record them as paid, and nobody would owe them.
 	wouldOwe := w.account.Returns.HasLines && w.account.Settled.Amount > 0
 	if wouldOwe && w.saysNothingPaidOut() {
-		evidence += "; the file has no payout, so enter the return (coffer order refund ORDER --refund ID --all), and pay out what the order then owes"
+		evidence += "; the file has no payout, so enter the return (coffer order return ORDER --refund ID --all), and pay out what the order then owes"
 		repair = nil
 	}
 	return finding{w.casesOf(casefile.RefundNotReversed, w.spent(), w.account.Total, evidence), repair}

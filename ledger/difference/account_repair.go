@@ -175,7 +175,7 @@ func (w *whole) proposeRelease() *proposal {
 func (w *whole) proposeRefund() *proposal {
 	text := fmt.Sprintf("record that the customer has all the money of order %s back, and return %s", w.ID, describeStakes(w.spent()))
 	if w.account.Returns.HasLines && w.account.Settled.Amount > 0 {
-		text += "; if the money is still to be paid out, enter the return instead (coffer order refund --all)"
+		text += "; if the money is still to be paid out, enter the return instead (coffer order return --all)"
 	}
 	return w.proposeReturn(ledger.RefundRequest{Everything: true}, text)
 }

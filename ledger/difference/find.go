@@ -80,7 +80,7 @@ func (f *finder) add(kind casefile.Kind, b *benefit, amount int64, format string
 			amount -= reported
 			evidence += fmt.Sprintf("; the amount excludes %s reported in FACT_EXCEPTION cases", b.money(reported))
 		}
-		evidence += "; the order is archived, so correct the budget manually (coffer budget fund) and close this case"
+		evidence += "; the order is archived, so correct the budget manually (coffer campaign fund) and close this case"
 	}
 
 	f.out = append(f.out, casefile.Case{

@@ -32,7 +32,7 @@ func (p *planner) planDebt(f *Row) Verdict {
 		v.State, v.Reason, v.Stake = Applied, "the order no longer owes this amount", Stake{}
 	default:
 		owed, currency := h.Owing.Reported, h.Funding().Accounted().Price.Currency
-		v.Reason = fmt.Sprintf("order %s owes its customer %s; pay that out and report it, or grant store credit", excerpt(f.Order), money.Text(owed, currency))
+		v.Reason = fmt.Sprintf("order %s owes its customer %s; pay that out and report it (coffer order payout), or grant store credit", excerpt(f.Order), money.Text(owed, currency))
 		v.Stake = Stake{}
 		v.Stake.add(owed, currency)
 	}

@@ -40,7 +40,7 @@ func (o *Order) CheckCredit(grant *ledger.Command) *ledger.Rejection {
 		return &ledger.Rejection{
 			Code: ledger.RefundExceedsPaid, Field: "amount_minor", Value: fmt.Sprint(grant.Amount), Limit: fmt.Sprint("up to ", a.Owed),
 			Currency: grant.Currency, Requested: grant.Amount, Available: a.Owed,
-			Message: "exceeds what order " + ledger.Excerpt(o.ID) + " owes", Instead: "enter the return first (coffer order refund), or grant less",
+			Message: "exceeds what order " + ledger.Excerpt(o.ID) + " owes", Instead: "enter the return first (coffer order return), or grant less",
 		}
 	}
 	return nil

@@ -37,7 +37,7 @@ func checkCredit(c *ledger.Command, o *rows.Order) *ledger.Rejection {
 		return &ledger.Rejection{
 			Code: ledger.Gone, Field: "grant", Value: ledger.Excerpt(c.NamedGrant()),
 			Message: "is store credit for order " + ledger.Excerpt(o.ID) + ", which is archived and cannot owe it again",
-			Instead: "take the amount out of the wallet (coffer budget defund), and settle with the customer yourself",
+			Instead: "take the amount out of the wallet (coffer wallet defund), and settle with the customer yourself",
 		}
 	}
 	return nil

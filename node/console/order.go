@@ -34,7 +34,7 @@ func showOrder(v *visit) (*page, error) {
 	d := newOrderPage(res)
 	p := &page{Title: "Order " + id, Area: "Orders", Name: "order", Data: d, CLI: "coffer order explain " + shellQuote(id)}
 	if d.IsCharge {
-		p.Title, p.CLI = "Charge "+id, "coffer job explain "+shellQuote(id)
+		p.Title, p.CLI = "Charge "+id, "coffer charge explain "+shellQuote(id)
 		return p, nil
 	}
 

@@ -34,6 +34,8 @@ func Rename(app *kong.Application, name, typed string) *strings.Replacer {
 }
 
 // Glossary formats synonyms for help output.
+//
+// Deprecated: Help no longer lists synonyms. Reader.Synonyms suggests them for unknown commands.
 func Glossary(synonyms []Synonym) string {
 	var b strings.Builder
 	for _, s := range synonyms {

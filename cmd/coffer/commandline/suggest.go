@@ -91,6 +91,7 @@ func (l *line) suggestCommands(word string) []string {
 	var names []string
 	for _, child := range l.node.Children {
 		names = append(names, child.Name)
+		names = append(names, child.Aliases...)
 	}
 	for _, name := range nearest(word, names) {
 		inGroup = append(inGroup, strings.TrimSpace(path(l.node)+" "+name))

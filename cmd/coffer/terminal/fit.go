@@ -18,8 +18,8 @@ const (
 )
 
 // fit renders the table within maxWidth. It tries, in order: tighter column spacing, moving values common to all rows
-// into a heading, wrapping a text column, and one line per value. A table with a single row goes straight to one line
-// per value, which is easiest to read.
+// into a heading, wrapping a text column, moving the widest columns below their rows, and one line per value. A table
+// with a single row goes straight to one line per value, which is easiest to read.
 func (t *Table) fit(maxWidth int) []string {
 	if len(t.rows) == 1 {
 		return t.vertical()
@@ -29,7 +29,7 @@ func (t *Table) fit(maxWidth int) []string {
 	if excess := widest(lines) - maxWidth; excess > 0 {
 		wrap := narrowed.wrapColumn(excess)
 		if wrap == nil {
-			return t.vertical()
+			return t.fold(maxWidth)
 		}
 		lines = narrowed.render(true, wrap)
 	}
@@ -39,16 +39,21 @@ func (t *Table) fit(maxWidth int) []string {
 	return append(wrapLines("all rows: "+strings.Join(shared, ", "), maxWidth), lines...)
 }
 
+func (t *Table) clone() *Table {
+	c := &Table{screen: t.screen, header: slices.Clone(t.header), rightAligned: t.rightAligned}
+	for _, r := range t.rows {
+		c.rows = append(c.rows, slices.Clone(r))
+	}
+	return c
+}
+
 var datePrefix = regexp.MustCompile(`^\d{4}-\d\d-\d\dT`)
 
 // extractCommon removes values that all rows share until the table fits, and returns the narrowed table and the
 // removed values. It removes a common date first, then constant columns from right to left.
 func (t *Table) extractCommon(maxWidth int) (narrowed *Table, shared []string) {
-	narrowed = &Table{screen: t.screen, header: slices.Clone(t.header), rightAligned: t.rightAligned}
+	narrowed = t.clone()
 	fits := func() bool { return widest(narrowed.render(true, nil)) <= maxWidth }
-	for _, r := range t.rows {
-		narrowed.rows = append(narrowed.rows, slices.Clone(r))
-	}
 	if day := t.commonDate(); day != "" && !fits() {
 		shared = append(shared, "date "+strings.TrimSuffix(day, "T"))
 		for _, r := range narrowed.rows {
@@ -90,8 +95,9 @@ func widest(lines []string) int {
 	return width
 }
 
-// wrapLines wraps words to maxWidth and returns the lines.
+// wrapLines wraps words to maxWidth and returns the lines. It never splits a word, which could be an ID or an amount.
 func wrapLines(words string, maxWidth int) []string {
+	maxWidth = max(maxWidth, widest(strings.Fields(words)))
 	lines := strings.Split(text.WrapSoft(words, maxWidth), "\n")
 	for i, l := range lines {
 		lines[i] = strings.TrimRight(l, " ")
@@ -123,30 +129,66 @@ func (t *Table) wrapColumn(excess int) *table.ColumnConfig {
 	return &table.ColumnConfig{Number: column + 1, WidthMax: colWidth - excess, WidthMaxEnforcer: text.WrapSoft}
 }
 
-// vertical renders one line per value, with a blank line between rows. On a terminal, long values are wrapped.
-func (t *Table) vertical() []string {
-	labelWidth := 0
-	for _, h := range t.header {
-		labelWidth = max(labelWidth, len(h))
+// fold moves the widest text columns to lines below their rows until the rest fits, so that a list with several long
+// IDs keeps its amounts in columns.
+func (t *Table) fold(maxWidth int) []string {
+	rest := t.clone()
+	below := make([][]string, len(t.rows))
+	for widest(rest.render(true, nil)) > maxWidth {
+		column := rest.widestText()
+		if column == 0 {
+			return t.vertical()
+		}
+
+		for n, r := range rest.rows {
+			below[n] = append(t.labelled("    "+rest.header[column]+": ", r[column]), below[n]...)
+		}
+		rest.drop(column)
 	}
-	var out []string
+
+	const headerLines = 2
+	lines := rest.render(true, nil)
+	for n, values := range slices.Backward(below) {
+		lines = slices.Insert(lines, headerLines+n+1, values...)
+	}
+	return lines
+}
+
+// widestText returns the widest left-aligned column after the first, or 0. Of equal columns, it returns the last.
+func (t *Table) widestText() (column int) {
+	most := 0
+	for i, h := range t.header {
+		for _, r := range t.rows {
+			if width := widest(r[i : i+1]); i > 0 && !t.rightAligned[h] && width >= most {
+				column, most = i, width
+			}
+		}
+	}
+	return column
+}
+
+// vertical renders one line per value, with a blank line between rows.
+func (t *Table) vertical() (out []string) {
 	for n, r := range t.rows {
 		if n > 0 {
 			out = append(out, "")
 		}
 		for i, h := range t.header {
-			if r[i] == "" {
-				continue
-			}
-			value := []string{r[i]}
-			if maxWidth := t.screen.Columns - labelWidth - 3; widest(strings.Fields(r[i])) <= maxWidth {
-				value = wrapLines(r[i], maxWidth)
-			}
-			for _, part := range value {
-				out = append(out, fmt.Sprintf(" %-*s  %s", labelWidth, h, part))
-				h = ""
-			}
+			out = append(out, t.labelled(fmt.Sprintf(" %-*s  ", widest(t.header), h), r[i])...)
 		}
 	}
 	return out
+}
+
+// labelled renders a value beside its label, wrapped to the screen. An empty value has no lines.
+func (t *Table) labelled(label, value string) (lines []string) {
+	if value == "" {
+		return nil
+	}
+
+	for _, part := range wrapLines(value, t.screen.width()-len(label)) {
+		lines = append(lines, label+part)
+		label = strings.Repeat(" ", len(label))
+	}
+	return lines
 }

@@ -1,6 +1,7 @@
 package terminal
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,8 +11,14 @@ import (
 )
 
 // MaxWidth is the maximum width of a table with a single row; a wider one is printed with one line per value. Tables
-// with more rows are limited only by the width of the terminal.
+// with more rows are limited by the width of the screen.
 const MaxWidth = 100
+
+// pipeWidth is the width of a screen that is not a terminal.
+const pipeWidth = 120
+
+// width returns the number of columns that a table may take.
+func (s *Screen) width() int { return cmp.Or(s.Columns, pipeWidth) }
 
 // Table collects rows and prints them to stdout. Columns that are empty in all rows are omitted.
 type Table struct {
@@ -32,7 +39,7 @@ func (s *Screen) Table(header []string, rightAligned ...string) *Table {
 
 // Row adds a row with one cell per column. Control characters are escaped.
 func (t *Table) Row(cells ...any) {
-	row := make([]string, len(cells))
+	row := make([]string, max(len(cells), len(t.header)))
 	for i, c := range cells {
 		row[i] = t.screen.sanitize(fmt.Sprint(c), "")
 	}
@@ -50,11 +57,11 @@ func (t *Table) Print() {
 		}
 	}
 	lines := t.render(false, nil)
-	maxWidth := t.screen.Columns
-	if len(t.rows) == 1 && (maxWidth == 0 || maxWidth > MaxWidth) {
-		maxWidth = MaxWidth
+	maxWidth := t.screen.width()
+	if len(t.rows) == 1 {
+		maxWidth = min(maxWidth, MaxWidth)
 	}
-	if maxWidth > 0 && widest(lines) > maxWidth {
+	if len(t.rows) > 0 && widest(lines) > maxWidth {
 		lines = t.fit(maxWidth)
 	}
 	for _, l := range lines {
@@ -68,7 +75,7 @@ func (t *Table) dropEmpty() {
 		return
 	}
 	for i := len(t.header) - 1; i >= 0; i-- {
-		if !slices.ContainsFunc(t.rows, func(r []string) bool { return i < len(r) && r[i] != "" }) {
+		if !slices.ContainsFunc(t.rows, func(r []string) bool { return r[i] != "" }) {
 			t.drop(i)
 		}
 	}

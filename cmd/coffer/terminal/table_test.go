@@ -31,7 +31,8 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// A table never exceeds the terminal's width: spacing shrinks, then text wraps, then each value gets its own line.
+// A table never exceeds the terminal's width: spacing shrinks, then text wraps or moves below its row, then
+// each value gets its own line.
 func TestTableOnTerminal(t *testing.T) {
 	words := "refunded five of twelve to the budget"
 	table := func(columns int, rows ...[]any) string {
@@ -61,7 +62,12 @@ func TestTableOnTerminal(t *testing.T) {
 			40, two, "time       what                       n\n" + strings.Repeat("─", 40) + "\n" +
 				"2026-11-29 refunded five of twelve    1\n           to the budget\n2026-11-30                           22\n",
 		},
-		{20, two, " time  2026-11-29\n what  refunded five\n       of twelve to\n       the budget\n n     1\n\n time  2026-11-30\n n     22\n"},
+		{
+			24, two, "time        n\n" + strings.Repeat("─", 14) + "\n" +
+				"2026-11-29  1\n    what: refunded five\n          of twelve to\n          the budget\n2026-11-30 22\n",
+		},
+		{13, [][]any{{"2026-11-29", "paid late", 1}, two[1]}, " time  2026-11-29\n what  paid\n       late\n n     1\n\n time  2026-11-30\n n     22\n"},
+		{10, nil, " time  what  n\n" + strings.Repeat("─", 15) + "\n"},
 		{40, two[:1], " time  2026-11-29\n what  refunded five of twelve to the\n       budget\n n     1\n"},
 	} {
 		if got := table(tc.columns, tc.rows...); got != tc.want {

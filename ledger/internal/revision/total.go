@@ -56,7 +56,7 @@ func (t withTotal) describe(s Standing) (parts []string) {
 		parts = append(parts, text(a.Owed)+" are owed for returns")
 	}
 	if a.Returns.HasLines && a.Gap.Amount < 0 && a.PaidBack() > a.Returns.InMoney {
-		parts = append(parts, "payouts exceed the returns, so enter any missing return or goodwill (coffer order refund)")
+		parts = append(parts, "payouts exceed the returns, so enter any missing return or goodwill (coffer order return)")
 	}
 
 	for _, p := range a.Money {

@@ -30,7 +30,7 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 	if b.Policy.Region == "" {
 		return v, &ledger.Rejection{
 			Code: ledger.WrongRegion, Field: "budget", Value: id.String(), Message: "is not shared between regions",
-			Instead: "set this region's name on the budget (coffer budget update --region), and create the budget in the other regions",
+			Instead: "set this region's name on the budget (coffer campaign update --region), and create the budget in the other regions",
 		}
 	}
 	view, err := s.views.View(b, buckets)

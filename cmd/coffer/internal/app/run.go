@@ -15,13 +15,6 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
 
-const description = `A ledger for promotion budgets, credits and other money-like benefits: each is
-paid exactly once. Start with "coffer demo", or run "coffer dev" in one terminal
-and the commands that it suggests in another.
-
-Exit codes: 0 success, 1 rejected or failed, 2 usage error. With --json, errors
-are also written to stdout as "error". "coffer --version" prints the version.`
-
 // exitPanic is the panic value that carries an exit code out of kong, which would otherwise call os.Exit.
 type exitPanic int
 
@@ -46,6 +39,7 @@ func Run(ctx context.Context, p Process) (code int) {
 	}()
 	c := &cli.Context{Ctx: ctx, Args: p.Args[1:], Env: p.Env, Version: p.Version, Commit: p.Commit}
 	c.Screen = terminal.NewScreen(p.Stdout, p.Stderr, c.NoColor())
+	c.Measure(p.Stdout)
 	args := normalizeArgs(c.Args)
 	k, err := newReader(c, ProgramName(p.Args[0]), args[0]).Read(args)
 	c.JSON = c.JSON || err != nil && slices.Contains(args, "--json") // parsing may have stopped before --json
@@ -69,7 +63,7 @@ func ProgramName(argv0 string) string {
 // normalizeArgs rewrites an empty command line, "--version" and "help" to forms that the parser accepts.
 func normalizeArgs(args []string) []string {
 	switch {
-	case len(args) == 0:
+	case len(args) == 0, asksForAll(args):
 		return []string{"--help"}
 	case args[0] == "--version":
 		return append([]string{"version"}, args[1:]...)
@@ -94,7 +88,7 @@ func Reader() *commandline.Reader {
 // so if firstArg names a command, the other commands are added as empty stubs. Shell completion is the exception: it
 // needs the whole grammar.
 func grammar(firstArg string) (options []kong.Option) {
-	all := commands()
+	all := append(everydayCommands(), otherCommands()...)
 	isCalled := func(c command) bool { return c.name == firstArg || firstArg != "" && aliases[c.name] == firstArg }
 	stubOthers := firstArg != "completion" && slices.ContainsFunc(all, isCalled)
 	for _, c := range all {
@@ -115,8 +109,8 @@ func newReader(c *cli.Context, program, firstArg string) *commandline.Reader {
 		kong.Writers(c.Out, c.Err),
 		commandline.Values(),
 		kong.Exit(func(code int) { panic(exitPanic(code)) }),
-		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),
-		kong.Help(printHelp),
+		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true, FlagsLast: true}),
+		kong.Help(helpPrinter(c)),
 		kong.Resolvers(kong.ResolverFunc(func(_ *kong.Context, _ *kong.Path, f *kong.Flag) (any, error) {
 			if v, ok := c.LookupEnv(cli.FlagEnv[f.Name]); ok && v != "" && strings.Contains(f.Help, cli.FlagEnv[f.Name]) {
 				return v, nil
@@ -129,13 +123,4 @@ func newReader(c *cli.Context, program, firstArg string) *commandline.Reader {
 	}
 	c.Called = commandline.Rename(parser.Model, "coffer", program)
 	return &commandline.Reader{Parser: parser, Synonyms: synonyms, Flags: cli.FieldFlags, Grammar: Model}
-}
-
-// printHelp prints help. Top-level help also lists the synonyms.
-func printHelp(options kong.HelpOptions, k *kong.Context) error {
-	if err := kong.DefaultHelpPrinter(options, k); err != nil || k.Selected() != nil {
-		return err
-	}
-	_, err := fmt.Fprintf(k.Stdout, "\nIf you are looking for\n%s", commandline.Glossary(synonyms))
-	return err
 }

@@ -2,17 +2,17 @@ package app
 
 import "github.com/coffer-ledger/coffer/cmd/coffer/commandline"
 
-// synonyms maps terms from payment, commerce and billing systems to the equivalent commands. They appear in help and
-// as suggestions for unknown commands.
+// synonyms maps terms from payment, commerce and billing systems to the equivalent commands. They are the
+// suggestions for unknown commands.
 var synonyms = []commandline.Synonym{
 	{Words: []string{"voucher", "coupon", "authorize", "hold"}, Commands: []string{"order cart"}},
 	{Words: []string{"promo-code"}, Commands: []string{"code create"}},
 	{Words: []string{"gift-card"}, Commands: []string{"card sell"}},
 	{Words: []string{"capture", "charge", "redeem", "pay"}, Commands: []string{"order commit"}},
-	{Words: []string{"cancel"}, Commands: []string{"order release", "job release"}},
+	{Words: []string{"cancel"}, Commands: []string{"order release", "charge release"}},
 	{Words: []string{"void"}, Commands: []string{"order release", "order resolve"}},
-	{Words: []string{"refund", "reversal"}, Commands: []string{"order refund", "job refund"}},
-	{Words: []string{"history", "timeline"}, Commands: []string{"order explain", "job explain"}},
+	{Words: []string{"refund", "reversal"}, Commands: []string{"order return", "order refund", "charge refund"}},
+	{Words: []string{"history", "timeline"}, Commands: []string{"order explain", "charge explain"}},
 	{Words: []string{"status"}, Commands: []string{"order explain", "campaign get"}},
 	{Words: []string{"balance"}, Commands: []string{"campaign get", "wallet get"}},
 	{Words: []string{"top-up", "topup", "deposit"}, Commands: []string{"campaign fund", "wallet grant"}},

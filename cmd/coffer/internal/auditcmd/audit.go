@@ -21,15 +21,15 @@ type Audit struct {
 
 	Store   string `help:"Audit this store directly instead of through a server. No server may have an embedded store open." placeholder:"STORE" empty:"specify a directory, or omit the flag to use the server"`
 	KeyFile string `help:"The key file of an encrypted --store (privacy.key_file)." placeholder:"FILE"`
-	Verbose bool   `help:"Print the invariant of every check, not only of failed ones."`
+	Verbose bool   `help:"List every check, with its invariant and how many items it examined."`
 }
 
 // Help returns the extended help text.
 func (Audit) Help() string {
-	return `Checks every invariant across all tenants and prints how many items each check examined. The
+	return `Checks every invariant across all tenants, and prints the totals and any check that failed. The
 last line is "audit: ok", or "audit: FAILED" with exit code 1. --store opens the store
-read-only, except to record a restore of PostgreSQL. --verbose prints the invariant of each
-check. The run time grows with the ledger, so --timeout does not apply.
+read-only, except to record a restore of PostgreSQL. The run time grows with the ledger, so
+--timeout does not apply.
 
 Findings give amounts in minor units. The audit counts up to 10,000 rows per queue and of
 facts. It does not check parked events, stale entries in the indexes of cases, or settings

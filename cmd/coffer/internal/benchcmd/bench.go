@@ -62,8 +62,8 @@ type benchLoad struct {
 	Dir        string        `help:"Put temporary stores here (default: the system's temporary directory)." placeholder:"DIR"`
 	PgDsn      string        `help:"Use this PostgreSQL server instead of starting one. The benchmark drops and recreates its own schema." placeholder:"DSN"`
 	Pipeline   bool          `help:"Run the commands of one call in a single PostgreSQL transaction."`
-	Server     string        `help:"Base URL of the target server (default: ${default}, env COFFER_SERVER)." default:"http://127.0.0.1:7420" placeholder:"URL" empty:"specify a URL, or omit the flag to use COFFER_SERVER or the default"`
-	cli.CAFlag `embed:""`
+	Server     string        `help:"Base URL of the target server (default: ${default}, env COFFER_SERVER)." default:"http://127.0.0.1:7420" placeholder:"URL" empty:"specify a URL, or omit the flag to use COFFER_SERVER or the default" group:"Connection flags:"`
+	cli.CAFlag `embed:"" group:"Connection flags:"`
 }
 
 const (

@@ -19,7 +19,7 @@ type grantTerms struct {
 	Notice    time.Duration `help:"Publish the note grant.expiring this long before the credits expire." placeholder:"720h" range:"1ms to 87840h"`
 	Starts    time.Time     `help:"When the credits become spendable, RFC 3339 (default: now)." placeholder:"TIME"`
 	Priority  uint32        `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
-	For       []string      `help:"Only for jobs of this kind; repeatable." placeholder:"KIND"`
+	For       []string      `help:"Only for charges of this kind; repeatable." placeholder:"KIND"`
 	Free      bool          `help:"Count the credits as free, such as goodwill, rather than as bought."`
 }
 

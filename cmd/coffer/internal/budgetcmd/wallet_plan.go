@@ -26,7 +26,7 @@ type planSet struct {
 	TimeZone           string    `help:"Time zone of the periods (default: UTC)." placeholder:"Asia/Seoul"`
 	Rollover           string    `help:"Maximum unspent credits that roll over to the next period, in major units (default: 0)." type:"decimal" placeholder:"500" range:"0 or more"`
 	Priority           uint32    `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
-	For                []string  `help:"Only for jobs of this kind; repeatable." placeholder:"KIND"`
+	For                []string  `help:"Only for charges of this kind; repeatable." placeholder:"KIND"`
 	Free               bool      `help:"Count the credits as free, such as goodwill, rather than as bought."`
 	Ends               time.Time `help:"Start no period at or after this time, RFC 3339 (default: never)." placeholder:"TIME"`
 	Immediate          bool      `help:"Roll over or expire the plan's current credits now, and grant the new amount now."`

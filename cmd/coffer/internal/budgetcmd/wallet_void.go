@@ -14,7 +14,7 @@ type walletVoid struct {
 	Grant       string `arg:"" help:"The grant's --key, or its name in: coffer wallet grants."`
 	KeepSpent   bool   `help:"Remove only the unspent credits." xor:"spent"`
 	Amount      string `help:"Take back only this much of the unspent credits, in major units." type:"decimal" placeholder:"30" range:"more than 0"`
-	IntoDebt    bool   `help:"Let --amount reach expired credits too, and then spent ones, which become a debt." xor:"spent"`
+	IntoDebt    bool   `help:"Let --amount reach expired and forfeited credits too, and then spent ones, which become a debt." xor:"spent"`
 	UpTo        bool   `help:"With --into-debt, take what is left if that is less than --amount."`
 	changeFlags `embed:""`
 }
@@ -64,13 +64,21 @@ func (w *walletVoid) Run(c *cli.Context) error {
 		}
 		return sendChange(ctx, c, s, &w.changeFlags, s.VoidGrant, req, func(res *cofferv1.VoidGrantResponse) string {
 			currency := res.GetWallet().GetCurrency()
-			heading := "grant " + w.Grant + done + terminal.Money(res.GetRemovedMinor(), currency) + " removed"
+			heading := "grant " + w.Grant + done + balanceChange(res.GetRemovedMinor(), currency, "removed")
 			if expired := res.GetExpiredMinor(); expired != 0 {
-				heading += ", and " + terminal.Money(expired, currency) + " that had expired"
+				heading += "; " + terminal.Money(expired, currency) + " of expired or forfeited credits voided"
 			}
 			return heading
 		})
 	})
+}
+
+// balanceChange describes what a void or its undo has moved. A grant that has not started is in no balance yet.
+func balanceChange(amount int64, currency, verb string) string {
+	if amount == 0 {
+		return "the balance is unchanged"
+	}
+	return terminal.Money(amount, currency) + " " + verb
 }
 
 // partOfGrant parses --amount in the wallet's currency. It returns 0, the whole grant, only if the flag is not set.
@@ -130,9 +138,9 @@ func (w *walletUndoVoid) Run(c *cli.Context) error {
 		req := &cofferv1.UndoVoidRequest{Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, AmountMinor: amount, UpTo: w.UpTo}
 		return sendChange(ctx, c, s, &w.changeFlags, s.UndoVoid, req, func(res *cofferv1.UndoVoidResponse) string {
 			currency := res.GetWallet().GetCurrency()
-			heading := "void of grant " + w.Grant + " undone, " + terminal.Money(res.GetRestoredMinor(), currency) + " restored"
+			heading := "void of grant " + w.Grant + " undone, " + balanceChange(res.GetRestoredMinor(), currency, "restored")
 			if expired := res.GetExpiredMinor(); expired != 0 {
-				heading += "; " + terminal.Money(expired, currency) + " more have expired"
+				heading += "; " + terminal.Money(expired, currency) + " more have expired or were forfeited"
 			}
 			return heading
 		})

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"context"
+	"io"
+	"strconv"
 	"strings"
 	"time"
 
@@ -47,6 +49,16 @@ func (c *Context) NoColor() bool {
 	noColor, _ := c.LookupEnv("NO_COLOR")
 	term, _ := c.LookupEnv("TERM")
 	return noColor != "" || term == "dumb"
+}
+
+// Measure sets the width of tables to COLUMNS, or else to that of the terminal out.
+func (c *Context) Measure(out io.Writer) {
+	c.Columns, _ = terminal.Size(out)
+
+	columns, _ := c.LookupEnv("COLUMNS")
+	if n, err := strconv.Atoi(columns); err == nil && n > 0 {
+		c.Columns = n
+	}
 }
 
 // FlagEnv maps flags to the environment variables that supply their defaults. A variable applies only if the flag's

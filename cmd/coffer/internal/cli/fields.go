@@ -19,7 +19,7 @@ var FieldFlags = map[string][]string{
 	"lines": {"item", "benefit"}, "amounts_minor": {"benefit"}, "types": {"type"}, "budgets": {"budget"}, "cursors": {"after"}, "amount_minor": {"amount"}, "line_id": {"item"},
 	"in_statements_within": {"within"}, "channel_reference": {"reference"}, "questions_per_second": {"rate"},
 	"uses_per_customer": {"per-customer"}, "batch_id": {"batch", "id"}, "start_time": {"starts"}, "end_time": {"ends"},
-	"kinds": {"for"}, "charge_job_id": {"charge"}, "period_start": {"from"}, "period_end": {"to"},
+	"kinds": {"for"}, "charge_job_id": {"charge"}, "period_start": {"from"}, "period_end": {"to"}, "payment_amount_minor": {"payment-amount", "amount"},
 }
 
 // fieldPath extracts the field name from a path such as "a.b[2]".

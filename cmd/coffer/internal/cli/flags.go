@@ -11,14 +11,14 @@ import (
 
 // ServerFlags holds the flags of commands that call a server.
 type ServerFlags struct {
-	Server  string        `help:"Server's base URL (default: ${default}, env COFFER_SERVER)." default:"http://127.0.0.1:7420" placeholder:"URL" empty:"specify a URL, or omit the flag to use COFFER_SERVER or the default"`
-	Tenant  string        `help:"Tenant (default: the token's tenant, or default; env COFFER_TENANT)." placeholder:"NAME" empty:"specify a tenant, or omit the flag to use COFFER_TENANT or the default"`
-	Timeout time.Duration `help:"Timeout per call, including retries." default:"30s" placeholder:"30s" range:"more than 0s"`
-	Resent  bool          `help:"Mark the calls as resent after a restore, so that a waiting store accepts them."`
+	Server  string        `help:"Server's base URL (default: ${default}, env COFFER_SERVER)." default:"http://127.0.0.1:7420" placeholder:"URL" empty:"specify a URL, or omit the flag to use COFFER_SERVER or the default" group:"Connection flags:"`
+	Tenant  string        `help:"Tenant (default: the token's tenant, or default; env COFFER_TENANT)." placeholder:"NAME" empty:"specify a tenant, or omit the flag to use COFFER_TENANT or the default" group:"Connection flags:"`
+	Timeout time.Duration `help:"Timeout per call, including retries." default:"30s" placeholder:"30s" range:"more than 0s" group:"Connection flags:"`
+	Resent  bool          `help:"Mark the calls as resent after a restore, so that a waiting store accepts them." group:"Connection flags:"`
 
-	TokenFile string `help:"File that contains the access token (env COFFER_TOKEN_FILE; or set COFFER_TOKEN to the token itself)." name:"token-file" placeholder:"FILE"`
-	Insecure  bool   `help:"Allow sending the token over http:// to another host. Use only if the connection is otherwise encrypted."`
-	CAFlag    `embed:""`
+	TokenFile string `help:"File that contains the access token (env COFFER_TOKEN_FILE; or set COFFER_TOKEN to the token itself)." name:"token-file" placeholder:"FILE" group:"Connection flags:"`
+	Insecure  bool   `help:"Allow sending the token over http:// to another host. Use only if the connection is otherwise encrypted." group:"Connection flags:"`
+	CAFlag    `embed:"" group:"Connection flags:"`
 }
 
 // AfterApply copies the flags into c.

@@ -33,7 +33,7 @@ func (c *Context) Repeat(render func() error) error {
 	for first := true; ; first = false {
 		var text bytes.Buffer
 		c.Out = &text
-		c.Columns, _ = terminal.Size(out)
+		c.Measure(out)
 		if !c.JSON {
 			c.Printf("%s, every %s until Ctrl-C\n\n", terminal.Timestamp(timestamppb.Now()), c.WatchInterval)
 		}

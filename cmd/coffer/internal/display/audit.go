@@ -6,17 +6,24 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// AuditTable prints a report. It includes the invariant of each failed check, or of every check if verbose is set.
+// AuditTable prints a report. It lists the checks that failed, or every check if verbose is set.
 func AuditTable(c *cli.Context, r *cofferv1.AuditReport, verbose bool) {
+	passed := 0
 	t := c.Table([]string{"check", "checked", "problems", "invariant"}, "checked", "problems")
 	for _, k := range r.Checks {
-		invariant := ""
-		if verbose || k.Problems > 0 {
-			invariant = c.WithProgramName(k.Statement) // the text may suggest a coffer command
+		if k.Problems == 0 {
+			passed++
 		}
-		t.Row(k.Name, k.Checked, k.Problems, invariant)
+		if verbose || k.Problems > 0 {
+			t.Row(k.Name, k.Checked, k.Problems, c.WithProgramName(k.Statement)) // the text may suggest a coffer command
+		}
 	}
-	t.Print()
+	if verbose || passed < len(r.Checks) {
+		t.Print()
+		c.Printf("\n")
+	}
+
+	c.Printf("%d of %d checks passed\n", passed, len(r.Checks))
 	for _, k := range r.Checks {
 		for _, e := range k.Examples {
 			c.Printf("  %s: %s\n", k.Name, e)
@@ -29,7 +36,7 @@ func AuditTable(c *cli.Context, r *cofferv1.AuditReport, verbose bool) {
 		c.Printf("  missing: %s\n", f)
 	}
 	count := func(v uint64, noun string) string { return terminal.Count(int64(v), noun) }
-	c.Printf("\n%s, %s, %s, %s, %s, %s, %s\n", count(r.Budgets, "budget"), count(r.Buckets, "bucket"), count(r.Blocks, "block"),
+	c.Printf("%s, %s, %s, %s, %s, %s, %s\n", count(r.Budgets, "budget"), count(r.Buckets, "bucket"), count(r.Blocks, "block"),
 		count(r.Entries, "entry"), count(r.Reservations, "reservation"), count(r.Events, "event"), count(r.Cases, "case"))
 	for _, m := range r.Totals {
 		b, cur := m.GetBalances(), m.GetCurrency()

@@ -75,7 +75,7 @@ func orderRefund(c *cli.Context, o *cofferv1.Order) error {
 	for _, id := range o.GetRefund().GetUnmatchedLineIds() {
 		hint := ""
 		if slices.ContainsFunc(o.GetBenefits(), func(b *cofferv1.BenefitState) bool { return b.GetBenefitKey() == id }) {
-			hint = "; for the benefit of that name, pass --benefit " + id + "=AMOUNT with a new refund ID"
+			hint = "; for the benefit of that name, use coffer order refund --benefit " + id + "=AMOUNT with a new refund ID"
 		}
 		c.Notef("warning: no quote of the order has a line %q, so it returned nothing%s\n", id, hint)
 	}

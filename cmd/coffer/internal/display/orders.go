@@ -27,7 +27,7 @@ func JobOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.
 	return c.Show(o, func() {
 		switch {
 		case o.GetReplayed():
-			c.Hintf("already done at %s; this is the original response, the job may have changed since (coffer job get %s)\n\n", terminal.Timestamp(o.GetTime()), o.GetOrderId())
+			c.Hintf("already done at %s; this is the original response, the charge may have changed since (coffer charge get %s)\n\n", terminal.Timestamp(o.GetTime()), o.GetOrderId())
 		case o.GetLate():
 			c.Printf("late: the hold had ended but was still settled\n\n")
 		case o.GetEntrySeq() == 0 && o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED:

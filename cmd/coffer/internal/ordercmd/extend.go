@@ -11,7 +11,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// extendFlags holds the flags of "coffer order extend" and "coffer job extend".
+// extendFlags holds the flags of "coffer order extend" and "coffer charge extend".
 type extendFlags struct {
 	TTL                 time.Duration `help:"New time to live, counted from now." required:"" name:"ttl" placeholder:"30m" range:"1ms to 9600h"`
 	Operation           string        `help:"Operation ID that distinguishes a hold's extensions. Each ID extends once." placeholder:"ID"`

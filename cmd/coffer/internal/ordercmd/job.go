@@ -14,26 +14,26 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Job is the command "coffer job".
+// Job is the command "coffer charge".
 type Job struct {
 	cli.ServerFlags `embed:""`
 
-	Charge  jobCharge  `cmd:"" help:"Charge a job's cost to a wallet."`
-	Refund  jobRefund  `cmd:"" help:"Refund the charge of a failed job, or part of any job."`
-	Reclaim jobReclaim `cmd:"" help:"Report that a job succeeded, reversing any earlier refund."`
-	Hold    jobHold    `cmd:"" help:"Hold an estimate of a job's cost."`
-	Extend  jobExtend  `cmd:"" help:"Give a job's hold more time."`
-	Settle  jobSettle  `cmd:"" help:"Charge a job's actual cost."`
-	Release jobRelease `cmd:"" help:"Release a job's hold."`
+	Create  jobCharge  `cmd:"" aliases:"charge" help:"Charge a known cost to a wallet."`
+	Hold    jobHold    `cmd:"" help:"Hold an estimate of a cost."`
+	Settle  jobSettle  `cmd:"" help:"Charge the actual cost after a hold."`
+	Release jobRelease `cmd:"" help:"Release a hold."`
+	Extend  jobExtend  `cmd:"" help:"Give a hold more time."`
+	Refund  jobRefund  `cmd:"" help:"Refund the charge for failed work, or part of any charge."`
+	Reclaim jobReclaim `cmd:"" help:"Report that the work succeeded, reversing any earlier refund."`
+	Get     jobGet     `cmd:"" help:"Show a charge."`
+	List    jobList    `cmd:"" help:"List the charges of a wallet, or those with an attribute."`
+	Explain jobExplain `cmd:"" help:"Show a charge and everything that happened to it."`
 	Resolve jobResolve `cmd:"" help:"Determine the outcome of a command whose response was lost."`
-	Get     jobGet     `cmd:"" help:"Show a job's charge."`
-	List    jobList    `cmd:"" help:"List the jobs of a wallet, or those with an attribute."`
-	Explain jobExplain `cmd:"" help:"Show a job's charge and everything that happened to it."`
 }
 
 // jobArgs identifies one attempt to charge a job.
 type jobArgs struct {
-	Job     string `arg:"" help:"Job ID."`
+	Job     string `arg:"" name:"charge" help:"Charge ID."`
 	Attempt uint32 `help:"Attempt number, 1 to 16. A new attempt requires all earlier ones to be rejected, released or expired." default:"1" range:"1 to 16"`
 }
 
@@ -84,11 +84,11 @@ type jobCharge struct {
 
 func (jobCharge) Help() string {
 	return `Repeating a charge has no effect and returns the original response. A charge that was
-rejected for insufficient credits stays rejected; add credits, then charge the job with
+rejected for insufficient credits stays rejected; add credits, then charge again with
 --attempt 2.
 
 Example:
-  coffer job charge j-1 --wallet acme --amount 30`
+  coffer charge create j-1 --wallet acme --amount 30`
 }
 
 func (j *jobCharge) Run(c *cli.Context) error {
@@ -118,14 +118,14 @@ type jobRefund struct {
 
 func (jobRefund) Help() string {
 	return `Send this on every failure. The charge is refunded only once. The refund is rejected if the
-job's success was reported first.
+work's success was reported first.
 
-With an amount and --refund, this is instead a partial refund. It also applies to a delivered
-job, and a later success does not undo it.
+With an amount and --refund, this is instead a partial refund. It also applies to delivered
+work, and a later success does not undo it.
 
 Examples:
-  coffer job refund j-1
-  coffer job refund j-1 --amount 5 --refund ticket-81`
+  coffer charge refund j-1
+  coffer charge refund j-1 --amount 5 --refund ticket-81`
 }
 
 func (j *jobRefund) Run(c *cli.Context) error {
@@ -151,11 +151,11 @@ type jobReclaim struct {
 
 func (jobReclaim) Help() string {
 	return `Send this on every success. It reverses an earlier refund, putting the wallet into debt if
-necessary, and charges the price of a settlement that was rejected. If the job is already
+necessary, and charges the price of a settlement that was rejected. If the charge is already
 paid, no money moves. Later failures are not refunded.
 
 Example:
-  coffer job reclaim j-1`
+  coffer charge reclaim j-1`
 }
 
 func (j *jobReclaim) Run(c *cli.Context) error {
@@ -183,7 +183,7 @@ func (jobHold) Help() string {
 hold returns to the wallet automatically after --ttl.
 
 Example:
-  coffer job hold j-2 --wallet acme --amount 50 --ttl 1h`
+  coffer charge hold j-2 --wallet acme --amount 50 --ttl 1h`
 }
 
 func (j *jobHold) Run(c *cli.Context) error {
@@ -221,7 +221,7 @@ type jobSettle struct {
 	jobArgs             `embed:""`
 	costFlags           `embed:""`
 	Partial             bool   `help:"Keep the rest held for further settlements."`
-	Operation           string `help:"Operation ID that distinguishes a job's settlements. Each ID settles once." placeholder:"ID"`
+	Operation           string `help:"Operation ID that distinguishes a charge's settlements. Each ID settles once." placeholder:"ID"`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
 }
@@ -233,8 +233,8 @@ Repeating the command has no effect and returns the original response, so give e
 settlement its own --operation.
 
 Examples:
-  coffer job settle j-2 --amount 42
-  coffer job settle j-3 --amount 10 --partial --operation part-1`
+  coffer charge settle j-2 --amount 42
+  coffer charge settle j-3 --amount 10 --partial --operation part-1`
 }
 
 func (j *jobSettle) Run(c *cli.Context) error {
@@ -269,7 +269,7 @@ func (jobRelease) Help() string {
 	return `If the release arrives before the charge or hold, the later charge is rejected.
 
 Example:
-  coffer job release j-2`
+  coffer charge release j-2`
 }
 
 func (j *jobRelease) Run(c *cli.Context) error {
@@ -294,7 +294,7 @@ func (jobResolve) Help() string {
 it never will.
 
 Example:
-  coffer job resolve j-1 --op charge`
+  coffer charge resolve j-1 --op charge`
 }
 
 func (j *jobResolve) Run(c *cli.Context) error {

@@ -23,7 +23,7 @@ Repeating the command has no effect and returns the original response, so give e
 extension its own --operation.
 
 Example:
-  coffer job extend j-2 --ttl 2h --operation e-1`
+  coffer charge extend j-2 --ttl 2h --operation e-1`
 }
 
 func (j *jobExtend) Run(c *cli.Context) error {

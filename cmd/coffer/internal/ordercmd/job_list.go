@@ -14,12 +14,12 @@ import (
 
 type jobList struct {
 	Name          string            `arg:"" optional:"" name:"wallet" help:"Name of the wallet: KEY or FUNDER/KEY. Optional with --attribute."`
-	Wallet        string            `help:"The same as the argument, as in the other job commands." placeholder:"WALLET"`
-	Attribute     map[string]string `help:"Only jobs with this attribute, such as member=ann; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
-	State         string            `help:"Only jobs in this state: ${enum}." enum:"any,held,charged,partly_refunded,refunded,released,expired" default:"any"`
-	OlderThan     time.Duration     `help:"Only jobs that began more than this long ago." placeholder:"10m" range:"more than 0s"`
-	NewerThan     time.Duration     `help:"Only jobs that began within this period." placeholder:"1h" range:"more than 0s"`
-	Newest        bool              `help:"List the newest jobs first instead of the oldest."`
+	Wallet        string            `help:"The same as the argument, as in the other charge commands." placeholder:"WALLET"`
+	Attribute     map[string]string `help:"Only charges with this attribute, such as member=ann; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
+	State         string            `help:"Only charges in this state: ${enum}." enum:"any,held,charged,partly_refunded,refunded,released,expired" default:"any"`
+	OlderThan     time.Duration     `help:"Only charges that began more than this long ago." placeholder:"10m" range:"more than 0s"`
+	NewerThan     time.Duration     `help:"Only charges that began within this period." placeholder:"1h" range:"more than 0s"`
+	Newest        bool              `help:"List the newest charges first instead of the oldest."`
 	cli.PageFlags `embed:""`
 }
 
@@ -34,14 +34,14 @@ var jobStates = map[string]cofferv1.ReservationState{
 }
 
 func (jobList) Help() string {
-	return `Lists charges and holds in their current state; "charged" includes delivered jobs. Changes from
+	return `Lists charges and holds in their current state; "charged" includes delivered work. Changes from
 the last two seconds may be missing. "coffer order list" also shows the orders that a wallet
 has paid.
 
 Examples:
-  coffer job list acme --newest
-  coffer job list acme --state held --older-than 10m
-  coffer job list --attribute member=ann`
+  coffer charge list acme --newest
+  coffer charge list acme --state held --older-than 10m
+  coffer charge list --attribute member=ann`
 }
 
 // Check requires one wallet or --attribute.

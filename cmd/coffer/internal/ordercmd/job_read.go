@@ -12,16 +12,16 @@ import (
 )
 
 type jobGet struct {
-	Job           string `arg:"" help:"Job ID."`
+	Job           string `arg:"" name:"charge" help:"Charge ID."`
 	cli.WatchFlag `embed:""`
 }
 
-func (jobGet) Help() string { return "Example:\n  coffer job get j-1" }
+func (jobGet) Help() string { return "Example:\n  coffer charge get j-1" }
 
 func (j *jobGet) Run(c *cli.Context) error { return showJob(c, j.Job, false) }
 
 type jobExplain struct {
-	Job           string `arg:"" help:"Job ID."`
+	Job           string `arg:"" name:"charge" help:"Charge ID."`
 	cli.WatchFlag `embed:""`
 }
 
@@ -30,7 +30,7 @@ func (jobExplain) Help() string {
 few seconds may be missing.
 
 Example:
-  coffer job explain j-1`
+  coffer charge explain j-1`
 }
 
 // Run shows a job and its timeline.

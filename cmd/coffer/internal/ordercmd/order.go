@@ -18,17 +18,21 @@ import (
 type Order struct {
 	cli.ServerFlags `embed:""`
 
-	Cart           orderCart           `cmd:"" help:"Price a cart with its codes, hold them, and show what is due."`
-	Hold           orderHold           `cmd:"" help:"Hold benefits that you have priced yourself, or edit a paid order."`
-	Commit         orderCommit         `cmd:"" help:"Spend all holds of an order, or one in full or in part."`
-	Release        orderRelease        `cmd:"" help:"Release all holds of an order, or one."`
-	Refund         orderRefund         `cmd:"" aliases:"reverse" help:"Refund part or all of what was spent."`
-	ReversePayment orderReversePayment `cmd:"" help:"Report that a payment has gone back, though no goods did."`
-	Get            orderGet            `cmd:"" help:"Show an order's status, benefits and refunds."`
-	Explain        orderExplain        `cmd:"" help:"Show everything that happened to an order."`
-	List           orderList           `cmd:"" help:"List the paid orders, or the benefits of a campaign or wallet."`
-	Owing          orderOwing          `cmd:"" help:"List the orders that owe their customers money."`
-	Find           orderFind           `cmd:"" help:"Find orders by payment, refund, operation or correlation ID."`
+	Cart    orderCart    `cmd:"" group:"Checkout:" help:"Price a cart, hold its discounts, and show what is due."`
+	Commit  orderCommit  `cmd:"" group:"Checkout:" help:"Report the payment, and spend what the order holds."`
+	Release orderRelease `cmd:"" group:"Checkout:" help:"Release all holds of an order, or one."`
+	Return  orderReturn  `cmd:"" group:"Checkout:" help:"Report that goods have come back."`
+	Payout  orderPayout  `cmd:"" group:"Checkout:" help:"Report that your payment provider has refunded money."`
+
+	Get     orderGet     `cmd:"" group:"Look up:" help:"Show an order's status, benefits and refunds."`
+	Explain orderExplain `cmd:"" group:"Look up:" help:"Show everything that happened to an order."`
+	List    orderList    `cmd:"" group:"Look up:" help:"List paid orders, or the benefits of a campaign or wallet."`
+	Owing   orderOwing   `cmd:"" group:"Look up:" help:"List the orders that owe their customers money."`
+	Find    orderFind    `cmd:"" group:"Look up:" help:"Find orders by payment, refund, operation or correlation ID."`
+
+	ReversePayment orderReversePayment `cmd:"" group:"Chargebacks and your own pricing:" help:"Report that a payment has gone back, though no goods did."`
+	Hold           orderHold           `cmd:"" group:"Chargebacks and your own pricing:" help:"Hold benefits that you have priced yourself, or edit a paid order."`
+	Refund         orderRefund         `cmd:"" group:"Chargebacks and your own pricing:" aliases:"reverse" help:"Refund single benefits, or an order without priced lines."`
 
 	Reserve   orderReserve   `cmd:"" group:"One benefit at a time:" help:"Hold money for one benefit of one order."`
 	Extend    orderExtend    `cmd:"" group:"One benefit at a time:" help:"Extend a hold's expiry."`
@@ -189,9 +193,8 @@ func (orderCommit) Help() string {
 With a benefit and no amount, its whole hold is spent. With an amount and without --partial,
 the rest returns to the budget.
 
-Repeating the command has no effect and returns the original response, so give each commit
-its own --payment. Without it, a second commit is a duplicate if the amount is the same, and
-is rejected otherwise.
+Repeating the command has no effect, so give each commit its own --payment. Without it, a
+second commit is a duplicate if the amount is the same, and is rejected otherwise.
 
 If the cart changed, pass the new quote with --quote so that refunds by line use it. Its
 lines must add up to the total committed, including this commit. See "coffer order reserve

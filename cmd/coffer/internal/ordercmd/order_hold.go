@@ -40,7 +40,8 @@ type orderHold struct {
 func (orderHold) Help() string {
 	return `List the whole cart each time. Afterwards the order holds exactly these benefits or, if one
 is rejected, exactly what it held before. What a payment in flight needs stays held as well.
-Repeating a revision has no effect, and a lower revision is rejected.
+Repeating a revision has no effect, and a lower revision is rejected. Without --revision, each
+call makes a new revision.
 
 On a paid order, an amount includes what is paid and excludes what was refunded.
 

@@ -27,7 +27,7 @@ type orderReversePayment struct {
 
 func (orderReversePayment) Help() string {
 	return `Use it for a cancelled authorization, a failed capture, a chargeback, or the refund of an
-overpayment. If goods come back, use "coffer order refund" instead.
+overpayment. If goods come back, use "coffer order return" instead.
 
 Once all of the payment is back, the benefits that it bought return, unless the other payments
 cover the order. A part returns no benefit.

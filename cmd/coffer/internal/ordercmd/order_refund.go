@@ -35,12 +35,14 @@ type orderRefund struct {
 	Reason              string   `help:"Why it is done. Only the order's history shows it." placeholder:"TEXT"`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
+
+	// paymentAmountFlag names PaymentAmount in errors, if the user has typed another flag for it.
+	paymentAmountFlag string
 }
 
 func (orderRefund) Help() string {
-	return `If the order has priced lines, --item and --all enter a return: each benefit gets its share back,
-and the order owes the rest. Pay that out, and report it with --payment and --payment-amount
-under the provider's refund ID. --all with --payment says that all the money is back too.
+	return `For an order with priced lines, "coffer order return" and "coffer order payout" are simpler.
+This command does the work of both: --all with --payment says that all the money is back too.
 
 Without priced lines, each benefit returns what its quote allots to the units of --item, unless
 --benefit KEY=0 leaves it out. --benefit alone refunds an amount. --all also returns zero-cost
@@ -51,8 +53,7 @@ With a benefit after the order ID, only that benefit is refunded: by --amount, -
 never to refund too much.
 
 Examples:
-  coffer order refund o-1001 --refund r-1 --item socks=2 --item shoes --fee 2.00
-  coffer order refund o-1001 --refund re_1 --payment p-1 --payment-amount 86.33
+  coffer order refund o-1001 --refund r-1 --item socks=2 --payment p-1 --payment-amount 16.00
   coffer order refund o-1001 --refund r-2 --benefit gift=5.00
   coffer order refund o-1001 --refund r-3 --all
   coffer order refund o-1001 --refund r-3 --undo

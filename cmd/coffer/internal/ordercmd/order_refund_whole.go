@@ -1,6 +1,7 @@
 package ordercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,7 +48,8 @@ func (o *orderRefund) refundOrder(ctx context.Context, c *cli.Context, s *cli.Se
 		return err
 	}
 
-	flag := amountOfOrder{order: o.Order, payment: o.Payment, flag: "--payment-amount", major: o.PaymentAmount, currency: o.Currency, givesBack: true}
+	name := cmp.Or(o.paymentAmountFlag, "--payment-amount")
+	flag := amountOfOrder{order: o.Order, payment: o.Payment, flag: name, major: o.PaymentAmount, currency: o.Currency, givesBack: true}
 	paymentAmount, _, err := flag.parse(ctx, s)
 	if err != nil {
 		return err

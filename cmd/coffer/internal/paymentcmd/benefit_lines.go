@@ -43,7 +43,7 @@ func warnOfUnknownBenefits(ctx context.Context, c *cli.Context, s *cli.Server, o
 	}
 	for _, l := range lines {
 		if !slices.Contains(keys, l.GetBenefitKey()) {
-			c.Notef("warning: order %s has no benefit %q; it has %q; to refund an order line, use coffer order refund --item\n",
+			c.Notef("warning: order %s has no benefit %q; it has %q; to refund an order line, use coffer order return --item\n",
 				order, l.GetBenefitKey(), keys)
 		}
 	}

@@ -160,7 +160,7 @@ type paymentRefund struct {
 func (paymentRefund) Help() string {
 	return `This command is only for payments that you register with "coffer payment start". For any
 other payment, it leaves the order's verdict at SHIP. Report an ordinary chargeback with
-"coffer order reverse-payment", and an ordinary refund with "coffer order refund".
+"coffer order reverse-payment", and an ordinary refund with "coffer order payout".
 
 The default amount is everything paid and not yet refunded. Report the result with "coffer
 payment report --refund". While the result is unknown, the same money cannot be refunded

@@ -123,7 +123,7 @@ func manualAdvice(k *cofferv1.Case) string {
 	case k.GetCloseTime() != nil:
 		return "it is closed"
 	case isOpenDifference(k):
-		return "send the call that the order has missed (coffer order refund, commit or reverse-payment), or accept the difference (" + settle + ")"
+		return "send the call that the order has missed (coffer order commit, return, payout or reverse-payment), or accept the difference (" + settle + ")"
 	case k.GetKind() == "PAYMENT_DIFFERS":
 		return "send the call that the order has missed, or correct the order file and compare it again; otherwise close it with a reason (coffer case close)"
 	case settle != "":

@@ -158,7 +158,9 @@ func (n *node) runCommandLine(ctx context.Context, args []string) error {
 // hideOtherCommands leaves a group only the command that args name. The parser would visit the flags of all the others.
 func hideOtherCommands(group *kong.Node, args []string) (restore func()) {
 	all := group.Children
-	i := slices.IndexFunc(all, func(c *kong.Node) bool { return len(args) > 0 && c.Name == args[0] })
+	i := slices.IndexFunc(all, func(c *kong.Node) bool {
+		return len(args) > 0 && (c.Name == args[0] || slices.Contains(c.Aliases, args[0]))
+	})
 	if i < 0 {
 		return func() {}
 	}

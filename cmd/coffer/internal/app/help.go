@@ -1,0 +1,66 @@
+package app
+
+import (
+	"github.com/alecthomas/kong"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+)
+
+const introduction = `Coffer is a ledger for promotions, gift cards and credits. Start with
+"coffer demo", or run "coffer dev" and the commands that it suggests.`
+
+const description = introduction + `
+
+Exit codes: 0 success, 1 rejected or failed, 2 usage error. With --json, errors
+are also written to stdout as "error". "coffer --version" prints the version.
+
+Tables fit the terminal, or 120 columns in a pipe. Set COLUMNS for another width,
+and use --json in scripts.`
+
+// asksForAll reports whether the command line is "coffer help all".
+func asksForAll(args []string) bool {
+	return len(args) > 1 && args[0] == "help" && args[1] == "all"
+}
+
+// helpPrinter returns the printer of all help. It shows each command under one name; the reference has the aliases.
+func helpPrinter(c *cli.Context) kong.HelpPrinter {
+	return func(options kong.HelpOptions, k *kong.Context) error {
+		if k.Selected() == nil && !asksForAll(c.Args) {
+			printEveryday(c, k.Model)
+			return nil
+		}
+
+		// Kong has no option to leave aliases out.
+		for _, node := range descendants(k.Model.Node) {
+			names := node.Aliases
+			node.Aliases = nil
+			defer func() { node.Aliases = names }()
+		}
+		return kong.DefaultHelpPrinter(options, k)
+	}
+}
+
+func descendants(n *kong.Node) (all []*kong.Node) {
+	for _, child := range n.Children {
+		all = append(all, child)
+		all = append(all, descendants(child)...)
+	}
+	return all
+}
+
+// printEveryday prints the everyday commands on one screen.
+func printEveryday(c *cli.Context, app *kong.Application) {
+	c.Hintf("Usage: %s <command> [flags]\n\n%s\n", app.Name, introduction)
+
+	group := ""
+	for _, command := range everydayCommands() {
+		if command.group != group {
+			group = command.group
+			c.Printf("\n%s\n", group)
+		}
+		c.Printf("  %-11s%s\n", command.name, command.help)
+	}
+
+	c.Printf("\n\"%s help <command>\" shows a command's flags and examples.\n", app.Name)
+	c.Printf("\"%s help all\" adds events, imports, access, clusters and more.\n", app.Name)
+}
