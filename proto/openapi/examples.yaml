@@ -1067,9 +1067,9 @@
           response: |-
             {
               "code": "failed_precondition",
-              "message": "ILLEGAL_STATE: RELEASE requires state RESERVED; attempt 1 is COMMITTED: SETTLE took 120 minor units at 2030-01-01T12:00:00.000Z; check the state of the reservation (coffer order get) or job (coffer job get)",
+              "message": "ILLEGAL_STATE: RELEASE requires state RESERVED; attempt 1 is COMMITTED: SETTLE took 120 minor units at 2030-01-01T12:00:00.000Z; check the state of the reservation (coffer order get) or charge (coffer charge get)",
               "reason": "ILLEGAL_STATE",
-              "next": "check the state of the reservation (coffer order get) or job (coffer job get)",
+              "next": "check the state of the reservation (coffer order get) or charge (coffer charge get)",
               "state": "COMMITTED",
               "retry_after_ms": 0,
               "currency": "CREDIT"
