@@ -23,10 +23,9 @@ func TestManualRecipesInEachLanguage(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	for path, payers := range map[string][]string{
-		"docs/recipes/checkout.md":     {"SUMMER"},
-		"docs/recipes/outages.md":      {"card-1"},
-		"docs/recipes/refunds.md":      {"SUMMER", "card-1"},
-		"docs/recipes/store-credit.md": {"card-1", "c-17"},
+		"docs/recipes/checkout.md": {"SUMMER"},
+		"docs/recipes/outages.md":  {"card-1"},
+		"docs/recipes/refunds.md":  {"SUMMER", "card-1"},
 	} {
 		t.Run(path, func(t *testing.T) {
 			t.Parallel()

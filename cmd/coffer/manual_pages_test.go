@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/alecthomas/kong"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -88,7 +89,8 @@ func TestManualNamesExistingCommands(t *testing.T) {
 				}
 			}
 		}
-		check(shellLine.FindAllStringSubmatch(strings.Join(codeBlocks(page, "sh"), ""), -1), parses)
+		script := continued.ReplaceAllString(strings.Join(codeBlocks(page, "sh"), ""), " ")
+		check(shellLine.FindAllStringSubmatch(script, -1), parses)
 		check(codeCommand.FindAllStringSubmatch(page, -1), named)
 		for _, m := range codeFlag.FindAllStringSubmatch(page, -1) {
 			if !flags[m[1]] && strings.HasPrefix(path, "docs/") {
@@ -127,6 +129,29 @@ func TestManualLinks(t *testing.T) {
 	}
 	if links < 100 {
 		t.Errorf("only %d links", links)
+	}
+}
+
+// No line of code in the guide is too wide for the site.
+func TestManualCodeFits(t *testing.T) {
+	t.Parallel()
+	const maxColumns = 120
+
+	for path, page := range markdownPages(t) {
+		inGuide := strings.HasPrefix(path, "docs/") && !strings.HasPrefix(path, "docs/reference/")
+		forContributors := path == "docs/performance.md" || path == "docs/testing.md"
+		if !inGuide || forContributors {
+			continue
+		}
+
+		for _, block := range fencedBlock.FindAllString(page, -1) {
+			for line := range strings.SplitSeq(block, "\n") {
+				columns := utf8.RuneCountInString(strings.ReplaceAll(line, "\t", "    "))
+				if columns > maxColumns {
+					t.Errorf("%s has a line of %d columns: %s", path, columns, line)
+				}
+			}
+		}
 	}
 }
 
@@ -180,7 +205,7 @@ func anchors(page string) (all []string) {
 	return all
 }
 
-// The documented example of each client makes a reservation.
+// The documented example of each client prints what its comments say.
 func TestManualClientExamples(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -201,7 +226,6 @@ func TestManualClientExamples(t *testing.T) {
 			s := serve(t, t.TempDir())
 			example := sampleFor(s.url, examples[0])
 			if c.language == "Go" {
-				s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--funds", "100", "--code", "SPRING10", "--percent", "10")
 				file := filepath.Join(t.TempDir(), "main.go")
 				if err := os.WriteFile(file, []byte(goPrelude+example+"}\n"), 0o600); err != nil {
 					t.Fatal(err)

@@ -49,11 +49,13 @@ func TestManualPrograms(t *testing.T) {
 		run         func(*testing.T, string) string
 	}{
 		{"README.md", "python", runPython},
+		{"docs/integrate.md", "python", runPython},
+		{"docs/integrate.md", "ts", runTypeScript},
 		{"docs/recipes/checkout-go.md", "go", runGo},
 		{"docs/recipes/model-calls.md", "python", runAsyncPython},
 		{"docs/recipes/selling-credits.md", "python", runPython},
 	} {
-		t.Run(c.path, func(t *testing.T) {
+		t.Run(c.path+"/"+c.fence, func(t *testing.T) {
 			t.Parallel()
 			page := readPage(t, c.path)
 			s := serverAfter(t, codeBlocks(page, "console")[0])

@@ -43,11 +43,43 @@
 //   - Limit counters are read in the first round trip, under keys computed from the cached limit definitions. The
 //     current definitions are read at the same time, and decisions use only those.
 //   - A batch that repeatedly conflicts with another node's batches forces that node to retry once, by committing a
-//     write conflict range without data.
+//     write conflict range without data, on every third attempt.
+//   - The version of the last commit is used for at most two seconds.
+//   - FoundationDB throttles clients by delaying read versions, so the batch still requests one and waits for it after
+//     the commit.
+//   - A coupon code's row, counters and failed guesses are read in the first round. A unique code without a budget
+//     takes one more, to route it; shared codes' budgets are cached.
+//   - A commit or release takes one more to find the order's buckets, which travel with a forwarded command. The node
+//     that ran the hold remembers them (open_carts.go).
+//   - A check or preview takes a fresh version, since a hot bucket would fail an old one's validation, and looks up its
+//     codes meanwhile. Its commit only records the guess. With a distant store, the next group of checks begins after a
+//     quarter of a round trip.
 //
 // Batches are not pipelined: a batch does not start from the values of a predecessor that is still committing.
 // FoundationDB can give the same version to several commits, so those values could miss another node's write with the
 // same version.
+//
+// # Costs
+//
+//   - Limits cost one row read and one row written per counter, and one index row per attribute. A customer's counters
+//     do not share a row: a release could no longer return usage with an atomic add, and would take another round trip.
+//   - A cart reads the range of the order's reservations, which the Bloom filters of the embedded engine's tables
+//     cannot rule out.
+//   - A wallet in a cart costs two reads and two writes a command: its definition, its balances and a block. Its
+//     definition is not cached, because a statement makes its cutoff final by writing only that row.
+//   - A bundle of pointers is read by each follower on every node, at about 40 bytes a pointer, and all bundles are
+//     written to the end of one key range.
+//   - The order index has a row for each benefit in each list. Sharing rows would complicate erasure and archiving, and
+//     gain little: no command waits for these writes.
+//   - A unique code is read twice, to route the command and in its transaction; the embedded engine answers the second
+//     read from a small cache. The code also costs a counter and a read of the customer's failed guesses, all at random
+//     keys, so its rate drops most while the engine compacts.
+//   - Rows keep their receipts instead of pointing into the block. A pointer would be cheaper to write, but every
+//     commit and duplicate would then need a second, dependent read.
+//   - Code batches slow down beside commands. Their random keys cause compactions, which occupy a processor and the
+//     disk.
+//   - Each bucket writes its own block, balances, outbox pointer, signal and expiry row. That lets buckets commit on
+//     different nodes, but makes extra buckets a cost on one node.
 //
 // # Events
 //

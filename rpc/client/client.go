@@ -45,8 +45,8 @@ const ResentHeader = "Coffer-Resent"
 
 // Client is a client for a Coffer server. It is safe for concurrent use.
 //
-// A command that gets no response is retried with the same key. Commands are idempotent, so retries take effect at
-// most once. Give every call a context with a deadline, which bounds all its attempts together. Without one, a silent
+// A command that gets no response is retried with the same key. A command takes effect at most once for
+// its key. Give every call a context with a deadline, which bounds all its attempts together. Without one, a silent
 // server blocks a call for about 42 seconds.
 //
 // Errors have type *[Error]. If the client gives up without knowing whether a command took effect, the error matches

@@ -7,6 +7,9 @@
 // without a response, the error matches [ErrOutcomeUnknown]; the client never reports such a command as failed. Send
 // the command again or call [Client.Resolve].
 //
+// A retry returns the order as it is now, which can differ from the first response. The key of [Client.HoldOrder] is
+// its revision, so always set one.
+//
 // A retry after a timeout uses a new connection, so that a load balancer can choose another node.
 //
 // # Batching

@@ -27,7 +27,7 @@ type Order struct {
 }
 
 // Discount performs an order's ledger operations. All methods are idempotent: repeating one for the same order
-// returns the same result and has no further effect.
+// has no further effect.
 type Discount struct {
 	Coffer           *client.Client
 	Budget, Currency string

@@ -17,7 +17,8 @@ Json = Dict[str, Any]
 class Client:
     """A client for a Coffer server, with one attribute per service. It is safe for use by multiple threads.
 
-    Calls are retried while that is safe. Each attempt has the same idempotency key, so a command takes effect once.
+    Calls are retried unchanged, so a command takes effect once for its key. A retry returns the order as it is now.
+    Always give hold_order a revision, or each attempt becomes a new revision.
     A call that fails raises CofferError.
     """
 

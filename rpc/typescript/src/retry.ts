@@ -26,8 +26,8 @@ const maxDelayMs = 2_000;
 const noTimeout = 0;
 
 /**
- * Returns a transport that retries a call while that is safe and may help. Each attempt has the same
- * idempotency key, so a command takes effect once. A call's `timeoutMs` covers all its attempts.
+ * Returns a transport that retries a call while that may help. Each attempt is the same request, so a command takes
+ * effect once for its key. A HoldOrder without a revision has no key. A call's `timeoutMs` covers all its attempts.
  * Streams are not retried, because only the caller knows where to resume.
  */
 export function withRetries(base: Transport, options: Partial<RetryOptions>): Transport {
