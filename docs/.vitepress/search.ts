@@ -19,5 +19,9 @@ export const searchOptions: DefaultTheme.LocalSearchOptions = {
     options: {
       extractField: (section, field) => (field === "id" ? section.id.replace(/[^/]*#api:/, "api.html#") : section[field]),
     },
+    searchOptions: {
+      // The call Charge comes before the many sections that mention a charge.
+      boostDocument: (id, term, section) => (id.includes("api.html#") && String(section?.title).toLowerCase() === term ? 3 : 1),
+    },
   },
 };
