@@ -71,13 +71,13 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"order reclaim gone b":                            "COMMITTED",
 		"order refund paid b --refund r --all":            "REVERSED",
 		"order reinstate refunded b --refund r":           "COMMITTED",
-		"job charge new --wallet acme --amount 5":         "charged",
-		"job refund charged":                              "refunded",
-		"job reclaim charged":                             "delivered",
-		"job hold new --wallet acme --amount 5":           "held",
-		"job settle held --amount 7":                      "7",
-		"job extend held --ttl 1h":                        "after",
-		"job release held":                                "after",
+		"charge create new --wallet acme --amount 5":      "charged",
+		"charge refund charged":                           "refunded",
+		"charge reclaim charged":                          "delivered",
+		"charge hold new --wallet acme --amount 5":        "held",
+		"charge settle held --amount 7":                   "7",
+		"charge extend held --ttl 1h":                     "after",
+		"charge release held":                             "after",
 		"campaign fund SPRING --amount 11":                "111.00",
 		"campaign defund SPRING --amount 11":              "89.00",
 		"campaign freeze SPRING":                          "FROZEN",
@@ -98,7 +98,9 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"wallet plan end acme pro":                            "after",
 		"wallet update acme --overdraft 20":                   "after",
 
-		"order reverse-payment whole --reversal v --payment p --wallets keep": "UNPAID",
+		"order return whole --refund back --all":                                "REFUNDED",
+		"order payout whole --refund out --payment p --amount 1 --currency BRL": "total 9.00 BRL",
+		"order reverse-payment whole --reversal v --payment p --wallets keep":   "UNPAID",
 	} {
 		tried[strings.Join(strings.Fields(strings.Replace(args, "wallet plan", "plan", 1))[:2], " ")] = true
 		contains(t, s.cli(t, append(strings.Fields(args), "--dry-run")...), "dry run: nothing was done", words)

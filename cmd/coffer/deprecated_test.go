@@ -50,8 +50,8 @@ func TestReleasedReadme(t *testing.T) {
 		{`the work of attempt 1 was delivered, and stays charged`, "attempt 1 was delivered, so its charge cannot be refunded"},
 		{`is above what is committed and not yet\s+refunded`, "exceeds the committed amount not yet refunded"},
 		{`SPRING#8/3`, "$0 …"},
-		{`time +benefit +attempt +what happened`, "all rows: date …, attempt 1, benefit coupon:SPRING time what happened"},
-		{`\S+Z +coupon:SPRING +1 +(reserved|committed|refunded)`, "… $1"},
+		{`(time +benefit +attempt) +what happened`, "$1"},
+		{`(coupon:SPRING +1) +((?:reserved|committed|refunded) .*?) +(SPRING#8/\d)`, "$1 $3 what happened: $2"},
 		{`job may have changed since \(coffer job`, "charge may have changed since (coffer charge"},
 		{`closing balance`, "$0 (snapshot)"},
 		// From store format 6 on, the order alone selects its bucket.

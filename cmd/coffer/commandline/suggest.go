@@ -13,7 +13,7 @@ const maxEditDistance = 2
 
 // maxGlobalMatches limits the suggestions from other command groups. A word with more matches, such as "get", is too
 // ambiguous to be useful.
-const maxGlobalMatches = 2
+const maxGlobalMatches = 1
 
 // nearest returns the names with the smallest edit distance to word. If word is a prefix of a name, the distance counts
 // as at most 1.

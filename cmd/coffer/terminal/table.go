@@ -56,7 +56,7 @@ func (t *Table) Print() {
 			}
 		}
 	}
-	lines := t.render(false, nil)
+	lines := t.render(false)
 	maxWidth := t.screen.width()
 	if len(t.rows) == 1 {
 		maxWidth = min(maxWidth, MaxWidth)
@@ -88,9 +88,8 @@ func (t *Table) drop(column int) {
 	}
 }
 
-// render returns the table's lines without trailing spaces. If tight is set, a single space separates the columns. If
-// wrap is not nil, it configures one column to be wrapped.
-func (t *Table) render(tight bool, wrap *table.ColumnConfig) []string {
+// render returns the table's lines without trailing spaces. If tight is set, a single space separates the columns.
+func (t *Table) render(tight bool) []string {
 	w := table.NewWriter()
 	style := table.StyleLight
 	style.Format.Header = text.FormatDefault
@@ -107,9 +106,6 @@ func (t *Table) render(tight bool, wrap *table.ColumnConfig) []string {
 		if t.rightAligned[name] {
 			cfg = append(cfg, table.ColumnConfig{Number: i + 1, Align: text.AlignRight, AlignHeader: text.AlignRight})
 		}
-	}
-	if wrap != nil {
-		cfg = append(cfg, *wrap)
 	}
 	w.SetColumnConfigs(cfg)
 	for _, r := range t.rows {

@@ -31,7 +31,7 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// A table never exceeds the terminal's width: spacing shrinks, then text wraps or moves below its row, then
+// A table never exceeds the terminal's width: spacing shrinks, then text moves below its row, then
 // each value gets its own line.
 func TestTableOnTerminal(t *testing.T) {
 	words := "refunded five of twelve to the budget"
@@ -59,8 +59,8 @@ func TestTableOnTerminal(t *testing.T) {
 				"2026-11-29 " + words + "  1\n2026-11-30                                       22\n",
 		},
 		{
-			40, two, "time       what                       n\n" + strings.Repeat("─", 40) + "\n" +
-				"2026-11-29 refunded five of twelve    1\n           to the budget\n2026-11-30                           22\n",
+			40, two, "time        n\n" + strings.Repeat("─", 14) + "\n" +
+				"2026-11-29  1\n    what: refunded five of twelve to the\n          budget\n2026-11-30 22\n",
 		},
 		{
 			24, two, "time        n\n" + strings.Repeat("─", 14) + "\n" +
@@ -90,12 +90,12 @@ func TestTableOnTerminal(t *testing.T) {
 // Values common to all rows move above a table that is too wide, and no data is lost.
 func TestTableSharesWhatRowsHave(t *testing.T) {
 	var out bytes.Buffer
-	tab := (&Screen{Out: &out, Columns: 32, Colours: true}).Table([]string{"budget", "state", "n", "created", "currency"}, "n")
+	tab := (&Screen{Out: &out, Columns: 43, Colours: true}).Table([]string{"budget", "state", "n", "created", "currency"}, "n")
 	tab.Row("SPRING", "FROZEN", 1, "2026-11-29T16:33:40.930Z", "BRL")
 	tab.Row("SUMMER", "FROZEN", 22, "2026-11-29T16:33:41.003Z", "BRL")
 	tab.Print()
-	const want = "all rows: date 2026-11-29,\ncurrency BRL\n" +
-		"budget state   n created\n───────────────────────────────\nSPRING \x1b[33mFROZEN\x1b[0m  1 16:33:40.930Z\nSUMMER \x1b[33mFROZEN\x1b[0m 22 16:33:41.003Z\n"
+	const want = "all rows: currency BRL\n" +
+		"budget state   n created\n──────────────────────────────────────────\nSPRING \x1b[33mFROZEN\x1b[0m  1 2026-11-29T16:33:40.930Z\nSUMMER \x1b[33mFROZEN\x1b[0m 22 2026-11-29T16:33:41.003Z\n"
 	if got := out.String(); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

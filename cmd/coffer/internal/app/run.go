@@ -122,5 +122,5 @@ func newReader(c *cli.Context, program, firstArg string) *commandline.Reader {
 		panic(err) // programming error in the command definitions
 	}
 	c.Called = commandline.Rename(parser.Model, "coffer", program)
-	return &commandline.Reader{Parser: parser, Synonyms: synonyms, Flags: cli.FieldFlags, Grammar: Model}
+	return &commandline.Reader{Parser: parser, Flags: cli.FieldFlags, Grammar: Model}
 }
