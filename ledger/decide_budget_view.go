@@ -62,8 +62,10 @@ type BudgetReceipt struct {
 	// Expired is the part of Removed that has changed the breakage and no balance (store format 6). It is negative if an
 	// undo has restored expired credits.
 	Expired int64
-	Voids   GrantVoids
-	Refunds GrantRefunds
+	// Forfeited counts the forfeited credits that a void or its undo has reached. They are not in Removed (store format 8).
+	Forfeited int64
+	Voids     GrantVoids
+	Refunds   GrantRefunds
 	// Actor is the sender of the command; see [Entry.Actor].
 	Actor string
 }

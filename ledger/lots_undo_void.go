@@ -138,7 +138,7 @@ func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, _ *Reject
 	if pool != nil {
 		reduced, limit = []*lots.Lot{pool}, min(limit, g.receipt.Voids.Reduced)
 	}
-	reduced = slices.DeleteFunc(reduced, func(l *lots.Lot) bool { return l.Claims().Partial.Amount == 0 })
+	reduced = slices.DeleteFunc(reduced, func(l *lots.Lot) bool { return l.Claims().Partial.Amount+l.ForfeitsVoided == 0 })
 
 	// A pool is never void itself, so the receipt passes the amount on to the grant's whole void.
 	given, passesOn := limit, pool != nil && g.isVoid()
@@ -163,7 +163,7 @@ func (w *walletTx) unrecordedLoss(g *namedGrant) (lost int64) {
 
 	for _, l := range g.withoutNamesakes(w.lots.Named(g.wallet.name, g.name)) {
 		claims := l.Claims()
-		lost += max(0, l.Removed+lots.Sum(l.Voided)-claims.Partial.Amount-claims.Whole.Amount)
+		lost += max(0, l.Removed+lots.Sum(l.Voided)-claims.Partial.Amount-claims.Whole.Amount-l.ForfeitsVoided)
 	}
 	return lost
 }

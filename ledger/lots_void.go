@@ -49,9 +49,15 @@ func (lotRules) void(v *BudgetView, c *Command) BudgetDecision {
 func (w *walletTx) voidDecision(v *BudgetView, c *Command, g *namedGrant, moved, expired int64) BudgetDecision {
 	w.recordWholeVoid(g)
 
+	forfeited := w.lots.Forfeited()
+	if c.Op != OpUndoVoid {
+		forfeited = -forfeited
+	}
+
 	d := w.decision(v, c)
 	if d.Rejection == nil {
 		d.Grant, d.Receipt.Removed, d.Receipt.Expired = g.receipt, moved, expired
+		d.Receipt.Forfeited = forfeited
 		d.Result.Outcome = d.Receipt.outcome()
 	}
 	return d
@@ -71,9 +77,9 @@ func (w *walletTx) recordWholeVoid(g *namedGrant) {
 	}
 }
 
-// outcome returns by how much a void, its undo or a merge has changed balances, and how much more was expired.
+// outcome returns by how much a void, its undo or a merge has changed balances, and how much more was breakage.
 func (r *BudgetReceipt) outcome() Outcome {
-	return Outcome{Amount: r.Removed - r.Expired, Expired: max(0, r.Expired)}
+	return Outcome{Amount: r.Removed - r.Expired, Expired: max(0, r.Expired) + r.Forfeited}
 }
 
 // sumEntries returns by how much the entries of one type have changed the funds of all wallets so far.

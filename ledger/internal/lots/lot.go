@@ -55,8 +55,9 @@ type Lot struct {
 
 	// Amount is the sum of the five other amounts. Moved has gone to child lots.
 	Amount, Unspent, Allocated, Expired, Removed, Moved int64
-	// Forfeited is the part of Removed for which no money went back (store format 8).
-	Forfeited int64
+	// Forfeited is the part of Removed for which no money went back, and ForfeitsVoided what partial voids have
+	// taken out of that part since (store format 8).
+	Forfeited, ForfeitsVoided int64
 	// Voided lists the debts that stand in for allocated units that a void has taken back.
 	Voided []Allocation
 	// Voids is nil until a void that can be undone reaches the lot.

@@ -90,18 +90,11 @@ func passOrders(payers []payer) {
 // standing is all that a lot's value depends on.
 type standing struct {
 	Purpose
-	own, unspent, paying, expired int64
+	own, unspent, paying, expired, forfeited int64
 }
 
 func (l *Lot) standing() standing {
-	s := standing{l.Purpose, l.Amount - l.Moved, l.Unspent, l.Allocated - Sum(l.Voided), l.Expired}
-
-	// A closed account forfeits 7.00 of a pack of 10.00, which is breakage. If a chargeback then voids the pack, all 10.00
-	// have gone back.
-	if !l.Void {
-		s.expired += l.Forfeited
-	}
-	return s
+	return standing{l.Purpose, l.Amount - l.Moved, l.Unspent, l.Allocated - Sum(l.Voided), l.Expired, l.forfeits()}
 }
 
 // parts divides the credits among their places.
@@ -110,7 +103,7 @@ func (s standing) parts() Parts {
 		s.Held, s.HeldOrders = max(0, s.paying), s.Orders
 	}
 
-	p := Parts{deferred: s.unspent + s.Held, redeemed: s.Orders - s.HeldOrders, writtenOff: s.expired}
+	p := Parts{deferred: s.unspent + s.Held, redeemed: s.Orders - s.HeldOrders, writtenOff: s.expired + s.forfeited}
 	p[earned] = s.paying - s.Held - p[redeemed]
 	p[takenBack] = s.own - p.sum()
 	return p

@@ -39,7 +39,7 @@ func (t *Tx) revive(l *Lot) {
 
 // undo gives back up to amount of the lots' claims, in the reverse order of [Tx.VoidPart].
 func (t *Tx) undo(from []*Lot, kind VoidKind, amount int64) (given int64) {
-	for _, step := range []func(*Lot, Claim, int64) Claim{t.undoSpent, t.undoExpired, t.undoUnspent} {
+	giveBack := func(step func(*Lot, Claim, int64) Claim) {
 		for _, l := range slices.Backward(from) {
 			part := step(l, *l.claim(kind), amount-given)
 			given += part.Amount
@@ -50,6 +50,13 @@ func (t *Tx) undo(from []*Lot, kind VoidKind, amount int64) (given int64) {
 			}
 		}
 	}
+
+	giveBack(t.undoSpent)
+	if kind == Partial {
+		given += undoForfeits(from, amount-given)
+	}
+	giveBack(t.undoExpired)
+	giveBack(t.undoUnspent)
 
 	t.repayOwners(from)
 	return given

@@ -57,13 +57,13 @@ func (c *Claim) add(other Claim) {
 
 // Stake is what a void may take of a lot.
 type Stake struct {
-	Lot                     *Lot
-	Unspent, Expired, Spent int64
+	Lot                                *Lot
+	Unspent, Expired, Forfeited, Spent int64
 }
 
-// Stake returns all that no void or defund has taken of the lot.
+// Stake returns all that is left of the lot, and for which no money has gone back.
 func (l *Lot) Stake() Stake {
-	return Stake{Lot: l, Unspent: l.Unspent, Expired: l.Expired, Spent: max(0, l.Allocated-Sum(l.Voided))}
+	return Stake{Lot: l, Unspent: l.Unspent, Expired: l.Expired, Forfeited: l.forfeits(), Spent: max(0, l.Allocated-Sum(l.Voided))}
 }
 
 // Share returns the stake of one grant in a pooled lot. It counts as spent last.
@@ -109,7 +109,7 @@ func (t *Tx) VoidUnspent(family []*Lot, kind VoidKind) {
 }
 
 // VoidPart takes up to amount from some stakes, and returns how much that was. It causes as little debt as it can, so it
-// takes all unspent credits, then the expired ones, and then the spent ones. The lots stay valid.
+// takes all unspent credits, then the expired and the forfeited ones, and then the spent ones. The lots stay valid.
 func (t *Tx) VoidPart(stakes []Stake, amount int64, kind VoidKind) (taken int64) {
 	upTo := func(most int64) int64 {
 		part := min(most, amount-taken)
@@ -124,6 +124,9 @@ func (t *Tx) VoidPart(stakes []Stake, amount int64, kind VoidKind) (taken int64)
 		t.take(Stake{Lot: s.Lot, Expired: upTo(s.Expired)}, kind)
 	}
 	for _, s := range stakes {
+		s.Lot.voidForfeits(upTo(s.Forfeited), kind)
+	}
+	for _, s := range stakes {
 		t.take(Stake{Lot: s.Lot, Spent: upTo(s.Spent)}, kind)
 	}
 
@@ -133,7 +136,7 @@ func (t *Tx) VoidPart(stakes []Stake, amount int64, kind VoidKind) (taken int64)
 	return taken
 }
 
-// take takes all of a stake. The caller repays the debt.
+// take takes all of a stake but its forfeits. The caller repays the debt.
 func (t *Tx) take(s Stake, kind VoidKind) {
 	l, total := s.Lot, s.Unspent+s.Expired+s.Spent
 	if total == 0 {

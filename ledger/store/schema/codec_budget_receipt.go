@@ -11,6 +11,7 @@ const (
 	receiptScheduledPrice // format 7
 	receiptScheduledSold  // format 8
 	receiptPlansSold      // format 8
+	receiptForfeited      // format 8
 )
 
 // Encoding versions of a budget receipt. Each version adds fields to the previous one.
@@ -84,6 +85,7 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 	e.voids(r)
 	e.grantRefunds(&r.Refunds)
 	e.receiptPrices(r)
+	e.tagged(receiptForfeited, r.Forfeited != 0, func() { e.svarint(r.Forfeited) })
 	return e
 }
 
@@ -131,6 +133,7 @@ func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error)
 	d.voids(r)
 	d.grantRefunds(&r.Refunds)
 	d.receiptPrices(r)
+	d.tagged(receiptForfeited, func() { r.Forfeited = d.svarint() })
 	return r, d.end()
 }
 

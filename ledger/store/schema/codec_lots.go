@@ -51,12 +51,12 @@ func (d *lotDec) id() lots.ID {
 func (d *lotDec) period() uint32 { return uint32(d.bounded(math.MaxUint32)) }
 
 // lotFlags lists a lot's flags in the order of their stored bits. New ones go last. hasVoids says that the lot's Voids
-// follow its other fields (format 6), hasValue that its purpose and price do (format 7), and hasForfeit that Forfeited does
-// (format 8).
-func lotFlags(l *lots.Lot, hasVoids, hasValue, hasForfeit *bool) []*bool {
+// follow its other fields (format 6), hasValue that its purpose and price do (format 7), hasForfeit that Forfeited does, and
+// hasVoidedForfeit that ForfeitsVoided does (both format 8).
+func lotFlags(l *lots.Lot, hasVoids, hasValue, hasForfeit, hasVoidedForfeit *bool) []*bool {
 	return []*bool{
 		&l.Plain, &l.Free, &l.Ended, &l.OfPlan, &l.Current, &l.Pooled, &l.Void, &l.Graced, &l.Extended, &l.Noticed, &l.Collected, hasVoids,
-		hasValue, hasForfeit,
+		hasValue, hasForfeit, hasVoidedForfeit,
 	}
 }
 
@@ -80,8 +80,8 @@ func (e *lotEnc) lot(l *lots.Lot) {
 
 	bits, hasVoids := uint64(0), l.Voids != nil
 	hasValue := l.Price != nil || l.Purpose != lots.Purpose{}
-	hasForfeit := l.Forfeited != 0
-	for i, set := range lotFlags(l, &hasVoids, &hasValue, &hasForfeit) {
+	hasForfeit, hasVoidedForfeit := l.Forfeited != 0, l.ForfeitsVoided != 0
+	for i, set := range lotFlags(l, &hasVoids, &hasValue, &hasForfeit, &hasVoidedForfeit) {
 		if *set {
 			bits |= 1 << i
 		}
@@ -107,6 +107,9 @@ func (e *lotEnc) lot(l *lots.Lot) {
 	if hasForfeit {
 		e.svarint(l.Forfeited)
 	}
+	if hasVoidedForfeit {
+		e.svarint(l.ForfeitsVoided)
+	}
 }
 
 func (e *lotEnc) claim(c lots.Claim) {
@@ -125,8 +128,8 @@ func (d *lotDec) lot() lots.Lot {
 	l.Created, l.Expires, l.Notice = d.time(), d.time(), d.duration()
 	l.Priority, l.Kinds = uint16(d.bounded(ledger.MaxPriority)), d.strs(ledger.MaxKinds)
 
-	var hasVoids, hasValue, hasForfeit bool
-	flags := lotFlags(&l, &hasVoids, &hasValue, &hasForfeit)
+	var hasVoids, hasValue, hasForfeit, hasVoidedForfeit bool
+	flags := lotFlags(&l, &hasVoids, &hasValue, &hasForfeit, &hasVoidedForfeit)
 	bits := d.bounded(1<<len(flags) - 1)
 	for i, set := range flags {
 		*set = bits&(1<<i) != 0
@@ -145,6 +148,9 @@ func (d *lotDec) lot() lots.Lot {
 	}
 	if hasForfeit {
 		l.Forfeited = d.svarint()
+	}
+	if hasVoidedForfeit {
+		l.ForfeitsVoided = d.svarint()
 	}
 	return l
 }

@@ -87,6 +87,8 @@ type Lot struct {
 	Sale        Sale
 	// Forfeited counts the units that the customer has given up, and Lapsed those that ended with the last day.
 	Forfeited, Lapsed int
+	// Unforfeited counts the forfeited units that partial voids have taken.
+	Unforfeited int
 }
 
 // Debt is one overdraft, or the spent part of a voided lot.

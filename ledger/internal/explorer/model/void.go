@@ -83,7 +83,7 @@ func (s *State) takeUnspent(lots []int, amount int) int {
 	return amount
 }
 
-// voidIntoDebt takes an amount of a grant in any wallet: unspent credits, then expired ones, and then spent ones.
+// voidIntoDebt takes an amount of a grant in any wallet: unspent credits, then expired, forfeited and spent ones.
 func (s *State) voidIntoDebt(e Event) bool {
 	own, given := s.partOrder(e.Lot)
 	lots := append(own, given...)
@@ -95,6 +95,13 @@ func (s *State) voidIntoDebt(e Event) bool {
 		l.Expired -= part
 		l.Part.add(part, part, l.Period)
 		missing -= part
+	}
+
+	for _, n := range lots {
+		for l := s.lot(n); missing > 0 && l.Forfeited > 0 && !l.Voided; missing-- {
+			l.Forfeited--
+			l.Unforfeited++
+		}
 	}
 
 	s.Voids++
@@ -151,13 +158,23 @@ func (s *State) restore(lots []int, amount int, claimOf func(*Lot) *Claim) int {
 	expired := func(n int, c *Claim) bool { return c.Expired > 0 && s.unremove(n, c, 1) }
 	unspent := func(n int, c *Claim) bool { return c.Amount > 0 && s.unremove(n, c, 0) }
 
-	for _, step := range []func(int, *Claim) bool{spent, expired, unspent} {
+	giveBack := func(step func(int, *Claim) bool) {
 		for _, n := range slices.Backward(lots) {
 			for ; amount > 0 && step(n, claimOf(s.lot(n))); amount-- {
 				s.lot(n).UndoneAt = s.Voids
 			}
 		}
 	}
+
+	giveBack(spent)
+	for _, n := range slices.Backward(lots) {
+		for l := s.lot(n); amount > 0 && l.Unforfeited > 0 && claimOf(l) == &l.Part; amount-- {
+			l.Forfeited++
+			l.Unforfeited--
+		}
+	}
+	giveBack(expired)
+	giveBack(unspent)
 	return amount
 }
 
