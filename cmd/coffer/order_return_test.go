@@ -22,6 +22,9 @@ order payout o --refund dry --payment p --amount 1.00 --dry-run
 order payout o --refund re --payment p --amount 30.00 --reason by-card => "owed_minor":"500"
 order refund o --refund re --payment p --payment-amount 30.00 => "replayed":true & "owed_minor":"500"
 order explain o => too-small & by-card
+order return o --refund re --undo => re is another kind of refund
+order payout o --refund r --undo => r is another kind of refund
+order get o => "owed_minor":"500"
 order payout o --refund re --undo => "owed_minor":"3500" & ORDER_REFUND_STATE_UNDONE
 order return o --refund r --undo => "total_minor":"10000"
 order return o --refund g --goodwill 5.00 --goodwill-line socks => "owed_minor":"500"

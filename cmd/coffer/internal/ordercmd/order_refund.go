@@ -38,6 +38,8 @@ type orderRefund struct {
 
 	// paymentAmountFlag names PaymentAmount in errors, if the user has typed another flag for it.
 	paymentAmountFlag string
+	// mayUndo, if set, limits an undo to one kind of refund.
+	mayUndo func(*cofferv1.OrderRefund) bool
 }
 
 func (orderRefund) Help() string {

@@ -43,6 +43,10 @@ func (o *orderRefund) checkWholeOrder(given map[string]bool) error {
 
 // refundOrder executes "coffer order refund" without a benefit.
 func (o *orderRefund) refundOrder(ctx context.Context, c *cli.Context, s *cli.Server, lines []*cofferv1.RefundLine) error {
+	if err := o.checkUndo(ctx, s); err != nil {
+		return err
+	}
+
 	amounts, err := o.amounts(ctx, s)
 	if err != nil {
 		return err

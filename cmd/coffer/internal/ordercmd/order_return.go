@@ -1,9 +1,11 @@
 package ordercmd
 
 import (
+	"context"
 	"errors"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 // orderReturn is the part of "coffer order refund" that takes goods back.
@@ -43,7 +45,7 @@ func (o *orderReturn) Check(given map[string]bool) error {
 func (o *orderReturn) Run(c *cli.Context) error {
 	refund := orderRefund{
 		Order: o.Order, Refund: o.Refund, Undo: o.Undo, Reason: o.Reason, DryRunFlag: o.DryRunFlag,
-		Item: o.Item, All: o.All, Fee: o.Fee, Goodwill: o.Goodwill, GoodwillLine: o.GoodwillLine,
+		Item: o.Item, All: o.All, Fee: o.Fee, Goodwill: o.Goodwill, GoodwillLine: o.GoodwillLine, mayUndo: isReturn,
 	}
 	return refund.Run(c)
 }
@@ -80,7 +82,33 @@ func (o *orderPayout) Check(given map[string]bool) error {
 func (o *orderPayout) Run(c *cli.Context) error {
 	refund := orderRefund{
 		Order: o.Order, Refund: o.Refund, Undo: o.Undo, Reason: o.Reason, DryRunFlag: o.DryRunFlag,
-		Payment: o.Payment, PaymentAmount: o.Amount, Currency: o.Currency, paymentAmountFlag: "--amount",
+		Payment: o.Payment, PaymentAmount: o.Amount, Currency: o.Currency, paymentAmountFlag: "--amount", mayUndo: isPayout,
 	}
 	return refund.Run(c)
+}
+
+func isReturn(r *cofferv1.OrderRefund) bool { return r.GetPaymentId() == "" }
+
+func isPayout(r *cofferv1.OrderRefund) bool {
+	return r.GetPaymentId() != "" && r.GetReturned() == nil && !r.GetReversal()
+}
+
+// checkUndo rejects the ID of another kind of refund. If the undo of a return took back its payout of 16.00 instead, the
+// order would owe those 16.00 again, and the shop would refund them twice.
+func (o *orderRefund) checkUndo(ctx context.Context, s *cli.Server) error {
+	if !o.Undo || o.mayUndo == nil {
+		return nil
+	}
+
+	res, err := s.GetOrder(ctx, &cofferv1.GetOrderRequest{OrderId: o.Order})
+	if err != nil {
+		return s.ExplainUnsent("order "+o.Order, err)
+	}
+
+	for _, r := range res.GetRefunds() {
+		if r.GetRefundId() == o.Refund && !o.mayUndo(r) {
+			return cli.Usagef("%s is another kind of refund; check the ID (coffer order get), or use coffer order refund --undo", o.Refund)
+		}
+	}
+	return nil
 }
