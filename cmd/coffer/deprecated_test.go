@@ -36,6 +36,7 @@ func TestReleasedReadme(t *testing.T) {
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(receiver.Close)
 	session := newShellSession(t)
+	session.columns = ""
 	readme := readFile(t, "testdata/released/readme-0.1.0.txt")
 	for _, r := range [][2]string{
 		// Use the test's paths and addresses, and bound the endless command. Events of different partitions are unordered.
@@ -50,8 +51,6 @@ func TestReleasedReadme(t *testing.T) {
 		{`the work of attempt 1 was delivered, and stays charged`, "attempt 1 was delivered, so its charge cannot be refunded"},
 		{`is above what is committed and not yet\s+refunded`, "exceeds the committed amount not yet refunded"},
 		{`SPRING#8/3`, "$0 …"},
-		{`(time +benefit +attempt) +what happened`, "$1"},
-		{`(coupon:SPRING +1) +((?:reserved|committed|refunded) .*?) +(SPRING#8/\d)`, "$1 $3 what happened: $2"},
 		{`job may have changed since \(coffer job`, "charge may have changed since (coffer charge"},
 		{`closing balance`, "$0 (snapshot)"},
 		// From store format 6 on, the order alone selects its bucket.

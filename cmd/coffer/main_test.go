@@ -46,10 +46,10 @@ func TestMain(m *testing.M) {
 	testengine.Main(m)
 }
 
-// coffer runs one command line in this process. Its screen is so wide that no table wraps a sentence.
+// coffer runs one command line in this process.
 func coffer(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	return cofferEnv(t, []string{"COLUMNS=1000"}, args...)
+	return cofferEnv(t, nil, args...)
 }
 
 func cofferEnv(t *testing.T, env []string, args ...string) (code int, stdout, stderr string) {

@@ -139,8 +139,7 @@ func TestManualCodeFits(t *testing.T) {
 
 	for path, page := range markdownPages(t) {
 		inGuide := strings.HasPrefix(path, "docs/") && !strings.HasPrefix(path, "docs/reference/")
-		forContributors := path == "docs/performance.md" || path == "docs/testing.md"
-		if !inGuide || forContributors {
+		if !inGuide {
 			continue
 		}
 

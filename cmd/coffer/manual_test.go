@@ -64,6 +64,7 @@ type shellSession struct {
 	server  *served
 	service string // replaces readerService
 	token   string // the most recently printed lease token; replaces TOKEN
+	columns string // the width of the screen, or empty for a pipe
 }
 
 func newShellSession(t *testing.T) *shellSession {
@@ -75,7 +76,7 @@ func newShellSession(t *testing.T) *shellSession {
 		_, _ = io.WriteString(w, `{"ref": "ch_17"}`) // like the stand-in of the saga recipe
 	}))
 	t.Cleanup(service.Close)
-	return &shellSession{dir: t.TempDir(), service: service.URL}
+	return &shellSession{dir: t.TempDir(), service: service.URL, columns: "120"}
 }
 
 // serverURL starts the server on first use, so that a page can create a token file before that.
@@ -139,9 +140,9 @@ func (s *shellSession) run(t *testing.T, command string) (succeeded bool, output
 			args[i] = filepath.Join(s.dir, arg)
 		}
 	}
-	var env []string
+	env := []string{"COLUMNS=" + s.columns}
 	if args[0] != "token" && args[0] != "bench" {
-		env = []string{"COFFER_SERVER=" + s.serverURL(t)}
+		env = append(env, "COFFER_SERVER="+s.serverURL(t))
 	}
 	code, out, errs := cofferEnv(t, env, args...)
 	if _, file, ok := strings.Cut(redirection.FindString(line), ">"); ok {

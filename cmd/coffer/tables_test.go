@@ -17,7 +17,7 @@ func fitsColumns(t *testing.T, out string, columns int) {
 	}
 }
 
-// Piped tables fit 120 columns, and keep their IDs and amounts whole.
+// Tables fit 120 columns, and keep their IDs and amounts whole.
 func TestTablesAt120Columns(t *testing.T) {
 	t.Parallel()
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_LISTS_INTERVAL=50ms"})
@@ -49,7 +49,7 @@ audit --verbose`
 	for line := range strings.SplitSeq(withIDs(script), "\n") {
 		command, values, _ := strings.Cut(line, " => ")
 		until(t, command+" shows "+values, func() bool { // lists follow the ledger
-			code, out, errs := cofferEnv(t, []string{"COFFER_SERVER=" + s.url}, strings.Fields(command)...)
+			code, out, errs := cofferEnv(t, []string{"COFFER_SERVER=" + s.url, "COLUMNS=120"}, strings.Fields(command)...)
 			if code != exitOK {
 				t.Fatalf("%s: exit code %d: %s", command, code, errs)
 			}
@@ -60,8 +60,8 @@ audit --verbose`
 		})
 	}
 
-	_, wide, _ := cofferEnv(t, []string{"COLUMNS=200"}, "order", "list", "--server", s.url)
+	_, wide, _ := coffer(t, "order", "list", "--server", s.url)
 	if !regexp.MustCompile(withIDs(`#1 .* #8 .* SHIP`)).MatchString(wide) {
-		t.Errorf("with COLUMNS=200, an order is not on one line:\n%s", wide)
+		t.Errorf("in a pipe, an order is not on one line:\n%s", wide)
 	}
 }

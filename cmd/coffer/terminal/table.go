@@ -3,6 +3,7 @@ package terminal
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -14,11 +15,8 @@ import (
 // with more rows are limited by the width of the screen.
 const MaxWidth = 100
 
-// pipeWidth is the width of a screen that is not a terminal.
-const pipeWidth = 120
-
-// width returns the number of columns that a table may take.
-func (s *Screen) width() int { return cmp.Or(s.Columns, pipeWidth) }
+// width returns the number of columns that a table may take. A pipe has no limit, because scripts read a row from each line.
+func (s *Screen) width() int { return cmp.Or(s.Columns, math.MaxInt32) }
 
 // Table collects rows and prints them to stdout. Columns that are empty in all rows are omitted.
 type Table struct {
@@ -56,7 +54,7 @@ func (t *Table) Print() {
 			}
 		}
 	}
-	lines := t.render(false)
+	lines := t.render(false, nil)
 	maxWidth := t.screen.width()
 	if len(t.rows) == 1 {
 		maxWidth = min(maxWidth, MaxWidth)
@@ -88,8 +86,9 @@ func (t *Table) drop(column int) {
 	}
 }
 
-// render returns the table's lines without trailing spaces. If tight is set, a single space separates the columns.
-func (t *Table) render(tight bool) []string {
+// render returns the table's lines without trailing spaces. If tight is set, a single space separates the columns. If
+// wrap is not nil, it configures one column to be wrapped.
+func (t *Table) render(tight bool, wrap *table.ColumnConfig) []string {
 	w := table.NewWriter()
 	style := table.StyleLight
 	style.Format.Header = text.FormatDefault
@@ -106,6 +105,9 @@ func (t *Table) render(tight bool) []string {
 		if t.rightAligned[name] {
 			cfg = append(cfg, table.ColumnConfig{Number: i + 1, Align: text.AlignRight, AlignHeader: text.AlignRight})
 		}
+	}
+	if wrap != nil {
+		cfg = append(cfg, *wrap)
 	}
 	w.SetColumnConfigs(cfg)
 	for _, r := range t.rows {

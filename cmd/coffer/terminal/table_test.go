@@ -31,7 +31,7 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// A table never exceeds the terminal's width: spacing shrinks, then text moves below its row, then
+// A table never exceeds the terminal's width: spacing shrinks, then text wraps or moves below its row, then
 // each value gets its own line.
 func TestTableOnTerminal(t *testing.T) {
 	words := "refunded five of twelve to the budget"
@@ -59,8 +59,8 @@ func TestTableOnTerminal(t *testing.T) {
 				"2026-11-29 " + words + "  1\n2026-11-30                                       22\n",
 		},
 		{
-			40, two, "time        n\n" + strings.Repeat("─", 14) + "\n" +
-				"2026-11-29  1\n    what: refunded five of twelve to the\n          budget\n2026-11-30 22\n",
+			40, two, "time       what                       n\n" + strings.Repeat("─", 40) + "\n" +
+				"2026-11-29 refunded five of twelve    1\n           to the budget\n2026-11-30                           22\n",
 		},
 		{
 			24, two, "time        n\n" + strings.Repeat("─", 14) + "\n" +

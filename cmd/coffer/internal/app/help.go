@@ -14,8 +14,8 @@ const description = introduction + `
 Exit codes: 0 success, 1 rejected or failed, 2 usage error. With --json, errors
 are also written to stdout as "error". "coffer --version" prints the version.
 
-Tables fit the terminal, or 120 columns in a pipe. Set COLUMNS for another width,
-and use --json in scripts.`
+Tables fit the terminal, or the width in COLUMNS. In a pipe, the rows of a list
+do not wrap. Use --json in scripts.`
 
 // asksForAll reports whether the command line is "coffer help all".
 func asksForAll(args []string) bool {
