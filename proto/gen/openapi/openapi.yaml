@@ -1894,13 +1894,13 @@ components:
           description: |-
             True if the customer has already paid. Coffer then records the payment even if it does not match the order.
 
-            The call spends what is held for the revision, even an older revision, and takes the rest again as late_commit allows. If anything is missing, a case opens, and Order.note says why. The request must have no quotes.
+            The call spends what is held for the revision, even an older revision. If a hold has expired, the campaign's late_commit policy decides whether the call may still spend that amount. If anything is missing, a case opens, and Order.note says why. The request must have no quotes.
           type: boolean
         payment_id:
           description: |-
             Your provider's id for the payment, by which Coffer recognizes a repeat.
 
-            A payment buys one revision, so a repeated commit spends nothing that was added since. To let the same payment buy an edit, commit the current, higher revision without paid.
+            A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set to false.
           maxLength: 128
           type: string
         quotes:
@@ -1912,9 +1912,9 @@ components:
           description: |-
             The revision that the customer has paid for. Take it from the payment, because the cart may have changed since. Required after HoldCart.
 
-            After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision. Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
+            After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision. Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an unfinished payment of that revision.
 
-            If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the later revision lowers or removes anything, the payment discards it, and takes the freed money again as late_commit allows. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
+            If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the later revision lowers or removes anything, the payment discards that revision. The campaign's late_commit policy then decides whether the payment may spend the money that the revision had released. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
 
             An order remembers its last eight revisions, and those of its known payments. A payment for an older or skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and opens a case after facts.deadline.
           example: "42"
@@ -7512,7 +7512,7 @@ components:
           description: |-
             Amounts to return to single benefits, by benefit key, such as to a gift card alone.
 
-            If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave the benefit out. For a zero-cost benefit, 0 returns its use.
+            If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave the benefit out. For a benefit that cost nothing, an amount of 0 makes the order no longer count toward its limits.
           type: object
         correlation_id:
           description: An id for tracing. It does not affect the result.
@@ -7522,7 +7522,9 @@ components:
           description: |-
             Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout separately.
 
-            The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The lines' money is then owed only if the order has priced lines, and the request has neither payment_id nor keep_wallets. Until this refund is undone, the undo or the late report of another refund moves nothing.
+            The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. An order with priced lines then owes the customer's money. If you do send payment_id or keep_wallets, Coffer assumes that this money has already gone back.
+
+            While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report one late.
           type: boolean
         fee_minor:
           description: |-
@@ -7551,7 +7553,7 @@ components:
           description: |-
             If everything is set, leaves gift cards and store credit spent.
 
-            Use it if only the bank payment has gone back, as in a chargeback. If the request has payment_id and another payment stands, only the benefits that the named payment bought return.
+            It says that only the bank payment has gone back. For a chargeback, prefer ReversePayment. If the request has payment_id and another payment stands, only the benefits that the named payment bought return.
           type: boolean
         lines:
           description: |-
@@ -13808,7 +13810,7 @@ paths:
 
         A change of a shared setting waits up to three seconds, and then names the unconfirmed regions. The later change wins, except that closing and revoking always win. A global limit's maximum is the total of all regions. A decrease applies as each region learns of it; an increase waits for all undrained regions. An automatic freeze stays in its region, and must be lifted there. Deleting a limit and changing its alerts apply to one region. A budget's region cannot change.
 
-        If a limit has more than 256 exceptions, or one that ends, the regions together may have 500 unconfirmed changes of its exceptions, in equal parts: 250 each of two, or fewer with long subjects. A call beyond a region's part is rejected with OPERATION_LIMIT, so all changes arrive after a partition. Other limits reject nothing, so make fewer than 500 changes to their exceptions during one. A region that is added later, or that is drained and cut off, gets only the latest 500 changes of a limit's exceptions, and a copy starts with the first 256 of them. Set the others there yourself, from "coffer limit exceptions". An erasure likewise withdraws only the latest 500 from other regions, so erase in each.
+        If a limit has more than 256 exceptions, or one that ends, the regions together may have 500 unconfirmed changes of its exceptions. Each region has an equal part, so each of two regions may make 250 changes, or fewer if the subjects are long. A call beyond a region's part is rejected with OPERATION_LIMIT, so all changes arrive after a partition. Other limits reject nothing, so make fewer than 500 changes to their exceptions during one. A region that is added later, or that is drained and cut off, gets only the latest 500 changes of a limit's exceptions, and a copy starts with the first 256 of them. Set the others there yourself, from "coffer limit exceptions". An erasure likewise withdraws only the latest 500 from other regions, so erase in each.
 
         Each region sends the alerts that were set in it, with the scope "share" or "all_regions". In a total, an unreachable region counts with its last report, and is listed in missing_regions. A report on all regions leaves such a region out. Funds that are in transit for ten minutes open a TRANSFER_LATE case.
       operationId: OperatorSetRegion

@@ -2624,11 +2624,13 @@ class CommitOrderRequest(TypedDict, total=False):
     #: since. Required after HoldCart.
     #:
     #: After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision.
-    #: Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
+    #: Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as
+    #: an unfinished payment of that revision.
     #:
     #: If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If
-    #: the later revision lowers or removes anything, the payment discards it, and takes the freed money again as
-    #: late_commit allows. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
+    #: the later revision lowers or removes anything, the payment discards that revision. The campaign's late_commit
+    #: policy then decides whether the payment may spend the money that the revision had released. With REJECT, an
+    #: order from HoldOrder is then underpaid although no hold has expired.
     #:
     #: An order remembers its last eight revisions, and those of its known payments. A payment for an older or
     #: skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
@@ -2636,17 +2638,18 @@ class CommitOrderRequest(TypedDict, total=False):
     revision: int
     #: Your provider's id for the payment, by which Coffer recognizes a repeat.
     #:
-    #: A payment buys one revision, so a repeated commit spends nothing that was added since. To let the same
-    #: payment buy an edit, commit the current, higher revision without paid.
+    #: A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid
+    #: order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set
+    #: to false.
     payment_id: str
     #: Only for orders from HoldOrder: new quotes by benefit key. The lines of each quote must add up to the
     #: benefit's amount.
     quotes: Dict[str, Quote]
     #: True if the customer has already paid. Coffer then records the payment even if it does not match the order.
     #:
-    #: The call spends what is held for the revision, even an older revision, and takes the rest again as
-    #: late_commit allows. If anything is missing, a case opens, and Order.note says why. The request must have no
-    #: quotes.
+    #: The call spends what is held for the revision, even an older revision. If a hold has expired, the campaign's
+    #: late_commit policy decides whether the call may still spend that amount. If anything is missing, a case
+    #: opens, and Order.note says why. The request must have no quotes.
     paid: bool
     #: The amount that your provider has charged. Required after HoldCart.
     #:
@@ -2694,14 +2697,18 @@ class RefundOrderRequest(TypedDict, total=False):
     #: Amounts to return to single benefits, by benefit key, such as to a gift card alone.
     #:
     #: If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave
-    #: the benefit out. For a zero-cost benefit, 0 returns its use.
+    #: the benefit out. For a benefit that cost nothing, an amount of 0 makes the order no longer count toward its
+    #: limits.
     amounts_minor: Dict[str, int]
     #: Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout
     #: separately.
     #:
-    #: The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The lines'
-    #: money is then owed only if the order has priced lines, and the request has neither payment_id nor
-    #: keep_wallets. Until this refund is undone, the undo or the late report of another refund moves nothing.
+    #: The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. An order with
+    #: priced lines then owes the customer's money. If you do send payment_id or keep_wallets, Coffer assumes that
+    #: this money has already gone back.
+    #:
+    #: While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report
+    #: one late.
     everything: bool
     #: Takes back the refund with this refund_id, as after a mistaken return, a failed payout or a won dispute.
     #:
@@ -2716,8 +2723,8 @@ class RefundOrderRequest(TypedDict, total=False):
     payment_id: str
     #: If everything is set, leaves gift cards and store credit spent.
     #:
-    #: Use it if only the bank payment has gone back, as in a chargeback. If the request has payment_id and another
-    #: payment stands, only the benefits that the named payment bought return.
+    #: It says that only the bank payment has gone back. For a chargeback, prefer ReversePayment. If the request has
+    #: payment_id and another payment stands, only the benefits that the named payment bought return.
     keep_wallets: bool
     #: For a payout, the amount that your provider has refunded. Give the payout a refund_id of its own, so that you
     #: can undo the payout alone.

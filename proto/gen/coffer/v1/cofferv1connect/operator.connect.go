@@ -201,7 +201,8 @@ type OperatorServiceClient interface {
 	// budget's region cannot change.
 	//
 	// If a limit has more than 256 exceptions, or one that ends, the regions together may have 500 unconfirmed changes
-	// of its exceptions, in equal parts: 250 each of two, or fewer with long subjects. A call beyond a region's part is
+	// of its exceptions. Each region has an equal part, so each of two regions may make 250 changes, or fewer if the
+	// subjects are long. A call beyond a region's part is
 	// rejected with OPERATION_LIMIT, so all changes arrive after a partition. Other limits reject nothing, so make
 	// fewer than 500 changes to their exceptions during one. A region that is added later, or that is drained and cut
 	// off, gets only the latest 500 changes of a limit's exceptions, and a copy starts with the first 256 of them. Set
@@ -339,7 +340,8 @@ type OperatorServiceHandler interface {
 	// budget's region cannot change.
 	//
 	// If a limit has more than 256 exceptions, or one that ends, the regions together may have 500 unconfirmed changes
-	// of its exceptions, in equal parts: 250 each of two, or fewer with long subjects. A call beyond a region's part is
+	// of its exceptions. Each region has an equal part, so each of two regions may make 250 changes, or fewer if the
+	// subjects are long. A call beyond a region's part is
 	// rejected with OPERATION_LIMIT, so all changes arrive after a partition. Other limits reject nothing, so make
 	// fewer than 500 changes to their exceptions during one. A region that is added later, or that is drained and cut
 	// off, gets only the latest 500 changes of a limit's exceptions, and a copy starts with the first 256 of them. Set
