@@ -1,7 +1,7 @@
 const search = document.getElementById("search");
 const status = document.getElementById("matches");
 const fold = (text) => text.toLowerCase().replaceAll("_", "");
-const entries = [...document.querySelectorAll("main details")].map((element) => ({ element, open: element.open, text: fold(element.textContent) }));
+const entries = [...document.querySelectorAll("main details")].map((element) => ({ element, text: fold(element.textContent) }));
 
 // Shows the calls and messages that contain every word of the query.
 function filter() {
@@ -32,9 +32,6 @@ function reveal(hash) {
 search.hidden = false;
 search.addEventListener("input", () => {
   filter();
-  for (const { element, open } of entries) {
-    element.open = open && search.value === "";
-  }
   scrollTo(0, 0);
 });
 addEventListener("keydown", (event) => {

@@ -21,4 +21,4 @@ var Everyday []byte
 var Reference []byte
 
 // ScriptHash identifies the inline script of Reference in a Content-Security-Policy.
-const ScriptHash = "sha256-EVP9hH2iGfaOZE+cvgOsQ5OaDrU/whNYdISUEFuSBlQ="
+const ScriptHash = "sha256-PO0rAmu7VzHxlg4XDcWh4NM8IRUdPzP2ZKemFIBJ4C0="
