@@ -10,6 +10,9 @@ order commit o --paid --payment p --payment-amount 90.00 --revision 1
 order return o --refund r => say what comes back
 order return o --refund r --all --item socks => --item and --all can't be used together
 order return o --refund r --all --goodwill-line socks => --goodwill-line has no effect
+order return o --refund r --all --fee= => --fee is empty
+order return o --refund r --goodwill= => --goodwill is empty
+order return o --refund r --goodwill 5.00 --goodwill-line= => --goodwill-line is empty
 order return o --refund r --all --payment p => unknown flag --payment
 order return o --refund dry --all --dry-run
 order return o --refund r --item socks=2 --fee 1.00 --reason too-small => "owed_minor":"3500"
