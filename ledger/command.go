@@ -182,6 +182,9 @@ type Command struct {
 	// Term is the leader term of the scanner that sent the command, or 0. A command from a stale term is rejected
 	// with FENCED. Term is not part of the canonical request.
 	Term uint64
+	// CallErr, if not nil, returns an error once the sender has stopped waiting. The executor sets it for a command on a
+	// whole order. It is neither stored nor forwarded.
+	CallErr func() error `json:"-"`
 }
 
 // Result is the response to an accepted command.

@@ -66,6 +66,7 @@ func (c *call) tasks(ctx context.Context, cmds []ledger.Command) []*task {
 		t.cmd, t.index = cmds[i].Normalize(), i
 		if cart := cmds[i].Cart; cart != nil {
 			t.placed = cart.Via != "" || len(cart.Buckets) > 0
+			t.cmd.CallErr = ctx.Err
 		}
 		if term != 0 {
 			t.cmd.Term = term

@@ -189,8 +189,9 @@ func (p *peerQueue) next() (batch []segment, more bool) {
 
 // send forwards one batch, replies to its commands and advances their chains. Commands that the peer did not accept,
 // or whose outcome is unknown, run locally. This is safe: a command that already took effect on the peer finds its
-// receipt and is not applied twice. After such a failure, the later commands for the same benefit and all commands
-// still queued for the peer also run locally.
+// receipt and is not applied twice. A hold without a revision has no receipt, so the peer drops it once it sees that the
+// request has ended. After such a failure, the later commands for the same benefit and all commands still queued for the
+// peer also run locally.
 func (p *peerQueue) send(batch []segment) {
 	e := p.e
 	var cmds []ledger.Command

@@ -14,6 +14,10 @@ import (
 
 // runWholeOrder runs the next phase of a whole-order command.
 func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) error {
+	if isAbandonedHold(c) {
+		return &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "the call ended while the command was being committed"}
+	}
+
 	err := b.runOrderPhase(c, out)
 	if err == nil || !c.Cart.Paid || !isOverfull(err) {
 		return err
@@ -28,6 +32,13 @@ func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) error {
 		}
 	}
 	return err
+}
+
+// isAbandonedHold reports whether the sender of a hold without a revision has given up, and may have run it elsewhere. If
+// that has held 8.80, and the shop has since cancelled the order, this copy would hold the 8.80 again.
+func isAbandonedHold(c *ledger.Command) bool {
+	isUnnumbered := c.Op == ledger.OpHoldOrder && c.Cart.Revision == 0 && !c.Cart.Resume
+	return isUnnumbered && c.CallErr != nil && c.CallErr() != nil
 }
 
 // isOverfull reports whether err is that of [order.Overfull].

@@ -85,7 +85,8 @@ var domain = rapid.MakeConfig{
 			"PriceIgnored": none,
 		},
 		reflect.TypeFor[ledger.Rejection](): {"Cause": none, "Refusals": none},
-		reflect.TypeFor[ledger.Command]():   {"Cart": none, "Step": none, "Grant": none, "BudgetGuessed": none}, // the receiver routes again
+		// The receiver routes again, and has its own call.
+		reflect.TypeFor[ledger.Command](): {"Cart": none, "Step": none, "Grant": none, "BudgetGuessed": none, "CallErr": none},
 	},
 }
 

@@ -51,6 +51,7 @@ func groupOf(op ledger.Op) string {
 var usedBy = map[string][]ledger.Op{
 	"Op":          nil, // set by the test
 	"Grant":       nil, // a command of its own; see TestGrantIsForwarded
+	"CallErr":     nil, // each executor sets its own
 	"Key":         ops("BENEFITS CHARGES ORDERS"),
 	"Key.Benefit": ops("BENEFITS"),
 	"Attempt":     ops("BENEFITS CHARGES"),
