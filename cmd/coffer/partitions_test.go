@@ -127,7 +127,18 @@ func (k *killDrill) partition(direction, name string, others []machine) {
 	k.waitConnected()
 	k.Logf("%s lost the packets %s %s: a new leader after %.1f s, healed in %.1f s",
 		leader.id, direction, name, elected.Seconds(), time.Since(start).Seconds())
+	k.waitUntilAllTakeWork()
 	k.soleScanner(leader)
+}
+
+// waitUntilAllTakeWork waits out the time for which a node that has lost the store declines to lead. If Raft elected it
+// in the next partition, the old leader would rightly go on.
+func (k *killDrill) waitUntilAllTakeWork() {
+	for _, n := range k.nodes {
+		until(k.T, n.id+" to see all nodes take work", func() bool {
+			return int(metricValue(k.T, n.url, "coffer_cluster_nodes")) == len(k.nodes)
+		})
+	}
 }
 
 // soleScanner lets a hold expire within one term, checks that only the leader has expired holds meanwhile, and returns
