@@ -8,12 +8,14 @@ demo() {
 
 # These sizes check the results. docs/testing.md has those for the figures.
 measurements() {
-  export COFFER_TEST_SCALE=2000 COFFER_TEST_CARDS=20000 COFFER_TEST_CODES=50000 COFFER_TEST_ORDERS=2000 COFFER_TEST_RECONCILE=20000
-  go_test -run '^Test(Scale|ImportSurvivesKills|ForegroundDuringGeneration|PagesWithManyOrders|ReconcileBesideTraffic)$' \
-    ./cmd/coffer ./node/console ./node/scan
+  export COFFER_TEST_SCALE=2000 COFFER_TEST_CARDS=20000 COFFER_TEST_CODES=50000 COFFER_TEST_ORDERS=2000
+  go_test -run '^Test(Scale|ImportSurvivesKills|ForegroundDuringGeneration|PagesWithManyOrders)$' ./cmd/coffer ./node/console
 
   COFFER_TEST_DISTANCE=30ms go_test -run '^TestLargestListsAtADistance$' ./cmd/coffer
 }
+
+# The test compares latencies, so it runs alone, and for several rounds.
+reconciliation() { COFFER_TEST_RECONCILE=300000 go_test -run '^TestReconcileBesideTraffic$' ./node/scan; }
 
 s3_server() {
   [ "$(id -u)" -eq 0 ] || skip "it needs root"
@@ -27,6 +29,7 @@ years() { COFFER_TEST_YEARS=10000000 go_test -timeout 3h -run '^TestYears$' ./cm
 step "the demo, with 20,000 orders" demo
 step "both tiers of concurrent packages, with the race detector" race_packages -run .
 step "the measurements, at small sizes" measurements
+step "reconciliation beside traffic" reconciliation
 step "a real S3 server" s3_server
 step "years of orders" years
 step "the TypeScript client, which some tests run" need_modules rpc/typescript
