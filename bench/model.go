@@ -87,11 +87,11 @@ type Forecast struct {
 // Forecast predicts both deployment modes for a number of regions. It is a pure function of f.
 //
 // Each bucket has one batch in flight, which contains the commands that arrived during the previous one
-// (shard/doc.go). A batch is one transaction: a read version, parallel reads and a commit (ledger/store/doc.go). With
-// regions, both the read version and the commit need the satellite's logs, so a batch makes two satellite round trips.
-// A node in another region adds two round trips to the home region for the same two steps; its reads stay local.
+// (shard/doc.go). A batch is one transaction: parallel reads at the version of the last commit, and a commit
+// (ledger/store/doc.go). With regions, the commit needs the satellite's logs. A node in another region adds a round trip
+// to the home region for the commit; its reads stay local.
 //
-//	trips  = 3 Local + 2 Satellite with one cluster, 3 Local with shares
+//	trips  = 2 Local + Satellite with one cluster, 2 Local with shares
 //	batch  = (1 + Conflicts) · (trips + Store + n · Command)
 //	n      = commands that reach a bucket during a batch, 1 to 512
 //	busy   = n / (n + e⁻ⁿ), the fraction of time in which a batch runs
@@ -101,13 +101,12 @@ type Forecast struct {
 // arrives during a batch waits for that batch to end (half a batch on average), and then for its own batch.
 //
 // TestModelAgainstCluster in cmd/coffer checks Home against a cluster 10 and 30 ms away and a satellite 100 ms away.
-// The model predicts 2 to 15% less than the measured latency.
 func (f *Figures) Forecast(regions int) (cluster, shares Forecast) {
-	localLatency, remoteLatency := 3*f.Local, 2*f.Between
-	clusterLatency := localLatency + 2*f.Satellite
+	localLatency := 2 * f.Local
+	clusterLatency := localLatency + f.Satellite
 	cluster = Forecast{Regions: regions, Way: OneCluster, Elsewhere: 1 - 1/float64(regions)}
 	cluster.Home, cluster.Bucket = f.predict(clusterLatency, f.Rate)
-	cluster.FarNode, _ = f.predict(clusterLatency+remoteLatency, f.Rate)
+	cluster.FarNode, _ = f.predict(clusterLatency+f.Between, f.Rate)
 	cluster.Budget = cluster.Bucket * float64(f.Buckets)
 
 	shares = Forecast{Regions: regions, Way: Shares}
@@ -117,7 +116,7 @@ func (f *Figures) Forecast(regions int) (cluster, shares Forecast) {
 	// The sending region needs one round trip to poll the receiving region and one to deliver the funds. The transfer
 	// also runs two commands, which take one batch each.
 	if !math.IsInf(shares.Home, 1) {
-		shares.Arrival = (f.Transfer + remoteLatency).Seconds() + 2*shares.Home
+		shares.Arrival = (f.Transfer + 2*f.Between).Seconds() + 2*shares.Home
 		shares.Keep = int(math.Ceil(rate * shares.Arrival))
 	}
 	for _, w := range []*Forecast{&cluster, &shares} {
@@ -158,11 +157,11 @@ func (f *Figures) Fit(r *Result) error {
 	median := time.Duration(r.Latency.P50 * float64(time.Second))
 	micros := sort.Search(int(median.Microseconds()), func(us int) bool {
 		trial.Store = time.Duration(us) * time.Microsecond
-		p50, _ := trial.predict(3*trial.Local, r.Config.Rate)
+		p50, _ := trial.predict(2*trial.Local, r.Config.Rate)
 		return p50 >= median.Seconds()
 	})
 	if micros == 0 {
-		return fmt.Errorf("the run's median is %s, which leaves nothing for the store (allowed: more than three round trips within a datacenter, of %s each)", median, f.Local)
+		return fmt.Errorf("the run's median is %s, which leaves nothing for the store (allowed: more than two round trips within a datacenter, of %s each)", median, f.Local)
 	}
 	f.Store = time.Duration(micros) * time.Microsecond
 	return nil

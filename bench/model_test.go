@@ -13,7 +13,7 @@ const ms = time.Millisecond
 
 // byHand returns inputs that are easy to compute by hand: a local batch takes 10 ms.
 func byHand() Figures {
-	return Figures{Local: 2 * ms, Satellite: 5 * ms, Between: 80 * ms, Store: 4 * ms, Buckets: 1, Transfer: 6 * time.Second}
+	return Figures{Local: 2 * ms, Satellite: 10 * ms, Between: 80 * ms, Store: 6 * ms, Buckets: 1, Transfer: 6 * time.Second}
 }
 
 func near(t *testing.T, what string, got, want float64) {
@@ -26,9 +26,9 @@ func near(t *testing.T, what string, got, want float64) {
 func TestForecast(t *testing.T) {
 	f := byHand()
 	cluster, shares := f.Forecast(2)
-	near(t, "home, one cluster", cluster.Home, 0.020) // two satellite round trips
+	near(t, "home, one cluster", cluster.Home, 0.020) // one satellite round trip
 	near(t, "away, one cluster", cluster.Away, 0.100)
-	near(t, "a far node", cluster.FarNode, 0.180)
+	near(t, "a far node", cluster.FarNode, 0.100)
 	near(t, "one bucket, one cluster", cluster.Bucket, 512/0.020)
 	near(t, "callers elsewhere", cluster.Elsewhere, 0.5)
 	near(t, "home, shares", shares.Home, 0.010)
@@ -75,15 +75,15 @@ func TestFit(t *testing.T) {
 		f.Satellite, f.Rate = 0, cfg.Rate
 		want, _ := f.Forecast(2)
 		f.Store = time.Hour
-		if err := f.Fit(&Result{Config: cfg, Latency: Percentiles{P50: want.Home}}); err != nil || (f.Store-4*ms).Abs() > 2*time.Microsecond {
-			t.Errorf("%+v: the store takes %s, want 4ms (%v)", cfg, f.Store, err)
+		if err := f.Fit(&Result{Config: cfg, Latency: Percentiles{P50: want.Home}}); err != nil || (f.Store-6*ms).Abs() > 2*time.Microsecond {
+			t.Errorf("%+v: the store takes %s, want 6ms (%v)", cfg, f.Store, err)
 		}
 	}
 	f := byHand()
 	for words, r := range map[string]*Result{
 		"allowed: hot with one bucket":        {Config: Config{Workload: "hot", Callers: 64}},
 		"\"spread\"":                          {Config: Config{Workload: "spread", Callers: 1}},
-		"5ms, which leaves nothing for the s": {Config: Config{Workload: "hot", Callers: 1}, Latency: Percentiles{P50: 0.005}},
+		"3ms, which leaves nothing for the s": {Config: Config{Workload: "hot", Callers: 1}, Latency: Percentiles{P50: 0.003}},
 	} {
 		if err := f.Fit(r); err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("got %v, want %q", err, words)

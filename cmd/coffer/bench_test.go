@@ -79,8 +79,8 @@ func TestBenchList(t *testing.T) {
 
 func TestBenchModel(t *testing.T) {
 	t.Parallel()
-	args := []string{"bench", "model", "--local", "1ms", "--satellite", "10ms", "--between", "100ms", "--store", "7ms", "--command", "0s", "--rate", "0"}
-	contains(t, strings.Join(strings.Fields(must(t, args...)), " "), "2 one cluster 30 130 50 % 17000 17000", "would wait 230 ms",
+	args := []string{"bench", "model", "--local", "1ms", "--satellite", "20ms", "--between", "100ms", "--store", "8ms", "--command", "0s", "--rate", "0"}
+	contains(t, strings.Join(strings.Fields(must(t, args...)), " "), "2 one cluster 30 130 50 % 17000 17000", "would wait 130 ms",
 		"3 shares 10 110 0 % 51000 150000 6.2 s")
 	type model struct {
 		Figures   bench.Figures
@@ -95,7 +95,7 @@ func TestBenchModel(t *testing.T) {
 	run := filepath.Join(t.TempDir(), "run.json")
 	with(t, run, `{"config":{"workload":"hot","callers":1},"latency":{"p50_seconds":0.012}}`)
 	m = decode[model](t, must(t, "bench", "model", "--local", "1ms", "--command", "0s", "--report", run, "--json"))
-	if m.Figures.Store != 9*time.Millisecond {
+	if m.Figures.Store != 10*time.Millisecond {
 		t.Errorf("the store takes %s", m.Figures.Store)
 	}
 }

@@ -33,8 +33,8 @@ measured.
 
 The model gives the median latency of local and remote callers, the throughput that round
 trips allow, how long a region waits for funds, and how many orders arrive meanwhile. It
-assumes three round trips per batch, so it can overestimate latency. Its throughput and
-transfer times are not validated.
+assumes two round trips per batch, as under steady load without conflicts. Only the latency
+in the home region is validated.
 
 Examples:
   coffer bench model --between 80ms --satellite 5ms
