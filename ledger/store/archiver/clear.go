@@ -110,9 +110,6 @@ func (a *Archiver) clearLane(ctx context.Context, f *fileScope, lane []*fileOrde
 // clearBatch replaces each eligible order with a stub if the order still equals its copy in the file, and returns their
 // number. Orders that have changed or have pending activity are recorded as deferred.
 func (a *Archiver) clearBatch(tx kv.Tx, f *fileScope, orders []*fileOrder) (int, error) {
-	if err := a.checkNotPaused(tx); err != nil {
-		return 0, err
-	}
 	candidates, err := a.readCandidates(tx, f, keysOf(orders))
 	if err != nil {
 		return 0, err
@@ -146,6 +143,7 @@ func (a *Archiver) clearBatch(tx kv.Tx, f *fileScope, orders []*fileOrder) (int,
 	}
 
 	return len(gone), db.Steps(tx,
+		func(r kv.Reader) error { return a.checkNotPaused(tx, r) }, // here it costs no round trip; its error undoes the batch
 		func(r kv.Reader) error { return marks.delete(tx, r) },
 		func(r kv.Reader) error { return hints.delete(tx, r) },
 		func(r kv.Reader) error { return a.deleteFacts(tx, r, candidates) },

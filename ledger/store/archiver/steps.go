@@ -133,8 +133,8 @@ func (a *Archiver) advance(ctx context.Context, f, next *schema.ArchiveFile, cha
 var ErrDeletionPaused = errors.New("an audit is reading the store")
 
 // checkNotPaused returns ErrDeletionPaused if deletion is paused.
-func (a *Archiver) checkNotPaused(tx kv.Tx) error {
-	rows, _, err := tx.Range(a.keys.ArchivePauses().All(), kv.RangeOptions{}).Wait()
+func (a *Archiver) checkNotPaused(tx kv.Tx, r kv.Reader) error {
+	rows, _, err := r.Range(a.keys.ArchivePauses().All(), kv.RangeOptions{}).Wait()
 	if err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 	next.Step = schema.ArchiveCut
 	checkpoint := ledger.Checkpoint(f.Budget, f.Number, f.Name(), f.Digest)
 	return a.advance(ctx, f, &next, func(tx kv.Tx) error {
-		if err := a.checkNotPaused(tx); err != nil {
+		if err := a.checkNotPaused(tx, tx); err != nil {
 			return err
 		}
 		_, ok, err := tx.Get(a.keys.Receipt(f.Budget.Tenant, checkpoint.ID)).Wait()

@@ -154,7 +154,7 @@ func (a *Archiver) cutWallets(ctx context.Context, f *schema.ArchiveFile, conten
 }
 
 func (a *Archiver) cutChains(tx kv.Tx, f *schema.ArchiveFile, chains []chain) error {
-	if err := a.checkNotPaused(tx); err != nil {
+	if err := a.checkNotPaused(tx, tx); err != nil {
 		return err
 	}
 	rewinds := db.Ranges(tx, chains, kv.RangeOptions{}, func(c chain) kv.Range { return a.rewindsUpTo(c.id, c.To) })
