@@ -31,6 +31,9 @@ const (
 	tabDiscount, tabCard, tabCredit = 100, 300, 200
 )
 
+// paidDeletedCart is a payment that comes after the retention of a cart without benefits.
+var paidDeletedCart = incident{name: "payment for a deleted cart", kinds: []string{"FACT_EXCEPTION"}, required: anyAmount}
+
 // startTabShoppers leaves out the regression seeds, which keeps their timing.
 func startTabShoppers(a *agent) {
 	if slices.Contains(regressionSeeds, a.seed) || !a.has("carts in several tabs", 100) {
@@ -129,6 +132,15 @@ func paymentOf(page *cofferv1.HoldCartResponse) *cofferv1.CommitOrderRequest {
 
 func (s *tabShopper) payPage(page *cofferv1.HoldCartResponse) {
 	order := must(s.agent, (*api).CommitOrder, paymentOf(page))
+	s.touch()
+
+	mayBeDeleted := s.payers == nil && s.aged && s.features["archive"]
+	if mayBeDeleted && order.GetRevision() == 0 && order.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_REVIEW {
+		s.suffer(paidDeletedCart)
+		s.byHand = true
+		return
+	}
+
 	if order.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_SHIP || order.GetVerdictRevision() != page.GetRevision() {
 		s.abort("the order is %v, want that revision %d ships", order, page.GetRevision())
 	}
