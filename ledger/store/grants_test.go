@@ -183,7 +183,8 @@ func TestCostOfGrants(t *testing.T) {
 	if got := cost("plain"); got != [2]int64{5, 5} {
 		t.Errorf("a charge costs %v reads and writes", got)
 	}
-	if v := newAcmeAt(t, schema.Format4).Rows(kv.KeyRange(b.Keys.Bucket(at)))[0].Value; v[0] != 1 {
+	old := newAcmeAt(t, schema.Format4)
+	if v := old.Rows(kv.KeyRange(old.Keys.Bucket(at)))[0].Value; v[0] != 1 {
 		t.Errorf("the bucket has form %d", v[0])
 	}
 	b.Must(grant("g", 10, 0, time.Hour))
