@@ -121,13 +121,6 @@ type Command struct {
 	// TTL is the hold duration for Reserve, Hold and Extend, measured from the time at which the command is decided.
 	// For Fund it is the lifetime of the grant; 0 means no expiry.
 	TTL time.Duration
-	// Priority and Kinds (sorted) are the terms of a grant; see [Grant].
-	Priority uint16
-	Kinds    []string
-	// Terms is set for commands on grants and plans, and for a Fund with absolute times.
-	Terms *Terms
-	// Price is what the credits of a Fund, or of each period of a plan, have sold for. It is no term of theirs.
-	Price Price
 	// Partial keeps the remainder reserved after a Commit or Settle.
 	Partial bool
 	// UpTo makes Amount a maximum: Reserve holds as much as the budget and its limits allow.
@@ -152,6 +145,13 @@ type Command struct {
 	Quote *Quote
 	// Lines lists the quote lines and quantities that Reverse refunds. If it is set, Amount must be 0.
 	Lines []RefundLine
+	// Terms is set for commands on grants and plans, and for a Fund with absolute times.
+	Terms *Terms
+	// Price is what the credits of a Fund, or of each period of a plan, have sold for. It is no term of theirs.
+	Price Price
+	// Kinds (sorted) and Priority are the terms of a grant; see [Grant].
+	Kinds    []string
+	Priority uint16
 	// From and To are the buckets of Move.
 	From, To uint16
 	// Target is the operation whose outcome Resolve determines.
