@@ -3,6 +3,7 @@ package files
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
 
@@ -33,15 +34,22 @@ type chain struct {
 	start, end boundary
 }
 
+// errSuperseded marks a file that a restored store does not know.
+var errSuperseded = errors.New("a restored store archived the same entries again: move the older file out of the archive")
+
 // chainIndex holds the cross-references between files.
 type chainIndex struct {
-	// ends holds the boundaries at which some file ends.
-	ends map[boundary]bool
+	// starts and ends map a boundary to the file that starts or ends there. Of several such files, they hold the one with
+	// the highest incarnation.
+	starts, ends map[boundary]*CheckResult
 	// digests holds the digests that CHECKPOINT entries record, by file name.
 	digests map[string][32]byte
-	// starts maps a boundary to the file that starts there. Of several such files, it holds the one with the highest
-	// incarnation.
-	starts map[boundary]*CheckResult
+}
+
+func keepNewest(files map[boundary]*CheckResult, at boundary, file *CheckResult) {
+	if kept := files[at]; kept == nil || kept.Incarnation < file.Incarnation {
+		files[at] = file
+	}
 }
 
 // CheckAll verifies every file, and that each starts where the previous one ends. It also compares the digests that
@@ -51,7 +59,7 @@ func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]Che
 	if err != nil {
 		return nil, err
 	}
-	results, index := make([]CheckResult, len(names)), chainIndex{map[boundary]bool{}, map[string][32]byte{}, map[boundary]*CheckResult{}}
+	results, index := make([]CheckResult, len(names)), chainIndex{map[boundary]*CheckResult{}, map[boundary]*CheckResult{}, map[string][32]byte{}}
 	for i, name := range names {
 		progress(name)
 		results[i].Name = name
@@ -62,10 +70,8 @@ func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]Che
 			continue
 		}
 		for _, c := range results[i].chains {
-			index.ends[c.end] = true
-			if prev := index.starts[c.start]; prev == nil || prev.Incarnation < results[i].Incarnation {
-				index.starts[c.start] = &results[i]
-			}
+			keepNewest(index.starts, c.start, &results[i])
+			keepNewest(index.ends, c.end, &results[i])
 		}
 		maps.Copy(index.digests, results[i].checkpoints)
 	}
@@ -77,17 +83,23 @@ func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]Che
 	return results, nil
 }
 
-// checkLinks returns an error if the file is inconsistent with the others.
+// checkLinks returns an error if the file is inconsistent with the others. The files before it must have been checked.
 func (s *CheckResult) checkLinks(index *chainIndex) error {
 	if sum, ok := index.digests[ledger.Truncate(s.Header.Name(), ledger.MaxIDBytes)]; ok && sum != s.Digest {
 		return fmt.Errorf("%s: %w: its SHA-256 is %x, but the ledger records %x", s.Name, ErrChanged, s.Digest, sum)
 	}
 	for _, c := range s.chains {
-		if c.from > 1 && !index.ends[c.start] {
+		previous := index.ends[c.start]
+		if c.from > 1 && previous == nil {
 			return fmt.Errorf("%s begins with entry %d of bucket %s: the file with the preceding entry is missing", s.Name, c.from, c.bucket)
 		}
 		if other := index.starts[c.start]; other != s {
-			return fmt.Errorf("%s overlaps %s because a restored store archived the same entries again: move the older file out of the archive", s.Name, other.Name)
+			return fmt.Errorf("%s overlaps %s because %w", s.Name, other.Name, errSuperseded)
+		}
+
+		// The restored store cuts its files at other entries, so the later superseded files share no start with them.
+		if previous != nil && previous.Incarnation == s.Incarnation && errors.Is(previous.Fault, errSuperseded) {
+			return fmt.Errorf("%s is superseded together with %s, because %w", s.Name, previous.Name, errSuperseded)
 		}
 	}
 	return nil
