@@ -30,22 +30,17 @@ func helpPrinter(c *cli.Context) kong.HelpPrinter {
 			return nil
 		}
 
-		// Kong has no option to leave aliases out.
-		for _, node := range descendants(k.Model.Node) {
-			names := node.Aliases
-			node.Aliases = nil
-			defer func() { node.Aliases = names }()
-		}
+		dropAliases(k.Model.Node)
 		return kong.DefaultHelpPrinter(options, k)
 	}
 }
 
-func descendants(n *kong.Node) (all []*kong.Node) {
+// dropAliases keeps aliases out of the help, for which kong has no option. Nothing is parsed after the help.
+func dropAliases(n *kong.Node) {
+	n.Aliases = nil
 	for _, child := range n.Children {
-		all = append(all, child)
-		all = append(all, descendants(child)...)
+		dropAliases(child)
 	}
-	return all
 }
 
 // printEveryday prints the everyday commands on one screen.
