@@ -88,7 +88,7 @@
 // keeps only that node, for a story that is large or raises the format itself. The cost of a story grows with the
 // square of its steps, so put its lead-up into one step.
 //
-// TestScripts, which has these variants, belongs to the long tier. The quick tier runs each script on its first node.
+// The tests need the build tag long.
 //
 // The checks of checks_test.go run on every node after every step, and the audit at the end of each story.
 package scripts

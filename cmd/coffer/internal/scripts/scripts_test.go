@@ -1,3 +1,5 @@
+//go:build long
+
 package scripts
 
 import (
@@ -11,7 +13,6 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 func TestMain(m *testing.M) { testengine.Main(m) }
@@ -24,24 +25,15 @@ var rulePackages = []string{"ledger/order", "ledger/internal/revision", "ledger/
 // explorers holds the packages whose testdata has samples of the scripts that they print.
 var explorers = []string{"node/internal/explorer", "ledger/internal/explorer"}
 
+// Each file runs in a subtest, on the nodes of all variants.
 func TestScripts(t *testing.T) {
-	long.Test(t)
-	runScripts(t, func(s *script, _ string) { s.startNodes() })
-}
-
-// The variants cost several times as much as the node that gives the result, so the quick tier runs only that one.
-func TestRulesWithoutVariants(t *testing.T) { runScripts(t, (*script).startWithoutVariants) }
-
-// runScripts runs each file in a subtest, on the nodes that startNodes starts for it.
-func runScripts(t *testing.T, startNodes func(s *script, file string)) {
 	t.Parallel()
 	for _, dir := range slices.Concat(rulePackages, explorers) {
 		files, _ := filepath.Glob(filepath.Join(root, dir, "testdata", "*"))
 		for _, file := range files {
 			name := filepath.Base(dir) + "/" + strings.TrimSuffix(filepath.Base(file), ".txt")
 			t.Run(name, func(t *testing.T) {
-				withEmptyScript(t, func(s *script) {
-					startNodes(s, file)
+				withScript(t, func(s *script) {
 					datadriven.RunTest(s.t, file, s.directive)
 					s.endStory()
 				})
@@ -50,21 +42,16 @@ func runScripts(t *testing.T, startNodes func(s *script, file string)) {
 	}
 }
 
-// withScript calls f with a new script that has the nodes of all variants.
+// withScript calls f with a new script that has the nodes of all variants, in parallel with other tests. No timeout or
+// backoff takes real time.
 func withScript(t *testing.T, f func(*script)) {
-	withEmptyScript(t, func(s *script) {
-		s.startNodes()
-		f(s)
-	})
-}
-
-// withEmptyScript calls f with a script that has no nodes yet, in parallel with other tests. No timeout or backoff takes
-// real time.
-func withEmptyScript(t *testing.T, f func(*script)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Second) // a finished progress bar ends its goroutine at its next tick
-		f(&script{t: t, files: map[string]string{}})
+
+		s := &script{t: t, files: map[string]string{}}
+		s.startNodes()
+		f(s)
 	})
 }
 
@@ -83,8 +70,6 @@ type script struct {
 	files map[string]string
 	// sent holds the request for each command line of the current step.
 	sent map[string]exchange
-	// withoutVariants is set if only the first node's result is checked.
-	withoutVariants bool
 }
 
 // headings holds the words that can start a block in place of a command.
@@ -109,9 +94,6 @@ func (s *script) directive(_ *testing.T, d *datadriven.TestData) string {
 	result, err := s.run(newStep(lines, detail))
 	s.must(err)
 
-	if s.withoutVariants {
-		return result + resultsOfVariants(d.Expected)
-	}
 	return result
 }
 

@@ -1,15 +1,14 @@
+//go:build long
+
 package scripts
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 
@@ -67,21 +66,6 @@ func (s *script) startNodes() {
 
 	for format := uint64(schema.Format2); format < schema.MaxFormat; format++ {
 		s.nodes = append(s.nodes, newNode(s, format))
-	}
-}
-
-// startWithoutVariants starts the first node, and those of the older formats that a story of the file selects.
-func (s *script) startWithoutVariants(file string) {
-	text, err := os.ReadFile(file)
-	s.must(err)
-
-	first := newNode(s, schema.MaxFormat)
-	s.nodes, s.newest, s.withoutVariants = []*node{first}, first.services, true
-
-	for format := uint64(schema.Format2); format < schema.MaxFormat; format++ {
-		if bytes.Contains(text, fmt.Append(nil, "format=", format)) {
-			s.nodes = append(s.nodes, newNode(s, format))
-		}
 	}
 }
 
@@ -145,10 +129,6 @@ var errLacksCall = errors.New("the format lacks this call")
 
 // raiseCopies adds a raised copy of each node of an older format, unless the last copy had the same rows.
 func (s *script) raiseCopies() error {
-	if s.withoutVariants {
-		return nil
-	}
-
 	for _, old := range s.nodes[1:] {
 		if !old.isOld() || len(old.history) == 0 || old.copied == old.rows.Version() {
 			continue
@@ -168,10 +148,6 @@ func (s *script) raiseCopies() error {
 // compare returns the first node's result, followed by the results that differ.
 func (s *script) compare() (string, error) {
 	want := s.nodes[0].result
-	if s.withoutVariants {
-		return want, nil
-	}
-
 	old, raised := differences{}, differences{}
 
 	for _, n := range s.nodes { // a raised node follows its original
@@ -186,17 +162,6 @@ func (s *script) compare() (string, error) {
 		}
 	}
 	return want + old.text("format", "formats") + raised.text("raised from", "raised from"), nil
-}
-
-// variantHeading matches the first line of the results that differ from the first node's.
-var variantHeading = regexp.MustCompile(`(?m)^(formats?|raised from) [^:]+:$`)
-
-// resultsOfVariants returns those results from the whole result of a step.
-func resultsOfVariants(result string) string {
-	if at := variantHeading.FindStringIndex(result); at != nil {
-		return result[at[0]:]
-	}
-	return ""
 }
 
 // differences holds the sorted formats that gave each result.
