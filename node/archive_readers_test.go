@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -20,6 +21,7 @@ func (s *flashSale) storedBenefits() int {
 }
 
 func TestNothingIsDeletedUntilAllNodesReadTheArchive(t *testing.T) {
+	long.Test(t)
 	for name, format := range map[string]uint64{"the leader archives": schema.Format6, "all nodes archive": schema.Format7} {
 		t.Run(name, func(t *testing.T) {
 			const orders = 12

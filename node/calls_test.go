@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -35,6 +36,7 @@ func timelineOf(t *testing.T, c *client.Client, order string) (calls []*cofferv1
 // One order id resolves a "charged twice" complaint: the timeline shows applied, duplicate and rejected commands,
 // even after a restart.
 func TestRepeatedAndRefusedCommandsAreTold(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	deps := testDeps(t, nil)
 	serve := func() (*running, *client.Client) {

@@ -9,12 +9,14 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/ledger/long"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 // Of identical commands that arrive at once for an order with two budgets, exactly one is not a replay.
 func TestOneResponseIsTheFirst(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const orders, copies = 20, 3
 	w := startTrio(t, nil)

@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/files"
@@ -37,6 +38,7 @@ func (w shopOfAna) indexAll() {
 
 // The coupon that a guest swaps after logging in never names the customer, and may be archived apart from the rest.
 func TestErasureReachesTheGuestOfACart(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, archived := range [][]string{nil, {"GUEST"}, {"SPRING"}, {"GUEST", "SPRING"}, {"SPRING", "GUEST"}} {
 		t.Run(fmt.Sprint(archived), func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 )
 
 func TestFollowersShareAFlashSale(t *testing.T) {
+	long.Test(t)
 	onFlashSale(t, 100, schema.MaxFormat, func(s *flashSale) {
 		s.startCluster()
 		work := s.workOf(func() { s.sell(100) })
@@ -81,6 +82,7 @@ func TestFollowersWithARateStayOnTheLeader(t *testing.T) {
 }
 
 func TestAllNodesArchiveUnlessARateIsSet(t *testing.T) {
+	long.Test(t)
 	for rate, divided := range map[int]bool{0: true, 2000: false} {
 		t.Run(fmt.Sprint("rate ", rate), func(t *testing.T) {
 			onFlashSale(t, 1, schema.MaxFormat, func(s *flashSale) {

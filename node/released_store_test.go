@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -29,6 +30,9 @@ func TestReleasedStoresContinue(t *testing.T) {
 	for _, version := range releases {
 		for name, raise := range map[string]bool{"format kept": false, "format raised": true} {
 			t.Run(version.Name()+"/"+name, func(t *testing.T) {
+				if version != releases[len(releases)-1] {
+					long.Test(t)
+				}
 				t.Parallel()
 				w := openReleased(t, version.Name())
 				w.audit()

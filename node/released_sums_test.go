@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
@@ -17,6 +18,7 @@ import (
 
 // A store of 0.4.0 gives the same report before the raise, after each step of the background build, and from the sums.
 func TestReleasedWalletsReportTheSameDuringTheBuild(t *testing.T) {
+	long.Test(t)
 	testengine.OnlyEmbedded(t, "the rows have the stamps of that engine")
 	t.Parallel()
 	w := storyWorld(t, loadRows(t, filepath.Join(releasedWallets, "0.4.0")), t.TempDir())

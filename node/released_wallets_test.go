@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -59,6 +60,9 @@ func TestReleasedWalletsContinue(t *testing.T) {
 	for _, version := range releases {
 		for name, raise := range map[string]bool{"format kept": false, "format raised": true} {
 			t.Run(version.Name()+"/"+name, func(t *testing.T) {
+				if version != releases[len(releases)-1] {
+					long.Test(t)
+				}
 				t.Parallel()
 				dir := filepath.Join(releasedWallets, version.Name())
 				w := storyWorld(t, loadRows(t, dir), t.TempDir())

@@ -13,6 +13,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -309,6 +310,7 @@ func TestFreshRequestIDReservesOnce(t *testing.T) {
 
 // S13: a thousand concurrent requests with one key.
 func TestThousandCallersWithOneKey(t *testing.T) {
+	long.Test(t)
 	onEngine(t, func(w *world) {
 		b := w.budget("hot", 16, 1_000_000, nil)
 		w.sameAnswers(together(1000, func(int) (*cofferv1.Outcome, error) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -87,6 +88,7 @@ func (w *world) expectRest(rest int64, cases ...string) {
 
 // A statement and the shop report refunds of 30.00, each with a benefit of 0.30, in either order.
 func TestRefundCountsOncePerEvent(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	book := func(rows ...statementRow) func(*world) { return func(w *world) { w.importRows(rows...) } }
 	debit := func(ref string) func(*world) { return book(statementRow{amount: -3000, ref: ref}) }

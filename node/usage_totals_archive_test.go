@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -40,6 +41,7 @@ func (w *largeTeam) opensOf(work func()) int64 {
 }
 
 func TestUsageTotalsAreRebuiltFromTheArchive(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	w := newArchivedTeam(t, storetest.New(t))
 	usage := func() { w.fromTotals(w.byMember()) }
@@ -71,6 +73,7 @@ func TestArchivedUsageIsNotRebuiltBesideEarlierReleases(t *testing.T) {
 }
 
 func TestArchivedUsageYieldsToASweep(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	w := newArchivedTeam(t, storetest.New(t))
 	w.restore()

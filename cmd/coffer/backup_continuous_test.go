@@ -219,6 +219,7 @@ func TestLostDisk(t *testing.T) {
 }
 
 func TestRestoreToAMoment(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	dir, uploads := filepath.Join(t.TempDir(), "store"), t.TempDir()
 	env := []string{"COFFER_BACKUP_FILES=" + uploads, "COFFER_BACKUP_CONTINUOUS=true"}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/nodecmd"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/node"
 )
 
@@ -59,6 +60,7 @@ func TestEmptyFlags(t *testing.T) {
 // A command group lists its subcommands if the subcommand is missing or unknown. All groups use "get" and "list"
 // consistently.
 func TestUnknownCommands(t *testing.T) {
+	long.Test(t)
 	for args, words := range map[string]string{
 		"queue inspect mail j":         "inspect is not a command of coffer queue (allowed: enqueue, stats, list, get, lease, complete, fail, return, dead)",
 		"queue dead inspect mail j":    "inspect is not a command of coffer queue dead (allowed: list, get, replay, discard)",

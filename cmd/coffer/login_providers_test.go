@@ -55,6 +55,7 @@ func checkLogins(s *ssoSite, first, second, firstActor string) {
 }
 
 func TestLoginWithTheManualsSettings(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for provider := range dialects {
 		t.Run(provider, func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -92,6 +93,7 @@ func reserve(t *testing.T, c *client.Client, prefix string, n int) (orders []str
 // After a restore from an older copy, a subscriber that had read past the copy misses no new events, and no event ID
 // is reused.
 func TestRestoredCopyGivesEventsNewIDs(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "store")
 	backup := filepath.Join(t.TempDir(), "backup")

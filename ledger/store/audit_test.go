@@ -398,6 +398,7 @@ func TestAuditOfNothing(t *testing.T) {
 
 // Audits find no problems during mixed traffic on budgets that are each other's sinks.
 func TestAuditUnderTraffic(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	b := newBench(t)
 	story(b)

@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -153,6 +154,7 @@ func TestReturnsGoWhereTheyCameFrom(t *testing.T) {
 
 // A global limit shared by many buckets and two budgets accepts exactly its maximum.
 func TestEverybodysLimitIsExact(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	most := testengine.Size(1000, 100)
 	w := withLimits(t, ledger.Limit{Name: "first", Max: int64(most)})

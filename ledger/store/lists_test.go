@@ -325,6 +325,7 @@ func TestLargestBatchOfLongestNames(t *testing.T) {
 
 // The rows of a multi-block page must fit in a transaction, although the page is larger than any single block.
 func TestPagesOfLongestNames(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	indexLongestNames(t.Context(), t)
 	indexLongestNames(db.WithRemoteStore(t.Context()), t)

@@ -8,11 +8,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 func TestAuditFindsPlantedLots(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	acme := budgetID("acme")
 	inWallet := func(edit func(w *lots.Wallet, last *lots.Lot)) func(*bench) {

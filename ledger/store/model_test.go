@@ -10,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -317,6 +318,7 @@ func (m *model) check(t *rapid.T) {
 }
 
 func TestLedgerFollowsModel(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	seeded.Check(t, func(rt *rapid.T) {
 		m := newModel(newBench(t))

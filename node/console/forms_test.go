@@ -10,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/console"
 	"github.com/coffer-ledger/coffer/rpc/access"
@@ -56,6 +57,7 @@ func TestForms(t *testing.T) {
 
 // Three nodes behind a proxy accept each other's sessions and forms, even after a restart.
 func TestFormsOfOtherNodes(t *testing.T) {
+	long.Test(t)
 	w := newWorld(t, access.Operator)
 	var nodes [3]atomic.Pointer[http.ServeMux]
 	for i := range nodes {
@@ -94,6 +96,7 @@ func (w *world) rows() []kv.KeyValue {
 
 // An auditor can see everything but change nothing, even with handcrafted requests.
 func TestAuditorChangesNothing(t *testing.T) {
+	long.Test(t)
 	w := newWorld(t, access.Operator, access.Auditor)
 	at := serve(t, w.node(t))
 	w.populate(at)

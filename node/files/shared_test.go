@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -53,6 +54,7 @@ func (m *meteredSource) ReadAt(p []byte, off int64) (int, error) {
 }
 
 func TestOneWalletOfASharedFile(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const wallets = manyWallets(30_000)
 	location, name := &Files{localDir(t.TempDir())}, wallets.Header().Name()

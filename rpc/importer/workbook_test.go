@@ -58,6 +58,7 @@ func workbookOf(t *testing.T, rows [][]any, change func(*excelize.File)) string 
 }
 
 func TestWorkbooks(t *testing.T) {
+	long.Test(t)
 	wallets, codes := Options{Kind: Wallets}, Options{Kind: Codes}
 	head := []any{"code", "balance"}
 	dated := []any{"code", "balance", "expires"}

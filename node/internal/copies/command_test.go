@@ -11,6 +11,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -396,6 +397,7 @@ func TestCopiesOfACommand(t *testing.T) {
 }
 
 func TestOmissionsAreReal(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for name, k := range commandCopies {
 		for _, o := range k.omits {

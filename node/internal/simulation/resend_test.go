@@ -181,6 +181,7 @@ func (a *agent) eventsDuring(run func()) (events []*cofferv1.Event) {
 }
 
 func TestResentPaymentAfterItsHoldExpired(t *testing.T) {
+	long.Test(t)
 	const ships, isShort = cofferv1.OrderVerdict_ORDER_VERDICT_SHIP, cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID
 	for name, tc := range map[string]struct {
 		// idle is the time between the hold and the end of the backup.

@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // Steps of a story about order "o", whose coupon is edited from 1000 to 1500.
@@ -56,6 +58,7 @@ func (a *agent) runEditSteps(story string) {
 }
 
 func TestEditIsSpentOnlyByItsOwnPayment(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for story, want := range map[string]struct {
 		spent int64
