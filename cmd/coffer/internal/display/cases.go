@@ -32,7 +32,7 @@ func ShowCase(c *cli.Context, k *cofferv1.Case) {
 	case k.GetCloseTime() != nil:
 		c.Printf("closed at %s: %s\n", terminal.Timestamp(k.GetCloseTime()), collapseSpace(k.GetResolution()))
 	case settle != "":
-		c.Printf("open since %s; closes automatically once %q has resolved the cause\n", terminal.Timestamp(k.GetOpenTime()), settle)
+		c.Printf("open since %s; closes automatically when its cause is gone, or with %q\n", terminal.Timestamp(k.GetOpenTime()), settle)
 	default:
 		c.Printf("open since %s\n", terminal.Timestamp(k.GetOpenTime()))
 	}
