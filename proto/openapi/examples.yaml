@@ -121,7 +121,7 @@
                 "from_cart": true
               }
             }
-        - text: Another order is already paid, so its cart cannot change.
+        - text: The order o-0 was held and committed earlier, so its cart cannot change.
           request: |-
             {
               "order_id": "o-0",
@@ -216,7 +216,7 @@
         - path: /coffer.v1.ReservationService/HoldCart
           request: '{"order_id": "o-2", "currency": "USD", "customer": "c-18", "lines": [{"line_id": "shoes", "price_minor": "6000"}], "codes": ["SAVE10"]}'
       examples:
-        - text: The customer cancels an unpaid order.
+        - text: The customer cancels o-2, which an earlier HoldCart has held with the coupon.
           request: '{"order_id": "o-2"}'
           status: 200
           response: |-
@@ -1039,7 +1039,7 @@
         - path: /coffer.v1.CreditService/Hold
           request: '{"job_id": "call-3", "wallet": "acme", "amount_minor": "200", "currency": "CREDIT", "ttl": "900s"}'
       examples:
-        - text: Another call has failed, and its 200 credits return.
+        - text: An earlier Hold has reserved 200 credits for call-3. That call has failed, so they return.
           request: '{"job_id": "call-3"}'
           status: 200
           response: |-

@@ -1271,7 +1271,7 @@ components:
           description: Set if a hold or release has changed no benefit, because the order is in this other region. Send the call there.
           type: string
         replayed:
-          description: True if the command had already taken effect. The response still shows the order's current state, so its benefits and verdict may differ from those of the first response.
+          description: True if the command had already taken effect. The response still shows the order's current state, so its benefits and verdict may differ from those of the first response. A commit of a known payment is replayed even if it raises the payment's amount.
           type: boolean
         revision:
           description: The current revision, or 0. It is the last one that was accepted, unless the payment of an earlier one voided it.

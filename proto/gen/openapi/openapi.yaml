@@ -6266,7 +6266,7 @@ components:
           description: Set if a hold or release has changed no benefit, because the order is in this other region. Send the call there.
           type: string
         replayed:
-          description: True if the command had already taken effect. The response still shows the order's current state, so its benefits and verdict may differ from those of the first response.
+          description: True if the command had already taken effect. The response still shows the order's current state, so its benefits and verdict may differ from those of the first response. A commit of a known payment is replayed even if it raises the payment's amount.
           type: boolean
         revision:
           description: The current revision, or 0. It is the last one that was accepted, unless the payment of an earlier one voided it.
@@ -15724,7 +15724,7 @@ tags:
   - description: |-
       CreditService bills usage against wallets. A job is a unit of billable work. It is charged before the work starts, refunded if the work fails, and charged again if the work later turns out to have succeeded.
 
-      A job is billed at most once, however many signals arrive: call Refund on every failure and Reclaim on every success, without checking its state first. As in ReservationService, every command is safe to retry and can be batched with Execute.
+      A job is billed at most once, however many signals arrive: call Refund on every failure and Reclaim on every success, without checking its state first. Every command of this service is safe to retry, and can be batched with Execute.
 
       A wallet is a budget of kind WALLET; use BudgetService to freeze, close or defund it. In ReservationService.Resolve and Extend, in events and in ListEntries, a job appears as an order with the benefit key "$job".
     name: CreditService

@@ -2811,7 +2811,8 @@ type Order struct {
 	// The benefits of that revision, sorted by key. What is held only for a payment in flight is not shown.
 	Benefits []*BenefitState `protobuf:"bytes,3,rep,name=benefits,proto3" json:"benefits,omitempty"`
 	// True if the command had already taken effect. The response still shows the order's current state, so its benefits
-	// and verdict may differ from those of the first response.
+	// and verdict may differ from those of the first response. A commit of a known payment is replayed even if it raises
+	// the payment's amount.
 	Replayed bool `protobuf:"varint,4,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds.
 	// Empty otherwise.

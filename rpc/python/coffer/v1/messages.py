@@ -2053,7 +2053,8 @@ class Order(TypedDict):
     #: The benefits of that revision, sorted by key. What is held only for a payment in flight is not shown.
     benefits: List[BenefitState]
     #: True if the command had already taken effect. The response still shows the order's current state, so its
-    #: benefits and verdict may differ from those of the first response.
+    #: benefits and verdict may differ from those of the first response. A commit of a known payment is replayed
+    #: even if it raises the payment's amount.
     replayed: bool
     #: Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include
     #: refunds. Empty otherwise.

@@ -3139,8 +3139,7 @@ export const JobStateSchema: GenEnum<JobState> = /*@__PURE__*/
  * refunded if the work fails, and charged again if the work later turns out to have succeeded.
  *
  * A job is billed at most once, however many signals arrive: call Refund on every failure and Reclaim on every success,
- * without checking its state first. As in ReservationService, every command is safe to retry and can be batched with
- * Execute.
+ * without checking its state first. Every command of this service is safe to retry, and can be batched with Execute.
  *
  * A wallet is a budget of kind WALLET; use BudgetService to freeze, close or defund it. In ReservationService.Resolve
  * and Extend, in events and in ListEntries, a job appears as an order with the benefit key "$job".

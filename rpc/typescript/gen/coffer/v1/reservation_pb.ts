@@ -1542,7 +1542,8 @@ export type Order = Message<"coffer.v1.Order"> & {
 
   /**
    * True if the command had already taken effect. The response still shows the order's current state, so its benefits
-   * and verdict may differ from those of the first response.
+   * and verdict may differ from those of the first response. A commit of a known payment is replayed even if it raises
+   * the payment's amount.
    *
    * @generated from field: bool replayed = 4;
    */
