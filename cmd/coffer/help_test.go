@@ -98,3 +98,13 @@ func TestOwnFlagsComeFirst(t *testing.T) {
 		t.Errorf("only %d commands list --server", connected)
 	}
 }
+
+func TestReaderKeepsAliasesAfterHelp(t *testing.T) {
+	t.Parallel()
+	reader := app.Reader()
+	for _, line := range []string{"budget list", "order list --help", "budget list"} {
+		if _, err := reader.Read(strings.Fields(line)); err != nil {
+			t.Errorf("%s: %v", line, err)
+		}
+	}
+}

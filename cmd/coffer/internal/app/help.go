@@ -35,7 +35,7 @@ func helpPrinter(c *cli.Context) kong.HelpPrinter {
 	}
 }
 
-// dropAliases keeps aliases out of the help, for which kong has no option. Nothing is parsed after the help.
+// dropAliases keeps aliases out of the help, for which kong has no option. The parser must not be used again.
 func dropAliases(n *kong.Node) {
 	n.Aliases = nil
 	for _, child := range n.Children {

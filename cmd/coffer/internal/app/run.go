@@ -41,7 +41,7 @@ func Run(ctx context.Context, p Process) (code int) {
 	c.Screen = terminal.NewScreen(p.Stdout, p.Stderr, c.NoColor())
 	c.Measure(p.Stdout)
 	args := normalizeArgs(c.Args)
-	k, err := newReader(c, ProgramName(p.Args[0]), args[0]).Read(args)
+	k, err := newReader(c, ProgramName(p.Args[0]), args[0], helpPrinter(c)).Read(args)
 	c.JSON = c.JSON || err != nil && slices.Contains(args, "--json") // parsing may have stopped before --json
 	c.Quiet = c.JSON
 	if err != nil {
@@ -79,7 +79,7 @@ func Model() *kong.Application { return Reader().Parser.Model }
 // Reader returns a reader of all commands that discards help and never exits. It validates command lines without
 // running them, and is not safe for concurrent use.
 func Reader() *commandline.Reader {
-	r := newReader(&cli.Context{Screen: terminal.Screen{Out: io.Discard, Err: io.Discard}}, "coffer", "")
+	r := newReader(&cli.Context{Screen: terminal.Screen{Out: io.Discard, Err: io.Discard}}, "coffer", "", kong.DefaultHelpPrinter)
 	r.Parser.Exit = func(int) {}
 	return r
 }
@@ -101,7 +101,7 @@ func grammar(firstArg string) (options []kong.Option) {
 }
 
 // newReader returns a reader for command lines that start with firstArg.
-func newReader(c *cli.Context, program, firstArg string) *commandline.Reader {
+func newReader(c *cli.Context, program, firstArg string, help kong.HelpPrinter) *commandline.Reader {
 	parser, err := kong.New(&c.Globals, append(grammar(firstArg),
 		kong.Name(program),
 		kong.Description(description),
@@ -110,7 +110,7 @@ func newReader(c *cli.Context, program, firstArg string) *commandline.Reader {
 		commandline.Values(),
 		kong.Exit(func(code int) { panic(exitPanic(code)) }),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true, FlagsLast: true}),
-		kong.Help(helpPrinter(c)),
+		kong.Help(help),
 		kong.Resolvers(kong.ResolverFunc(func(_ *kong.Context, _ *kong.Path, f *kong.Flag) (any, error) {
 			if v, ok := c.LookupEnv(cli.FlagEnv[f.Name]); ok && v != "" && strings.Contains(f.Help, cli.FlagEnv[f.Name]) {
 				return v, nil
