@@ -234,7 +234,8 @@ func TestReachedLimitInMoney(t *testing.T) {
 	const stays = "Existing usage is kept"
 	contains(t, s.cli(t, "limit", "update", "monthly", "--amount", "500"), stays, "500.00 USD")
 	contains(t, s.cli(t, "limit", "get", "monthly", "--attribute", "customer=c-1"), "600.50 USD", "-100.50 USD")
-	contains(t, s.cli(t, "order", "find", "customer=c-1"), "nothing was found\n")
+	until(t, "the index has the order", func() bool { return strings.Contains(s.cli(t, "order", "find", "customer=c-1"), "600.50") })
+	contains(t, s.cli(t, "order", "find", "customer=c-2"), "nothing was found\n")
 	if out := s.cli(t, "limit", "update", "monthly", "--amount", "700", "--for", "customer=c-1"); strings.Contains(out, stays) {
 		t.Errorf("a higher maximum: %s", out)
 	}
