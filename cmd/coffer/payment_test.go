@@ -62,7 +62,7 @@ func TestCaseWithARepairDoesNotSuggestResolving(t *testing.T) {
 	run("order commit o --paid --payment p")
 
 	id := regexp.MustCompile(`FACT_EXCEPTION/[^"]+`).FindString(run("case list --json"))
-	contains(t, run("case get "+id), `once "coffer case repair" has`)
+	contains(t, run("case get "+id), `or with "coffer case repair"`)
 }
 
 func TestCasesOfADuplicateWarnOfCostlySteps(t *testing.T) {
