@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -22,6 +23,7 @@ import (
 // A key that is revoked on one node ends on another, also on an idle stream and in a run of commands on one connection.
 // The identity provider is down throughout.
 func TestRevokedKeyEndsEverywhere(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	provider := httptest.NewServer(http.NotFoundHandler())
 	defer provider.Close()

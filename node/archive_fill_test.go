@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/scan"
@@ -47,6 +48,7 @@ func (m *mall) archiveInSteps(p report.Period, step time.Duration) {
 }
 
 func TestArchiveFilesCoverADay(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	m := newMall(t, storetest.New(t), 2)
 	period := m.sellInSteps(24, 3*time.Hour, 2, 4)

@@ -329,6 +329,7 @@ func TestErasureAfterAnUpgrade(t *testing.T) {
 
 // Old orders lose their attributes in the store and the archive. Only the counters that still limit remain.
 func TestAttributeRetention(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, archived := range []bool{false, true} {
 		w := newShopOfAna(t)

@@ -88,6 +88,7 @@ func TestFollowersPassADamagedPartition(t *testing.T) {
 
 // The cursors are further apart than one read of bundles reaches.
 func TestFollowersReadTheSamePagesTogether(t *testing.T) {
+	long.Test(t)
 	onFlashSale(t, 20, schema.MaxFormat, func(s *flashSale) {
 		events := s.store.Outbox
 		var cursors []event.Position

@@ -99,6 +99,7 @@ func TestAllNodesArchiveUnlessARateIsSet(t *testing.T) {
 
 // The alert on differences looks only at the leader.
 func TestFollowersReportDifferencesToTheLeader(t *testing.T) {
+	long.Test(t)
 	const wallets = 12
 	onFlashSale(t, wallets, schema.MaxFormat, func(s *flashSale) {
 		s.startCluster()

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -44,6 +45,7 @@ func (l *testRegion) wantCaps(want int) {
 
 // Regions exchange 500 changes of a limit's exceptions, so each of two may have 250 that are unconfirmed.
 func TestManyExceptionsReachEveryRegion(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	eu, us := regionsWithCaps(t)
 	for first := 0; first < 750; first += 250 {
@@ -66,6 +68,7 @@ func TestManyExceptionsReachEveryRegion(t *testing.T) {
 }
 
 func TestExceptionsOfRegionsThatWereCutOffAllArrive(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	eu, us := regionsWithCaps(t)
 	eu.changeLimit(capsOf(0, 250))

@@ -103,6 +103,7 @@ func (f crashingEditor) EditAttributes(ctx context.Context, name string, edit fu
 }
 
 func TestArchivedUsageWaitsForAnEdit(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	w := newArchivedTeam(t, storetest.New(t))
 	editor := crashingEditor{w.files, func() {

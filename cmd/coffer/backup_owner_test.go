@@ -17,6 +17,7 @@ import (
 )
 
 func TestRehearsalLeavesTheBackupToItsOwner(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	onBackupSite(t, func(original *siteNode) {
 		original.start()

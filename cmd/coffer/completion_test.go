@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // installed returns a directory in which this test binary is available as "coffer".
@@ -25,6 +27,7 @@ func installed(t *testing.T) (dir string) {
 
 // The completion script works in Bash, which splits words at colons and equals signs.
 func TestBashCompletion(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	bash, err := exec.LookPath("bash")
 	if err != nil {

@@ -70,6 +70,7 @@ statement import <payment_metadata[payment_id],source_id,gross,currency,created,
 }
 
 func TestMovingIn(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	runStories(t, movingStories)
 }

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // codeShop is a server with the funded budgets B (BRL) and YEN (JPY), and the empty budget EMPTY (BRL).
@@ -37,6 +39,7 @@ func (s codeShop) refuses(line, words string) {
 }
 
 func TestCodesNeedNoCurrency(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	s := newCodeShop(t)
 	s.do("code create B ONCE-1234 --unique", "code create B SAVE", "code create YEN TOKYO", "code create EMPTY FREESHIP",

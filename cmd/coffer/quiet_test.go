@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/rpc/participant/participanttest"
 )
 
@@ -48,6 +49,7 @@ func (o *outside) all(t *testing.T) {
 
 // S43: a copy of the live store sends no webhooks, payment queries or saga steps until an operator promotes it.
 func TestRestoredCopyIsQuiet(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	if runtime.GOOS != "linux" {
 		t.Skip("copies are not told from stores here")

@@ -7,12 +7,14 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storecopy"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 func TestCopyToAnUnusedLedger(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	from := newLedger(t)
 	for _, to := range engineTour(t) {

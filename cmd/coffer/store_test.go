@@ -14,6 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // checked is the output of "store check --json".
@@ -107,6 +108,7 @@ func TestDamagedStore(t *testing.T) {
 
 // A check also detects damage in parts of a file that hold no rows.
 func TestStoreCheckReadsAll(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, at := range []int64{0, 30, 50, 70, 90, 99} {
 		dir := newLedger(t)

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // bucketOf serves a directory as the read-only bucket "ledger", and returns the environment that selects it.
@@ -38,6 +40,7 @@ func bucketOf(t *testing.T, dir string) []string {
 
 // Another ledger in the same location does not prune the lost store's snapshot, and neither does the restored one.
 func TestScheduledSnapshotSurvivesTheDisk(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	dir, uploads := newLedger(t), t.TempDir()
 	runAndLoseDisk := func() {

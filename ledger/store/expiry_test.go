@@ -10,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -142,6 +143,7 @@ func TestUnreadableDueRowDoesNotBlockItsSlot(t *testing.T) {
 
 // The expiry index can be rebuilt after a total loss.
 func TestRebuildExpiry(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	b := newBench(t)
 	b.Must(create("spring", 4, ledger.Policy{}), create("other", 1, ledger.Policy{}),

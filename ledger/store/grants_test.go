@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -252,6 +253,7 @@ func TestLateRefundsOfOneGrant(t *testing.T) {
 
 // The audit passes after random grants, charges, clock advances and scanner runs.
 func TestAuditOfRandomGrants(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	seeded.Check(t, func(rt *rapid.T) {
 		b := newBench(t)

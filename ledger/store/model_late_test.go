@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // modelLateCommit is a commit that has opened a case. A reclaim with its ID pays for it.
@@ -85,6 +86,7 @@ func (m *model) repeatsReclaimed(c *ledger.Command) bool {
 
 // The steps of TestLedgerFollowsModel seldom send a late commit, its reclaim and its retry with one ID.
 func TestLateCommitsFollowModel(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	seeded.Check(t, func(rt *rapid.T) {
 		m := newModel(newBench(t))

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -306,6 +307,7 @@ func TestMovesAreOfOneTime(t *testing.T) {
 
 // Audits find no problems during reshards, moves and client traffic.
 func TestAuditUnderReshards(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	b := newBench(t)
 	b.Must(create("spring", 2, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1_000_000))

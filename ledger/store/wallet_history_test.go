@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -34,6 +35,7 @@ func historiesAround(bound int) map[walletHistory]int64 {
 
 // A charge of 30 is collected again when its grant is voided, so its refund belongs in the general balance.
 func TestRefundBeyondWalletHistoryOpensCase(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for h, uncertain := range historiesAround(ledger.MaxAmendments) {
 		b := newAcmeAt(t, h.format)

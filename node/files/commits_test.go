@@ -179,6 +179,7 @@ func TestChainSurvivesOutagesAndRestarts(t *testing.T) {
 }
 
 func TestBrokenChainStartsAgain(t *testing.T) {
+	long.Test(t)
 	for name, breakChain := range map[string]func(*backedUp){
 		"crash": func(b *backedUp) {
 			b.crash()

@@ -14,6 +14,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/node/internal/backup"
 )
 
@@ -56,6 +57,7 @@ func TestDeniedDeleteFailsEachPass(t *testing.T) {
 
 // A store that went live too early, beside the owner, may have served the customers since.
 func TestRestoreAsksAboutAStoreThatRunsAlone(t *testing.T) {
+	long.Test(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := snapshotsIn(t, &fakeS3{})
 		start := func(id string, restored bool) (stop func()) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -61,6 +62,7 @@ func TestDecreaseAlwaysSucceeds(t *testing.T) {
 }
 
 func TestRowsDoNotGrow(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	s := newShop(t)
 	s.limit(ledger.Limit{Name: "once", By: []string{"customer"}, Max: 1})

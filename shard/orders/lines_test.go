@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -33,6 +34,7 @@ func returnOf(order, refund, line string) ledger.Command {
 
 // Package basket tries many more carts, but without their ledgers.
 func TestRandomCartsReturnEveryShare(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const funds = 100_000
 	s := openShop(t, storetest.New(t))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	files "github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -40,6 +41,7 @@ const credits = `{"name": "credits", "steps": [
 // A node is killed before and after each of its writes, and another node resumes. The saga ends completed or
 // compensated. Each effect happens once and persists only if the saga completed.
 func TestKilledAtEveryWrite(t *testing.T) {
+	long.Test(t)
 	for name, definition := range map[string]string{"checkout": checkout, "credits": credits} {
 		for _, refused := range []string{"", "shipment"} {
 			for _, kind := range []embedded.FaultKind{embedded.FaultUnknownLost, embedded.FaultUnknownLanded} {

@@ -61,6 +61,7 @@ func atADistance(t *testing.T, load, check func(*agent)) {
 }
 
 func TestExpiryAtADistance(t *testing.T) {
+	long.Test(t)
 	const holds, paying = 500, 416
 	atADistance(t, func(a *agent) {
 		a.post("CreateBudget", `{"budget":"B","currency":"BRL"}`)
