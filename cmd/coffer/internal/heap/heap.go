@@ -39,8 +39,10 @@ func TuneGC() {
 		return
 	}
 	debug.SetGCPercent(GCPercentFor(live[0].Value.Uint64()))
-	// The new object is unreachable at once, so the next collection runs its cleanup, which calls TuneGC again.
-	runtime.AddCleanup(new(*byte), func(struct{}) { TuneGC() }, struct{}{})
+
+	// The new object is unreachable at once, so the next collection runs its finalizer, which calls TuneGC again.
+	// runtime.AddCleanup would queue that call on one P, where it waits for as long as package procs has removed that P.
+	runtime.SetFinalizer(new(*byte), func(**byte) { TuneGC() })
 }
 
 // OwnsGC allows SaveMemory to change GOGC. Package main sets it unless the user has set GOGC in the environment.
