@@ -17,6 +17,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/relay"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -235,6 +236,10 @@ func TestSinkService(t *testing.T) {
 		if len(e.types("default/reservations/o-2/coupon:A")) != 1 {
 			t.Error("another key did not pass")
 		}
+
+		// A skip cannot recall a retry that is in flight, which the receiver would accept below.
+		e.until(w.T, "the retries to end", func() bool { return !parked().GetKeys()[0].GetRetrying() })
+
 		skip := &cofferv1.SkipParkedRequest{Sink: "hook", Key: orderOne, Reason: "a test", EventId: show.GetEvents()[1].GetId()}
 		if _, err := w.client.SkipParked(ctx, skip); client.ReasonOf(err) != ledger.ParkedNotFound {
 			t.Errorf("skipping an event that is not the first: %v", err)
@@ -376,47 +381,50 @@ func TestSubscribe(t *testing.T) {
 // A subscriber receives new events, a stalled subscriber blocks nothing, and the stream ends when the node drains.
 func TestSubscribeLive(t *testing.T) {
 	t.Parallel()
-	onEngine(t, func(w *world) {
-		ctx, cancel := context.WithCancel(context.Background())
-		defer cancel()
-		b := w.budget("A", 4, 1<<40, nil)
-		sleepy, err := w.client.Events().Subscribe(ctx, &cofferv1.SubscribeRequest{Start: fromBeginning()})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = sleepy.Close() }()
-		const n = 300
-		got := make(chan string, 4*n)
-		end := make(chan error, 1)
-		go func() {
-			end <- w.client.Subscribe(ctx, &cofferv1.SubscribeRequest{Start: fromBeginning()}, func(e *cofferv1.Event) error {
-				got <- e.GetKey()
-				return nil
-			}, nil)
-		}()
-		_, errs := together(n, func(i int) (*cofferv1.Outcome, error) {
-			return w.client.Reserve(ctx, reserve(b, fmt.Sprint("o-", i), 10))
-		})
-		if err := errors.Join(errs...); err != nil {
-			t.Fatal(err)
-		}
-		keys := map[string]int{}
-		for range 1 + 4 + n {
-			select {
-			case k := <-got:
-				keys[k]++
-			case <-time.After(time.Minute):
-				t.Fatalf("only %d events came", len(keys))
-			}
-		}
-		if len(keys) != 4+n || keys["default/reservations/o-7/coupon:A"] != 1 {
-			t.Errorf("events of %d keys", len(keys))
-		}
-		w.leave()
-		if err := <-end; client.ReasonOf(err) != ledger.Draining {
-			t.Errorf("the stream ended with %v", err)
-		}
+	w := newWorld(t, storetest.New(t))
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	b := w.budget("A", 4, 1<<40, nil)
+	sleepy, err := w.client.Events().Subscribe(ctx, &cofferv1.SubscribeRequest{Start: fromBeginning()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = sleepy.Close() }()
+	const n = 300
+	got := make(chan string, 4*n)
+	end := make(chan error, 1)
+	go func() {
+		end <- w.client.Subscribe(ctx, &cofferv1.SubscribeRequest{Start: fromBeginning()}, func(e *cofferv1.Event) error {
+			got <- e.GetKey()
+			return nil
+		}, nil)
+	}()
+	_, errs := together(n, func(i int) (*cofferv1.Outcome, error) {
+		return w.client.Reserve(ctx, reserve(b, fmt.Sprint("o-", i), 10))
 	})
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+	keys := map[string]int{}
+	for range 1 + 4 + n {
+		select {
+		case k := <-got:
+			keys[k]++
+		case <-time.After(time.Minute):
+			t.Fatalf("only %d events came", len(keys))
+		}
+	}
+	if len(keys) != 4+n || keys["default/reservations/o-7/coupon:A"] != 1 {
+		t.Errorf("events of %d keys", len(keys))
+	}
+
+	// An audit is a stream too, so a draining node would cut it off.
+	w.audit()
+
+	w.leave()
+	if err := <-end; client.ReasonOf(err) != ledger.Draining {
+		t.Errorf("the stream ended with %v", err)
+	}
 }
 
 func TestSubscribeRefusals(t *testing.T) {
