@@ -83,6 +83,29 @@ func (s *served) call(ctx context.Context, status int, method, body string) (str
 	return string(out), err
 }
 
+// The commands with --rows. TestLargestListsAtADistance fills a page of each of the full lists.
+var (
+	fullLists = []string{
+		"budget list", "limit list", "order list B", "order find campaign", "wallet list", "wallet statement W", "queue list steps",
+		"queue dead list mail", "fact list --state pending", "payment list", "payment channel list", "approval list",
+		"case list", "ledger entries W", "events tail --beginning", "code list B", "code batch list",
+		"campaign list", "limit exceptions monthly", "order owing", "charge list W",
+	}
+	shortLists = []string{
+		"saga list", "budget history B", "campaign history B", "statement list acme", "events parked list hook", "events parked skipped hook",
+	}
+)
+
+func TestLargestListsAreComplete(t *testing.T) {
+	for _, section := range strings.Split(readPage(t, "docs/reference/commands.md"), "\n### coffer ") {
+		name, _, _ := strings.Cut(section, "\n")
+		covers := func(command string) bool { return strings.HasPrefix(command, name) }
+		if strings.Contains(section, "`--rows=") && !slices.ContainsFunc(slices.Concat(fullLists, shortLists), covers) {
+			t.Errorf("coffer %s has --rows and is missing from fullLists and shortLists", name)
+		}
+	}
+}
+
 // Every command with --rows works at its maximum, and so do the commands that read a whole ledger.
 func TestLargestListsAtADistance(t *testing.T) {
 	if os.Getenv(distanceEnv) == "" {
@@ -95,6 +118,7 @@ func TestLargestListsAtADistance(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	loadOwingOrders(t, s, rows) // before refunds need approval
 	refunds := approval.Policy{Tenant: "default", Rules: []approval.Rule{{Op: ledger.OpReverse}}}
 	if _, err := st.Approvals.SetPolicy(t.Context(), refunds, ledger.Caller{Person: "admin"}); err != nil {
 		t.Fatal(err)
@@ -106,26 +130,19 @@ func TestLargestListsAtADistance(t *testing.T) {
 	until(t, "the batches of codes", func() bool {
 		return strings.Count(s.cli(t, "code", "list", "B", "--rows", "1000"), "ACTIVE") >= rows
 	})
+	until(t, "the index of charges", func() bool {
+		return strings.Count(s.cli(t, "charge", "list", "W", "--rows", "1000"), "j-") >= rows
+	})
+	until(t, "the orders that owe money", func() bool {
+		return strings.Count(s.cli(t, "order", "owing", "--rows", "1000"), "cart-") >= rows
+	})
 	roundTrip, _ := time.ParseDuration(os.Getenv(distanceEnv))
 	far.SetRoundTrip(roundTrip)
 
-	full := []string{
-		"budget list", "limit list", "order list B", "order find campaign", "wallet list", "wallet statement W", "queue list steps",
-		"queue dead list mail", "fact list --state pending", "payment list", "payment channel list", "approval list",
-		"case list", "ledger entries W", "events tail --beginning", "code list B", "code batch list",
-	}
-	short := []string{"saga list", "budget history B", "statement list acme", "events parked list hook", "events parked skipped hook"}
-	for _, command := range slices.Concat(full, short) {
+	for _, command := range slices.Concat(fullLists, shortLists) {
 		code, out, errs := coffer(t, append(strings.Fields(command), "--rows", "1000", "--server", s.url)...)
-		if lines := strings.Count(out, "\n"); code != exitOK || lines < rows && slices.Contains(full, command) {
+		if lines := strings.Count(out, "\n"); code != exitOK || lines < rows && slices.Contains(fullLists, command) {
 			t.Errorf("coffer %s: exit code %d and %d lines, want %d rows\n%.300s%s", command, code, lines, rows, out, errs)
-		}
-	}
-	for _, section := range strings.Split(readPage(t, "docs/reference/commands.md"), "\n### coffer ") {
-		name, _, _ := strings.Cut(section, "\n")
-		covers := func(command string) bool { return strings.HasPrefix(command, name) }
-		if strings.Contains(section, "`--rows=") && !slices.ContainsFunc(slices.Concat(full, short), covers) {
-			t.Errorf("coffer %s has --rows and is missing here", name)
 		}
 	}
 	for _, command := range []string{"reconcile", "ledger replay B", "ledger verify B", "report", "export entries", "export orders", "code export B", "audit"} {
@@ -139,12 +156,31 @@ func TestLargestListsAtADistance(t *testing.T) {
 	}
 }
 
-// loadLists adds the given number of rows to each list that can grow long.
+// loadOwingOrders adds the given number of paid orders whose goods have come back.
+func loadOwingOrders(t *testing.T, s *served, rows int) {
+	t.Helper()
+	requests := [][2]string{
+		{"ReservationService/HoldCart", `{"order_id":"cart-#","currency":"BRL","lines":[{"line_id":"socks","price_minor":9}]}`},
+		{"ReservationService/CommitOrder", `{"order_id":"cart-#","revision":1,"payment_id":"pay-#","amount_minor":9,"paid":true}`},
+		{"ReservationService/RefundOrder", `{"order_id":"cart-#","refund_id":"r","lines":[{"line_id":"socks","quantity":1}]}`},
+	}
+
+	for i := range rows {
+		for _, r := range requests {
+			if _, err := s.call(t.Context(), http.StatusOK, r[0], strings.ReplaceAll(r[1], "#", fmt.Sprint(i))); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+// loadLists adds the given number of rows to each other list that can grow long.
 func loadLists(t *testing.T, s *served, rows int) {
 	t.Helper()
 	for _, command := range []string{
 		"budget create B --currency BRL", "budget fund B --amount 1000.00", "wallet create W --currency CREDIT", "wallet grant W --amount 1000",
 		"payment channel set acme --statements", "events sinks create hook --webhook " + s.url + "/none", "events sinks pause hook --reason test",
+		"limit create monthly --by customer --uses 5 --per month",
 	} {
 		s.cli(t, strings.Fields(command)...)
 	}
@@ -152,6 +188,7 @@ func loadLists(t *testing.T, s *served, rows int) {
 		{"BudgetService/CreateBudget", `{"budget":"b-#","currency":"BRL"}`},
 		{"CreditService/CreateWallet", `{"wallet":"w-#","currency":"CREDIT"}`},
 		{"LimitService/CreateLimit", `{"limit":{"limit":"l-#","max":5}}`},
+		{"LimitService/UpdateLimit", `{"limit":"monthly","exceptions":[{"attributes":{"customer":"c-#"},"max":9}]}`},
 		{"CouponService/IssueCodes", `{"budget":"B","batch_id":"mail-#","rows":[{"customer":"c-#"}]}`},
 		{"CreditService/Charge", `{"job_id":"j-#","wallet":"W","amount_minor":1,"currency":"CREDIT"}`},
 		{"ReservationService/Reserve", `{"order_id":"row-#","benefit_key":"b","budget":"B","amount_minor":5,"currency":"BRL","ttl":"600s","correlation_id":"campaign"}`},
