@@ -156,6 +156,17 @@ func TestLargestListsAtADistance(t *testing.T) {
 	}
 }
 
+// loadRow sends requests, each a method and a body in which # stands for the row's number. Each must get the given status.
+func loadRow(t *testing.T, s *served, row, status int, requests ...[2]string) {
+	t.Helper()
+	for _, r := range requests {
+		method, body := r[0], strings.ReplaceAll(r[1], "#", fmt.Sprint(row))
+		if _, err := s.call(t.Context(), status, method, body); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 // loadOwingOrders adds the given number of paid orders whose goods have come back.
 func loadOwingOrders(t *testing.T, s *served, rows int) {
 	t.Helper()
@@ -166,11 +177,7 @@ func loadOwingOrders(t *testing.T, s *served, rows int) {
 	}
 
 	for i := range rows {
-		for _, r := range requests {
-			if _, err := s.call(t.Context(), http.StatusOK, r[0], strings.ReplaceAll(r[1], "#", fmt.Sprint(i))); err != nil {
-				t.Fatal(err)
-			}
-		}
+		loadRow(t, s, i, http.StatusOK, requests...)
 	}
 }
 
@@ -193,23 +200,18 @@ func loadLists(t *testing.T, s *served, rows int) {
 		{"CreditService/Charge", `{"job_id":"j-#","wallet":"W","amount_minor":1,"currency":"CREDIT"}`},
 		{"ReservationService/Reserve", `{"order_id":"row-#","benefit_key":"b","budget":"B","amount_minor":5,"currency":"BRL","ttl":"600s","correlation_id":"campaign"}`},
 		{"ReservationService/Commit", `{"order_id":"row-#","benefit_key":"b"}`},
-		{"ReservationService/Reverse", `{"order_id":"row-#","benefit_key":"b","refund_id":"r","amount_minor":1}`},
 		{"PaymentService/SetChannel", `{"config":{"channel":"c-#"}}`},
 		{"PaymentService/StartPayment", `{"payment_id":"p-#","order_id":"open-#","amount_minor":9,"currency":"BRL","channel":"c-#"}`},
 		{"FactService/SubmitFacts", `{"facts":[{"source":"shop","event_id":"e-#","kind":"FACT_KIND_PAYMENT_SUCCEEDED","order_id":"early-#","reference_id":"p"}]}`},
 		{"SagaService/StartSaga", `{"saga_id":"s-#","definition":"{\"name\":\"checkout\",\"steps\":[{\"name\":\"shipment\",\"queue\":\"steps\"}]}"}`},
 		{"QueueService/Enqueue", `{"queue":"mail","jobs":[{"job_id":"m-#"}]}`},
 	}
+	refund := [2]string{"ReservationService/Reverse", `{"order_id":"row-#","benefit_key":"b","refund_id":"r","amount_minor":1}`}
+
 	for i := range rows {
-		for _, r := range requests {
-			status := http.StatusOK
-			if strings.HasSuffix(r[0], "Reverse") {
-				status = http.StatusBadRequest // it waits for approval
-			}
-			if _, err := s.call(t.Context(), status, r[0], strings.ReplaceAll(r[1], "#", fmt.Sprint(i))); err != nil {
-				t.Fatal(err)
-			}
-		}
+		loadRow(t, s, i, http.StatusOK, requests...)
+		loadRow(t, s, i, http.StatusBadRequest, refund) // it waits for approval
+
 		out, err := s.call(t.Context(), http.StatusOK, "QueueService/Lease", `{"queue":"mail","worker":"w","lease":"60s"}`)
 		if err != nil {
 			t.Fatal(err)
