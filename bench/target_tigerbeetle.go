@@ -45,7 +45,7 @@ func openTigerbeetle(ctx context.Context, cfg Config, _ Deps) (Target, error) {
 		return nil, err
 	}
 	t := &tigerbeetle{remove: remove}
-	t.program = exec.CommandContext(ctx, "go", "run", "-C", tigerbeetleModule, ".", dir) //nolint:gosec // dir is a temporary directory created above
+	t.program = exec.CommandContext(ctx, "go", "run", "-C", tigerbeetleModule, ".", dir)
 	// The driver measures fsync time in TMPDIR. Forcing cgo makes Go report a missing C compiler.
 	t.program.Env = append(os.Environ(), "TMPDIR="+dir, "CGO_ENABLED=1")
 	t.program.Stderr = &t.log

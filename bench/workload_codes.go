@@ -115,7 +115,7 @@ func (e *executor) createShared(ctx context.Context, budget ledger.BudgetID, tex
 func (e *executor) upload(ctx context.Context, budget ledger.BudgetID, count, offset int, texts []string) error {
 	rows := make([]coupon.Row, len(texts))
 	for i, text := range texts {
-		rows[i] = coupon.Row{Text: text, Line: uint32(offset + i + 1)} //nolint:gosec // at most maxPreload
+		rows[i] = coupon.Row{Text: text, Line: uint32(offset + i + 1)}
 	}
 	_, _, err := e.store.Coupons.Submit(ctx, coupon.BatchSpec{Budget: budget, ID: budget.Key, Kind: coupon.Import, Count: int64(count)}, int64(offset), rows)
 	for steps := 1; steps > 0 && err == nil && offset+len(texts) == count; {

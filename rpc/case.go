@@ -66,7 +66,7 @@ func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (
 		}
 	}
 	for _, e := range resolutions {
-		res.Similar = append(res.Similar, &cofferv1.CaseEnding{Resolution: convert.Text(e.Resolution), Count: uint32(e.Count)}) //nolint:gosec // at most 100
+		res.Similar = append(res.Similar, &cofferv1.CaseEnding{Resolution: convert.Text(e.Resolution), Count: uint32(e.Count)})
 	}
 	return res, nil
 }
@@ -143,5 +143,5 @@ func (s *caseService) RestoreEvents(ctx context.Context, m *cofferv1.RestoreEven
 	if c, err = s.cases.Case(ctx, c.Tenant, c.ID()); err != nil {
 		return nil, err
 	}
-	return &cofferv1.RestoreEventsResponse{Case: convert.CaseOf(c), Events: uint32(n)}, nil //nolint:gosec // bounded by one bucket's entries
+	return &cofferv1.RestoreEventsResponse{Case: convert.CaseOf(c), Events: uint32(n)}, nil
 }

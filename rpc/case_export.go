@@ -47,7 +47,7 @@ func evidenceStarts(ctx context.Context, res *cofferv1.GetCaseResponse) []ledger
 	first := map[ledger.BucketID]uint64{}
 	for _, e := range res.GetTimeline() {
 		if en := e.GetEntry(); en != nil {
-			b := ledger.BucketID{Budget: ledger.ParseBudget(tenantOf(ctx), en.GetBudget()), Index: uint16(en.GetBucket())} //nolint:gosec // converted from a uint16
+			b := ledger.BucketID{Budget: ledger.ParseBudget(tenantOf(ctx), en.GetBudget()), Index: uint16(en.GetBucket())}
 			first[b] = min(cmp.Or(first[b], en.GetSeq()), en.GetSeq())
 		}
 	}

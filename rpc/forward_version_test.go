@@ -153,7 +153,7 @@ func TestForwardsOfOlderNodes(t *testing.T) {
 	m = protowire.AppendString(protowire.AppendTag(m, 1, protowire.BytesType), "n0")
 	m = protowire.AppendString(protowire.AppendTag(m, 2, protowire.BytesType), `[{"Op":4,"Key":{"Tenant":"shop","Order":"o","Benefit":"b"},"Attempt":1}]`)
 	m = protowire.AppendVarint(protowire.AppendTag(m, 3, protowire.VarintType), 5)
-	res, err := http.Post(url+"/"+cofferv1connect.ClusterServiceName+"/Forward", "application/proto", bytes.NewReader(m)) //nolint:noctx // the server is the test's own
+	res, err := http.Post(url+"/"+cofferv1connect.ClusterServiceName+"/Forward", "application/proto", bytes.NewReader(m))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -147,7 +147,7 @@ func (s *paymentService) GetChannel(ctx context.Context, m *cofferv1.GetChannelR
 		return nil, err
 	}
 	return &cofferv1.GetChannelResponse{
-		Config: convert.ChannelMessage(&v.Channel), Foretold: uint32(v.Calibration.Count), Brier: v.Calibration.Brier, PlainBrier: v.Calibration.Plain, //nolint:gosec // up to 1000
+		Config: convert.ChannelMessage(&v.Channel), Foretold: uint32(v.Calibration.Count), Brier: v.Calibration.Brier, PlainBrier: v.Calibration.Plain,
 	}, nil
 }
 

@@ -59,7 +59,7 @@ func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequ
 	if err != nil {
 		return nil, err
 	}
-	res.CutoffTime, res.Orders = convert.Timestamp(cutoff), uint32(len(results)) //nolint:gosec // bounded by the page size
+	res.CutoffTime, res.Orders = convert.Timestamp(cutoff), uint32(len(results))
 	for i := range results {
 		result := &results[i]
 		if result.Moving {

@@ -131,7 +131,7 @@ func (f *fieldRule) read(schemaRules protoreflect.Message) (err error) {
 			f.definedOnly = v.Bool()
 		case "in":
 			for i := range v.List().Len() {
-				f.enumValues = append(f.enumValues, int32(numberOf(v.List().Get(i)))) //nolint:gosec // enum numbers fit in an int32
+				f.enumValues = append(f.enumValues, int32(numberOf(v.List().Get(i))))
 			}
 		default:
 			err = fmt.Errorf("%s has the unsupported rule %s", f.field.FullName(), rule.FullName())
@@ -151,7 +151,7 @@ func numberOf(v protoreflect.Value) int64 {
 	case uint32:
 		return int64(n)
 	case uint64:
-		return int64(n) //nolint:gosec // length bounds are small
+		return int64(n)
 	case protoreflect.EnumNumber:
 		return int64(n)
 	case protoreflect.Message:

@@ -58,7 +58,7 @@ func (s *paymentService) CloseStatement(ctx context.Context, m *cofferv1.CloseSt
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.CloseStatementResponse{Missing: uint32(missing), NextPageToken: next}, nil //nolint:gosec // bounded by the page size
+	return &cofferv1.CloseStatementResponse{Missing: uint32(missing), NextPageToken: next}, nil
 }
 
 func (s *paymentService) ListStatements(ctx context.Context, m *cofferv1.ListStatementsRequest) (*cofferv1.ListStatementsResponse, error) {

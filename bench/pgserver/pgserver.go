@@ -85,7 +85,7 @@ func (s *server) start(ctx context.Context) error {
 	}
 	s.dsn = fmt.Sprintf("host=127.0.0.1 port=%d user=postgres dbname=postgres sslmode=disable", port)
 	// Size memory and connections for the load; keep the default durability settings.
-	s.cmd = exec.Command(filepath.Join(s.bin, "postgres"), "-D", data, "-p", strconv.Itoa(port), "-k", s.dir, //nolint:gosec // the paths are not user input
+	s.cmd = exec.Command(filepath.Join(s.bin, "postgres"), "-D", data, "-p", strconv.Itoa(port), "-k", s.dir,
 		"-c", "listen_addresses=127.0.0.1", "-c", "shared_buffers=1GB", "-c", "max_connections=300", "-c", "max_wal_size=8GB")
 	runAs(s.cmd)
 	s.cmd.Dir, s.cmd.Stderr, s.cmd.Stdout = s.dir, &s.log, &s.log

@@ -105,7 +105,7 @@ func (b *tbLedger) Balances(_ context.Context, id ledger.BudgetID) (ledger.Balan
 
 func amountOf(v tb.Uint128) int64 {
 	low, _ := v.Uint64()
-	return int64(low) //nolint:gosec // benchmark amounts fit in an int64
+	return int64(low)
 }
 
 func accountOf(id ledger.BudgetID) tb.Uint128 { return uint128(hash(id.Key), 0) }
@@ -120,7 +120,7 @@ func transferOf(c *ledger.Command) tb.Transfer {
 	round := hash(c.Key.Order[:prefixLen])
 	reserveID := uint128(round, 2*n)
 
-	amount := tb.ToUint128(uint64(c.Amount)) //nolint:gosec // amounts are not negative
+	amount := tb.ToUint128(uint64(c.Amount))
 	if c.Op == ledger.OpCommit {
 		amount = tb.AmountMax
 	}
@@ -133,7 +133,7 @@ func transferOf(c *ledger.Command) tb.Transfer {
 	}
 	return tb.Transfer{
 		ID: reserveID, DebitAccountID: accountOf(c.Budget), CreditAccountID: externalAccount, Amount: amount,
-		Timeout: uint32(c.TTL / time.Second), Ledger: ledgerID, Code: ledgerID, Flags: tb.TransferFlags{Pending: true}.ToUint16(), //nolint:gosec // the TTL is one hour
+		Timeout: uint32(c.TTL / time.Second), Ledger: ledgerID, Code: ledgerID, Flags: tb.TransferFlags{Pending: true}.ToUint16(),
 	}
 }
 

@@ -19,7 +19,7 @@ func installed(t *testing.T) (dir string) {
 	}
 	dir = t.TempDir()
 	script := "#!/bin/sh\n" + childEnv + "=1 exec '" + self + "' \"$@\"\n"
-	if err := os.WriteFile(filepath.Join(dir, "coffer"), []byte(script), 0o700); err != nil { //nolint:gosec // it is run
+	if err := os.WriteFile(filepath.Join(dir, "coffer"), []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	return dir

@@ -21,7 +21,7 @@ func fakeRelease(t *testing.T, cc string, platforms ...string) (dir, output stri
 			*) echo "$GOOS/$GOARCH cgo=$CGO_ENABLED $*" >"$to" ;; esac`,
 		"cc-with-fdb": `echo '#!/bin/sh' >"$to" && chmod +x "$to"`,
 	} {
-		if err := os.WriteFile(filepath.Join(bin, name), []byte(findOutput+script), 0o755); err != nil { //nolint:gosec // a program
+		if err := os.WriteFile(filepath.Join(bin, name), []byte(findOutput+script), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}

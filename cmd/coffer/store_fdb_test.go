@@ -23,7 +23,7 @@ func TestStoreCheckExplainsClusters(t *testing.T) {
 		t.Fatal(err)
 	}
 	closed := ln.Addr().String()
-	ln.Close() //nolint:errcheck,gosec // its number is wanted
+	ln.Close() //nolint:errcheck // its number is wanted
 	file := func(name, content string) string {
 		with(t, filepath.Join(dir, name), content)
 		return "fdb:" + filepath.Join(dir, name)

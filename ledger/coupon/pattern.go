@@ -94,7 +94,7 @@ func (p Pattern) intersects(other string, isPattern bool) bool {
 
 // Generator returns a function that generates random codes. seed must be secret for the codes to be unpredictable.
 func (p Pattern) Generator(seed [32]byte) func() string {
-	random := rand.New(rand.NewChaCha8(seed)) //nolint:gosec // ChaCha8 is cryptographically strong
+	random := rand.New(rand.NewChaCha8(seed)) // ChaCha8 is cryptographically strong
 	return func() string {
 		text := []byte(p.text)
 		for i, c := range text {

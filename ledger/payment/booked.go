@@ -56,7 +56,7 @@ func (p *Payment) findUnreferenced(booking Booking) int {
 	}
 	for n := range p.Booked {
 		for _, ref := range refs {
-			booking.Ref, booking.Occurrence = ref, uint32(n)+1 //nolint:gosec // up to MaxBooked
+			booking.Ref, booking.Occurrence = ref, uint32(n)+1
 			if i := p.bookingIndex(booking); i >= 0 {
 				return i
 			}

@@ -17,7 +17,7 @@ const placeholderPrefix = "statement:"
 
 // placeholderID returns the ID of the placeholder at index i of Refunds, for a booking without a refund ID.
 func (p *Payment) placeholderID(i int) string {
-	return fmt.Sprintf("%s%016x", placeholderPrefix, ledger.Hash64(uint64(i), p.ID)) //nolint:gosec // an index
+	return fmt.Sprintf("%s%016x", placeholderPrefix, ledger.Hash64(uint64(i), p.ID))
 }
 
 // namedPlaceholderID returns the ID of the placeholder for a booking that names an unregistered refund.

@@ -36,7 +36,7 @@ const (
 
 // checkCall holds the checks of one caller, who may read them once done is closed.
 type checkCall struct {
-	ctx    context.Context //nolint:containedctx // tells the group whether the caller still waits
+	ctx    context.Context // tells the group whether the caller still waits
 	checks []*check
 	done   chan struct{}
 }

@@ -143,7 +143,7 @@ func (v *visit) confirmUpdate() (*confirmation, error) {
 func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
 	name, lateCommit := v.arg("name"), slices.Index(lateCommitLabels, v.arg("late"))
 	m = &cofferv1.UpdateBudgetRequest{
-		Budget: v.arg("id"), DisplayName: &name, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit(max(0, lateCommit))}, //nolint:gosec // an index into four labels
+		Budget: v.arg("id"), DisplayName: &name, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit(max(0, lateCommit))},
 	}
 	if m.Version, err = v.versionArg(); err != nil {
 		return nil, err

@@ -76,7 +76,7 @@ func (v *visit) parseLimit() (*cofferv1.Limit, error) {
 
 	by := splitList(strings.ToLower(v.arg("by")))
 	slices.Sort(by)
-	per := cofferv1.LimitPeriod(max(0, slices.Index(resetLabels, v.arg("per")))) //nolint:gosec // an index into six labels
+	per := cofferv1.LimitPeriod(max(0, slices.Index(resetLabels, v.arg("per"))))
 
 	l := &cofferv1.Limit{Limit: v.arg("id"), Currency: currency, By: by, Per: per, Max: maximum, AlertPercents: percents}
 	return l, v.parsePeriod(l)

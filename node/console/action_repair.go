@@ -129,7 +129,7 @@ func (v *visit) completeRepair(repair *cofferv1.Command) (err error) {
 	}
 
 	if choice := slices.Index(walletChoices, v.arg("wallets")); choice > 0 && repair.GetReversePayment() != nil {
-		repair.GetReversePayment().Wallets = cofferv1.ReversalWallets(choice) //nolint:gosec // an index of walletChoices
+		repair.GetReversePayment().Wallets = cofferv1.ReversalWallets(choice)
 	}
 	if lacksAnswer(repair) {
 		return formError("Choose what happens to gift cards and store credit.")

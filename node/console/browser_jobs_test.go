@@ -25,7 +25,7 @@ import (
 // user works in one Chromium tab, and finds links, buttons and fields by their visible labels.
 type user struct {
 	*testing.T
-	ctx context.Context //nolint:containedctx // it identifies the tab
+	ctx context.Context // it identifies the tab
 	w   *world
 	at  string
 	// shop is the checkout, which uses the API.

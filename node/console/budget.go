@@ -114,7 +114,7 @@ func showCampaign(v *visit) (*page, error) {
 	b := got.GetBudget()
 	if b.GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
 		seeOther(v.w, v.To("wallet", "id", id, "done", v.arg("done"), "unconfirmed", v.arg("unconfirmed")))
-		return nil, nil //nolint:nilnil // already redirected
+		return nil, nil // already redirected
 	}
 	d := &campaignPage{v: v, Settings: budgetSettings(b, v.zone)}
 	var g errgroup.Group
@@ -259,7 +259,7 @@ type entriesData struct {
 func (v *visit) entries() (*page, error) {
 	if !v.CanSee("entries") {
 		v.renderForbidden()
-		return nil, nil //nolint:nilnil // already rendered
+		return nil, nil // already rendered
 	}
 	id, bucket := v.arg("id"), v.arg("bucket")
 	n, err := strconv.ParseUint(bucket, 10, 32)
@@ -270,7 +270,7 @@ func (v *visit) entries() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	index := uint32(n) //nolint:gosec // parsed as 32 bits
+	index := uint32(n)
 	res, err := v.ledger.ListEntries(v.ctx, &cofferv1.ListEntriesRequest{Budget: id, Bucket: &index, PageSize: pageSize, PageToken: v.arg("page")})
 	if err != nil {
 		return nil, err

@@ -123,7 +123,7 @@ func burnDown(title, currency string, points []*cofferv1.SpendingPoint, runsOutI
 		fmt.Fprintf(&b, `<path class="forecast" d="M%.1f %.1fL%.1f %.1f"/>`, a.x(to), a.y(availableNow), a.x(a.end), a.y(availableAtEnd))
 	}
 	b.WriteString("</svg>")
-	return template.HTML(b.String()) //nolint:gosec // numbers, times and an escaped title
+	return template.HTML(b.String()) // numbers, times and an escaped title
 }
 
 // gridStep returns a round step that fits two to five times into peak.
@@ -205,7 +205,7 @@ func dailyBars(title, currency, first, last string, byDay map[string]int64) temp
 		}
 	}
 	b.WriteString("</svg>")
-	return template.HTML(b.String()) //nolint:gosec // numbers, dates and escaped text
+	return template.HTML(b.String()) // numbers, dates and escaped text
 }
 
 // dayLabel formats a date such as 2026-04-15 as "15 Apr".
@@ -225,7 +225,7 @@ func usageBar(b *cofferv1.Balances) template.HTML {
 	funded := max(1, float64(b.GetFundedMinor()))
 	spentPct := min(100, 100*float64(netSpent(b))/funded)
 	heldPct := min(100-spentPct, 100*float64(b.GetReservedMinor())/funded)
-	return template.HTML(fmt.Sprintf(`<svg class="parts" viewBox="0 0 100 6" preserveAspectRatio="none" role="img" aria-label="%.0f %% spent, %.0f %% held">`+ //nolint:gosec // numbers
+	return template.HTML(fmt.Sprintf(`<svg class="parts" viewBox="0 0 100 6" preserveAspectRatio="none" role="img" aria-label="%.0f %% spent, %.0f %% held">`+ // numbers
 		`<rect class="bar-total" width="100" height="6"/><rect class="bar-spent" width="%.1f" height="6"/><rect class="bar-held" x="%.1f" width="%.1f" height="6"/></svg>`,
 		spentPct, heldPct, spentPct, spentPct, heldPct))
 }

@@ -74,7 +74,7 @@ type exportData struct {
 func (v *visit) exportForm() (*page, error) {
 	if !v.May(cofferv1connect.ReportServiceExportProcedure) {
 		v.renderForbidden()
-		return nil, nil //nolint:nilnil // already rendered
+		return nil, nil // already rendered
 	}
 	return v.exportPage(nil), nil
 }
@@ -112,7 +112,7 @@ func (v *visit) exportPage(problem *userError) *page {
 func (v *visit) download() (*page, error) {
 	if !v.May(cofferv1connect.ReportServiceExportProcedure) {
 		v.renderForbidden()
-		return nil, nil //nolint:nilnil // already rendered
+		return nil, nil // already rendered
 	}
 	file := &attachment{visit: v}
 	send := v.sendExport
@@ -121,7 +121,7 @@ func (v *visit) download() (*page, error) {
 	}
 	switch err := send(file); {
 	case err == nil:
-		return nil, nil //nolint:nilnil // the file is the response
+		return nil, nil // the file is the response
 	case file.started:
 		v.log.Warn().Err(err).Str("file", file.name).Msg("download aborted")
 		panic(http.ErrAbortHandler) // the browser must not keep a partial file

@@ -63,7 +63,7 @@ func writeList[T any](f *attachment, read func(token string) (rows []T, next str
 // decimals returns the number of decimal places of a currency.
 func decimals(currency string) int32 {
 	_, fraction, _ := strings.Cut(money.Major(0, currency), ".")
-	return int32(len(fraction)) //nolint:gosec // at most 9
+	return int32(len(fraction))
 }
 
 // millis returns t in Unix milliseconds, or 0 for nil.

@@ -88,7 +88,7 @@ func amountOrDash(v int64, currency string) template.HTML {
 	if v == 0 {
 		return emptyCell
 	}
-	return template.HTML(template.HTMLEscapeString(money.Major(v, currency))) //nolint:gosec // escaped
+	return template.HTML(template.HTMLEscapeString(money.Major(v, currency))) // escaped
 }
 
 // signedAmount formats an amount with its sign.
@@ -227,7 +227,7 @@ func stateBadge(v any) template.HTML {
 	if s, isEnum := v.(fmt.Stringer); !ok && isEnum {
 		word = enumLabel(s)
 	}
-	return template.HTML(fmt.Sprintf(`<span class="state %s">%s</span>`, stateClasses[word], template.HTMLEscapeString(word))) //nolint:gosec // escaped
+	return template.HTML(fmt.Sprintf(`<span class="state %s">%s</span>`, stateClasses[word], template.HTMLEscapeString(word))) // escaped
 }
 
 // reclaimAction returns the action that spends a reservation's returned funds again, or "" if none were returned.

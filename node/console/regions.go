@@ -41,7 +41,7 @@ func (v *visit) regions() ([]regionRow, error) {
 // shares returns the regions' shares of a budget, or nil if it is not shared or the user may not see them.
 func (v *visit) shares(b *cofferv1.Budget) (*cofferv1.GetSharesResponse, error) {
 	if b.GetPolicy().GetRegion() == "" || !v.May(cofferv1connect.BudgetServiceGetSharesProcedure) {
-		return nil, nil //nolint:nilnil // the page omits the section
+		return nil, nil // the page omits the section
 	}
 	return v.budgets.GetShares(v.ctx, &cofferv1.GetSharesRequest{Budget: b.GetBudget()})
 }

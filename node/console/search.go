@@ -77,7 +77,7 @@ func (v *visit) search() (*page, error) {
 	default:
 		return p, nil
 	}
-	return nil, nil //nolint:nilnil // already redirected
+	return nil, nil // already redirected
 }
 
 // appendOrders adds a row for each order and charge in res that has none yet.

@@ -145,5 +145,5 @@ func repeatCount(n uint64) template.HTML {
 	if n < 2 {
 		return ""
 	}
-	return template.HTML(" ×" + strconv.FormatUint(n, 10)) //nolint:gosec // a number
+	return template.HTML(" ×" + strconv.FormatUint(n, 10)) // a number
 }

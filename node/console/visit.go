@@ -21,7 +21,7 @@ const pageSize = 50
 // visit is one authenticated request. Templates call its exported methods.
 type visit struct {
 	*Console
-	ctx    context.Context //nolint:containedctx // a visit is a request
+	ctx    context.Context // a visit is a request
 	w      http.ResponseWriter
 	r      *http.Request
 	person *rpc.Person

@@ -50,7 +50,7 @@ func (v *visit) wallet() (*page, error) {
 	res, err := v.walletWithLifetime(id)
 	if detailOf(err).GetReason() == "BUDGET_KIND" {
 		seeOther(v.w, v.To("budget", "id", id))
-		return nil, nil //nolint:nilnil // already redirected
+		return nil, nil // already redirected
 	}
 	if err != nil {
 		return nil, err

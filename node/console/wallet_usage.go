@@ -31,7 +31,7 @@ func (v *visit) walletUsage(period *cofferv1.StatementRequest) (*walletUsage, er
 
 	res, err := v.credits.Statement(v.ctx, req)
 	if isArchiveUnreadable(err) {
-		return nil, nil //nolint:nilnil // the statement says so
+		return nil, nil // the statement says so
 	}
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (v *visit) walletUsage(period *cofferv1.StatementRequest) (*walletUsage, er
 		}
 	}
 	if len(u.Active) == 0 {
-		return nil, nil //nolint:nilnil // the page has no chart
+		return nil, nil // the page has no chart
 	}
 
 	u.Chart = dailyBars("Spending by day", res.GetCurrency(), days[len(days)-1].GetDate(), days[0].GetDate(), byDay)

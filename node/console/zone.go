@@ -132,7 +132,7 @@ func timeElement(t *timestamppb.Timestamp, zone *time.Location) template.HTML {
 	if local.Year() != time.Now().In(zone).Year() {
 		layout = "2 Jan 2006, 15:04:05"
 	}
-	return template.HTML(fmt.Sprintf(`<time datetime="%s" title="%s">%s</time>`, //nolint:gosec // digits and letters of a time
+	return template.HTML(fmt.Sprintf(`<time datetime="%s" title="%s">%s</time>`, // digits and letters of a time
 		local.Format(time.RFC3339Nano), local.Format("2006-01-02 15:04:05.000 MST"), local.Format(layout)))
 }
 

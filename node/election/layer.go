@@ -33,7 +33,7 @@ func (c Config) listen() (*layer, error) {
 	if listenAddr == "" {
 		listenAddr = advertised
 	}
-	ln, err := net.Listen("tcp", listenAddr) //nolint:noctx // the listener lives as long as the node
+	ln, err := net.Listen("tcp", listenAddr) // the listener lives as long as the node
 	if err != nil {
 		return nil, fmt.Errorf("listen %s for raft: %w; choose another address with cluster.raft_listen", listenAddr, err)
 	}

@@ -83,7 +83,7 @@ func (d localDir) removeAbandoned() {
 
 // syncDir makes a directory's entries durable.
 func syncDir(dir string) error {
-	f, err := os.Open(dir) //nolint:gosec // the path comes from the configuration
+	f, err := os.Open(dir)
 	if err != nil {
 		return err
 	}

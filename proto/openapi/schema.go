@@ -106,7 +106,7 @@ func (s schemas) value(f *protogen.Field) *openapi3.SchemaRef {
 	case protoreflect.StringKind:
 		v := openapi3.NewStringSchema()
 		if maxBytes := rules.GetString().GetMaxBytes(); maxBytes > 0 {
-			v.WithMaxLength(int64(maxBytes)) //nolint:gosec // the schema's bounds are small
+			v.WithMaxLength(int64(maxBytes))
 		}
 		return openapi3.NewSchemaRef("", v)
 	default:

@@ -151,7 +151,7 @@ func Accept(res *cofferv1.ExecuteBulkResponse, row int, amount int64, replayed, 
 // Reject records the error of a row. Rows must be rejected in ascending order.
 func Reject(res *cofferv1.ExecuteBulkResponse, row int, e *cofferv1.CommandError) {
 	res.Statuses[row] = cofferv1.RowStatus_ROW_STATUS_REJECTED
-	res.Errors = append(res.Errors, &cofferv1.RowError{Row: uint32(row), Error: e}) //nolint:gosec // below MaxRows
+	res.Errors = append(res.Errors, &cofferv1.RowError{Row: uint32(row), Error: e})
 }
 
 // Record records the result that Execute returned for a row, and rewrites any "commands[i]" in its error to use the

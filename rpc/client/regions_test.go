@@ -43,7 +43,7 @@ func TestFollowsOnceWithTheRegionsOwnToken(t *testing.T) {
 	withHeaders, _ := connect.NewClientContext(t.Context())
 
 	for name, c := range map[string]struct {
-		ctx          context.Context //nolint:containedctx // an input of the case
+		ctx          context.Context // an input of the case
 		named, token string
 		want         []string
 	}{

@@ -82,7 +82,7 @@ func CodeTermsOf(m *cofferv1.CodeTerms) (coupon.Terms, *ledger.Rejection) {
 func CodeRowsOf(offset int64, all []*cofferv1.CodeRow) []coupon.Row {
 	rows := make([]coupon.Row, len(all))
 	for i, m := range all {
-		position := uint32(offset + int64(i) + 1) //nolint:gosec // an offset this large is rejected
+		position := uint32(offset + int64(i) + 1)
 		rows[i] = coupon.Row{Text: m.GetCode(), Customer: m.GetCustomer(), Line: cmp.Or(m.GetLine(), position)}
 	}
 	return rows

@@ -126,7 +126,7 @@ func PaymentViewOf(v *jobs.PaymentView) *cofferv1.GetPaymentResponse {
 		Payment: PaymentOf(&v.Payment), Shown: ShownStates.To(v.Shown(v.Now, &v.Channel)), MayBeRepeated: v.Channel.Idempotent && v.Holds(),
 	}
 	if a := v.Advice; a != nil {
-		m.Advice = &cofferv1.PaymentAdvice{Rate: a.Rate, Low: a.Low, High: a.High, Count: uint32(a.Count), Like: a.Like} //nolint:gosec // up to 1000
+		m.Advice = &cofferv1.PaymentAdvice{Rate: a.Rate, Low: a.Low, High: a.High, Count: uint32(a.Count), Like: a.Like}
 	}
 	return m
 }

@@ -134,7 +134,7 @@ func Verify(ctx context.Context, s Service) ([]Finding, error) {
 // session simulates a saga with one step.
 type session struct {
 	Service
-	ctx  context.Context //nolint:containedctx // a session lasts only for one call of Verify
+	ctx  context.Context // a session lasts only for one call of Verify
 	key  receiver.Key    // signs the messages; it is Service.Key unless a check replaces it
 	saga string          // the saga's ID
 }

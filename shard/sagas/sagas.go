@@ -66,7 +66,7 @@ type Runner struct {
 	slots   *admission.Limit // sagas with calls in flight
 	calls   *admission.Limit // concurrent HTTP calls
 
-	ctx     context.Context //nolint:containedctx // parent of all calls; canceled when Run returns
+	ctx     context.Context // parent of all calls; canceled when Run returns
 	stop    context.CancelFunc
 	mu      sync.Mutex // ensures that running.Go is not called after running.Wait has begun
 	running sync.WaitGroup

@@ -35,7 +35,7 @@ func Start(ctx context.Context, dir string) (addr string, stop func(), err error
 	}
 	port := strconv.Itoa(n)
 	// Canceling ctx does not end the server, so that in-flight calls can complete.
-	cmd := exec.CommandContext(context.WithoutCancel(ctx), bin, //nolint:gosec // our own directory
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), bin,
 		"--bind", "127.0.0.1", "--port", port, "--dir", dir, "--save", "", "--appendonly", "yes", "--appendfsync", "always")
 	log, err := cmd.StdoutPipe()
 	if err == nil {

@@ -52,7 +52,7 @@ func (r *Report) Problem() string {
 const maxFileBytes = 64 << 20
 
 func readFile(path string) ([]byte, error) {
-	f, err := os.Open(path) //nolint:gosec // the path comes from the user
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func Verify(dir string) (*Report, error) {
 
 // verifyChecksum returns an error if the file's SHA-256 differs from sum.
 func verifyChecksum(path, sum string) error {
-	f, err := os.Open(path) //nolint:gosec // the path comes from the user
+	f, err := os.Open(path)
 	if err != nil {
 		return fmt.Errorf("read evidence: %w", err)
 	}
@@ -165,7 +165,7 @@ func (r *Report) replay(dir string) error {
 // readRows iterates over the rows of a ledger file.
 func readRows(path string) iter.Seq2[audit.Row, error] {
 	return func(yield func(audit.Row, error) bool) {
-		f, err := os.Open(path) //nolint:gosec // the path comes from the user
+		f, err := os.Open(path)
 		if err != nil {
 			yield(audit.Row{}, err)
 			return

@@ -29,7 +29,7 @@ func (t *tx) readAt(v kv.Version, timeout time.Duration) error {
 	if err != nil {
 		return wrap("begin", err)
 	}
-	t.tr.SetReadVersion(int64(v)) //nolint:gosec // FoundationDB issued it as an int64
+	t.tr.SetReadVersion(int64(v))
 	t.ticket = &ticket{tr: tr, granted: tr.GetReadVersion()}
 	t.nativeObjects += 2 // the ticket's transaction and its future
 	return nil

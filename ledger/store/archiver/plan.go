@@ -160,7 +160,7 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 }
 
 // Size returns the number of entries and rejected orders that the plan would archive.
-func (p *Plan) Size() int { return int(p.Entries()) + p.Refused } //nolint:gosec // bounded by MaxEntries or by the entries of one timestamp
+func (p *Plan) Size() int { return int(p.Entries()) + p.Refused }
 
 // excludeUnread moves the plan's cutoff earlier, if necessary, so that the file excludes the bucket's first block with
 // undelivered events.

@@ -141,7 +141,7 @@ func (s *Store) checkPatternCapacity(ctx context.Context, spec *coupon.BatchSpec
 		batchRead := r.Get(s.keys.CodeBatch(tenant, spec.ID))
 		unfinishedRead := r.Range(schema.CodeBatchesDue.Prefix(s.keys, tenant).All(), kv.RangeOptions{Limit: db.MaxPageSize})
 		var err error
-		if sameLength, err = count(r, schema.CodesOfLength.Prefix(s.keys, tenant, uint64(p.Len()))); err != nil { //nolint:gosec // a length is never negative
+		if sameLength, err = count(r, schema.CodesOfLength.Prefix(s.keys, tenant, uint64(p.Len()))); err != nil {
 			return err
 		}
 		if _, batchExists, err = batchRead.Wait(); err != nil {

@@ -34,7 +34,7 @@ func New(d *db.DB, a *approvals.Approvals) *Limits {
 func changeRequest(tenant, name string, by ledger.Caller, old, next *ledger.Limit) *approval.Request {
 	version, change := uint64(0), []byte(nil)
 	if old != nil { // include the creation time, so that a recreated limit does not start again at the same version
-		version = uint64(old.Created.UnixMilli()) + old.Version //nolint:gosec // after 1970
+		version = uint64(old.Created.UnixMilli()) + old.Version
 	}
 	if next != nil {
 		n := *next

@@ -24,7 +24,7 @@ func (e *enc) command(c *ledger.Command) {
 	e.duration(c.TTL)
 	e.uvarint(uint64(c.Priority))
 	e.strs(c.Kinds)
-	e.uvarint(uint64(c.Buckets)) //nolint:gosec // validated by the caller
+	e.uvarint(uint64(c.Buckets))
 	e.policy(&c.Policy)
 	e.extendedPolicy(&c.Policy)
 	e.strs(c.Limits)
@@ -58,7 +58,7 @@ func (d *dec) command(tenant string) ledger.Command {
 	}
 	c.ZeroCost = c.Op == ledger.OpReverse && c.Amount == 0 && len(c.Lines) == 0 // only a zero-cost refund has neither an amount nor lines
 	c.TTL, c.Priority, c.Kinds = d.duration(), uint16(d.bounded(1<<16-1)), d.strs(ledger.MaxKinds)
-	c.Buckets = int(d.bounded(ledger.MaxBuckets)) //nolint:gosec // at most ledger.MaxBuckets
+	c.Buckets = int(d.bounded(ledger.MaxBuckets))
 	d.policy(tenant, &c.Policy)
 	d.extendedPolicy(&c.Policy)
 	c.Limits, c.Changes, c.Version = d.strs(ledger.MaxLimits), ledger.Changes(d.bounded(1<<32-1)), d.uvarint()
@@ -70,14 +70,14 @@ func (e *enc) rule(r *approval.Rule) {
 	e.uvarint(uint64(r.Op))
 	e.svarint(r.Above)
 	e.str(r.Currency)
-	e.uvarint(uint64(r.People)) //nolint:gosec // validated by the caller
+	e.uvarint(uint64(r.People))
 	e.duration(r.Valid)
 	e.strs(r.Roles)
 }
 
 func (d *dec) rule() approval.Rule {
 	return approval.Rule{
-		Op: ledger.Op(d.bounded(255)), Above: d.svarint(), Currency: d.str(), People: int(d.bounded(approval.MaxPeople)), //nolint:gosec // at most approval.MaxPeople
+		Op: ledger.Op(d.bounded(255)), Above: d.svarint(), Currency: d.str(), People: int(d.bounded(approval.MaxPeople)),
 		Valid: d.duration(), Roles: d.strs(approval.MaxPeople),
 	}
 }

@@ -129,7 +129,7 @@ func DecodeArchiveFile(number uint64, v []byte) (*ArchiveFile, error) {
 	f.Number = number
 	f.Budget = ledger.BudgetID{Tenant: d.str(), Funder: d.str(), Key: d.str()}
 	f.Incarnation, f.Currency, f.Planned, f.Until = d.uvarint(), d.str(), d.time(), d.time()
-	f.Digest, f.Size = d.hash(), int64(d.uvarint()) //nolint:gosec // written by this package
+	f.Digest, f.Size = d.hash(), int64(d.uvarint())
 	f.Cuts = make([]archive.Cut, d.bounded(ledger.MaxBuckets+1))
 	for i := range f.Cuts {
 		f.Cuts[i] = archive.Cut{Bucket: uint16(d.bounded(ledger.Unallocated)), From: d.uvarint(), To: d.uvarint(), Before: d.point(), After: d.point()}

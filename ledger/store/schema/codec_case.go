@@ -37,7 +37,7 @@ func EncodeCaseFile(c *casefile.Case) []byte {
 // DecodeCaseFile decodes a case from a row's key and value.
 func (s *Keys) DecodeCaseFile(row kv.KeyValue) (casefile.Case, error) {
 	r := s.Read(row.Key, TableCase)
-	c := casefile.Case{Tenant: r.Str(), Opened: time.UnixMilli(int64(r.Uint())).UTC()} //nolint:gosec // written by this package
+	c := casefile.Case{Tenant: r.Str(), Opened: time.UnixMilli(int64(r.Uint())).UTC()}
 	// Skip the empty string that stands where legacy keys have the order ID.
 	r.Str()
 	id := r.Str()

@@ -174,7 +174,7 @@ func EncodePast(p payment.Past) []byte {
 	var e enc
 	e.uvarint(CodecVersion)
 	e.str(p.Code)
-	e.uvarint(uint64(p.Band)) //nolint:gosec // Band is the number of digits in an amount, so it is never negative
+	e.uvarint(uint64(p.Band))
 	e.duration(p.Age)
 	e.flag(p.Succeeded)
 	return e
@@ -245,7 +245,7 @@ func (s *Keys) DecodeStatement(row kv.KeyValue) (payment.Statement, error) {
 	r := s.Read(row.Key, TablePayment)
 	st := payment.Statement{Tenant: r.Str()}
 	r.expect(StatementRows)
-	st.Channel, st.From, st.ID = r.Str(), time.UnixMilli(int64(r.Uint())).UTC(), r.Str() //nolint:gosec // written by this package
+	st.Channel, st.From, st.ID = r.Str(), time.UnixMilli(int64(r.Uint())).UTC(), r.Str()
 	if err := r.End(); err != nil {
 		return st, err
 	}

@@ -25,7 +25,7 @@ func (e *enc) tagged(t tag, present bool, write func()) {
 	start := len(*e)
 	write()
 	var length [binary.MaxVarintLen64]byte
-	n := binary.PutUvarint(length[:], uint64(len(*e)-start)) //nolint:gosec // write only appends
+	n := binary.PutUvarint(length[:], uint64(len(*e)-start))
 	*e = slices.Insert(*e, start, length[:n]...)
 }
 

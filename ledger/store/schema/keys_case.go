@@ -145,10 +145,10 @@ func (s *Keys) ReadOpenCase(k []byte) (opened time.Time, err error) {
 func (s *Keys) ReadLegacyCase(k []byte) (order ledger.OrderKey, attempt uint32, opened time.Time, ok bool) {
 	r := s.Read(k, TableCase)
 	order.Tenant = r.Str()
-	opened = time.UnixMilli(int64(r.Uint())).UTC() //nolint:gosec // written by this package
+	opened = time.UnixMilli(int64(r.Uint())).UTC()
 	if order.Order = r.Str(); order.Order == "" {
 		return order, 0, opened, false
 	}
-	order.Benefit, attempt = r.Str(), uint32(r.Uint()) //nolint:gosec // written by this package
+	order.Benefit, attempt = r.Str(), uint32(r.Uint())
 	return order, attempt, opened, r.End() == nil
 }

@@ -27,7 +27,7 @@ const (
 )
 
 // MetaCodeSecret names the metadata row that holds the coupon.Secret. It is written with the first code.
-const MetaCodeSecret = "code-secret" //nolint:gosec // a row name, not a secret
+const MetaCodeSecret = "code-secret"
 
 // Codes is the table of coupon codes.
 var Codes = &Table[coupon.Code]{
@@ -102,7 +102,7 @@ func codeKind(c *coupon.Code) uint64      { return uint64(c.Kind) }
 // counter keys. Layout.Parse would skip an element that is only a func(*coupon.Code) uint64.
 var codeState = element[coupon.Code]{
 	put: func(k Key, c *coupon.Code) Key { return k.Uint(uint64(c.State)) },
-	get: func(k *KeyReader, c *coupon.Code) { c.State = coupon.State(k.Uint()) }, //nolint:gosec // a state is one byte
+	get: func(k *KeyReader, c *coupon.Code) { c.State = coupon.State(k.Uint()) },
 }
 
 func codeLength(c *coupon.Code) uint64 {

@@ -147,7 +147,7 @@ func (s *Keys) ReadPaymentGauge(k []byte) (tenant, channel string, st payment.St
 	r := s.Read(k, TablePayment)
 	r.Str() // empty in place of a tenant, because the counters are store-wide
 	r.expect(PaymentCounts)
-	tenant, channel, st = r.Str(), r.Str(), payment.State(r.Uint()) //nolint:gosec // written by this package
+	tenant, channel, st = r.Str(), r.Str(), payment.State(r.Uint())
 	return tenant, channel, st, r.End()
 }
 

@@ -90,7 +90,7 @@ func (s *Keys) ReadChangedOrder(k []byte) (at time.Time, tenant, order string, e
 	if sub == reconcileSpread {
 		slot = r.Uint()
 	}
-	at = time.UnixMilli(int64(r.Uint())).UTC() //nolint:gosec // written by this package
+	at = time.UnixMilli(int64(r.Uint())).UTC()
 	tenant, order = r.Str(), r.Str()
 	if r.Err == nil && sub != reconcileChanged && (sub != reconcileSpread || slot != changedSlotOf(tenant, order)) {
 		r.Err = ErrKey

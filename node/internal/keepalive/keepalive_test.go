@@ -314,7 +314,7 @@ func TestTLS(t *testing.T) {
 	defer s.Close()
 	run := slices.Repeat([]string{"/a"}, minRun+2)
 	for _, path := range slices.Concat(run, []string{"/other"}, run) {
-		res, err := certified.Client().Post("https://"+ln.Addr().String()+path, "text/plain", strings.NewReader("x")) //nolint:noctx // a test
+		res, err := certified.Client().Post("https://"+ln.Addr().String()+path, "text/plain", strings.NewReader("x"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -39,7 +39,7 @@ type Server struct {
 	connState func(net.Conn, http.ConnState)
 
 	// Shutdown cancels s.draining. Close cancels both s.draining and s.closed.
-	draining, closed context.Context //nolint:containedctx // signals for context.AfterFunc
+	draining, closed context.Context // signals for context.AfterFunc
 	drain, close     context.CancelFunc
 	hijacked         sync.WaitGroup
 }

@@ -148,16 +148,16 @@ func (f *field) scalar(raw []byte) (protoreflect.Value, bool) {
 		return protoreflect.ValueOfBool(string(raw) == "true"), string(raw) == "true" || string(raw) == "false"
 	case kindInt32:
 		n, ok := parseNonNegative(text)
-		return protoreflect.ValueOfInt32(int32(n)), ok && n <= math.MaxInt32 //nolint:gosec // checked here
+		return protoreflect.ValueOfInt32(int32(n)), ok && n <= math.MaxInt32
 	case kindUint32:
 		n, ok := parseNonNegative(text)
-		return protoreflect.ValueOfUint32(uint32(n)), ok && n <= math.MaxUint32 //nolint:gosec // checked here
+		return protoreflect.ValueOfUint32(uint32(n)), ok && n <= math.MaxUint32
 	case kindInt64:
 		n, ok := parseNonNegative(text)
 		return protoreflect.ValueOfInt64(n), ok
 	case kindUint64:
 		n, ok := parseNonNegative(text)
-		return protoreflect.ValueOfUint64(uint64(n)), ok //nolint:gosec // not negative
+		return protoreflect.ValueOfUint64(uint64(n)), ok
 	case kindEnum:
 		if value := f.enum.ByName(protoreflect.Name(text)); value != nil && quoted {
 			return protoreflect.ValueOfEnum(value.Number()), true

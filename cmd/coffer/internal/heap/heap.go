@@ -25,7 +25,7 @@ const minGCPercent = 50
 
 // GCPercentFor returns the GOGC value for a live heap of the given size in bytes.
 func GCPercentFor(live uint64) int {
-	return int(min(max(100*maxGarbage/max(live, 1), minGCPercent), gcPercent)) //nolint:gosec // up to gcPercent
+	return int(min(max(100*maxGarbage/max(live, 1), minGCPercent), gcPercent))
 }
 
 // gcFixed is set once SaveMemory has chosen a fixed GOGC. TuneGC then stops adjusting it.
@@ -75,5 +75,5 @@ func LimitMemory(log zerolog.Logger) {
 
 // GoMemory returns Go's memory limit: total minus nonGoMemory, but at least half of total.
 func GoMemory(total uint64) int64 {
-	return int64(min(max(total/2, total-min(total, nonGoMemory)), math.MaxInt64)) //nolint:gosec // capped at MaxInt64
+	return int64(min(max(total/2, total-min(total, nonGoMemory)), math.MaxInt64))
 }

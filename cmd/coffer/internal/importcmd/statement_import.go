@@ -248,7 +248,7 @@ func (s *statementSummary) trimProblems() {
 func (p *statementImport) closeStatement(c *cli.Context, s *cli.Server, fileSum *ingest.StatementSum, sum *statementSummary) error {
 	st := &cofferv1.Statement{
 		Channel: p.Channel, StatementId: fileSum.ID, Name: ledger.Truncate(filepath.Base(p.File), ledger.MaxIDBytes), FromDate: fileSum.From.Format(time.DateOnly), ToDate: fileSum.To.Format(time.DateOnly),
-		Bookings: uint32(sum.Bookings), Unknown: uint32(sum.Unknown), //nolint:gosec // bounded by the line count
+		Bookings: uint32(sum.Bookings), Unknown: uint32(sum.Unknown),
 	}
 	for currency, minor := range sum.unknown {
 		if len(sum.unknown) == 1 { // amounts in different currencies cannot be summed

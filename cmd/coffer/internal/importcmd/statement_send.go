@@ -62,7 +62,7 @@ func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.State
 			return ctx.Err()
 		}
 		if perPayment[key] > 0 {
-			perPayment[key] -= uint32(len(group)) //nolint:gosec // a group is no larger than its count in perPayment
+			perPayment[key] -= uint32(len(group))
 		}
 		buffered -= len(group) - 1
 		delete(groups, key)

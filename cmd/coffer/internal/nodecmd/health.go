@@ -37,7 +37,7 @@ func (h *Health) Run(c *cli.Context) error {
 	if err != nil {
 		return cli.Usage(err)
 	}
-	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // see above
+	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	defer transport.CloseIdleConnections()
 	httpClient := http.Client{Transport: transport, Timeout: healthTimeout}
 	res, err := httpClient.Get(cfg.URL(cmp.Or(cfg.OperatorListen, cfg.Listen)) + "/readyz")

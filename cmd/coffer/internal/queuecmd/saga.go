@@ -42,7 +42,7 @@ type signingKeyFlags struct {
 // readKey returns the key, or nil if --secret-file is not set.
 func (k *signingKeyFlags) readKey() (*cofferv1.WebhookKey, error) {
 	if k.SecretFile == "" {
-		return nil, nil //nolint:nilnil // no key is not an error here; the server rejects a saga that needs one
+		return nil, nil // no key is not an error here; the server rejects a saga that needs one
 	}
 	b, err := cli.ReadText(k.SecretFile, cli.MaxTokenFile)
 	if err != nil {

@@ -102,4 +102,4 @@ func (s *Store) rowKey(id *rowID) schema.Key {
 }
 
 // newSerial returns a number that makes a key unique.
-func newSerial() int64 { return 1 + rand.Int64N(1<<62) } //nolint:gosec // not a secret
+func newSerial() int64 { return 1 + rand.Int64N(1<<62) } // not a secret
