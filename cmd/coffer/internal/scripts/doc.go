@@ -70,9 +70,13 @@
 //
 // # Variants
 //
-// Each step runs on several nodes. The first has the newest store format, and gives the result. Two more must agree
-// with it: on one, campaigns never share a transaction, so that orders go through their phases; the other gets a
-// correlation ID with each request.
+// TestScripts is a quick test. It runs each story in the newest store format, unless the story names another.
+// TestScriptsInAllVariants belongs to the long tier, and is the test that -rewrite uses. The flag "-run TestScripts/order/refund"
+// selects both.
+//
+// In the long tier, each step runs on several nodes. The first has the newest store format, and gives the result. Two
+// more must agree with it: on one, campaigns never share a transaction, so that orders go through their phases; the
+// other gets a correlation ID with each request.
 //
 // Each older format has a node as well, until it answers UPGRADE_REQUIRED. Before each step, a copy of it is raised to
 // the newest format and runs the rest of the story. An older format's result is listed if it differs, and that of a
@@ -87,8 +91,6 @@
 // After "story" or "given", since=5 leaves out the formats that lack the rule altogether. format=4 or format=newest
 // keeps only that node, for a story that is large or raises the format itself. The cost of a story grows with the
 // square of its steps, so put its lead-up into one step.
-//
-// The tests need the build tag long.
 //
 // The checks of checks_test.go run on every node after every step, and the audit at the end of each story.
 package scripts

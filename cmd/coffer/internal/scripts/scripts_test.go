@@ -1,8 +1,7 @@
-//go:build long
-
 package scripts
 
 import (
+	"flag"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 func TestMain(m *testing.M) { testengine.Main(m) }
@@ -25,33 +25,55 @@ var rulePackages = []string{"ledger/order", "ledger/internal/revision", "ledger/
 // explorers holds the packages whose testdata has samples of the scripts that they print.
 var explorers = []string{"node/internal/explorer", "ledger/internal/explorer"}
 
-// Each file runs in a subtest, on the nodes of all variants.
+// Each file runs in a subtest, in the newest format or in the one that a story names.
 func TestScripts(t *testing.T) {
+	if flag.Lookup("rewrite").Value.String() == "true" {
+		t.Skip("only TestScriptsInAllVariants has all results for -rewrite")
+	}
+
+	forEachFile(t, func(t *testing.T, file string) {
+		withEmptyScript(t, func(s *script) {
+			s.startNamedNodes(file)
+			s.runFile(file)
+		})
+	})
+}
+
+func TestScriptsInAllVariants(t *testing.T) {
+	long.Test(t)
+	forEachFile(t, func(t *testing.T, file string) {
+		withScript(t, func(s *script) { s.runFile(file) })
+	})
+}
+
+// forEachFile calls f in a subtest for each script.
+func forEachFile(t *testing.T, f func(t *testing.T, file string)) {
 	t.Parallel()
 	for _, dir := range slices.Concat(rulePackages, explorers) {
 		files, _ := filepath.Glob(filepath.Join(root, dir, "testdata", "*"))
 		for _, file := range files {
 			name := filepath.Base(dir) + "/" + strings.TrimSuffix(filepath.Base(file), ".txt")
-			t.Run(name, func(t *testing.T) {
-				withScript(t, func(s *script) {
-					datadriven.RunTest(s.t, file, s.directive)
-					s.endStory()
-				})
-			})
+			t.Run(name, func(t *testing.T) { f(t, file) })
 		}
 	}
 }
 
-// withScript calls f with a new script that has the nodes of all variants, in parallel with other tests. No timeout or
-// backoff takes real time.
+// withScript calls f with a new script that has the nodes of all variants.
 func withScript(t *testing.T, f func(*script)) {
+	withEmptyScript(t, func(s *script) {
+		s.startAllVariants()
+		f(s)
+	})
+}
+
+// withEmptyScript calls f with a new script that has no nodes yet, in parallel with other tests. No timeout or backoff
+// takes real time.
+func withEmptyScript(t *testing.T, f func(*script)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Second) // a finished progress bar ends its goroutine at its next tick
 
-		s := &script{t: t, files: map[string]string{}}
-		s.startNodes()
-		f(s)
+		f(&script{t: t, files: map[string]string{}})
 	})
 }
 
@@ -60,6 +82,8 @@ type script struct {
 	t *testing.T
 	// nodes run the current story. The first gives a step's result.
 	nodes []*node
+	// comparesVariants is set if the results of the other nodes count as well.
+	comparesVariants bool
 	// origins are the nodes from which each story starts.
 	origins []*node
 	// newest serves all nodes of the newest format.
@@ -70,6 +94,11 @@ type script struct {
 	files map[string]string
 	// sent holds the request for each command line of the current step.
 	sent map[string]exchange
+}
+
+func (s *script) runFile(file string) {
+	datadriven.RunTest(s.t, file, s.directive)
+	s.endStory()
 }
 
 // headings holds the words that can start a block in place of a command.
@@ -94,6 +123,9 @@ func (s *script) directive(_ *testing.T, d *datadriven.TestData) string {
 	result, err := s.run(newStep(lines, detail))
 	s.must(err)
 
+	if !s.comparesVariants {
+		return result + listedDifferences(d.Expected)
+	}
 	return result
 }
 

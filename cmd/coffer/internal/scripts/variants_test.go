@@ -1,5 +1,3 @@
-//go:build long
-
 package scripts
 
 import (
@@ -8,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -55,9 +55,28 @@ func (v variant) blame(err error) error {
 	}
 }
 
-func (s *script) startNodes() {
+// formatOption matches a heading that selects an older format.
+var formatOption = regexp.MustCompile(`(?m)^(?:story|given)\b.* format=(\d+)`)
+
+// startNamedNodes starts a node in the newest format, and one in each format that a file selects.
+func (s *script) startNamedNodes(file string) {
+	text, err := os.ReadFile(file)
+	s.must(err)
+
 	first := newNode(s, schema.MaxFormat)
-	s.newest = first.services
+	s.newest, s.nodes = first.services, []*node{first}
+
+	for _, option := range formatOption.FindAllStringSubmatch(string(text), -1) {
+		format, _ := strconv.ParseUint(option[1], 10, 64)
+		if !slices.ContainsFunc(s.nodes, func(n *node) bool { return n.format == format }) {
+			s.nodes = append(s.nodes, newNode(s, format))
+		}
+	}
+}
+
+func (s *script) startAllVariants() {
+	first := newNode(s, schema.MaxFormat)
+	s.newest, s.comparesVariants = first.services, true
 
 	apart, traced := first.fork(), first.fork()
 	apart.apart = true
@@ -103,8 +122,10 @@ func (s *script) run(st step) (string, error) {
 	if len(st.lines) == 0 {
 		return "", nil
 	}
-	if err := s.raiseCopies(); err != nil {
-		return "", err
+	if s.comparesVariants {
+		if err := s.raiseCopies(); err != nil {
+			return "", err
+		}
 	}
 
 	s.sent = map[string]exchange{}
@@ -121,6 +142,9 @@ func (s *script) run(st step) (string, error) {
 	}
 
 	s.nodes = remaining
+	if !s.comparesVariants {
+		return s.nodes[0].result, nil
+	}
 	return s.compare()
 }
 
@@ -191,6 +215,18 @@ func (d differences) text(one, several string) (text string) {
 		text += result
 	}
 	return text
+}
+
+// differenceHeading matches the headings that [differences.text] writes.
+var differenceHeading = regexp.MustCompile(`(?m)^(?:formats?|raised from) [-\d\[\] ]+:$`)
+
+// listedDifferences returns the part of an expected result that belongs to the older formats.
+func listedDifferences(expected string) string {
+	heading := differenceHeading.FindStringIndex(expected)
+	if heading == nil {
+		return ""
+	}
+	return expected[heading[0]:]
 }
 
 // nodePerBucket lets one executor play a node for each bucket.
