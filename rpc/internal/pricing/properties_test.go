@@ -1,0 +1,223 @@
+package pricing
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/internal/seeded"
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+var (
+	// Small amounts meet each other's bounds often, and large ones overflow a careless product.
+	amounts = rapid.OneOf(rapid.Int64Range(1, 20), rapid.Int64Range(1, 10_000), rapid.Int64Range(1, maxPrice))
+	// percents have up to four decimals.
+	percents = rapid.Map(rapid.OneOf(rapid.IntRange(1, 1_000_000), rapid.SampledFrom([]int{50_000, 500_000})),
+		func(millionths int) float64 { return float64(millionths) / 10_000 })
+)
+
+func sometimes(t *rapid.T, name string) bool { return rapid.IntRange(0, 3).Draw(t, name) == 3 }
+
+func drawLine(t *rapid.T, id string) *line {
+	l := goods(id, amounts.Draw(t, "price")-1)
+	l.Quantity = rapid.Int64Range(0, 3).Draw(t, "quantity")
+	l.Shipping, l.NoDiscount, l.GiftCard = sometimes(t, "shipping"), sometimes(t, "closed"), sometimes(t, "gift card")
+	if rapid.Bool().Draw(t, "taxed") {
+		l.TaxPercent = percents.Draw(t, "tax")
+	}
+	return l
+}
+
+func drawCode(t *rapid.T, budget string) code {
+	var terms string
+	switch rapid.IntRange(0, 3).Draw(t, "kind") {
+	case 0:
+		terms = fmt.Sprintf(`"percent":%.4f`, percents.Draw(t, "percent"))
+	case 1:
+		terms = fmt.Sprint(`"amount_minor":`, amounts.Draw(t, "amount"))
+	case 2:
+		terms = `"free_shipping":true`
+	default:
+		return cardOf(budget, amounts.Draw(t, "balance"))
+	}
+
+	for _, key := range []string{"minimum_minor", "cap_minor"} {
+		if sometimes(t, "has "+key) {
+			terms += fmt.Sprintf(",%q:%d", key, amounts.Draw(t, key))
+		}
+	}
+	return couponOf(budget, "{"+terms+"}")
+}
+
+func drawBasket(t *rapid.T) (b basket) {
+	for i := range rapid.IntRange(1, 5).Draw(t, "lines") {
+		b.lines = append(b.lines, drawLine(t, fmt.Sprint("line-", i)))
+	}
+
+	ids := rapid.SliceOfN(rapid.SampledFrom(each(b.lines, (*line).GetLineId)), 0, 2)
+	for i := range rapid.IntRange(0, 3).Draw(t, "discounts") {
+		b.own = append(b.own, own(fmt.Sprint("own-", i), amounts.Draw(t, "discount"), ids.Draw(t, "its lines")...))
+	}
+	for i := range rapid.IntRange(0, 5).Draw(t, "codes") {
+		b.codes = append(b.codes, drawCode(t, fmt.Sprint("budget-", i)))
+	}
+
+	b.wallet = amounts.Draw(t, "wallet") - 1
+	return b
+}
+
+// forAnyBasket checks a property for several baskets in each of rapid's cases, because pricing is cheap.
+func forAnyBasket(t *testing.T, property func(*rapid.T, basket)) {
+	seeded.Check(t, func(t *rapid.T) {
+		for range 5 {
+			property(t, drawBasket(t))
+		}
+	})
+}
+
+// exactPart returns a percentage of an amount, without rounding.
+func exactPart(amount int64, percent float64) *big.Rat {
+	part, _ := new(big.Rat).SetString(fmt.Sprintf("%.4f", percent))
+	return part.Mul(part, big.NewRat(amount, 100))
+}
+
+func floor(r *big.Rat) int64 { return new(big.Int).Quo(r.Num(), r.Denom()).Int64() }
+
+func TestAnyCartAddsUp(t *testing.T) {
+	forAnyBasket(t, func(t *rapid.T, b basket) {
+		p := b.cart(t).Price()
+
+		quoted := map[string]int64{}
+		for _, benefit := range p.Hold.GetBenefits() {
+			shares := benefit.GetQuote().GetLines()
+			for _, share := range shares {
+				quoted[share.GetLineId()] += share.GetAmountMinor()
+			}
+			if !benefit.GetUpTo() {
+				expect(t, "the shares of "+benefit.GetBenefitKey(), sum(each(shares, (*cofferv1.QuoteLine).GetAmountMinor)), benefit.GetAmountMinor())
+			}
+		}
+
+		var total int64
+		for i, l := range b.lines {
+			discount := quoted[l.GetLineId()]
+			expect(t, "the discount of "+l.GetLineId(), p.prices[i].GetDiscountMinor(), discount)
+			if isClosed := l.GetNoDiscount() || l.GetGiftCard(); discount < 0 || discount > l.GetPriceMinor() || isClosed && discount > 0 {
+				t.Fatalf("the line %v has a discount of %d", l, discount)
+			}
+
+			exact := exactPart(l.GetPriceMinor()-discount, l.GetTaxPercent())
+			tax := floor(exact.Add(exact, big.NewRat(1, 2)))
+			expect(t, "the tax of "+l.GetLineId(), p.prices[i].GetTaxMinor(), tax)
+			expect(t, "the price of "+l.GetLineId(), p.Hold.GetLines()[i].GetPriceMinor(), l.GetPriceMinor()+tax)
+			total += l.GetPriceMinor() + tax
+		}
+		expect(t, "the total", p.Hold.GetTotalMinor(), total)
+	})
+}
+
+func TestAnyBenefitIsAppliedOrRefused(t *testing.T) {
+	forAnyBasket(t, func(t *rapid.T, b basket) {
+		c := b.cart(t)
+		p := c.Price()
+
+		labels := each(p.applied, func(b *Benefit) string { return b.label })
+		labels = append(labels, each(p.refused, (*cofferv1.RefusedBenefit).GetLabel)...)
+		slices.Sort(labels)
+		expect(t, "the listed benefits", len(labels), len(b.own)+len(b.codes)+int(min(b.wallet, 1)))
+		expect(t, "the distinct ones", slices.Compact(slices.Clone(labels)), labels)
+
+		for _, d := range b.own {
+			if amount := heldOf(p, "discount:"+d.GetCampaign()); amount != 0 {
+				expect(t, "the amount of "+d.GetCampaign(), amount, d.GetAmountMinor())
+			}
+		}
+	})
+}
+
+// heldOf returns the amount of the benefits whose keys have a prefix.
+func heldOf(p *Priced, prefix string) (amount int64) {
+	for _, b := range p.Hold.GetBenefits() {
+		if strings.HasPrefix(b.GetBenefitKey(), prefix) {
+			amount += b.GetAmountMinor()
+		}
+	}
+	return amount
+}
+
+// worth returns what a coupon takes off the open goods and shipping.
+func worth(terms coupon.Discount, goods, shipping int64) int64 {
+	if goods < terms.Minimum {
+		return 0
+	}
+
+	amount := floor(exactPart(goods, terms.Percent)) + min(terms.Amount, goods)
+	if terms.FreeShipping {
+		amount = shipping
+	}
+	if terms.Cap > 0 {
+		return min(amount, terms.Cap)
+	}
+	return amount
+}
+
+func TestAnyCartGetsItsFirstUsefulCoupon(t *testing.T) {
+	forAnyBasket(t, func(t *rapid.T, b basket) {
+		open := map[bool]int64{}
+		for i, discount := range lineDiscounts(withOwn(b.lines, b.own...).cart(t).Price()) {
+			if l := b.lines[i]; !l.GetNoDiscount() && !l.GetGiftCard() {
+				open[l.GetShipping()] += l.GetPriceMinor() - discount
+			}
+		}
+
+		p, applied := b.cart(t).Price(), false
+		for _, c := range b.codes {
+			var want int64
+			if terms, err := coupon.ParseDiscount(c.payload); err == nil && !applied {
+				want = worth(terms, open[false], open[true])
+			}
+
+			expect(t, "the coupon "+c.payload, heldOf(p, "coupon:"+c.budget), want)
+			applied = applied || want > 0
+		}
+	})
+}
+
+func TestAnyPayerLeavesBoughtCardsToMoney(t *testing.T) {
+	forAnyBasket(t, func(t *rapid.T, b basket) {
+		p := b.cart(t).Price()
+
+		open := p.Hold.GetTotalMinor() - heldOf(p, "discount:") - heldOf(p, "coupon:")
+		for i, l := range b.lines {
+			if l.GetGiftCard() {
+				open -= p.Hold.GetLines()[i].GetPriceMinor()
+			}
+		}
+
+		expect(t, "the wallet", heldOf(p, "wallet"), min(b.wallet, open))
+		for _, c := range b.codes {
+			expect(t, "the card "+c.budget, heldOf(p, "card:"+c.budget), min(c.available, open))
+		}
+	})
+}
+
+func TestAnyRejectedBenefitLeavesNoTrace(t *testing.T) {
+	forAnyBasket(t, func(t *rapid.T, b basket) {
+		c := b.cart(t)
+		first := c.Price()
+		expectMessage(t, "the hold of a second pricing", c.Price().Hold, first.Hold)
+
+		if len(b.own) == 0 || !first.Reject(rejectionOf(ledger.InsufficientBudget, "discount:own-0")) {
+			return
+		}
+		b.own = b.own[1:]
+		expectMessage(t, "the hold after a rejected discount", c.Price().Hold, b.cart(t).Price().Hold)
+	})
+}
