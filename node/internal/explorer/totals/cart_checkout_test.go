@@ -9,7 +9,28 @@ type page struct {
 	revision, due int
 	wares         wares
 	benefits      amounts
+	// own is the part of the campaign's amount that has no code, and credit that of the wallet's.
+	own, credit int
+	// discounts and taxes have an amount for each line of the catalog.
+	discounts, taxes perLine
 }
+
+type perLine [len(catalog)]int
+
+func (l perLine) sum() (sum int) {
+	for _, amount := range l {
+		sum += amount
+	}
+	return sum
+}
+
+func (p page) total() int { return p.wares.price() + p.taxes.sum() }
+
+// hasOnlyCodes reports whether each budget has at most the benefit of its code.
+func (p page) hasOnlyCodes() bool { return p.own+p.credit == 0 }
+
+// isPlain reports whether each benefit pays the same part of each line. The search for priced lines returns and edits others.
+func (p page) isPlain() bool { return p.wares&^plainWares == 0 && p.hasOnlyCodes() }
 
 func (p page) isEdit() bool { return p.wares&brush != 0 }
 
@@ -65,10 +86,10 @@ func (c *checkout) complete(e event, at *position) (_ event, possible bool) {
 
 	case holds:
 		e.visit.wares = c.kept(v.paid) | brush
-		return e, v.verdict == ship && !c.pageOf(v.paid).isEdit()
+		return e, v.verdict == ship && !c.pageOf(v.paid).isEdit() && c.pageOf(v.paid).isPlain()
 
 	case returns:
-		return e, v.verdict == ship && c.returnedAt == 0 && c.kept(v.paid)&laces != 0
+		return e, v.verdict == ship && c.returnedAt == 0 && c.kept(v.paid)&laces != 0 && c.pageOf(v.paid).isPlain()
 
 	case drains:
 		k := slices.Index(e.visit.uses[:], true)

@@ -16,7 +16,7 @@ var cartProperties = []func(*position) *fault{
 func cartAddsUp(at *position) *fault {
 	c, v := &at.checkout, at.seen
 	given := v.spent.minus(c.drained).sum() + c.money()
-	want := c.kept(v.paid).price() + v.owed + v.excess()
+	want := c.kept(v.paid).price() + c.pageOf(v.paid).taxes.sum() + v.owed + v.excess()
 
 	switch {
 	case v.verdict == review && v.otherCases+v.differences == "":

@@ -10,8 +10,8 @@ type cartModel struct {
 	renewable bool
 	// unknown is set if a restore may have lost current.
 	unknown bool
-	// aged is set if the holds do not survive another pause.
-	aged bool
+	// aged is set if the holds do not survive another pause, and brief if the last visit has asked for that.
+	aged, brief bool
 
 	held, spent, drained amounts
 	// paid is the revision that was bought, and short what it could not spend.
@@ -29,22 +29,6 @@ func (m *cartModel) available() amounts {
 }
 
 func (m *cartModel) isPaid() bool { return m.paid.revision != 0 }
-
-// price gives the coupon whole or not at all, and lets the card pay what it can.
-func (m *cartModel) price(v visit) page {
-	p, reach := page{wares: v.wares}, m.available().plus(m.held)
-	total := v.wares.price()
-
-	if v.uses[coupon] && total/10 <= reach[coupon] {
-		p.benefits[coupon] = total / 10
-	}
-	if v.uses[gift] {
-		p.benefits[gift] = min(reach[gift], total-p.benefits[coupon])
-	}
-
-	p.due = total - p.benefits.sum()
-	return p
-}
 
 // keeps reports whether a result keeps the current revision.
 func (m *cartModel) keeps(p page) bool {
@@ -69,7 +53,8 @@ func (m *cartModel) step(e event, p page) {
 	switch e.kind {
 	case shows:
 		m.current, m.held = p, p.benefits
-		m.renewable, m.unknown, m.aged = true, false, false
+		m.renewable, m.unknown = true, false
+		m.aged, m.brief = e.visit.brief, e.visit.brief
 	case holds:
 		m.current, m.held = p, amounts{}
 	case pays:
@@ -114,7 +99,7 @@ func (m *cartModel) pay(p page) {
 
 	// Another tab that only adds remains as an unpaid edit.
 	m.held = m.held.beyond(p.benefits)
-	lowers := m.current.wares.price() < p.wares.price() || p.benefits.beyond(m.current.benefits).sum() > 0
+	lowers := m.current.total() < p.total() || p.benefits.beyond(m.current.benefits).sum() > 0
 	if lowers {
 		m.held = amounts{}
 	}
@@ -139,6 +124,9 @@ func (m *cartModel) returnLaces() {
 func (m *cartModel) covers(e event, p page) bool {
 	switch e.kind {
 	case pays:
+		if !m.knowsHolds(p) {
+			return false
+		}
 		if p.isEdit() {
 			return m.isPaid() && p == m.current && p.revision > m.sold && p.wares == m.paid.wares|brush
 		}
@@ -147,9 +135,21 @@ func (m *cartModel) covers(e event, p page) bool {
 		return !e.keep && m.held.sum() == 0 && !m.current.isEdit() && m.short == 0
 	case returns:
 		return m.held.sum() == 0 && (!m.current.isEdit() || m.current == m.paid)
+	case shows: // a renewal never shortens a hold, and the model has one end for all holds
+		return !e.visit.brief || m.brief || m.held.sum() == 0
 	default:
-		return m.short == 0 || e.kind == shows
+		return m.short == 0
 	}
+}
+
+// knowsHolds reports whether the amounts of the budgets tell what a payment lacks. They do not if a budget has two benefits.
+func (m *cartModel) knowsHolds(p page) bool {
+	if p.hasOnlyCodes() && m.current.hasOnlyCodes() {
+		return true
+	}
+
+	fits := p.benefits.beyond(m.held.plus(m.available())).sum() == 0
+	return fits && (p == m.current || m.held.sum() == 0)
 }
 
 func (m *cartModel) verdict() string {

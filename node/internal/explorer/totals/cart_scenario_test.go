@@ -10,14 +10,37 @@ const (
 	laces
 	clogs // cost as much as boots
 	brush // only an edit adds it
+
+	// Each of the rest sets other fields of its line.
+	gloves
+	freight
+	book
+	voucher
+
+	plainWares = boots | laces | clogs | brush
 )
 
-var catalog = []struct {
+// article is a line that a cart can have.
+type article struct {
 	wares wares
 	id    string
-	price int
-}{{boots, "boots", 100}, {laces, "laces", 20}, {clogs, "clogs", 100}, {brush, "brush", 30}}
+	// units is 0 if the line does not state them.
+	price, units, taxPercent     int
+	shipping, noDiscount, isCard bool
+}
 
+var catalog = [...]article{
+	{wares: boots, id: "boots", price: 100},
+	{wares: laces, id: "laces", price: 20},
+	{wares: clogs, id: "clogs", price: 100},
+	{wares: brush, id: "brush", price: 30},
+	{wares: gloves, id: "gloves", price: 50, units: 3, taxPercent: 10},
+	{wares: freight, id: "freight", price: 7, shipping: true},
+	{wares: book, id: "book", price: 11, noDiscount: true},
+	{wares: voucher, id: "voucher", price: 40, isCard: true},
+}
+
+// price returns the price without tax.
 func (w wares) price() (sum int) {
 	for _, line := range catalog {
 		if w&line.wares != 0 {
@@ -30,11 +53,25 @@ func (w wares) price() (sum int) {
 // cartFunds are such that no share of the laces needs rounding. The coupon gives a tenth.
 var cartFunds = amounts{30, 54}
 
+// ownDiscount is the amount of the shop's own discount, which the coupon's campaign pays.
+const ownDiscount = 12
+
 // visit is what a shopper does.
 type visit struct {
 	wares wares
 	// uses selects the codes that are typed, or the benefit that is drained.
 	uses [benefits]bool
+	// discounted is set if the shop gives its own discount: on the lines named, or else on all goods.
+	discounted bool
+	named      wares
+	// known is set if the shopper has logged in. The shop then sends attributes and a correlation ID as well.
+	known bool
+	// useWallet asks for the customer's store credit, which is the wallet of the gift card.
+	useWallet     bool
+	minimumCharge int
+	// brief is set if the holds last less than a pause.
+	brief bool
+
 	// unanswered is set if the shop does not get the response: it is lost, or the call is a delayed retry.
 	unanswered bool
 	// back selects an earlier payment page, or is the number of events that a restore loses.
@@ -57,6 +94,15 @@ func unanswered(e event) event         { e.visit.unanswered = true; return e }
 func payPage(back int) event           { return event{kind: pays, visit: visit{back: back}} }
 func commitWithout(field string) event { return event{kind: commits, visit: visit{omits: field}} }
 func loseEvents(n int) event           { return event{kind: restores, visit: visit{back: n}} }
+
+func discounted(e event, named wares) event {
+	e.visit.discounted, e.visit.named = true, named
+	return e
+}
+func known(e event) event                 { e.visit.known = true; return e }
+func withWallet(e event) event            { e.visit.useWallet = true; return e }
+func charging(e event, minimum int) event { e.visit.minimumCharge = minimum; return e }
+func brief(e event) event                 { e.visit.brief = true; return e }
 
 var (
 	smallTab, largeTab = tab(boots, coupon, gift), tab(boots|laces, coupon, gift)
@@ -112,5 +158,38 @@ var cartScenarios = []scenario{
 		name: "restores", depth: 4, world: world{strict: true},
 		start:    []event{largeTab},
 		alphabet: []event{smallTab, unanswered(tab(clogs)), expire, payPage(0), payPage(1), returnLaces, loseEvents(1), loseEvents(3)},
+	},
+	{
+		name: "kinds of lines", depth: 3, world: world{strict: true},
+		alphabet: []event{
+			tab(boots|gloves, coupon, gift), tab(gloves), tab(laces|freight|book, coupon, gift), tab(laces|voucher, coupon, gift),
+			tab(voucher, coupon, gift), payPage(0), payPage(1), expire, loseEvents(2),
+		},
+	},
+	{
+		name: "own discounts", depth: 3, world: world{strict: true},
+		alphabet: []event{
+			discounted(tab(boots|gloves|freight, coupon), 0), discounted(tab(boots|gloves|freight, coupon), gloves|freight), discounted(tab(freight|book), freight),
+			discounted(largeTab, 0), discounted(largeTab, laces), smallTab, payPage(0), payPage(1), expire, loseEvents(2),
+		},
+	},
+	{
+		name: "store credit", depth: 3, world: world{strict: true},
+		alphabet: []event{
+			known(withWallet(tab(boots, coupon))), known(withWallet(tab(laces | voucher))), withWallet(tab(boots)), known(tab(boots)),
+			known(smallTab), smallTab, drain(gift), payPage(0), payPage(1), loseEvents(2),
+		},
+	},
+	{
+		// The card would leave 36 of the small tab, and nothing of the laces.
+		name: "minimum charges", depth: 3, world: world{strict: true},
+		alphabet: []event{
+			charging(smallTab, 36), charging(smallTab, 37), charging(smallTab, 91), charging(tab(laces, gift), 37),
+			charging(tab(laces|voucher, gift), 41), payPage(0), payPage(1), loseEvents(2),
+		},
+	},
+	{
+		name: "brief holds", depth: 4, world: world{strict: true},
+		alphabet: []event{brief(smallTab), smallTab, idle, payPage(0)},
 	},
 }

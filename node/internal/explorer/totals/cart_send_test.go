@@ -50,40 +50,6 @@ func (p *product) keep(send func()) {
 	}
 }
 
-func (w wares) lines() (lines []*cofferv1.CartLine, flags string) {
-	for _, line := range catalog {
-		if w&line.wares != 0 {
-			lines = append(lines, &cofferv1.CartLine{LineId: line.id, PriceMinor: int64(line.price)})
-			flags += fmt.Sprintf(" --item %s=%d", line.id, line.price)
-		}
-	}
-	return lines, flags
-}
-
-func (p *product) holdCart(v visit) {
-	lines, flags := v.wares.lines()
-	request := &cofferv1.HoldCartRequest{OrderId: orderID, Currency: currency, Lines: lines}
-	for k, code := range codes {
-		if v.uses[k] {
-			request.Codes = append(request.Codes, code)
-			flags += " --code " + code
-		}
-	}
-
-	res := call(p, p.orders.HoldCart, request, "order cart o --currency", currency, flags)
-	if p.at.got.refusal != "" {
-		return
-	}
-
-	p.at.page = page{revision: int(res.GetRevision()), due: int(res.GetDueMinor()), wares: v.wares}
-	for _, b := range res.GetApplied() {
-		p.at.page.benefits[benefitOf(b.GetBenefitKey())] += int(b.GetAmountMinor())
-	}
-	if !v.unanswered {
-		p.at.resend = func() { call(p, p.orders.HoldOrder, res.GetHold(), "# The hold of revision", res.GetRevision()) }
-	}
-}
-
 func (p *product) editCart(w wares) {
 	order, err := p.orders.GetOrder(p.t.Context(), &cofferv1.GetOrderRequest{OrderId: orderID})
 	p.must(err)

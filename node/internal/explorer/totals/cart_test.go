@@ -124,7 +124,7 @@ func comparePage(at *position) *fault {
 	case !m.keeps(got) && got.revision <= m.current.revision:
 		return at.fault("the revision of a new cart", "it is %d, and was %d", got.revision, m.current.revision)
 	}
-	return nil
+	return compareTraces(at, want)
 }
 
 // finishSale checks that every unpaid order can still be sold with one hold and one commit.

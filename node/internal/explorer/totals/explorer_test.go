@@ -138,8 +138,10 @@ type position struct {
 	got   answer
 	// lines has the commands that stand for last.
 	lines []string
-	// page is the response of a HoldCart. resend repeats the call that the shop has kept of last, if any.
+	// page is the response of a HoldCart, and traces its other effects. resend repeats the call that the shop has kept of
+	// last, if any.
 	page   page
+	traces traces
 	resend func()
 
 	rows memkv.Snapshot

@@ -45,7 +45,7 @@ func call[Q, R any](p *product, method func(context.Context, Q) (R, error), requ
 
 // benefitOf returns the benefit of a key, which the shop or HoldCart has chosen.
 func benefitOf(key string) int {
-	if strings.HasPrefix(key, keys[coupon]) {
+	if strings.HasPrefix(key, keys[coupon]) || strings.HasPrefix(key, "discount:") {
 		return coupon
 	}
 	return gift
